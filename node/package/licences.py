@@ -1,4 +1,5 @@
 """What libraries.lock says about licences."""
+
 import re
 from pathlib import Path
 
@@ -6,12 +7,15 @@ LOCK = Path(__file__).with_name("libraries.lock")
 
 
 def read_licence(source: str) -> str:
-    """Returns the SPDX expression for one of Debian's source packages, and ends the program if the lock file has none."""
+    """Returns the SPDX expression for one of Debian's source packages, and ends the program if the
+    lock file has none."""
     for line in LOCK.read_text(encoding="ascii").splitlines():
         words = line.split(maxsplit=2)
         if words[:2] == ["licence", source]:
             return words[2]
-    raise SystemExit(f"{source} is linked, but {LOCK} has no line `licence {source} SPDX-EXPRESSION`")
+    raise SystemExit(
+        f"{source} is linked, but {LOCK} has no line `licence {source} SPDX-EXPRESSION`"
+    )
 
 
 def list_names(licence: str) -> list[str]:

@@ -1,10 +1,13 @@
-"""Collects the notice and the licences of each library in the program, and lists the sources that a release must include.
+"""Collects the notice and the licences of each library in the program, and lists the sources that a
+release must include.
 
 usage: notices.py PROGRAM.json LIBRARIES COMPILER-NOTICES OUT SOURCES
 
-PROGRAM.json is the output of `stagger --version --json`, and LIBRARIES the folder that libraries.mk has filled. COMPILER-NOTICES is like the
-list `notices` in there, for this machine's own packages. The folder OUT is replaced. SOURCES gets a line NAME=VERSION for each source.
+PROGRAM.json is the output of `stagger --version --json`, and LIBRARIES the folder that libraries.mk
+has filled. COMPILER-NOTICES is like the list `notices` in there, for this machine's own packages.
+The folder OUT is replaced. SOURCES gets a line NAME=VERSION for each source.
 """
+
 import json
 import re
 import shutil
@@ -39,26 +42,36 @@ class Notice(NamedTuple):
 def read_copyright(root: Path, package: str) -> bytes:
     folder = root / DOC / package
     if folder.is_symlink() and not folder.exists():
-        # The notice is in a package that was not downloaded. This machine has it, in the version of a line `tool` of the lock file.
+        # The notice is in a package that was not downloaded. This machine has it, in the version of
+        # a line `tool` of the lock file.
         folder = Path("/") / DOC / folder.readlink()
     return (folder / "copyright").read_bytes()
 
 
 def find_notices(lists: dict[Path, Path], wanted: set[str]) -> list[Notice]:
-    """Returns one notice for each wanted source. `lists` has a list of packages for each root folder that they are installed in."""
+    """Returns one notice for each wanted source. `lists` has a list of packages for each root
+    folder that they are installed in."""
     found = {}
     for root, path in lists.items():
-        for package, source, version in map(str.split, path.read_text(encoding="ascii").splitlines()):
+        for package, source, version in map(
+            str.split, path.read_text(encoding="ascii").splitlines()
+        ):
             if source in wanted:
-                found[source] = Notice(source, version, read_licence(source), read_copyright(root, package))
+                found[source] = Notice(
+                    source, version, read_licence(source), read_copyright(root, package)
+                )
     if missing := wanted - found.keys():
         sys.exit(f"no notice was found for {', '.join(sorted(missing))}")
     return sorted(found.values())
 
 
 def list_texts(notice: Notice) -> set[str]:
-    """Returns the files of TEXTS that a notice needs. Debian's notices quote all other licences in full."""
-    names = {name.rstrip(".") for name in re.findall(r"common-licenses/([\w.-]+)", notice.text.decode(errors="replace"))}
+    """Returns the files of TEXTS that a notice needs. Debian's notices quote all other licences in
+    full."""
+    names = {
+        name.rstrip(".")
+        for name in re.findall(r"common-licenses/([\w.-]+)", notice.text.decode(errors="replace"))
+    }
     for name in list_names(notice.licence):
         debians = re.sub(r"(\.0)?-(only|or-later)$", "", name)
         if (TEXTS / debians).exists():
@@ -90,7 +103,10 @@ def main() -> None:
     wanted = {library["name"] for library in program["libraries"]} | {CERTIFICATES}
     notices = find_notices({libraries: libraries / "notices", Path("/"): compiler}, wanted)
     write_folder(out, notices, program["version"])
-    sources.write_text("".join(f"{one.source}={one.version}\n" for one in notices if needs_source(one.licence)), encoding="ascii")
+    sources.write_text(
+        "".join(f"{one.source}={one.version}\n" for one in notices if needs_source(one.licence)),
+        encoding="ascii",
+    )
 
 
 if __name__ == "__main__":

@@ -2,6 +2,7 @@
 
 usage: stagger --version --json | sbom.py ARCHITECTURE
 """
+
 import json
 import sys
 import uuid
@@ -11,7 +12,8 @@ from urllib.parse import quote
 from licences import list_names, read_licence
 
 NAMESPACE = uuid.UUID("6ba7b811-9dad-11d1-80b4-00c04fd430c8")  # RFC 4122, for URLs
-# Scanners take from this component whose advisories apply to the libraries, and skip them all without it. Some overlook one with a purl.
+# Scanners take from this component whose advisories apply to the libraries, and skip them all
+# without it. Some overlook one with a purl.
 SYSTEM = {"type": "operating-system", "bom-ref": "debian-12", "name": "debian", "version": "12"}
 
 
@@ -27,7 +29,8 @@ class Program(TypedDict):
 
 
 def describe_licence(licence: str) -> list[dict[str, object]]:
-    """CycloneDX has one form for a licence of SPDX's list, and another for all other expressions."""
+    """CycloneDX has one form for a licence of SPDX's list, and another for all other
+    expressions."""
     if list_names(licence) == [licence] and not licence.startswith("LicenseRef-"):
         return [{"license": {"id": licence}}]
     return [{"expression": licence}]
@@ -35,14 +38,25 @@ def describe_licence(licence: str) -> list[dict[str, object]]:
 
 def component(library: Library) -> dict[str, object]:
     """By the name and version of Debian's source package, as its security tracker has them."""
-    purl = f"pkg:deb/debian/{quote(library['name'])}@{quote(library['version'])}?arch=source&distro=debian-12"
-    return {"type": "library", "bom-ref": purl, "name": library["name"], "version": library["version"], "purl": purl,
-            "licenses": describe_licence(read_licence(library["name"]))}
+    purl = (
+        f"pkg:deb/debian/{quote(library['name'])}@{quote(library['version'])}?arch=source&"
+        "distro=debian-12"
+    )
+    return {
+        "type": "library",
+        "bom-ref": purl,
+        "name": library["name"],
+        "version": library["version"],
+        "purl": purl,
+        "licenses": describe_licence(read_licence(library["name"])),
+    }
 
 
 def bill(program: Program, architecture: str) -> dict[str, object]:
     libraries = [component(library) for library in program["libraries"]]
-    own = f"pkg:generic/stagger@{program['version']}?arch={architecture}&vcs_ref={program['commit']}"
+    own = (
+        f"pkg:generic/stagger@{program['version']}?arch={architecture}&vcs_ref={program['commit']}"
+    )
     text = json.dumps([own, libraries])
     references = [library["bom-ref"] for library in libraries]
     return {
@@ -50,10 +64,21 @@ def bill(program: Program, architecture: str) -> dict[str, object]:
         "specVersion": "1.5",
         "serialNumber": f"urn:uuid:{uuid.uuid5(NAMESPACE, text)}",
         "version": 1,
-        "metadata": {"component": {"type": "application", "bom-ref": own, "name": "stagger", "version": program["version"], "purl": own,
-                                   "licenses": describe_licence("Apache-2.0")}},
+        "metadata": {
+            "component": {
+                "type": "application",
+                "bom-ref": own,
+                "name": "stagger",
+                "version": program["version"],
+                "purl": own,
+                "licenses": describe_licence("Apache-2.0"),
+            }
+        },
         "components": [*libraries, SYSTEM],
-        "dependencies": [{"ref": own, "dependsOn": [*references, SYSTEM["bom-ref"]]}, {"ref": SYSTEM["bom-ref"], "dependsOn": references}],
+        "dependencies": [
+            {"ref": own, "dependsOn": [*references, SYSTEM["bom-ref"]]},
+            {"ref": SYSTEM["bom-ref"], "dependsOn": references},
+        ],
     }
 
 

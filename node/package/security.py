@@ -2,9 +2,11 @@
 
 usage: security.py TRACKER.json [SBOM.json]
 
-TRACKER.json is https://security-tracker.debian.org/tracker/data/json. SBOM.json comes with the program: /usr/share/doc/stagger/sbom.json,
-which is also what is read without it. The exit status is 0 if no new build is needed, 1 if one is, and 2 if that is not known.
+TRACKER.json is https://security-tracker.debian.org/tracker/data/json. SBOM.json comes with the
+program: /usr/share/doc/stagger/sbom.json, which is also what is read without it. The exit status is
+0 if no new build is needed, 1 if one is, and 2 if that is not known.
 """
+
 import json
 import subprocess
 import sys
@@ -16,7 +18,10 @@ RELEASE = "bookworm"
 
 
 def older(version: str, fixed: str) -> bool:
-    return subprocess.run(["dpkg", "--compare-versions", version, "lt", fixed], check=False).returncode == 0
+    return (
+        subprocess.run(["dpkg", "--compare-versions", version, "lt", fixed], check=False).returncode
+        == 0
+    )
 
 
 def look(tracker: dict[str, Any], name: str, version: str) -> tuple[list[str], int]:
@@ -44,8 +49,15 @@ def main() -> None:
         print(__doc__.strip(), file=sys.stderr)
         sys.exit(2)
     tracker, bill = read(sys.argv[1]), read(sys.argv[2] if len(sys.argv) == 3 else INSTALLED)
-    if not isinstance(tracker, dict) or "openssl" not in tracker or not isinstance(bill, dict) or "components" not in bill:
-        print("these are not the tracker's data and a program's SBOM, in this order", file=sys.stderr)
+    if (
+        not isinstance(tracker, dict)
+        or "openssl" not in tracker
+        or not isinstance(bill, dict)
+        or "components" not in bill
+    ):
+        print(
+            "these are not the tracker's data and a program's SBOM, in this order", file=sys.stderr
+        )
         sys.exit(2)
     needed = False
     for library in bill["components"]:
@@ -55,7 +67,10 @@ def main() -> None:
         needed = needed or bool(fixed)
         if fixed or still_open:
             waits = f"{still_open} not fixed by Debian yet" if still_open else ""
-            print(f"{library['name']} {library['version']}: " + "; ".join(filter(None, [", ".join(fixed), waits])))
+            print(
+                f"{library['name']} {library['version']}: "
+                + "; ".join(filter(None, [", ".join(fixed), waits]))
+            )
     print("a new build is needed" if needed else "no new build is needed")
     sys.exit(needed)
 

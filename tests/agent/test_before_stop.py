@@ -1,4 +1,5 @@
 """Tests the checks before a stop, and the commands that stop a node without a wait."""
+
 import hashlib
 import json
 import os
@@ -145,8 +146,11 @@ def test_arguments_in_one_pair_of_quotation_marks_are_named(world):
     world.ready()
     assert "remove the quotation marks" in " ".join(agent.command("check")[1].split())
     expect(agent, 2, "remove the quotation marks", "reboot")
-    again = world.run(0, f"stagger setup --yes --user root --node-home {world.net.home_of(0)} "
-                         f"--process-args 'start --home {world.net.home_of(0)}'")
+    again = world.run(
+        0,
+        f"stagger setup --yes --user root --node-home {world.net.home_of(0)} "
+        f"--process-args 'start --home {world.net.home_of(0)}'",
+    )
     assert re.search(r"Next:.*restart the agent", again.stdout, re.DOTALL), again
 
 
@@ -217,8 +221,10 @@ def test_an_announced_height_next_to_damaged_files(world):
     settings, file = home / "config/config.toml", world.program_of(0, "new")
     good = settings.read_text()
     settings.write_text(good + TYPO)
-    prepare = (f"upgrade prepare --name v2 --height 90000 --file {file} "
-               f"--checksum sha256:{hashlib.sha256(file.read_bytes()).hexdigest()}")
+    prepare = (
+        f"upgrade prepare --name v2 --height 90000 --file {file} "
+        f"--checksum sha256:{hashlib.sha256(file.read_bytes()).hexdigest()}"
+    )
     expect(agent, 0, "", prepare)
     assert "--now" not in world.wait_for("no turn .*could not start again", 30)
     settings.write_text(good)

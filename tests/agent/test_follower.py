@@ -1,4 +1,6 @@
-"""Agents of nodes that are not validators, on a devnet with sentries: their turns, their status, and the changes of their role."""
+"""Agents of nodes that are not validators, on a devnet with sentries: their turns, their status,
+and the changes of their role."""
+
 import json
 import shutil
 import subprocess
@@ -23,10 +25,13 @@ def setUpModule():
 class Case(unittest.TestCase):
     def start_devnet(self, chain, *options):
         self.world = self.enterContext(World(chain))
-        self.net = self.world.devnet(chain, VALIDATORS, *(options or PACE[chain]), "--sentries", "1")
+        self.net = self.world.devnet(
+            chain, VALIDATORS, *(options or PACE[chain]), "--sentries", "1"
+        )
 
     def make_agent(self, node=SENTRY, *versions, **settings):
-        """Returns an agent that runs this node, without an account and without other nodes to ask."""
+        """Returns an agent that runs this node, without an account and without other nodes to
+        ask."""
         runs = self.world.in_its_hands(node, *versions, **settings)
         return self.world.agent(node, {"account.key_file": None, "chain.others": None, **runs})
 
@@ -36,10 +41,17 @@ class Case(unittest.TestCase):
         return agent
 
     def await_sync(self, agent):
-        return agent.until(lambda status: status["headline"] == IN_SYNC and not status["concerns"], "it is in sync")
+        return agent.until(
+            lambda status: status["headline"] == IN_SYNC and not status["concerns"], "it is in sync"
+        )
 
     def await_critical(self, agent, words):
-        agent.until(lambda status: any(words in one["text"] and one["level"] == "critical" for one in status["concerns"]), words)
+        agent.until(
+            lambda status: any(
+                words in one["text"] and one["level"] == "critical" for one in status["concerns"]
+            ),
+            words,
+        )
         self.assertEqual(agent.command("status", "--check")[0], 2)
 
     def expect(self, agent, status, words, *command):
@@ -49,10 +61,25 @@ class Case(unittest.TestCase):
         return said
 
     def run_setup(self, node, *options):
-        """Returns the result of `setup` for this node, and the configuration that it has written."""
+        """Returns the result of `setup` for this node, and the configuration that it has
+        written."""
         config = self.net.home / f"setup-{node}.conf"
-        done = subprocess.run([STAGGER, "setup", "--json", "--config", config, "--node-home", self.net.home_of(node), *options],
-                              capture_output=True, text=True, env=CLEAN, check=False)
+        done = subprocess.run(
+            [
+                STAGGER,
+                "setup",
+                "--json",
+                "--config",
+                config,
+                "--node-home",
+                self.net.home_of(node),
+                *options,
+            ],
+            capture_output=True,
+            text=True,
+            env=CLEAN,
+            check=False,
+        )
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         return json.loads(done.stdout), config.read_text()
 
@@ -61,17 +88,26 @@ class Turns(Case):
     def take_turns(self, chain, *options):
         self.start_devnet(chain, *options)
         agent = self.start_sentry("v9")
-        agent.until(lambda status: status.get("moniker") and "has just started" not in agent.command("ok-to-stop")[1], "it knows its node")
+        agent.until(
+            lambda status: (
+                status.get("moniker") and "has just started" not in agent.command("ok-to-stop")[1]
+            ),
+            "it knows its node",
+        )
         self.expect(agent, 0, f"OK: sentry-{SENTRY}: {IN_SYNC}", "status", "--check")
         self.expect(agent, 0, "not a validator, so it can stop now", "ok-to-stop")
         before = self.net.pid(SENTRY)
         self.expect(agent, 0, "restarted, and in sync again", "reboot", "--wait")
         self.assertNotIn(self.net.pid(SENTRY), (0, before))
 
-        self.expect(agent, 0, "`stagger unpause` starts it", "pause", "--reason", "a disk", "--wait")
+        self.expect(
+            agent, 0, "`stagger unpause` starts it", "pause", "--reason", "a disk", "--wait"
+        )
         self.assertEqual(self.net.pid(SENTRY), 0)
         agent.kill()
-        agent.start().until(lambda status: status.get("errand") == "maintenance", "the maintenance continues")
+        agent.start().until(
+            lambda status: status.get("errand") == "maintenance", "the maintenance continues"
+        )
         self.assertEqual(self.net.pid(SENTRY), 0)
         self.expect(agent, 0, "in sync", "unpause", "--wait")
         self.expect(agent, 2, "this node is not in maintenance", "unpause")
@@ -121,8 +157,23 @@ class Turns(Case):
         self.assertNotIn("stagger_in_set", metrics)  # which an alert watches
 
         def call(path):
-            return subprocess.run(["curl", "-sf", "-H", "fleet-lock-protocol: true", "-d", '{"client_params":{"id":"a","group":"b"}}',
-                                   f"http://{url}/v1/{path}"], capture_output=True, check=False).returncode == 0
+            return (
+                subprocess.run(
+                    [
+                        "curl",
+                        "-sf",
+                        "-H",
+                        "fleet-lock-protocol: true",
+                        "-d",
+                        '{"client_params":{"id":"a","group":"b"}}',
+                        f"http://{url}/v1/{path}",
+                    ],
+                    capture_output=True,
+                    check=False,
+                ).returncode
+                == 0
+            )
+
         self.world.until(lambda: call("pre-reboot"), "the host can reboot")
         self.assertEqual(self.net.pid(SENTRY), 0)
         self.world.until(lambda: call("steady-state"), "the reboot is over")
@@ -134,16 +185,21 @@ class Roles(Case):
         shutil.copy(self.net.home_of(of) / KEY, self.net.home_of(to) / KEY)
 
     def lose_key(self, node):
-        """The devnet's nodes invent no keys, so this one gets the sentry's. A real node also resets its signing state."""
+        """The devnet's nodes invent no keys, so this one gets the sentry's. A real node also resets
+        its signing state."""
         self.net.node("stop", SENTRY)
         self.give_key(node, SENTRY)
 
     def fail_over(self, agent):
-        """Moves validator 0 to the sentry's node, which is in maintenance. As in MOVE.md, the final signing state comes with the key."""
+        """Moves validator 0 to the sentry's node, which is in maintenance. As in MOVE.md, the final
+        signing state comes with the key."""
         self.expect(agent, 0, "", "pause", "--reason", "failover", "--wait")
         self.net.node("stop", 0)
         self.give_key(SENTRY, 0)
-        shutil.copy(self.net.home_of(0) / "data/priv_validator_state.json", self.net.home_of(SENTRY) / "data")
+        shutil.copy(
+            self.net.home_of(0) / "data/priv_validator_state.json",
+            self.net.home_of(SENTRY) / "data",
+        )
 
     def test_a_spare_becomes_the_validator_of_a_cosmos_chain(self):
         self.start_devnet("cosmos")
@@ -151,7 +207,9 @@ class Roles(Case):
         self.fail_over(agent)
         agent.command("hold")
         agent.command("unpause")
-        status = agent.until(lambda status: status["validator"] and status.get("signing"), "it is the validator")
+        status = agent.until(
+            lambda status: status["validator"] and status.get("signing"), "it is the validator"
+        )
         self.assertEqual((status["address"].upper(), status["held"]), (self.net.address(0), True))
 
     def test_a_spare_without_the_account_is_not_restarted(self):
@@ -163,18 +221,29 @@ class Roles(Case):
         self.expect(agent, 2, "must not stop without a turn", "reboot")
         self.assertFalse(agent.talk("ok-to-stop")["ok_to_stop"])
         self.world.change(SENTRY, account__key_file=self.net.home_of(0) / "account.key")
-        agent.until(lambda status: status["validator"] and status.get("signing"), "it is the validator")
+        agent.until(
+            lambda status: status["validator"] and status.get("signing"), "it is the validator"
+        )
         self.expect(agent, 0, "in the set again", "reboot", "--wait")
 
     def test_a_maintenance_outlasts_the_new_account(self):
         self.start_devnet("kira")
         agent = self.start_sentry()
         self.fail_over(agent)
-        self.world.change(SENTRY, account__key_file=self.net.home_of(0) / "account.key", chain__others=self.net.urls[1])
-        agent.until(lambda status: status["stage"] == "running" and status.get("errand") == "maintenance", "it remembers")
+        self.world.change(
+            SENTRY,
+            account__key_file=self.net.home_of(0) / "account.key",
+            chain__others=self.net.urls[1],
+        )
+        agent.until(
+            lambda status: status["stage"] == "running" and status.get("errand") == "maintenance",
+            "it remembers",
+        )
         self.assertEqual(self.net.pid(0), 0)
         agent.command("unpause")
-        agent.until(lambda status: status["validator"] and status.get("signing"), "it is the validator")
+        agent.until(
+            lambda status: status["validator"] and status.get("signing"), "it is the validator"
+        )
 
     def test_a_lost_key_stays_an_alarm_until_the_operator_says_no(self):
         self.start_devnet("cosmos")
@@ -182,7 +251,9 @@ class Roles(Case):
         agent.until(lambda status: status.get("signing"), "it signs")
         agent.stop()
         self.lose_key(0)
-        (self.net.home_of(0) / "data/priv_validator_state.json").write_text('{"height": "0", "round": 0, "step": 0}')
+        (self.net.home_of(0) / "data/priv_validator_state.json").write_text(
+            '{"height": "0", "round": 0, "step": 0}'
+        )
         agent.start()
         self.await_critical(agent, "priv_validator_key.json is missing")
         self.expect(agent, 0, "", "forget")
@@ -199,7 +270,9 @@ class Roles(Case):
     def test_a_remote_signer_means_a_validator(self):
         self.start_devnet("cosmos")
         settings = self.net.home_of(SENTRY) / "config/config.toml"
-        settings.write_text('priv_validator_laddr = "tcp://127.0.0.1:1234"\n' + settings.read_text())
+        settings.write_text(
+            'priv_validator_laddr = "tcp://127.0.0.1:1234"\n' + settings.read_text()
+        )
         result, _ = self.run_setup(SENTRY)
         self.assertIn("it has a remote signer", " ".join(result["notes"]))
         self.await_critical(self.make_agent().start(), "it has a remote signer")
@@ -217,7 +290,9 @@ class Roles(Case):
         account = Account(self.net, 1)
         account.run(disable(account))
         self.net.next_blocks(4)
-        agent = self.world.agent(1, {"chain.kind": "cosmos", "charter.block_time": None, "account.key_file": None}).start()
+        agent = self.world.agent(
+            1, {"chain.kind": "cosmos", "charter.block_time": None, "account.key_file": None}
+        ).start()
         self.await_critical(agent, "signs for no validator")
 
     def test_a_validator_that_claims_its_seat_later(self):
@@ -243,5 +318,7 @@ class Setup(Case):
                 self.net.node("stop", SENTRY)
                 self.assertEqual(self.run_setup(SENTRY)[1], config)
                 result, config = self.run_setup(0)
-                self.assertEqual((result["validator"], "[account]" in config), (True, chain != "cosmos"))
+                self.assertEqual(
+                    (result["validator"], "[account]" in config), (True, chain != "cosmos")
+                )
                 self.doCleanups()

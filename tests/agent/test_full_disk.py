@@ -1,4 +1,5 @@
 """Tests an agent whose own disk is full, at a boot and while it runs."""
+
 import contextlib
 import shutil
 import signal

@@ -1,5 +1,7 @@
-"""Tests `stagger host` on a host with two chains: a KIRA devnet and a Cosmos one, whose agents run their nodes. The reboot is
-simulated: agents and nodes are killed, and start again with a new boot id."""
+"""Tests `stagger host` on a host with two chains: a KIRA devnet and a Cosmos one, whose agents run
+their nodes. The reboot is simulated: agents and nodes are killed, and start again with a new boot
+id."""
+
 from __future__ import annotations
 
 import os
@@ -20,18 +22,34 @@ NOBODY = 65534
 class TwoChains(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.worlds = kira, cosmos = cls.enterClassContext(World("kira")), cls.enterClassContext(World("cosmos"))
+        cls.worlds = kira, cosmos = (
+            cls.enterClassContext(World("kira")),
+            cls.enterClassContext(World("cosmos")),
+        )
         kira.devnet("kira", 7, *PACE["kira"], "--sentries", "1")
         cosmos.devnet("cosmos", 7)
-        cls.kira, cls.cosmos = cls.agents = [world.ready(0, world.in_its_hands(0)) for world in cls.worlds]
-        cls.folder, cls.rebooted, cls.said = kira.net.home / "etc", kira.booting, kira.net.home / "said"
+        cls.kira, cls.cosmos = cls.agents = [
+            world.ready(0, world.in_its_hands(0)) for world in cls.worlds
+        ]
+        cls.folder, cls.rebooted, cls.said = (
+            kira.net.home / "etc",
+            kira.booting,
+            kira.net.home / "said",
+        )
         cls.folder.mkdir()
         for world, agent in zip(cls.worlds, cls.agents):
             shutil.copy(agent.conf, cls.folder / f"{world.chain}.conf")
 
     def setUp(self):
         for agent in self.agents:
-            poll(lambda agent=agent: agent.status().get("signing") and agent.talk("ok-to-stop")["ok_to_stop"], "its turn could come", WAIT_S, 0.3)
+            poll(
+                lambda agent=agent: (
+                    agent.status().get("signing") and agent.talk("ok-to-stop")["ok_to_stop"]
+                ),
+                "its turn could come",
+                WAIT_S,
+                0.3,
+            )
 
     def tearDown(self):
         for agent in self.agents:
@@ -39,10 +57,21 @@ class TwoChains(unittest.TestCase):
         self.assertEqual(self.host("unpause", "--wait"), 0, self.said.read_text())
 
     def start_host(self, *words):
-        """Starts `stagger host` in a process group of its own. The systemctl on its PATH only notes that it was asked to reboot."""
+        """Starts `stagger host` in a process group of its own. The systemctl on its PATH only notes
+        that it was asked to reboot."""
         with self.said.open("w") as said:
-            process = subprocess.Popen([STAGGER, "host", *map(str, words)], stdin=subprocess.DEVNULL, stdout=said, stderr=said, start_new_session=True,
-                                       env={**CLEAN, "PATH": f"{self.worlds[0].tools}:{os.environ['PATH']}", "STAGGER_CONFIG": str(self.folder / "kira.conf")})
+            process = subprocess.Popen(
+                [STAGGER, "host", *map(str, words)],
+                stdin=subprocess.DEVNULL,
+                stdout=said,
+                stderr=said,
+                start_new_session=True,
+                env={
+                    **CLEAN,
+                    "PATH": f"{self.worlds[0].tools}:{os.environ['PATH']}",
+                    "STAGGER_CONFIG": str(self.folder / "kira.conf"),
+                },
+            )
         self.addCleanup(process.wait)
         self.addCleanup(process.kill)
         return process
@@ -70,25 +99,38 @@ class TwoChains(unittest.TestCase):
         self.assertEqual(self.errands(), ["none"] * 2, self.said.read_text())
         self.assertFalse(self.rebooted.exists())
         for agent in self.agents:
-            agent.until(lambda status: status["signing"] and status["state"] in ("IDLE", "DONE"), "it signs again")
+            agent.until(
+                lambda status: status["signing"] and status["state"] in ("IDLE", "DONE"),
+                "it signs again",
+            )
 
     def test_one_command_pauses_reboots_and_returns(self):
         self.assertEqual(self.host("reboot", "--reason", "a new kernel"), 0, self.said.read_text())
         self.assertTrue(self.rebooted.exists())
-        self.assertEqual([(agent.status()["state"], agent.status()["operator_reason"]) for agent in self.agents], [("OFFLINE", "host reboot: a new kernel")] * 2)
+        self.assertEqual(
+            [(agent.status()["state"], agent.status()["operator_reason"]) for agent in self.agents],
+            [("OFFLINE", "host reboot: a new kernel")] * 2,
+        )
         self.assertFalse(self.kira.status()["in_set"])
         self.assertFalse(self.worlds[1].net.pid(0), "the Cosmos node is stopped")
         self.worlds[1].booting.touch()
         for world in self.worlds:
             world.boot()
         for agent in self.agents:
-            agent.until(lambda status: status.get("errand") == "none" and status.get("signing"), "it returns with nothing typed")
+            agent.until(
+                lambda status: status.get("errand") == "none" and status.get("signing"),
+                "it returns with nothing typed",
+            )
 
     def test_no_chain_goes_down_while_another_has_to_wait(self):
         self.cosmos.talk("hold")
         self.assertEqual(self.host("reboot", "--timeout", "5s"), 4)
-        self.assertRegex(self.said.read_text(), r"has no turn within 5s \(--timeout\): not yet: .*hold")
-        self.assertNotIn(self.worlds[0].net.public["chain_id"], self.said.read_text(), "KIRA was never asked")
+        self.assertRegex(
+            self.said.read_text(), r"has no turn within 5s \(--timeout\): not yet: .*hold"
+        )
+        self.assertNotIn(
+            self.worlds[0].net.public["chain_id"], self.said.read_text(), "KIRA was never asked"
+        )
         self.assert_all_return()
 
     def test_a_chain_that_is_out_waits_only_for_the_patience(self):
@@ -110,7 +152,9 @@ class TwoChains(unittest.TestCase):
         self.assert_all_return()
 
     def test_a_refusal_ends_the_other_pause(self):
-        self.assertEqual(self.host("reboot", "--expected", "3h", self.kira.conf, self.cosmos.conf), 2)
+        self.assertEqual(
+            self.host("reboot", "--expected", "3h", self.kira.conf, self.cosmos.conf), 2
+        )
         self.assertIn("its turn is requested", self.said.read_text())
         self.assert_all_return()
 
@@ -125,7 +169,10 @@ class TwoChains(unittest.TestCase):
         self.assertTrue(self.kira.talk("pause", reason="a new disk", wait=True)["ok"])
         self.cosmos.talk("hold")
         self.assertEqual(self.host("pause", "--reason", "cables", "--timeout", "3s"), 4)
-        self.assertEqual((self.errands(), self.kira.status()["operator_reason"]), (["maintenance", "none"], "a new disk"))
+        self.assertEqual(
+            (self.errands(), self.kira.status()["operator_reason"]),
+            (["maintenance", "none"], "a new disk"),
+        )
         self.cosmos.talk("unhold")
         self.assertEqual(self.host("pause", "--reason", "cables"), 0, self.said.read_text())
         self.assertEqual([agent.status()["state"] for agent in self.agents], ["OFFLINE"] * 2)
@@ -133,12 +180,23 @@ class TwoChains(unittest.TestCase):
     def test_a_sentry_goes_down_last(self):
         world = self.worlds[0]
         sentry = world.agent(7, {**world.in_its_hands(7), "account.key_file": None}).start()
-        sentry.until(lambda status: status["headline"].startswith("in sync"), "the sentry is in sync")
-        self.assertEqual(self.host("pause", "--reason", "cables", sentry.conf, self.kira.conf), 0, self.said.read_text())
-        self.assertRegex(self.said.read_text(), r"(?s)requested.*it can go down now.*requested.*it can go down now")
+        sentry.until(
+            lambda status: status["headline"].startswith("in sync"), "the sentry is in sync"
+        )
+        self.assertEqual(
+            self.host("pause", "--reason", "cables", sentry.conf, self.kira.conf),
+            0,
+            self.said.read_text(),
+        )
+        self.assertRegex(
+            self.said.read_text(),
+            r"(?s)requested.*it can go down now.*requested.*it can go down now",
+        )
         self.assertRegex(self.said.read_text(), "^validator-0 ")
         self.assertFalse(world.net.pid(7))
-        self.assertEqual(self.host("unpause", "--wait", sentry.conf, self.kira.conf), 0, self.said.read_text())
+        self.assertEqual(
+            self.host("unpause", "--wait", sentry.conf, self.kira.conf), 0, self.said.read_text()
+        )
         self.assertTrue(world.net.pid(7))
 
     @unittest.skipIf(os.geteuid(), "it takes root")
@@ -149,5 +207,9 @@ class TwoChains(unittest.TestCase):
         os.chown(theirs, NOBODY, NOBODY)
         self.assertEqual(self.host("reboot", theirs, self.cosmos.conf), 3)
         self.assertIn("theirs.conf: ", self.said.read_text(), "that user cannot reach root's agent")
-        self.assertNotIn(str(self.cosmos.place), self.said.read_text(), "root's own configuration keeps root's rights")
+        self.assertNotIn(
+            str(self.cosmos.place),
+            self.said.read_text(),
+            "root's own configuration keeps root's rights",
+        )
         self.assert_all_return()

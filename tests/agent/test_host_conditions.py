@@ -1,7 +1,9 @@
 """Tests what on a host blocks a turn (Prometheus alerts) and what requests one (a required reboot).
 
-A devnet of four with one agent. The Prometheus is a stand-in on loopback, and so is the boot: another id in a file.
+A devnet of four with one agent. The Prometheus is a stand-in on loopback, and so is the boot:
+another id in a file.
 """
+
 import concurrent.futures
 import fcntl
 import http.server
@@ -25,7 +27,9 @@ PORT = 24400
 
 
 class Prometheus(http.server.ThreadingHTTPServer):
-    """A mock of Prometheus's /api/v1/query and of an Alertmanager. `alerts` holds (name, state) pairs."""
+    """A mock of Prometheus's /api/v1/query and of an Alertmanager. `alerts` holds (name, state)
+    pairs."""
+
     daemon_threads = True
 
     def __init__(self) -> None:
@@ -46,14 +50,31 @@ class PrometheusHandler(http.server.BaseHTTPRequestHandler):
         url = urllib.parse.urlsplit(self.path)
         asked = urllib.parse.parse_qs(url.query)
         if url.path == "/prefix/api/v2/alerts":
-            self.answer(200, [{"labels": {"alertname": name}, "status": {"state": state, "silencedBy": [], "inhibitedBy": []}}
-                              for name, state in self.server.alerts or () if state == "active" or asked["silenced"] != ["false"]])
+            self.answer(
+                200,
+                [
+                    {
+                        "labels": {"alertname": name},
+                        "status": {"state": state, "silencedBy": [], "inhibitedBy": []},
+                    }
+                    for name, state in self.server.alerts or ()
+                    if state == "active" or asked["silenced"] != ["false"]
+                ],
+            )
             return
         good = url.path == "/prefix/api/v1/query" and "ALERTS" in asked["query"][0]
-        result = [{"metric": {"alertname": name, "alertstate": state}, "value": [1.5, "1"]}
-                  for name, state in self.server.alerts or ()]
-        self.answer(404 if not good else 503 if self.server.alerts is None else 200,
-                    {"status": "success", "data": {"resultType": "vector", "result": result}, **self.server.half})
+        result = [
+            {"metric": {"alertname": name, "alertstate": state}, "value": [1.5, "1"]}
+            for name, state in self.server.alerts or ()
+        ]
+        self.answer(
+            404 if not good else 503 if self.server.alerts is None else 200,
+            {
+                "status": "success",
+                "data": {"resultType": "vector", "result": result},
+                **self.server.half,
+            },
+        )
 
     def answer(self, status: int, answer: object) -> None:
         body = json.dumps(answer).encode()
@@ -70,11 +91,14 @@ class Host(unittest.TestCase):
         cls.net.wait_height(4)
 
     def begin(self, settings: dict[str, object]) -> Agent:
-        """Starts an agent with these settings, a fake boot id and a fake package lock, and waits until it runs."""
+        """Starts an agent with these settings, a fake boot id and a fake package lock, and waits
+        until it runs."""
         agent = self.enterContext(Agent(self.net, 0))
         self.boot = agent.place / "boot_id"
         self.boot.write_text(str(uuid.uuid4()))
-        agent.env.update(STAGGER_BOOT_ID_FILE=str(self.boot), STAGGER_PACKAGES_LOCK=str(agent.place / "lock"))
+        agent.env.update(
+            STAGGER_BOOT_ID_FILE=str(self.boot), STAGGER_PACKAGES_LOCK=str(agent.place / "lock")
+        )
         agent.write(**settings)
         agent.start()
         agent.runs()
@@ -99,36 +123,72 @@ class Host(unittest.TestCase):
         prometheus.alerts = [("DiskFull", "firing"), ("NodeDown", "firing")]
         agent.until(lambda s: s["state"] == "OFFLINE", "it is out")
         self.does(agent, "unpause")  # whoever is paused comes back
-        agent.asked(lambda: any(reason["code"] == "alert" for reason in agent.talk("ok-to-stop")["reasons"]), "it knows of them")
+        agent.asked(
+            lambda: any(
+                reason["code"] == "alert" for reason in agent.talk("ok-to-stop")["reasons"]
+            ),
+            "it knows of them",
+        )
         agent.talk("pause", reason="a new disk")
-        agent.until(lambda s: s["why"] and s["why"]["code"] == "alert" and "2 alerts are firing, DiskFull" in s["why"]["sentence"],
-                    "the alerts are in the way")
+        agent.until(
+            lambda s: (
+                s["why"]
+                and s["why"]["code"] == "alert"
+                and "2 alerts are firing, DiskFull" in s["why"]["sentence"]
+            ),
+            "the alerts are in the way",
+        )
         prometheus.alerts = []
         agent.until(lambda s: s["state"] == "OFFLINE", "it goes on when they are over")
         self.does(agent, "unpause")
 
     def test_silenced_alerts(self) -> None:
-        """Alerts that Alertmanager has silenced do not block a turn, and one that always fires is excluded by name."""
+        """Alerts that Alertmanager has silenced do not block a turn, and one that always fires is
+        excluded by name."""
         manager = self.prometheus()
-        manager.alerts = [("Watchdog", "active"), ("DiskFull", "active"), ("NodeDown", "suppressed")]
-        agent = self.begin({"limits__alertmanager": manager.url, "limits__alerts": "! /^Watchdog$/"})
+        manager.alerts = [
+            ("Watchdog", "active"),
+            ("DiskFull", "active"),
+            ("NodeDown", "suppressed"),
+        ]
+        agent = self.begin(
+            {"limits__alertmanager": manager.url, "limits__alerts": "! /^Watchdog$/"}
+        )
         agent.talk("pause", reason="a new disk")
-        agent.until(lambda s: s["why"] and "the alert DiskFull is firing" in s["why"]["sentence"], "one is in the way")
+        agent.until(
+            lambda s: s["why"] and "the alert DiskFull is firing" in s["why"]["sentence"],
+            "one is in the way",
+        )
         manager.alerts[1] = ("DiskFull", "suppressed")
         agent.until(lambda s: s["state"] == "OFFLINE", "it goes on when it is silenced")
         self.does(agent, "unpause")
 
     def test_half_an_answer(self) -> None:
-        """A partial answer of VictoriaMetrics or Thanos can prove that an alert fires, but never that none does."""
+        """A partial answer of VictoriaMetrics or Thanos can prove that an alert fires, but never
+        that none does."""
         thanos = self.prometheus()
         thanos.half = {"isPartial": True}
         agent = self.begin({"limits__prometheus": thanos.url})
         agent.talk("pause", reason="a new disk")
-        agent.until(lambda s: s["why"] and "it has only a part of the answer: isPartial" in s["why"]["sentence"], "it waits")
+        agent.until(
+            lambda s: (
+                s["why"] and "it has only a part of the answer: isPartial" in s["why"]["sentence"]
+            ),
+            "it waits",
+        )
         thanos.half = {"warnings": ["no such store"]}
-        agent.until(lambda s: s["why"] and "it has only a part of the answer: no such store" in s["why"]["sentence"], "it waits on")
+        agent.until(
+            lambda s: (
+                s["why"]
+                and "it has only a part of the answer: no such store" in s["why"]["sentence"]
+            ),
+            "it waits on",
+        )
         thanos.alerts = [("DiskFull", "firing")]
-        agent.until(lambda s: s["why"] and "the alert DiskFull is firing" in s["why"]["sentence"], "it knows of one")
+        agent.until(
+            lambda s: s["why"] and "the alert DiskFull is firing" in s["why"]["sentence"],
+            "it knows of one",
+        )
         thanos.alerts, thanos.half = [], {"isPartial": False}
         agent.until(lambda s: s["state"] == "OFFLINE", "it goes on after a whole answer")
         self.does(agent, "unpause")
@@ -138,18 +198,26 @@ class Host(unittest.TestCase):
         prometheus.alerts = None
         agent = self.begin({"limits__prometheus": prometheus.url})
         agent.talk("pause", reason="a new disk")
-        agent.until(lambda s: s["why"] and "does not answer whether an alert is firing" in s["why"]["sentence"], "it waits")
+        agent.until(
+            lambda s: (
+                s["why"] and "does not answer whether an alert is firing" in s["why"]["sentence"]
+            ),
+            "it waits",
+        )
         agent.write(limits__prometheus_away="go")
         agent.signal(signal.SIGHUP)
         agent.until(lambda s: s["state"] == "OFFLINE", "it goes on, as the operator says")
         self.does(agent, "unpause")
 
     def test_reboot_required(self) -> None:
-        """The host reboots once for each state of the file, and the validator returns afterwards."""
+        """The host reboots once for each state of the file, and the validator returns
+        afterwards."""
         agent = self.begin({})
         wanted, booted = agent.place / "reboot-required", agent.place / "booted"
         agent.stop()
-        agent.write(agent__reboot_required=wanted, agent__reboot_command=f"sh -c 'echo x >>{booted}'")
+        agent.write(
+            agent__reboot_required=wanted, agent__reboot_command=f"sh -c 'echo x >>{booted}'"
+        )
         agent.start()
         agent.runs()
         wanted.touch()
@@ -167,11 +235,14 @@ class Host(unittest.TestCase):
         self.assertEqual(agent.status()["errand"], "none")
 
     def test_reboot_that_is_wanted_no_more(self) -> None:
-        """If the file was removed while the agent was down, the validator returns without a reboot."""
+        """If the file was removed while the agent was down, the validator returns without a
+        reboot."""
         agent = self.begin({})
         wanted, booted = agent.place / "reboot-required", agent.place / "booted"
         agent.stop()
-        agent.write(agent__reboot_required=wanted, agent__reboot_command=f"sh -c 'echo x >>{booted}'")
+        agent.write(
+            agent__reboot_required=wanted, agent__reboot_command=f"sh -c 'echo x >>{booted}'"
+        )
         agent.start()
         agent.runs()
         wanted.touch()
@@ -187,7 +258,10 @@ class Host(unittest.TestCase):
         agent = self.begin({})
         wanted, free = agent.place / "reboot-required", agent.place / "free"
         agent.stop()
-        agent.write(agent__reboot_required=wanted, agent__reboot_command=f"sh -c 'echo Access denied; test -e {free}'")
+        agent.write(
+            agent__reboot_required=wanted,
+            agent__reboot_command=f"sh -c 'echo Access denied; test -e {free}'",
+        )
         agent.start()
         agent.runs()
         wanted.touch()
@@ -202,7 +276,8 @@ class Host(unittest.TestCase):
         agent.says("rebooting this host now")
 
     def test_reboot_survives_a_kill_during_its_request(self) -> None:
-        """The agent dies at the first point after it has recorded the request, before its journal has the pause."""
+        """The agent dies at the first point after it has recorded the request, before its journal
+        has the pause."""
         agent = self.begin({})
         wanted, booted = agent.place / "reboot-required", agent.place / "booted"
         agent.stop()
@@ -221,7 +296,9 @@ class Host(unittest.TestCase):
     def test_reboot_amid_packages(self) -> None:
         """The host does not reboot while packages, perhaps a kernel, are being installed."""
         agent = self.begin({})
-        wanted, booted, lock = (agent.place / name for name in ("reboot-required", "booted", "lock"))
+        wanted, booted, lock = (
+            agent.place / name for name in ("reboot-required", "booted", "lock")
+        )
         agent.stop()
         agent.write(agent__reboot_required=wanted, agent__reboot_command=f"touch {booted}")
         with open(lock, "w") as held:
@@ -239,8 +316,22 @@ class Host(unittest.TestCase):
         agent = self.begin({})
         with open(agent.place / "lock", "w") as held:
             fcntl.lockf(held, fcntl.LOCK_EX)
-            asks = subprocess.Popen([STAGGER, "pause", "--until-boot", "--reason", "a kernel", "--wait", "--config", agent.conf],
-                                    stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True, env={**os.environ, **agent.env})
+            asks = subprocess.Popen(
+                [
+                    STAGGER,
+                    "pause",
+                    "--until-boot",
+                    "--reason",
+                    "a kernel",
+                    "--wait",
+                    "--config",
+                    agent.conf,
+                ],
+                stdout=subprocess.DEVNULL,
+                stderr=subprocess.PIPE,
+                text=True,
+                env={**os.environ, **agent.env},
+            )
             assert asks.stderr
             self.assertIn("packages are being installed", asks.stderr.readline())
             self.assertEqual(agent.status()["errand"], "none")
@@ -249,12 +340,22 @@ class Host(unittest.TestCase):
         self.assertEqual(agent.status()["state"], "OFFLINE")
         self.does(agent, "unpause")
 
-    def lock(self, path: str, client: str = "c988d2509fdf5cdcbed39037c56406fb", group: str = "default",
-             header: str = "true", library: str = "") -> tuple[int, str, str]:
-        """Sends a FleetLock request, and returns (status, error kind, error value). An empty `library` (User-Agent) imitates
-        zincati."""
+    def lock(
+        self,
+        path: str,
+        client: str = "c988d2509fdf5cdcbed39037c56406fb",
+        group: str = "default",
+        header: str = "true",
+        library: str = "",
+    ) -> tuple[int, str, str]:
+        """Sends a FleetLock request, and returns (status, error kind, error value). An empty
+        `library` (User-Agent) imitates zincati."""
         body = json.dumps({"client_params": {"group": group, "id": client}}).encode()
-        request = urllib.request.Request(f"http://127.0.0.1:{PORT + 50}/v1/{path}", body, {"fleet-lock-protocol": header, "User-Agent": library})
+        request = urllib.request.Request(
+            f"http://127.0.0.1:{PORT + 50}/v1/{path}",
+            body,
+            {"fleet-lock-protocol": header, "User-Agent": library},
+        )
         try:
             with urllib.request.urlopen(request, timeout=60) as answer:
                 return answer.status, "", ""
@@ -283,8 +384,15 @@ class Host(unittest.TestCase):
         agent.until(lambda s: s.get("state") == "DONE" and s["in_set"], "it is back by itself")
 
     def test_fleet_lock_for_who_does_not_wait(self) -> None:
-        """Most clients time out after seconds, so they are told to retry for as long as it takes."""
-        agent = self.begin({"web__listen": f"127.0.0.1:{PORT + 50}", "web__fleet_lock": "local", "limits__hours": "00:00-00:01"})
+        """Most clients time out after seconds, so they are told to retry for as long as it
+        takes."""
+        agent = self.begin(
+            {
+                "web__listen": f"127.0.0.1:{PORT + 50}",
+                "web__fleet_lock": "local",
+                "limits__hours": "00:00-00:01",
+            }
+        )
         self.assertEqual(self.lock("pre-reboot", library="curl/8.5.0")[0], 409)
         self.assertEqual(agent.status()["errand"], "maintenance")
         self.assertEqual(self.lock("pre-reboot", library="curl/8.5.0")[0], 409)
@@ -298,14 +406,27 @@ class Host(unittest.TestCase):
         agent.until(lambda s: s["state"] == "DONE", "the next test finds it in the set")
 
     def test_fleet_lock_called_off(self) -> None:
-        agent = self.begin({"web__listen": f"127.0.0.1:{PORT + 50}", "web__fleet_lock": "local", "limits__hours": "00:00-00:01"})
-        with concurrent.futures.ThreadPoolExecutor() as pool, socket.create_connection(("127.0.0.1", PORT + 50)) as gone:
+        agent = self.begin(
+            {
+                "web__listen": f"127.0.0.1:{PORT + 50}",
+                "web__fleet_lock": "local",
+                "limits__hours": "00:00-00:01",
+            }
+        )
+        with (
+            concurrent.futures.ThreadPoolExecutor() as pool,
+            socket.create_connection(("127.0.0.1", PORT + 50)) as gone,
+        ):
             body = b'{"client_params":{"id":"x","group":"default"}}'
-            gone.sendall(b"POST /v1/pre-reboot HTTP/1.1\r\nHost: 127.0.0.1\r\nfleet-lock-protocol: true\r\n"
-                         b"Content-Length: %d\r\n\r\n" % len(body) + body)
+            gone.sendall(
+                b"POST /v1/pre-reboot HTTP/1.1\r\nHost: 127.0.0.1\r\nfleet-lock-protocol: true\r\n"
+                b"Content-Length: %d\r\n\r\n" % len(body) + body
+            )
             agent.until(lambda s: s["errand"] == "maintenance", "requesting a turn")
             gone.close()  # as a proxy does that has waited long enough
-            agent.until(lambda s: s["errand"] == "none", "nobody would learn that the turn has come")
+            agent.until(
+                lambda s: s["errand"] == "none", "nobody would learn that the turn has come"
+            )
             waits = pool.submit(self.lock, "pre-reboot")
             agent.until(lambda s: s["errand"] == "maintenance", "requesting a turn again")
             self.assertFalse(waits.done())
@@ -313,7 +434,9 @@ class Host(unittest.TestCase):
             self.assertEqual(waits.result(60)[:2], (409, "called-off"))
 
     def test_fleet_lock_beside_work_by_hand(self) -> None:
-        agent = self.begin({"web__listen": f"127.0.0.1:{PORT + 50}", "web__fleet_lock": "zincati-7"})
+        agent = self.begin(
+            {"web__listen": f"127.0.0.1:{PORT + 50}", "web__fleet_lock": "zincati-7"}
+        )
         self.assertEqual(self.lock("pre-reboot")[:2], (403, "forbidden"))
         self.does(agent, "pause", "--reason", "a new disk")
         status, kind, value = self.lock("pre-reboot", "zincati-7")

@@ -1,5 +1,6 @@
 """Tests a DCL network that makes a block every ten minutes: the devnet's habits, the answer before
 a halt, and what agents do between two blocks. They need the virtual clock."""
+
 from __future__ import annotations
 
 import json
@@ -30,7 +31,8 @@ class Resting(evidence.Case):
         self.sent.touch()
         line = "$STAGGER_NEWS_STATE $STAGGER_NEWS_LEVEL $STAGGER_NEWS_TEXT"
         self.pager: dict[str, str | None] = {
-            "notify.command": f"sh -c 'echo \"{line}\" >>{self.sent}'"}
+            "notify.command": f"sh -c 'echo \"{line}\" >>{self.sent}'"
+        }
 
     def type_at_node(self, *words: str) -> str:
         return subprocess.check_output([STAGGER, *words, "--node", self.net.urls[1]], text=True)
@@ -45,8 +47,9 @@ class Resting(evidence.Case):
 class Habits(Resting):
     def test_the_devnet_rests_as_dcld_does(self) -> None:
         url, program = self.net.urls[1], self.home / "cosmovisor/genesis/bin/node"
-        self.others.append(subprocess.Popen([program, "start", "--home", self.home],
-                                            stderr=subprocess.DEVNULL))
+        self.others.append(
+            subprocess.Popen([program, "start", "--home", self.home], stderr=subprocess.DEVNULL)
+        )
         self.net.wait_height(2)
         self.send_as(3, "pause", "--force")
         self.send_as(3, "unpause")

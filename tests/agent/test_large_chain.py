@@ -1,4 +1,5 @@
 """An agent on a chain like a mainnet, with a public provider. These need the virtual clock."""
+
 import time
 import unittest
 
@@ -21,8 +22,9 @@ class Providers(unittest.TestCase):
         return host
 
     def assert_follows(self, host: LargeHost, lag: int) -> None:
-        self.assertGreaterEqual(host.read_status()["head"], host.chain.head - lag,
-                                host.log.read_text())
+        self.assertGreaterEqual(
+            host.read_status()["head"], host.chain.head - lag, host.log.read_text()
+        )
 
     def await_spare(self, host: LargeHost, seconds: float) -> None:
         host.does_spare_sign = True

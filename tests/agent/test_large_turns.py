@@ -1,4 +1,5 @@
 """Turns and patches on a chain like a mainnet. These need the virtual clock."""
+
 import json
 import os
 import re
@@ -43,10 +44,14 @@ class Past(HostCase):
     def test_only_the_long_dead_are_not_away(self) -> None:
         """1 is dead, 2 was live at one boundary, 3 outside the set at one, and 4 signed between."""
         signers = {BOUNDARY - 1: {2}, BOUNDARY - 2: {4}}
-        host = self.start_host(replace(
-            SLOW, shares=(0.1, 0.08, 0.01, 0.02, 0.04),
-            absent=lambda height: {1, 2, 3, 4} - signers.get(height, set()),
-            outside=lambda height: (3,) * (height == BOUNDARY + 1)))
+        host = self.start_host(
+            replace(
+                SLOW,
+                shares=(0.1, 0.08, 0.01, 0.02, 0.04),
+                absent=lambda height: {1, 2, 3, 4} - signers.get(height, set()),
+                outside=lambda height: (3,) * (height == BOUNDARY + 1),
+            )
+        )
         self.assertEqual(self.read_away_percent(host), 1 + 2)
         self.assertLess(host.provider.server.asked.total(), 100)
 
@@ -64,9 +69,14 @@ class Past(HostCase):
 
     def test_a_new_agent_draws_as_an_old_one(self) -> None:
         """Its validator and 2 are rested, and 1 is lost."""
+
         def list_draws(age: int) -> list[Json]:
-            shape = replace(SLOW, head=SLOW.head - age, past=900 if age < 10 else 520,
-                            absent=lambda height: (0, 1, 2) if 0 < height - BOUNDARY < 9 else (1,))
+            shape = replace(
+                SLOW,
+                head=SLOW.head - age,
+                past=900 if age < 10 else 520,
+                absent=lambda height: (0, 1, 2) if 0 < height - BOUNDARY < 9 else (1,),
+            )
             draws = []
             with LargeHost(shape) as host:
                 host.start_validator()
@@ -99,8 +109,9 @@ class HeldUp(HostCase):
         self.assertRegex(self.await_concern(host, "clock"), "about 4[56]s ahead.*timedatectl")
 
     def test_thin_commits_and_the_way_out(self) -> None:
-        host = self.start_host(replace(SLOW, shares=(0.01, 0.1, 0.1, 0.1),
-                                       absent=lambda _: (1, 2, 3)))
+        host = self.start_host(
+            replace(SLOW, shares=(0.01, 0.1, 0.1, 0.1), absent=lambda _: (1, 2, 3))
+        )
         patch = ("reboot", "--to", "1.0.1", "--file", str(host.create_binary("1.0.1")))
         host.command(*patch)
         time.sleep(28 * 60)
@@ -115,9 +126,11 @@ class Backups(HostCase):
     def request_patch(self, host: LargeHost) -> str:
         """Returns the name of the backup that has begun."""
         host.command("reboot", "--to", "1.0.1", "--file", str(host.create_binary("1.0.1")))
-        begun, = poll(lambda: list(host.home.glob("*.ahead.part")), "the backup begins", 10, 1)
-        self.assertEqual(sorted(path.name for path in (begun / "state.db").iterdir()),
-                         ["000001.ldb", "000002.ldb"])
+        (begun,) = poll(lambda: list(host.home.glob("*.ahead.part")), "the backup begins", 10, 1)
+        self.assertEqual(
+            sorted(path.name for path in (begun / "state.db").iterdir()),
+            ["000001.ldb", "000002.ldb"],
+        )
         return str(begun.name.split(".")[0])
 
     def test_a_patch_begins_its_backup_while_it_waits(self) -> None:
@@ -135,11 +148,13 @@ class Backups(HostCase):
         write_file(tables / "000003.log", "late")
         host.chain.shape = Shape()
         poll(lambda: host.version == "1.0.1", "the patch runs", 1800, 3)
-        backup, = host.home.glob("data-backup*")
+        (backup,) = host.home.glob("data-backup*")
         self.assertEqual(backup.stat().st_ino, inode)
         self.assertGreater(backup.name, begun, "it has the data of the stop")
-        self.assertEqual({path.name: path.read_text() for path in (backup / "state.db").iterdir()},
-                         {"000002.ldb": "early", "000003.log": "late"})
+        self.assertEqual(
+            {path.name: path.read_text() for path in (backup / "state.db").iterdir()},
+            {"000002.ldb": "early", "000003.log": "late"},
+        )
 
     def test_the_disks_warning_names_what_frees_it(self) -> None:
         host = LargeHost(Shape())

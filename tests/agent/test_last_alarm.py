@@ -1,7 +1,9 @@
-"""Tests `stagger reboot --now`, a restart on a halted chain, and what the agent says when it cannot see (coord/alarm.h, node/agent/restart.h).
+"""Tests `stagger reboot --now`, a restart on a halted chain, and what the agent says when it cannot
+see (coord/alarm.h, node/agent/restart.h).
 
-    pytest tests/agent/test_last_alarm.py
+pytest tests/agent/test_last_alarm.py
 """
+
 import json
 import subprocess
 
@@ -35,7 +37,10 @@ class Restart(Case):
         self.assertRegex(said, r"(?s)the validator misses the blocks.*signing again")
         self.assertNotIn(self.net.pid(0), (0, pid))
         status = agent.status()
-        self.assertEqual((status["runtime"]["installed"], status["runtime"]["target"], status["errand"]), ("genesis", "v9", "reboot"))
+        self.assertEqual(
+            (status["runtime"]["installed"], status["runtime"]["target"], status["errand"]),
+            ("genesis", "v9", "reboot"),
+        )
 
     def test_now_overrules_the_group_and_says_so(self):
         self.start_devnet("cosmos")
@@ -59,17 +64,28 @@ class Restart(Case):
         self.start_devnet("cosmos", 4, 0)
         lower = self.net.home / "lower.json"
         lower.write_text(json.dumps({"height": "1", "round": 0, "step": 3}))
-        agent = self.world.ready(0, self.world.in_its_hands(0, hooks__post_stop=f"cp {lower} {self.net.home_of(0) / state}"))
+        agent = self.world.ready(
+            0,
+            self.world.in_its_hands(
+                0, hooks__post_stop=f"cp {lower} {self.net.home_of(0) / state}"
+            ),
+        )
         agent.until(lambda status: status["head"] > 30, "the agent has seen the signing state")
         self.expect(agent, 0, "", "reboot", "--now")
-        agent.until(lambda status: any("signing state" in text for text in status["warnings"]), "the gate keeps the node down")
+        agent.until(
+            lambda status: any("signing state" in text for text in status["warnings"]),
+            "the gate keeps the node down",
+        )
         self.assertFalse(self.net.pid(0))
 
     def test_a_halt_that_one_peer_shows_is_not_proven_and_allows_a_restart(self):
         agent = self.start_validator(chain__others=None)
         for node in (1, 2):
             self.net.node("kill", node)
-        status = agent.until(lambda status: any("cannot tell" in text for text in status["warnings"]), "it cannot tell")
+        status = agent.until(
+            lambda status: any("cannot tell" in text for text in status["warnings"]),
+            "it cannot tell",
+        )
         self.assertEqual(status["node"]["peers"], 1)
         self.assertNotIn("the chain makes no new blocks", status["state_sentence"])
         pid = self.net.pid(0)
@@ -82,10 +98,18 @@ class Unreadable(Case):
         self.start_devnet("cosmos", 4, 0)
         for node in (1, 2):
             self.net.node("kill", node)
-        node = self.enterContext(Proxy(self.net.urls[0], {"consensus_state": lambda *_: {"round_state": 7}}))
+        node = self.enterContext(
+            Proxy(self.net.urls[0], {"consensus_state": lambda *_: {"round_state": 7}})
+        )
 
         def ask():
-            done = subprocess.run([STAGGER, "upgrade", "status", "--json", "--chain", "cosmos", "--node", node.here], env=CLEAN,
-                                  stdout=subprocess.PIPE, text=True, check=False)
+            done = subprocess.run(
+                [STAGGER, "upgrade", "status", "--json", "--chain", "cosmos", "--node", node.here],
+                env=CLEAN,
+                stdout=subprocess.PIPE,
+                text=True,
+                check=False,
+            )
             return json.loads(done.stdout).get("votes_error")
+
         poll(ask, "it says that it cannot read the votes", again_s=2)

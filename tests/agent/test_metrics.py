@@ -1,6 +1,8 @@
-"""Tests the monitoring interfaces of a running agent: /metrics in both formats, the alert rules and dashboard that use it, and
-`stagger status --check`. If promtool (Debian's package prometheus) is installed, it checks them too.
+"""Tests the monitoring interfaces of a running agent: /metrics in both formats, the alert rules and
+dashboard that use it, and `stagger status --check`. If promtool (Debian's package prometheus) is
+installed, it checks them too.
 """
+
 from __future__ import annotations
 
 import json
@@ -23,10 +25,21 @@ from tests.support.net import (
 RULES, BOARD = SOURCE / "node/monitoring/alerts.yml", SOURCE / "node/monitoring/grafana.json"
 OPEN = "application/openmetrics-text;version=1.0.0,text/plain;version=0.0.4;q=0.5,*/*;q=0.1"
 NAME = re.compile(r"\b(?:stagger|process)_[a-z_]+\b")
-UPGRADE = {"stagger_upgrade_timestamp_seconds", "stagger_upgrade_ready_power", "stagger_upgrade_needed_power", "stagger_upgrade_enrolled_power"}
+UPGRADE = {
+    "stagger_upgrade_timestamp_seconds",
+    "stagger_upgrade_ready_power",
+    "stagger_upgrade_needed_power",
+    "stagger_upgrade_enrolled_power",
+}
 # These exist only around a halt; test_roll_call_agent.py reads them there.
-HALT = {"stagger_upgrade_power", "stagger_upgrade_not_ready_power", "stagger_roll_call_back_power", "stagger_roll_call_needed_power",
-        "stagger_roll_call_missing_power", "stagger_roll_call_own_vote"}
+HALT = {
+    "stagger_upgrade_power",
+    "stagger_upgrade_not_ready_power",
+    "stagger_roll_call_back_power",
+    "stagger_roll_call_needed_power",
+    "stagger_roll_call_missing_power",
+    "stagger_roll_call_own_vote",
+}
 BY_POWER = {"stagger_live_power", "stagger_floor_power"}  # these exist only where powers differ
 OK, WARNING, CRITICAL, UNKNOWN = range(4)
 
@@ -42,7 +55,9 @@ def setUpModule() -> None:
     net.__enter__()
     agent = Agent(net, 0, {"web.listen": f"127.0.0.1:{port}"})
     agent.start()
-    agent.until(lambda status: status["stage"] == "running" and status.get("draw"), "it follows the chain")
+    agent.until(
+        lambda status: status["stage"] == "running" and status.get("draw"), "it follows the chain"
+    )
 
 
 def tearDownModule() -> None:
@@ -59,8 +74,14 @@ def fetch_metrics(accept: str = "*/*") -> tuple[str, str]:
 
 def run_status_check(*words: str) -> tuple[int, str]:
     """Returns the exit status and the output of `stagger status --check`."""
-    done = subprocess.run([STAGGER, "status", "--check", "--config", str(agent.conf), *words], capture_output=True, text=True,
-                          env=CLEAN, timeout=PATIENCE_S, check=False)
+    done = subprocess.run(
+        [STAGGER, "status", "--check", "--config", str(agent.conf), *words],
+        capture_output=True,
+        text=True,
+        env=CLEAN,
+        timeout=PATIENCE_S,
+        check=False,
+    )
     return done.returncode, done.stdout
 
 
@@ -68,18 +89,23 @@ def run_promtool(*words: str, text: str | None = None) -> None:
     """Asserts that promtool succeeds with these arguments. Does nothing if it is not installed."""
     tool = shutil.which("promtool")
     if tool:
-        done = subprocess.run([tool, *words], input=text, capture_output=True, text=True, check=False)
+        done = subprocess.run(
+            [tool, *words], input=text, capture_output=True, text=True, check=False
+        )
         assert done.returncode == 0, done.stdout + done.stderr
 
 
 class Metrics(unittest.TestCase):
     def test_text(self) -> None:
-        poll(lambda: "\nstagger_live_validators 4\n" in fetch_metrics()[1], "all are live")  # a slow machine misses a block
+        # a slow machine misses a block
+        poll(lambda: "\nstagger_live_validators 4\n" in fetch_metrics()[1], "all are live")
         kind, text = fetch_metrics()
         self.assertEqual(kind, "text/plain; version=0.0.4; charset=utf-8")
         self.assertRegex(text, r'(?m)^stagger_chain_info\{chain_id="[^"]+"\} 1$')
         for line in text.splitlines():
-            self.assertRegex(line, r'^(# (HELP|TYPE) [a-z_]+ [^"\\]+|[a-z_]+(\{[a-z_]+="[^"]*"\})? -?[0-9.]+)$')
+            self.assertRegex(
+                line, r'^(# (HELP|TYPE) [a-z_]+ [^"\\]+|[a-z_]+(\{[a-z_]+="[^"]*"\})? -?[0-9.]+)$'
+            )
         run_promtool("check", "metrics", text=text)
 
     def test_open_metrics(self) -> None:
@@ -88,7 +114,9 @@ class Metrics(unittest.TestCase):
         self.assertTrue(text.endswith("\n# EOF\n"))
         self.assertIn("# TYPE stagger_chain info\n", text)
         self.assertIn("# TYPE process_cpu_seconds counter\nprocess_cpu_seconds_total ", text)
-        self.assertEqual(fetch_metrics("application/openmetrics-text;q=0.1, text/plain")[0][:10], "text/plain")
+        self.assertEqual(
+            fetch_metrics("application/openmetrics-text;q=0.1, text/plain")[0][:10], "text/plain"
+        )
 
     def test_what_is_made_of_them(self) -> None:
         """Every metric in the rules and the dashboard is one that an agent exports."""
@@ -113,13 +141,22 @@ class Check(unittest.TestCase):
         agent.talk("unpause", wait=True)
         net.node("stop", 0)
         try:
-            poll(lambda: run_status_check()[0] == CRITICAL, "a node that is down without a turn is a matter for the night")
+            poll(
+                lambda: run_status_check()[0] == CRITICAL,
+                "a node that is down without a turn is a matter for the night",
+            )
         finally:
             net.node("start", 0)
         poll(lambda: run_status_check()[0] == OK, "all is well again")
 
     def test_no_agent(self) -> None:
-        done = subprocess.run([STAGGER, "status", "--check", "--dir", "/nowhere"], capture_output=True, text=True, env=CLEAN,
-                              timeout=PATIENCE_S, check=False)
+        done = subprocess.run(
+            [STAGGER, "status", "--check", "--dir", "/nowhere"],
+            capture_output=True,
+            text=True,
+            env=CLEAN,
+            timeout=PATIENCE_S,
+            check=False,
+        )
         self.assertEqual(done.returncode, UNKNOWN, done)
         self.assertTrue(done.stdout.startswith("UNKNOWN: "), done)

@@ -1,7 +1,10 @@
-"""Tests that an agent notifies its operator exactly once, even if the agent restarts or a receiver fails.
+"""Tests that an agent notifies its operator exactly once, even if the agent restarts or a receiver
+fails.
 
-A devnet of four with one agent, paused by hand for longer than meant; the services of notify_services.py.
+A devnet of four with one agent, paused by hand for longer than meant; the services of
+notify_services.py.
 """
+
 import json
 import signal
 import subprocess
@@ -14,13 +17,15 @@ from tests.support.notify_services import Services
 
 QUICK = ("--block-time", "300ms", "--timeout-propose", "300ms", "--min-validators", "2")
 PORT = 24300
-REASON = "<!channel> *disk* `rm` @everyone & \"co\" [x](http://y)"
+REASON = '<!channel> *disk* `rm` @everyone & "co" [x](http://y)'
 
 
 class Notify(unittest.TestCase):
     @classmethod
     def setUpClass(cls) -> None:
-        cls.net = cls.enterClassContext(Devnet("kira", 4, *QUICK, "--proposal-time", "90s", "--base-port", str(PORT)))
+        cls.net = cls.enterClassContext(
+            Devnet("kira", 4, *QUICK, "--proposal-time", "90s", "--base-port", str(PORT))
+        )
         cls.net.wait_height(4)
 
     def setUp(self) -> None:
@@ -31,7 +36,9 @@ class Notify(unittest.TestCase):
 
     def paused(self) -> None:
         """Pauses the validator with an expected time of one second, so that it is soon overdue."""
-        status, said = self.agent.command("pause", "--reason", REASON, "--expected", "1s", "--wait", "--timeout", "60s")
+        status, said = self.agent.command(
+            "pause", "--reason", REASON, "--expected", "1s", "--wait", "--timeout", "60s"
+        )
         self.assertEqual(status, 0, said)
 
     def back(self) -> None:
@@ -41,19 +48,26 @@ class Notify(unittest.TestCase):
         self.assertEqual(status, 0, said)
 
     def told(self, name: str, count: int, what: str) -> list[str]:
-        """Waits until the service `name` has accepted `count` messages, and returns them. `what` is for the failure's text."""
+        """Waits until the service `name` has accepted `count` messages, and returns them. `what` is
+        for the failure's text."""
+
         def get_messages_if_enough() -> list[str] | None:
             taken = self.services.taken(name)
             return taken if len(taken) >= count else None
+
         return self.agent.asked(get_messages_if_enough, f"{name} is told {what}")
 
     def waits(self, count: int) -> None:
         """Waits until the agent's file has exactly `count` undelivered messages."""
         path = self.agent.dir / "messages"
-        poll(lambda: path.exists() and path.read_text().count('"due"') == count, f"{count} messages wait")
+        poll(
+            lambda: path.exists() and path.read_text().count('"due"') == count,
+            f"{count} messages wait",
+        )
 
     def test_away_is_told_once(self) -> None:
-        """Each service gets one message when the validator is overdue and one when it returns, across two restarts."""
+        """Each service gets one message when the validator is overdue and one when it returns,
+        across two restarts."""
         self.paused()
         for name in ("webhook", "slack", "discord", "matrix", "telegram", "pagerduty"):
             (line,) = self.told(name, 1, "that it is away")
@@ -75,21 +89,44 @@ class Notify(unittest.TestCase):
         self.assertEqual(began["dedup_key"], over["dedup_key"])
 
     def test_vote(self) -> None:
-        """A plan without this validator's YES is reported until it votes. The rules exclude Slack."""
+        """A plan without this validator's YES is reported until it votes. The rules exclude
+        Slack."""
         self.agent.stop()
         self.agent.env["STAGGER_NOTIFY_RULES"] = "all: webhook, vote: webhook pagerduty"
         self.agent.start()
         self.agent.runs()
         chain, later = self.net.public["chain_id"], str(int(time.time()) + 3000)
-        for words in (("submit-upgrade", "--name", "v*2*", "--upgrade-time", later, "--instate", "--old-chain-id", chain,
-                       "--new-chain-id", chain, "--title", "*Why* now", "--memo", "by <all>"), ("vote", "--proposal", "1", "--option", "yes")):
+        for words in (
+            (
+                "submit-upgrade",
+                "--name",
+                "v*2*",
+                "--upgrade-time",
+                later,
+                "--instate",
+                "--old-chain-id",
+                chain,
+                "--new-chain-id",
+                chain,
+                "--title",
+                "*Why* now",
+                "--memo",
+                "by <all>",
+            ),
+            ("vote", "--proposal", "1", "--option", "yes"),
+        ):
             status, said = self.agent.command("tx", *words, "--wait")
             self.assertEqual(status, 0, said)
             (line, *_) = self.told("webhook", 1, "that its vote is missing")
             self.assertIn("`stagger tx vote --proposal 1 --option yes`", line)
             self.assertIn("title: *Why* now; memo: by <all>", line)
-        self.assertIn("its vote is not needed any more", self.told("webhook", 2, "that it has voted")[1])
-        for words in (("cancel-upgrade", "--name", "v*2*", "--description", "too early"), ("vote", "--proposal", "2", "--option", "no")):
+        self.assertIn(
+            "its vote is not needed any more", self.told("webhook", 2, "that it has voted")[1]
+        )
+        for words in (
+            ("cancel-upgrade", "--name", "v*2*", "--description", "too early"),
+            ("vote", "--proposal", "2", "--option", "no"),
+        ):
             status, said = self.agent.command("tx", *words, "--wait")
             self.assertEqual(status, 0, said)
             line = self.told("webhook", 3, "that somebody wants to call it off")[2]
@@ -99,12 +136,22 @@ class Notify(unittest.TestCase):
         self.assertEqual(self.services.taken("slack"), [])
 
     def test_receivers_that_are_away(self) -> None:
-        """Receivers refuse or hang, and the agent is killed. All get the message in the end; one that might already have it gets
-        it again only if it removes duplicates by id."""
-        self.services.fail.update(slack=(503, "later", {}), discord=None, pagerduty=None, telegram=(302, "", {"Location": "/"}))
+        """Receivers refuse or hang, and the agent is killed. All get the message in the end; one
+        that might already have it gets it again only if it removes duplicates by id."""
+        self.services.fail.update(
+            slack=(503, "later", {}),
+            discord=None,
+            pagerduty=None,
+            telegram=(302, "", {"Location": "/"}),
+        )
         self.paused()
         self.told("webhook", 1, "that it is away")
-        poll(lambda: all(self.services.asked[name] for name in ("slack", "discord", "pagerduty", "telegram")), "all were asked")
+        poll(
+            lambda: all(
+                self.services.asked[name] for name in ("slack", "discord", "pagerduty", "telegram")
+            ),
+            "all were asked",
+        )
         self.agent.says("notify.telegram", "a redirect, which is not followed")
         self.waits(1)
         self.agent.kill()
@@ -114,13 +161,23 @@ class Notify(unittest.TestCase):
         for name in ("slack", "telegram", "pagerduty"):
             self.told(name, 1, "that it is away, later")
         self.back()
-        for name, count in {"webhook": 2, "slack": 2, "telegram": 2, "pagerduty": 2, "discord": 1}.items():
+        for name, count in {
+            "webhook": 2,
+            "slack": 2,
+            "telegram": 2,
+            "pagerduty": 2,
+            "discord": 1,
+        }.items():
             self.assertEqual(len(self.told(name, count, "that it is back")), count)
 
     def test_refused_for_its_address(self) -> None:
-        """A wrong key also causes status 400, so messages wait until that is fixed. A message counts as refused only if the
-        receiver accepts the next one."""
-        self.services.fail["telegram"] = (400, json.dumps({"description": "Bad Request: chat not found"}), {})
+        """A wrong key also causes status 400, so messages wait until that is fixed. A message
+        counts as refused only if the receiver accepts the next one."""
+        self.services.fail["telegram"] = (
+            400,
+            json.dumps({"description": "Bad Request: chat not found"}),
+            {},
+        )
         self.services.poison["webhook"] = '"begins"'
         self.paused()
         self.agent.says("notify.telegram", "accepts no message", "chat not found")
@@ -134,17 +191,25 @@ class Notify(unittest.TestCase):
         self.told("telegram", 2, "both, later")
 
     def test_leading_ends_while_an_answer_is_due(self) -> None:
-        """`upgrade run` has no upgrade and waits briefly for a receiver's answer. The agent's state must stay complete for
-        queries during that time."""
+        """`upgrade run` has no upgrade and waits briefly for a receiver's answer. The agent's state
+        must stay complete for queries during that time."""
         self.services.fail["pagerduty"] = None
         self.paused()
         poll(lambda: self.services.asked["pagerduty"], "it was asked")
         self.agent.kill()
         asked = self.services.asked["pagerduty"]
-        nothing = {f"STAGGER_COMMAND_{step}": "true" for step in ("STOP", "START", "REINIT", "RESTORE")}
-        done = subprocess.run([STAGGER, "upgrade", "run", "--config", str(self.agent.conf), "--runtime", "command"],
-                              env={**CLEAN, **self.agent.env, **nothing}, cwd=self.agent.place, capture_output=True, text=True,
-                              timeout=60, check=False)
+        nothing = {
+            f"STAGGER_COMMAND_{step}": "true" for step in ("STOP", "START", "REINIT", "RESTORE")
+        }
+        done = subprocess.run(
+            [STAGGER, "upgrade", "run", "--config", str(self.agent.conf), "--runtime", "command"],
+            env={**CLEAN, **self.agent.env, **nothing},
+            cwd=self.agent.place,
+            capture_output=True,
+            text=True,
+            timeout=60,
+            check=False,
+        )
         self.assertEqual(done.returncode, 2, done.stdout + done.stderr)
         self.assertIn("No upgrade is scheduled", done.stdout)
         self.assertNotIn("stagger upgrade run:", done.stderr)

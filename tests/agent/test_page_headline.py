@@ -1,8 +1,10 @@
-"""Tests the headline of an agent's page in a browser, on a devnet whose nodes are killed and restarted. It must agree with what
-the chain itself reports about signatures and blocks, and with the headline of `status`.
+"""Tests the headline of an agent's page in a browser, on a devnet whose nodes are killed and
+restarted. It must agree with what the chain itself reports about signatures and blocks, and with
+the headline of `status`.
 
 Pictures are left in $PAGE_PICTURES, if that names a folder. Without a Chromium this is skipped.
 """
+
 from __future__ import annotations
 
 import json
@@ -20,14 +22,26 @@ WAIT_S = 120
 
 class Headline(unittest.TestCase):
     def setUp(self) -> None:
-        self.net = self.enterContext(Devnet("kira", 4, "--block-time", "500ms", "--timeout-propose", "500ms"))
+        self.net = self.enterContext(
+            Devnet("kira", 4, "--block-time", "500ms", "--timeout-propose", "500ms")
+        )
         port = claim_ports()
         self.conf = self.net.home / "agent.conf"
-        self.conf.write_text((self.net.dir / "agents" / "0.conf").read_text()
-                             + f"[agent]\ndir = {self.net.home / 'agent'}\n[gossip]\noff = yes\n[limits]\nretry = 1s\n"
-                               f"[web]\nlisten = 127.0.0.1:{port}\n")
+        self.conf.write_text(
+            (self.net.dir / "agents" / "0.conf").read_text()
+            + (
+                f"[agent]\ndir = {self.net.home / 'agent'}\n[gossip]\noff = yes\n[limits]\n"
+                "retry = 1s\n"
+                f"[web]\nlisten = 127.0.0.1:{port}\n"
+            )
+        )
         log = self.enterContext((self.net.home / "agent.log").open("wb"))
-        self.agent = subprocess.Popen([STAGGER, "run", "--config", self.conf], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        self.agent = subprocess.Popen(
+            [STAGGER, "run", "--config", self.conf],
+            stdin=subprocess.DEVNULL,
+            stdout=log,
+            stderr=log,
+        )
         self.addCleanup(self.end)
         poll(lambda: self.status(), "the agent answers", WAIT_S)
         self.browser = self.enterContext(Browser())
@@ -38,8 +52,14 @@ class Headline(unittest.TestCase):
         self.agent.wait()
 
     def status(self) -> dict:
-        done = subprocess.run([STAGGER, "status", "--json", "--config", self.conf], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                              stderr=subprocess.DEVNULL, text=True, check=False)
+        done = subprocess.run(
+            [STAGGER, "status", "--json", "--config", self.conf],
+            stdin=subprocess.DEVNULL,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.DEVNULL,
+            text=True,
+            check=False,
+        )
         return json.loads(done.stdout) if done.returncode == 0 else {}
 
     def signs(self) -> bool:
@@ -48,12 +68,17 @@ class Headline(unittest.TestCase):
         return any(one["validator_address"] == self.net.address(0) for one in commit["signatures"])
 
     def reads(self, headline: str, picture: str) -> str:
-        """Waits until the page's headline matches the pattern and `status` agrees, and returns it. `picture` names the
-        screenshot."""
+        """Waits until the page's headline matches the pattern and `status` agrees, and returns it.
+        `picture` names the screenshot."""
         shown = "(document.querySelector('#verdict')?.textContent ?? '')"
         found = self.browser.until(f"{shown}.match({json.dumps(headline)}) && {shown}")
-        bare = re.sub("^validator-0(?:'s| is) ", "", found).lower()  # only the page names the validator
-        poll(lambda: self.status().get("headline", "").lower().endswith(bare), f"status says: {bare}", WAIT_S)
+        # only the page names the validator
+        bare = re.sub("^validator-0(?:'s| is) ", "", found).lower()
+        poll(
+            lambda: self.status().get("headline", "").lower().endswith(bare),
+            f"status says: {bare}",
+            WAIT_S,
+        )
         if os.environ.get("PAGE_PICTURES"):
             self.browser.picture(Path(os.environ["PAGE_PICTURES"]) / f"{picture}.png", 390)
         return found

@@ -1,7 +1,9 @@
-"""Tests that a pause which is sent while the chain has stopped takes effect when it continues, although every node has lost it.
+"""Tests that a pause which is sent while the chain has stopped takes effect when it continues,
+although every node has lost it.
 
-    pytest tests/agent/test_pause_in_halt.py
+pytest tests/agent/test_pause_in_halt.py
 """
+
 import unittest
 
 from tests.support.agent_case import Agent
@@ -23,7 +25,10 @@ class PauseInHalt(unittest.TestCase):
             net.node("kill", number)
         status, said = agent.command("pause", "--force", "--reason", "a disk")
         self.assertEqual(status, 0, said)
-        poll(lambda: int(ask(net.urls[0], "num_unconfirmed_txs")["n_txs"]) > 0, "the pause waits in the mempool")
+        poll(
+            lambda: int(ask(net.urls[0], "num_unconfirmed_txs")["n_txs"]) > 0,
+            "the pause waits in the mempool",
+        )
         if restarts_agent:
             agent.kill()
         for number in (0, 1, 2):
@@ -32,7 +37,10 @@ class PauseInHalt(unittest.TestCase):
             net.node("start", number)
         if restarts_agent:
             agent.start()
-        agent.until(lambda status: status.get("state") == "OFFLINE" and not status.get("in_set", True), "it is out of the set")
+        agent.until(
+            lambda status: status.get("state") == "OFFLINE" and not status.get("in_set", True),
+            "it is out of the set",
+        )
 
     def test_kira(self):
         self.play("kira")

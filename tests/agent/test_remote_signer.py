@@ -1,4 +1,5 @@
 """Tests that a trial ends although the node's exits for a missing remote signer are not counted."""
+
 from __future__ import annotations
 
 import unittest
@@ -23,6 +24,7 @@ class WithoutQuorum(unittest.TestCase):
         def connect_signer() -> None:
             with log.open("a") as file:
                 file.write("9:02AM INF SignerListener: Connected module=privval\n")
+
         world.wait_for("hangs", 90)
         connect_signer()
         net.next_blocks(50, 1)
@@ -34,29 +36,67 @@ class WithoutQuorum(unittest.TestCase):
 
 class AwayForGood(unittest.TestCase):
     def patch_without_signer(self, window: int, limit: str, reason: str) -> None:
-        """Installs a version at whose start the signer goes away, and expects a rollback for that reason."""
-        net = self.enterContext(Devnet("cosmos", 4, "--block-time", "1s", "--timeout-propose", "300ms", "--signed-blocks-window", str(window)))
+        """Installs a version at whose start the signer goes away, and expects a rollback for that
+        reason."""
+        net = self.enterContext(
+            Devnet(
+                "cosmos",
+                4,
+                "--block-time",
+                "1s",
+                "--timeout-propose",
+                "300ms",
+                "--signed-blocks-window",
+                str(window),
+            )
+        )
         home = net.home_of(0)
         for folder in ("genesis", "upgrades/v2"):
             program = home / "cosmovisor" / folder / "bin" / "node"
             program.parent.mkdir(parents=True)
             net.hand("program", str(program))
-        program.write_text(program.read_text().replace("\nexec ", f'\n[ "$1" != start ] || touch {home}/signer-away\nexec ', 1))
+        program.write_text(
+            program.read_text().replace(
+                "\nexec ", f'\n[ "$1" != start ] || touch {home}/signer-away\nexec ', 1
+            )
+        )
         config = home / "config/config.toml"
         config.write_text(f'priv_validator_laddr = "unix://{home}/kms"\n{config.read_text()}')
         net.node("stop", 0)
-        agent = self.enterContext(Agent(net, 0, {
-            "charter.block_time": None, "account.key_file": None, "runtime.driver": "process", "runtime.signs_on": "yes", "process.home": home,
-            "process.name": "node", "process.args": f"start --home {home}", "process.on_stop": "stop", "limits.trial": limit}))
+        agent = self.enterContext(
+            Agent(
+                net,
+                0,
+                {
+                    "charter.block_time": None,
+                    "account.key_file": None,
+                    "runtime.driver": "process",
+                    "runtime.signs_on": "yes",
+                    "process.home": home,
+                    "process.name": "node",
+                    "process.args": f"start --home {home}",
+                    "process.on_stop": "stop",
+                    "limits.trial": limit,
+                },
+            )
+        )
         agent.start().until(lambda status: status.get("signing"), "it signs")
         net.next_blocks(10)  # only a node that has worked gives the trial a budget
         agent.command("reboot", "--to", "v2")
         agent.until(lambda status: status["runtime"]["installed"] == "v2", "the patch is installed")
-        agent.until(lambda status: status["runtime"]["installed"] == "genesis", "the patch is undone")
+        agent.until(
+            lambda status: status["runtime"]["installed"] == "genesis", "the patch is undone"
+        )
         self.assertGreater(agent.log().count("node ended with status 1"), ATTEMPTS)
         (home / "signer-away").unlink()
-        status = agent.until(lambda status: status.get("signing") and status["state"] == "DONE", "the previous version signs")
-        self.assertIn(f"its remote signer was away {reason}", " ".join(concern["text"] for concern in status["concerns"]))
+        status = agent.until(
+            lambda status: status.get("signing") and status["state"] == "DONE",
+            "the previous version signs",
+        )
+        self.assertIn(
+            f"its remote signer was away {reason}",
+            " ".join(concern["text"] for concern in status["concerns"]),
+        )
         agent.stop()
 
     def test_the_limit_ends_the_trial(self) -> None:

@@ -1,4 +1,6 @@
-"""No reply takes the agent above 100 MB, and it follows a chain whose true replies are large. tests/bench/replies.py has the cases."""
+"""No reply takes the agent above 100 MB, and it follows a chain whose true replies are large.
+tests/bench/replies.py has the cases."""
+
 from tests.bench.replies import MOST_MB, measure_cases
 
 

@@ -1,7 +1,10 @@
-"""Tests an agent's roll call on a DCL devnet, in `status`, the metrics and the live page, and who is ready before the height.
+"""Tests an agent's roll call on a DCL devnet, in `status`, the metrics and the live page, and who
+is ready before the height.
 
-The page is checked if there is a Chromium. Pictures are left in $PAGE_PICTURES, if that names a folder.
+The page is checked if there is a Chromium. Pictures are left in $PAGE_PICTURES, if that names a
+folder.
 """
+
 from __future__ import annotations
 
 import json
@@ -32,16 +35,42 @@ class Night(unittest.TestCase):
         self.browser = self.enterContext(Browser()) if find_chromium() else None
 
     def add_agent(self, number: int, seeds: list[str], *versions: str, **settings: Any) -> Agent:
-        """Returns an agent, not yet started, that runs its node and has these versions. Its entry is added to `seeds`."""
+        """Returns an agent, not yet started, that runs its node and has these versions. Its entry
+        is added to `seeds`."""
         home, listen = self.net.home_of(number), f"tcp://127.0.0.1:{self.port + 1 + number}"
-        for folder, version in (("genesis", OLD), *((f"upgrades/{NAME}", version) for version in versions)):
+        for folder, version in (
+            ("genesis", OLD),
+            *((f"upgrades/{NAME}", version) for version in versions),
+        ):
             self.install_binary(number, folder, version)
-        agent: Agent = self.enterContext(Agent(self.net, number, {
-            "runtime.driver": "process", "process.home": home, "process.name": "node", "process.args": f"start --home {home}",
-            "process.restart": "200ms", "process.backups": "0", "gossip.off": None, "gossip.listen": listen, "gossip.advertise": listen,
-            "gossip.seeds": "\n    ".join(seeds) or None, **{name.replace("__", "."): value for name, value in settings.items()}}))
-        seeds.append(subprocess.run([STAGGER, "gossip-key", "--config", agent.conf], capture_output=True, text=True, env=CLEAN,
-                                    check=True).stdout.strip())
+        agent: Agent = self.enterContext(
+            Agent(
+                self.net,
+                number,
+                {
+                    "runtime.driver": "process",
+                    "process.home": home,
+                    "process.name": "node",
+                    "process.args": f"start --home {home}",
+                    "process.restart": "200ms",
+                    "process.backups": "0",
+                    "gossip.off": None,
+                    "gossip.listen": listen,
+                    "gossip.advertise": listen,
+                    "gossip.seeds": "\n    ".join(seeds) or None,
+                    **{name.replace("__", "."): value for name, value in settings.items()},
+                },
+            )
+        )
+        seeds.append(
+            subprocess.run(
+                [STAGGER, "gossip-key", "--config", agent.conf],
+                capture_output=True,
+                text=True,
+                env=CLEAN,
+                check=True,
+            ).stdout.strip()
+        )
         return agent
 
     def install_binary(self, number: int, folder: str, version: str) -> None:
@@ -50,14 +79,20 @@ class Night(unittest.TestCase):
         self.net.hand("program", str(path), "--software", version)
 
     def read_page(self, selector: str, pattern: str, picture: str) -> str:
-        """Waits until the element's text matches, and returns all visible text. Nothing may be wider than a phone."""
+        """Waits until the element's text matches, and returns all visible text. Nothing may be
+        wider than a phone."""
         if not self.browser:
             return ""
-        self.browser.until(f"!!document.querySelector({json.dumps(selector)})?.innerText.match({json.dumps(pattern)})")
+        self.browser.until(
+            f"!!document.querySelector({json.dumps(selector)})?.innerText.match("
+            f"{json.dumps(pattern)})"
+        )
         self.browser.shape(390)
         self.assertLessEqual(self.browser.evaluate("document.documentElement.scrollWidth"), 390)
         for width in (390, 1280) if os.environ.get("PAGE_PICTURES") else ():
-            self.browser.picture(Path(os.environ["PAGE_PICTURES"]) / f"{picture}-{width}.png", width)
+            self.browser.picture(
+                Path(os.environ["PAGE_PICTURES"]) / f"{picture}-{width}.png", width
+            )
         self.assertEqual(self.browser.complaints, [])
         return str(self.browser.evaluate("document.body.innerText"))
 
@@ -67,26 +102,50 @@ class Night(unittest.TestCase):
             self.browser.open(f"{url}/")
 
     def read_metrics(self) -> dict[str, str]:
-        return dict(line.rsplit(" ", 1) for line in fetch(f"{self.web}/metrics")[1].splitlines() if not line.startswith("#"))
+        return dict(
+            line.rsplit(" ", 1)
+            for line in fetch(f"{self.web}/metrics")[1].splitlines()
+            if not line.startswith("#")
+        )
 
     def schedule_upgrade(self) -> int:
         height: int = self.net.height(3) + AHEAD_BLOCKS
         for number, what in ((1, "submit"), (2, "approve")):
             account = Account(self.net, number)
-            self.assertEqual(account.run(upgrade(account, what, NAME, height), node=3)["tx_result"]["code"], 0)
+            self.assertEqual(
+                account.run(upgrade(account, what, NAME, height), node=3)["tx_result"]["code"], 0
+            )
         return height
 
     def check_readiness(self, agent: Agent) -> None:
         """Validator 0 is ready, 1 lacks the binary, and the other two have no agent."""
+
         def get_sums(status: Status) -> list[int | None]:
             sums = (status["upgrade"] or {}).get("readiness", {})
             return [sums.get(key) for key in ("ready", "not_ready", "unknown")]
-        status = agent.until(lambda status: get_sums(status) == [10, 10, 20], "it has the three sums")
-        self.assertEqual([who["moniker"] for who in status["upgrade"]["readiness"]["not_ready_validators"]], ["validator-1"])
-        self.assertEqual([(one["count"], one["ours"]) for one in status["upgrade"]["programs"]], [(1, True)])
-        self.assertRegex(agent.command("upgrade", "status")[1], r"25 % is not, and 50 % is unknown.*\n  not ready +25 %  validator-1 ")
+
+        status = agent.until(
+            lambda status: get_sums(status) == [10, 10, 20], "it has the three sums"
+        )
+        self.assertEqual(
+            [who["moniker"] for who in status["upgrade"]["readiness"]["not_ready_validators"]],
+            ["validator-1"],
+        )
+        self.assertEqual(
+            [(one["count"], one["ours"]) for one in status["upgrade"]["programs"]], [(1, True)]
+        )
+        self.assertRegex(
+            agent.command("upgrade", "status")[1],
+            r"25 % is not, and 50 % is unknown.*\n  not ready +25 %  validator-1 ",
+        )
         metrics = self.read_metrics()
-        self.assertEqual([metrics[f"stagger_upgrade_{name}_power"] for name in ("ready", "not_ready", "unknown")], ["10", "10", "20"])
+        self.assertEqual(
+            [
+                metrics[f"stagger_upgrade_{name}_power"]
+                for name in ("ready", "not_ready", "unknown")
+            ],
+            ["10", "10", "20"],
+        )
         self.assertEqual(metrics["stagger_upgrade_power"], "40")
         self.read_page("#steps", r"not ready\s+25 %\s+validator-1", "before")
 
@@ -104,31 +163,61 @@ class Night(unittest.TestCase):
         self.open_page(self.web)
         self.check_readiness(agent)
 
-        unready.until(lambda status: get_state(status) == "not_executed", "a node without the new version says so")
-        status = agent.until(lambda status: len(list_missing(status) or ()) == 3, "three are missing")
-        self.assertEqual((status["roll_call"]["height"], status["roll_call"]["own_vote"]), (height + 1, True))
+        unready.until(
+            lambda status: get_state(status) == "not_executed",
+            "a node without the new version says so",
+        )
+        status = agent.until(
+            lambda status: len(list_missing(status) or ()) == 3, "three are missing"
+        )
+        self.assertEqual(
+            (status["roll_call"]["height"], status["roll_call"]["own_vote"]), (height + 1, True)
+        )
         self.install_binary(1, f"upgrades/{NAME}", NEW)
-        status = agent.until(lambda status: set(list_missing(status) or ()) == {"validator-2", "validator-3"}, "two are missing")
+        status = agent.until(
+            lambda status: set(list_missing(status) or ()) == {"validator-2", "validator-3"},
+            "two are missing",
+        )
         self.assertEqual(status["headline"], f"upgrade {NAME} waits for more validators")
         text = agent.command("status")[1]
-        self.assertRegex(text, r"roll call  50 % of the voting power is back \(20 of 40\); 17.5 % \(7\) is lacking")
+        self.assertRegex(
+            text,
+            r"roll call  50 % of the voting power is back \(20 of 40\); 17.5 % \(7\) is lacking",
+        )
         metrics = self.read_metrics()
-        self.assertEqual([metrics[f"stagger_roll_call_{name}_power"] for name in ("back", "needed", "lacking")], ["20", "27", "7"])
+        self.assertEqual(
+            [metrics[f"stagger_roll_call_{name}_power"] for name in ("back", "needed", "lacking")],
+            ["20", "27", "7"],
+        )
         self.assertEqual(metrics["stagger_roll_call_own_vote"], "1")
-        self.assertEqual(metrics[f'stagger_roll_call_missing_power{{moniker="validator-2",address="{self.net.address(2)}"}}'], "10")
+        self.assertEqual(
+            metrics[
+                (
+                    'stagger_roll_call_missing_power{moniker="validator-2",'
+                    f'address="{self.net.address(2)}"}}'
+                )
+            ],
+            "10",
+        )
         text += self.read_page("#call", "50 %[^]*its vote counts[^]*validator-[23]", "halt")
         self.assertNotRegex(text, "as planned|100 % live")
 
         self.net.stop_nodes(2)
         self.net.start_node(2, NEW)
-        agent.until(lambda status: status["roll_call"] is None and status["head"] > height, "blocks resume")
+        agent.until(
+            lambda status: status["roll_call"] is None and status["head"] > height, "blocks resume"
+        )
         self.assertEqual(self.read_metrics()["stagger_halted"], "0")
         self.assertNotIn("Roll call", self.read_page("#net", "live", "after"))
 
     def test_an_agent_that_starts_during_a_halt_has_the_names(self) -> None:
-        """The node answers no query during the halt, and the page of `stagger watch` needs no agent."""
+        """The node answers no query during the halt, and the page of `stagger watch` needs no
+        agent."""
         hangs = False
-        changes = {"consensus_state": lambda _, result: result, "abci_query": lambda _, result: Reply(silent=True) if hangs else result}
+        changes = {
+            "consensus_state": lambda _, result: result,
+            "abci_query": lambda _, result: Reply(silent=True) if hangs else result,
+        }
         node = self.enterContext(Proxy(self.net.urls[0], changes))
         self.net.start_all_nodes(OLD)
         self.net.wait_for_blocks()
@@ -136,14 +225,29 @@ class Night(unittest.TestCase):
         agent.runs()
         poll((agent.dir / "names.json").exists, "the names are kept")
         agent.stop()
-        watch = subprocess.Popen([STAGGER, "watch", "--node", self.net.urls[0], "--web-listen", f"127.0.0.1:{self.port}"], env=CLEAN,
-                                 stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        watch = subprocess.Popen(
+            [
+                STAGGER,
+                "watch",
+                "--node",
+                self.net.urls[0],
+                "--web-listen",
+                f"127.0.0.1:{self.port}",
+            ],
+            env=CLEAN,
+            stdin=subprocess.DEVNULL,
+            stdout=subprocess.DEVNULL,
+            stderr=subprocess.DEVNULL,
+        )
         self.addCleanup(watch.wait)
         self.addCleanup(watch.kill)
         hangs = True
         self.net.stop_nodes(1, 2)
         agent.start()
-        agent.until(lambda status: set(list_missing(status) or ()) == {"validator-1", "validator-2"}, "it names the two")
+        agent.until(
+            lambda status: set(list_missing(status) or ()) == {"validator-1", "validator-2"},
+            "it names the two",
+        )
         self.open_page(self.web)
         text = self.read_page("#callrows", r"validator-[12][^]*validator-[12]", "watch")
         self.assertFalse(re.search(r"\blive\b", text), text)

@@ -1,4 +1,6 @@
-"""Tests that no node starts while its key signs on a spare, and what the agent remembers of its signing state, on a Cosmos devnet."""
+"""Tests that no node starts while its key signs on a spare, and what the agent remembers of its
+signing state, on a Cosmos devnet."""
+
 import base64
 import contextlib
 import json
@@ -34,7 +36,10 @@ class Case(unittest.TestCase):
         settings = self.world.in_its_hands()
         program, self.starts = self.world.program_of(0), self.net.home / "starts"
         first, rest = program.read_text().split("\n", 1)
-        program.write_text(f'{first}\n[ "$1" != start ] || {{ tr -d "\\n" <{self.home / STATE}; echo; }} >>{self.starts}\n{rest}')
+        program.write_text(
+            f'{first}\n[ "$1" != start ] || {{ tr -d "\\n" <{self.home / STATE}; echo; '
+            f"}} >>{self.starts}\n{rest}"
+        )
         self.starts.touch()
         self.agent = self.world.agent(0, {**settings, **self.choose_settings()})
         self.begin()
@@ -51,12 +56,22 @@ class Case(unittest.TestCase):
 
     def await_signing(self):
         since = self.world.head()
-        self.agent.asked(lambda: self.net.pid(0) and self.world.signs(since) and self.agent.status()["stage"] == "running" and
-                         (self.agent.dir / "signing-state.json").exists(), "the node signs")
+        self.agent.asked(
+            lambda: (
+                self.net.pid(0)
+                and self.world.signs(since)
+                and self.agent.status()["stage"] == "running"
+                and (self.agent.dir / "signing-state.json").exists()
+            ),
+            "the node signs",
+        )
 
     def pause(self):
         """It is refused until the other three count as live."""
-        self.agent.asked(lambda: self.agent.command("pause", "--force", "--reason", "work", "--wait")[0] == 0, "the pause")
+        self.agent.asked(
+            lambda: self.agent.command("pause", "--force", "--reason", "work", "--wait")[0] == 0,
+            "the pause",
+        )
 
     def kill_host(self):
         self.agent.kill()
@@ -65,7 +80,15 @@ class Case(unittest.TestCase):
 
     def await_alarm(self, words="elsewhere", level="critical"):
         def find(status):
-            return next((one for one in status["concerns"] if words in one["text"] and one["level"] == level), None)
+            return next(
+                (
+                    one
+                    for one in status["concerns"]
+                    if words in one["text"] and one["level"] == level
+                ),
+                None,
+            )
+
         return find(self.agent.until(find, f"the alarm says: {words}"))
 
     def does_node_answer(self):
@@ -73,11 +96,15 @@ class Case(unittest.TestCase):
 
     def assert_stays_down(self, starts):
         self.net.next_blocks(6, 1)
-        self.assertEqual((self.count_starts(), self.does_node_answer()), (starts, False), self.agent.tail())
+        self.assertEqual(
+            (self.count_starts(), self.does_node_answer()), (starts, False), self.agent.tail()
+        )
 
     def release(self, level="critical"):
         self.spare.stop()
-        self.assertEqual(self.await_alarm("is silent now", level)["remedy_words"][:2], ["stagger", "unpause"])
+        self.assertEqual(
+            self.await_alarm("is silent now", level)["remedy_words"][:2], ["stagger", "unpause"]
+        )
         status, said = self.agent.command("unpause")
         self.assertEqual(status, 0, said)
         self.await_signing()
@@ -90,7 +117,12 @@ class Maintenance(Case):
         self.spare.start()
         self.await_alarm("its key signs elsewhere", "info")
         self.assertNotIn("stagger unpause", self.agent.command("status")[1])
-        for words in (("unpause",), ("unpause", "--force"), ("reboot", "--end-maintenance"), ("reboot", "--now")):
+        for words in (
+            ("unpause",),
+            ("unpause", "--force"),
+            ("reboot", "--end-maintenance"),
+            ("reboot", "--now"),
+        ):
             self.assertEqual(self.agent.command(*words)[0], REFUSED, words)
         self.assert_stays_down(1)
         self.release("info")
@@ -113,7 +145,10 @@ class Maintenance(Case):
             journal.write(b"damaged")
         self.agent.start()
         self.agent.says("stays so until `stagger unpause`")
-        self.agent.until(lambda status: status.get("state") == "OFFLINE" and status["operator_reason"] == "work", "it is in maintenance")
+        self.agent.until(
+            lambda status: status.get("state") == "OFFLINE" and status["operator_reason"] == "work",
+            "it is in maintenance",
+        )
         self.assert_stays_down(1)
         self.assertEqual(self.agent.command("unpause")[0], 0)
         self.await_signing()
@@ -125,7 +160,10 @@ class BlackHole(Case):
 
     def choose_settings(self):
         hole = self.enterContext(socket.create_server(("127.0.0.1", 0), backlog=200))
-        return {"chain.others": f"{self.net.urls[1]}, http://127.0.0.1:{hole.getsockname()[1]}", "chain.timeout": "3s"}
+        return {
+            "chain.others": f"{self.net.urls[1]}, http://127.0.0.1:{hole.getsockname()[1]}",
+            "chain.timeout": "3s",
+        }
 
     def test_it_keeps_no_node_down(self):
         self.pause()
@@ -155,7 +193,12 @@ class Boot(Case):
         self.boot_next_to_spare()
         self.spare.stop()
         self.await_alarm("is silent now")
-        for words in (("reboot",), ("reboot", "--now"), ("reboot", "--to", "typo"), ("reboot", "--force")):
+        for words in (
+            ("reboot",),
+            ("reboot", "--now"),
+            ("reboot", "--to", "typo"),
+            ("reboot", "--force"),
+        ):
             self.assertEqual(self.agent.command(*words)[0], REFUSED, words)
         self.agent.command("host", "unpause")
         self.assert_stays_down(1)
@@ -174,7 +217,13 @@ class Boot(Case):
     def test_removing_the_mark_counts_as_a_forced_unpause(self):
         self.boot_next_to_spare()
         mark = self.agent.dir / "signs-elsewhere"
-        self.world.until(lambda: (record := self.agent.dir / "key.json").exists() and '"marked"' in record.read_text(), "the evidence is saved")
+        self.world.until(
+            lambda: (
+                (record := self.agent.dir / "key.json").exists()
+                and '"marked"' in record.read_text()
+            ),
+            "the evidence is saved",
+        )
         mark.unlink()
         self.agent.says("is written again")
         self.assert_stays_down(1)
@@ -251,14 +300,23 @@ class Outage(Case):
     def await_signing(self):
         """A node with the file `peers` does not show its process id to the devnet."""
         since = self.world.head()
-        self.agent.asked(lambda: self.does_node_answer() and self.world.signs(since) and self.agent.status()["stage"] == "running", "the node signs")
+        self.agent.asked(
+            lambda: (
+                self.does_node_answer()
+                and self.world.signs(since)
+                and self.agent.status()["stage"] == "running"
+            ),
+            "the node signs",
+        )
 
     def cut_off(self):
         self.set_last_block(self.world.head())
         self.net.next_blocks(3, 1)
 
     def heal_without_an_agent(self):
-        self.world.until((self.agent.dir / "key-note.json").exists, "the agent has noted where the state stands")
+        self.world.until(
+            (self.agent.dir / "key-note.json").exists, "the agent has noted where the state stands"
+        )
         self.agent.kill()
         self.set_last_block("all")
         self.net.next_blocks(40, 1)  # more than a new agent reads anyway
@@ -269,10 +327,16 @@ class Outage(Case):
         self.spare.start(next_to_node=True)
         since = self.world.head()
         self.world.until(lambda: self.world.signs(since), "the spare's signatures reach the blocks")
-        self.net.next_blocks(10, 1)  # the agent dates a note by the blocks' times too, which are a little earlier
+        # the agent dates a note by the blocks' times too, which are a little earlier
+        self.net.next_blocks(10, 1)
         signs_since = time.monotonic() * 1000
-        self.world.until(lambda: (note := self.agent.dir / "key-note.json").exists() and json.loads(note.read_text())["until_ms"] > signs_since,
-                         "the note covers the spare's signatures")
+        self.world.until(
+            lambda: (
+                (note := self.agent.dir / "key-note.json").exists()
+                and json.loads(note.read_text())["until_ms"] > signs_since
+            ),
+            "the note covers the spare's signatures",
+        )
 
     def assert_node_is_killed(self):
         self.await_alarm()
@@ -284,28 +348,38 @@ class Outage(Case):
         self.assert_node_is_killed()
 
     def test_it_does_so_while_the_signing_state_stands_still(self):
-        """The node has caught up, and has not voted yet. The agent is given a copy of the state, so that it stays like that."""
+        """The node has caught up, and has not voted yet. The agent is given a copy of the state, so
+        that it stays like that."""
         self.let_the_spare_take_over()
         self.agent.kill()
         (self.home / "data/still.json").write_text((self.home / STATE).read_text())
         config = self.home / "config/config.toml"
-        others = [line for line in config.read_text().splitlines() if not line.startswith("priv_validator_state_file")]
+        others = [
+            line
+            for line in config.read_text().splitlines()
+            if not line.startswith("priv_validator_state_file")
+        ]
         config.write_text("\n".join(['priv_validator_state_file = "data/still.json"', *others, ""]))
         self.heal_without_an_agent()
         self.assert_node_is_killed()
 
     def test_it_does_so_if_the_node_is_busy_at_first(self):
-        """The node refuses old blocks. For a while, its new ones arrive when its signing state is several blocks further."""
+        """The node refuses old blocks. For a while, its new ones arrive when its signing state is
+        several blocks further."""
+
         def answer_busily(params, result):
             if is_busy and 0 < int(params.get("height") or 0) <= healed_at:
                 raise RpcError("busy")
             if is_late:
                 self.net.next_blocks(3, 1)
             return result
+
         self.let_the_spare_take_over()
         self.spare.stop()
         healed_at, is_busy, is_late = self.world.head(), True, False
-        proxy = self.enterContext(Proxy(self.net.urls[0], dict.fromkeys(("commit", "block"), answer_busily)))
+        proxy = self.enterContext(
+            Proxy(self.net.urls[0], dict.fromkeys(("commit", "block"), answer_busily))
+        )
         self.agent.write(chain__node=proxy.here)
         self.heal_without_an_agent()
         self.await_signing()
@@ -334,8 +408,11 @@ class StuckOther(Case):
     def test_the_own_node_shows_the_spare(self):
         stuck = self.net.call(1, "status")
         self.proxy.changes["status"] = lambda *_: stuck
-        self.proxy.changes["commit"] = lambda params, result: result if params.get("height") else self.net.call(
-            1, "commit", height=stuck["sync_info"]["latest_block_height"])
+        self.proxy.changes["commit"] = lambda params, result: (
+            result
+            if params.get("height")
+            else self.net.call(1, "commit", height=stuck["sync_info"]["latest_block_height"])
+        )
         self.kill_host()
         self.spare.start(next_to_node=True)
         self.agent.start()
@@ -370,7 +447,10 @@ class OnlyItsNode(Case):
         return {"chain.others": None}
 
     def test_the_node_is_stopped_at_a_foreign_signature(self):
-        self.assertIn("set chain.others, a group, or double_sign_check_height", self.agent.command("run", "--check-config")[1])
+        self.assertIn(
+            "set chain.others, a group, or double_sign_check_height",
+            self.agent.command("run", "--check-config")[1],
+        )
         self.kill_host()
         self.spare.start()
         self.spare.stop()
@@ -387,8 +467,14 @@ class SupervisedCase(Case):
 
     def choose_settings(self):
         node = f"{STAGGER} devnet node {{}} 0 --dir {self.net.dir}"
-        return {"runtime.driver": "command", "process.name": None, "process.args": None, "process.restart": None,
-                "command.stop": node.format("stop"), "command.start": node.format("start")}
+        return {
+            "runtime.driver": "command",
+            "process.name": None,
+            "process.args": None,
+            "process.restart": None,
+            "command.stop": node.format("stop"),
+            "command.start": node.format("start"),
+        }
 
     def begin(self):
         self.net.node("start", 0)
@@ -419,10 +505,17 @@ class Commands(SupervisedCase):
         broken = self.net.home / "broken"
         with contextlib.ExitStack() as reachable:
             proxy = reachable.enter_context(Proxy(self.net.urls[0]))
-            self.world.change(process__home=None, process__backups=None, chain__node=proxy.here, command__health=f"test ! -e {broken}")
+            self.world.change(
+                process__home=None,
+                process__backups=None,
+                chain__node=proxy.here,
+                command__health=f"test ! -e {broken}",
+            )
             self.await_signing()
             broken.touch()
-        self.agent.until(lambda status: status["runtime"]["health"] == "down", "the health check fails")
+        self.agent.until(
+            lambda status: status["runtime"]["health"] == "down", "the health check fails"
+        )
         self.net.next_blocks(20, 1)
         self.assertNotIn("a different host signs", self.agent.log())
 
@@ -432,7 +525,9 @@ class Commands(SupervisedCase):
         self.spare.start()
         self.agent.write(process__home=None, process__backups=None, command__health="false")
         self.agent.start()
-        self.assertIn("runtime.signs_on", self.await_alarm("while its node seemed to be down")["text"])
+        self.assertIn(
+            "runtime.signs_on", self.await_alarm("while its node seemed to be down")["text"]
+        )
         self.spare.stop()
         self.world.change(command__health=None)
         self.await_alarm("while its node seemed to be down")
@@ -442,7 +537,9 @@ class Commands(SupervisedCase):
 
     def test_a_node_that_an_installation_starts_is_stopped_during_it(self):
         began, ends = self.net.home / "began", self.net.home / "ends"
-        self.world.change(command__reinit=f"sh -c 'touch {began}; until test -e {ends}; do sleep 0.2; done'")
+        self.world.change(
+            command__reinit=f"sh -c 'touch {began}; until test -e {ends}; do sleep 0.2; done'"
+        )
         self.addCleanup(ends.touch)
         self.pause()
         self.assertEqual(self.agent.command("reboot", "--to", "v2", "--end-maintenance")[0], 0)
@@ -455,7 +552,8 @@ class Commands(SupervisedCase):
         self.assertEqual(self.agent.status()["runtime"]["step"], "reinitialise")
 
     def test_a_node_that_was_down_is_started_by_the_release(self):
-        self.pause()  # after a first turn, the agent no longer starts a node that someone has stopped
+        # after a first turn, the agent no longer starts a node that someone has stopped
+        self.pause()
         self.assertEqual(self.agent.command("unpause", "--wait")[0], 0)
         self.await_signing()
         self.net.node("stop", 0)
@@ -465,7 +563,8 @@ class Commands(SupervisedCase):
 
 
 class WrongHome(SupervisedCase):
-    """It needs the virtual clock. If the node's first answer takes two seconds, its signatures above the unused file count as foreign."""
+    """It needs the virtual clock. If the node's first answer takes two seconds, its signatures
+    above the unused file count as foreign."""
 
     def test_a_home_that_the_node_does_not_use_is_no_evidence(self):
         stale = self.net.home / "stale"
@@ -478,7 +577,8 @@ class WrongHome(SupervisedCase):
         status, said = self.agent.command("unpause")
         self.assertEqual(status, 0, said + self.agent.log())
         self.await_signing()
-        # The warning about the unused file is right, and also names a different host as a possible cause.
+        # The warning about the unused file is right, and also names a different host as a possible
+        # cause.
         self.assertNotIn("a different host signs with this validator's key", self.agent.log())
         self.assertFalse((self.agent.dir / "signs-elsewhere").exists())
 
@@ -494,10 +594,15 @@ class Liar(Case):
         def add_signature(_, result):
             for vote in result["signed_header"]["commit"]["signatures"]:
                 if vote["block_id_flag"] == 1:
-                    vote.update(block_id_flag=2, validator_address=self.net.address(0), timestamp=result["signed_header"]["header"]["time"],
-                                signature=base64.b64encode(bytes(64)).decode())
+                    vote.update(
+                        block_id_flag=2,
+                        validator_address=self.net.address(0),
+                        timestamp=result["signed_header"]["header"]["time"],
+                        signature=base64.b64encode(bytes(64)).decode(),
+                    )
                     forged.append(vote)
             return result
+
         forged = []
         self.pause()
         self.proxy.changes["commit"] = add_signature
@@ -516,6 +621,7 @@ class Liar(Case):
             if not params.get("height"):
                 raise RpcError("busy")
             return result
+
         told = []
         self.pause()
         own = read_signed_height(self.home)
@@ -540,8 +646,14 @@ class Copies(Case):
 
     def test_a_genesis_in_other_words_is_the_same(self):
         self.pause()
-        own, genesis = read_signed_height(self.home), json.loads((self.home / "config/genesis.json").read_text())
-        self.change_genesis(genesis_time=genesis["genesis_time"].replace("Z", "+00:00"), initial_height=int(genesis["initial_height"]))
+        own, genesis = (
+            read_signed_height(self.home),
+            json.loads((self.home / "config/genesis.json").read_text()),
+        )
+        self.change_genesis(
+            genesis_time=genesis["genesis_time"].replace("Z", "+00:00"),
+            initial_height=int(genesis["initial_height"]),
+        )
         (self.home / STATE).write_text(BLANK)
         self.assertEqual(self.agent.command("unpause")[0], 0)
         self.agent.asked(lambda: self.count_starts() > 1, "the node starts")
@@ -551,7 +663,10 @@ class Copies(Case):
         self.pause()
         own, undo = read_signed_height(self.home), self.change_genesis(chain_id="trial-1")
         (self.home / STATE).write_text(BLANK)
-        self.agent.asked(lambda: "trial-1" in (self.agent.dir / "signing-state.json").read_text(), "the agent sees the other chain")
+        self.agent.asked(
+            lambda: "trial-1" in (self.agent.dir / "signing-state.json").read_text(),
+            "the agent sees the other chain",
+        )
         self.agent.stop()
         undo()
         self.agent.start()
@@ -569,7 +684,8 @@ class Copies(Case):
 
 
 class MovedHome(unittest.TestCase):
-    """The node is restarted on a copy of its home, so its signing state stands still, and its next start would wait for `unpause`."""
+    """The node is restarted on a copy of its home, so its signing state stands still, and its next
+    start would wait for `unpause`."""
 
     def test_a_node_that_does_not_answer_is_not_killed(self):
         world = self.enterContext(World("cosmos"))
@@ -591,15 +707,28 @@ class MovedHome(unittest.TestCase):
         world = self.enterContext(World("kira"))
         net = world.devnet()
         agent, home = world.ready(0, world.in_its_hands()), net.home_of(0)
-        agent.asked(lambda: json.loads((agent.dir / "signing-state.json").read_text())["risen"], "the signing state rises")
+        agent.asked(
+            lambda: json.loads((agent.dir / "signing-state.json").read_text())["risen"],
+            "the signing state rises",
+        )
         self.assertEqual([agent.command(word)[0] for word in ("hold", "reboot")], [0, 0])
         program, moved = world.program_of(0), net.home / "moved"
         script = program.read_text()
-        program.write_text(script.replace("\n", f'\n[ "$1" != start ] || {{ cp -a {home} {moved}; set -- start --home {moved}; }}\n', 1))
+        program.write_text(
+            script.replace(
+                "\n",
+                f'\n[ "$1" != start ] || {{ cp -a {home} {moved}; '
+                f"set -- start --home {moved}; }}\n",
+                1,
+            )
+        )
         world.signal(0, signal.SIGKILL)
-        agent.until(lambda status: "Its next start waits" in str(status["concerns"]), "the alarm rings")
+        agent.until(
+            lambda status: "Its next start waits" in str(status["concerns"]), "the alarm rings"
+        )
         program.write_text(script)
-        net.next_blocks(20, 1)  # the core hears of it within a second, in which these quick blocks would give a turn
+        # the core hears of it within a second, in which these quick blocks would give a turn
+        net.next_blocks(20, 1)
         self.assertEqual(agent.command("unhold")[0], 0)
         net.next_blocks(60, 1)
         self.assertTrue(net.answers(0), agent.tail())

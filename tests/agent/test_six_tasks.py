@@ -1,4 +1,6 @@
-"""Types the README's six tasks as they are printed, on the devnet of INSTALL.md and on a Cosmos one."""
+"""Types the README's six tasks as they are printed, on the devnet of INSTALL.md and on a Cosmos
+one."""
+
 import json
 import os
 import re
@@ -17,15 +19,40 @@ TASK_MAX_S = 90
 
 
 def type_tasks(folder, chain):
-    start, = find_code_blocks(read_section("node/guide/INSTALL.md", "## Try it without a node"))
-    cells = dict(re.findall(r"(?m)^\| ([a-z ]+) \| (`.*?) \|", read_section("README.md", "## Six tasks")))
+    (start,) = find_code_blocks(read_section("node/guide/INSTALL.md", "## Try it without a node"))
+    cells = dict(
+        re.findall(r"(?m)^\| ([a-z ]+) \| (`.*?) \|", read_section("README.md", "## Six tasks"))
+    )
     assert list(cells) == ["install", "check", "patch", "undo", "prepare an upgrade", "maintain"]
-    check, patch, undo, prepare, pause, unpause = re.findall("`(.*?)`", " ".join(list(cells.values())[1:]))
-    lines = [ENDING, start.replace("--detach", f"--detach --base-port {claim_ports()} --chain {chain}"), WHEN_READY, check,
-             f"{patch} --dry-run", f"{prepare} --dry-run", "test ! -e node/0/cosmovisor/upgrades",
-             f"{patch} --wait", "stagger status", f"{undo} --wait", "stagger status", prepare, pause, f"{unpause} --wait"]
-    done = subprocess.run(["sh", "-ec", "\ndate +clock=%s\n".join([*lines, ":"])], cwd=folder, env={"PATH": f"{Path(STAGGER).resolve().parent}:{os.environ['PATH']}", "HOME": str(folder)},
-                          stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
+    check, patch, undo, prepare, pause, unpause = re.findall(
+        "`(.*?)`", " ".join(list(cells.values())[1:])
+    )
+    lines = [
+        ENDING,
+        start.replace("--detach", f"--detach --base-port {claim_ports()} --chain {chain}"),
+        WHEN_READY,
+        check,
+        f"{patch} --dry-run",
+        f"{prepare} --dry-run",
+        "test ! -e node/0/cosmovisor/upgrades",
+        f"{patch} --wait",
+        "stagger status",
+        f"{undo} --wait",
+        "stagger status",
+        prepare,
+        pause,
+        f"{unpause} --wait",
+    ]
+    done = subprocess.run(
+        ["sh", "-ec", "\ndate +clock=%s\n".join([*lines, ":"])],
+        cwd=folder,
+        env={"PATH": f"{Path(STAGGER).resolve().parent}:{os.environ['PATH']}", "HOME": str(folder)},
+        stdin=subprocess.DEVNULL,
+        stdout=subprocess.PIPE,
+        stderr=subprocess.STDOUT,
+        text=True,
+        check=False,
+    )
     assert done.returncode == 0, done.stdout
     times = [int(time) for time in re.findall(r"clock=(\d+)", done.stdout)]
     print(done.stdout)
@@ -33,7 +60,9 @@ def type_tasks(folder, chain):
     assert "too much voting power" not in done.stdout
     genesis = json.loads((folder / "mynet/genesis.json").read_text())
     assert (genesis.get("initial_height") == "512") == (chain == "cosmos")
-    assert re.search(r"(?s)version v2\n.*blocks to catch up.*version genesis\n", done.stdout), done.stdout
+    assert re.search(r"(?s)version v2\n.*blocks to catch up.*version genesis\n", done.stdout), (
+        done.stdout
+    )
     assert not re.search(r"\b(IDLE|JOINING|WAITING|OFFLINE|SYNCING|SETTLING|DONE)\b", done.stdout)
     assert (folder / "mynet/node/0/cosmovisor/upgrades/v3/bin/noded").exists()
     return max(end - begin for begin, end in pairwise(times))

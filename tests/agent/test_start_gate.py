@@ -1,4 +1,6 @@
-"""Tests what the agent checks before it starts the node, on a Cosmos devnet and without chain.others."""
+"""Tests what the agent checks before it starts the node, on a Cosmos devnet and without
+chain.others."""
+
 import concurrent.futures
 import json
 import re
@@ -8,7 +10,11 @@ import unittest
 from tests.runbook.world import World
 from tests.support.net import STAGGER, need_stagger
 
-STATE, KEY, GENESIS = "data/priv_validator_state.json", "config/priv_validator_key.json", "config/genesis.json"
+STATE, KEY, GENESIS = (
+    "data/priv_validator_state.json",
+    "config/priv_validator_key.json",
+    "config/genesis.json",
+)
 AT_ONCE = {"chain.others": None, "runtime.signs_on": "yes"}
 
 
@@ -29,11 +35,15 @@ class Case(unittest.TestCase):
 class DoubleSignCheck(Case):
     def test_the_delay_ends_although_no_block_is_seen(self):
         agent = self.world.ready(0, {**self.world.in_its_hands(), **AT_ONCE})
-        (self.net.home_of(0) / "config/config.toml").write_text("[consensus]\ndouble_sign_check_height = 3\n")
+        (self.net.home_of(0) / "config/config.toml").write_text(
+            "[consensus]\ndouble_sign_check_height = 3\n"
+        )
         before = self.net.pid(0)
         self.assertEqual(agent.command("reboot")[0], 0)
         agent.asked(lambda: self.net.pid(0) not in (0, before), "the node runs again")
-        self.assertEqual(agent.log().count("info: the node starts 3 blocks from now"), 1, agent.log())
+        self.assertEqual(
+            agent.log().count("info: the node starts 3 blocks from now"), 1, agent.log()
+        )
 
 
 class OwedStart(Case):
@@ -44,17 +54,36 @@ class OwedStart(Case):
         self.broken = self.net.home / "broken"
         node = f"exec {STAGGER} devnet node %s 0 --dir {self.net.dir}"
         self.world.tool("node-stop", node % "stop")
-        self.world.tool("node-start", f"[ -e {self.broken} ] && echo no port is free && exit 1; " + node % "start")
-        self.agent = self.world.ready(0, {"chain.others": None, "runtime.driver": "command",
-                                          **{f"command.{step}": self.world.tools / f"node-{step}" for step in ("stop", "start")}})
+        self.world.tool(
+            "node-start",
+            f"[ -e {self.broken} ] && echo no port is free && exit 1; " + node % "start",
+        )
+        self.agent = self.world.ready(
+            0,
+            {
+                "chain.others": None,
+                "runtime.driver": "command",
+                **{
+                    f"command.{step}": self.world.tools / f"node-{step}"
+                    for step in ("stop", "start")
+                },
+            },
+        )
         self.broken.touch()
         status, said = self.agent.command("reboot", "--now", "--wait")
         self.assertEqual((status, "is repeated until it succeeds" in said), (4, True), said)
 
     def test_it_is_repeated_until_it_succeeds(self):
-        self.agent.asked(lambda: re.search(r"(?s)no\s+port\s+is\s+free.*stagger pause", self.agent.command("status")[1]), "status says why")
+        self.agent.asked(
+            lambda: re.search(
+                r"(?s)no\s+port\s+is\s+free.*stagger pause", self.agent.command("status")[1]
+            ),
+            "status says why",
+        )
         self.broken.unlink()
-        self.agent.asked(lambda: not self.agent.status()["runtime"]["owes_start"], "the start succeeds")
+        self.agent.asked(
+            lambda: not self.agent.status()["runtime"]["owes_start"], "the start succeeds"
+        )
         self.assertNotEqual(self.net.pid(0), 0)
 
     def test_a_pause_ends_it_without_a_turn(self):
@@ -63,7 +92,8 @@ class OwedStart(Case):
         self.assertFalse(self.agent.status()["runtime"]["owes_start"])
 
     def test_a_further_restart_is_accepted(self):
-        """The stop of that restart makes the repair. If the test made it, the owed start could succeed first, and the restart would need a turn."""
+        """The stop of that restart makes the repair. If the test made it, the owed start could
+        succeed first, and the restart would need a turn."""
         self.world.tool("node-stop", f"rm -f {self.broken}")
         status, said = self.agent.command("reboot", "--wait")
         self.assertEqual(status, 0, said)
@@ -74,14 +104,19 @@ class StrayNode(Case):
         agent = self.world.ready(0, self.world.in_its_hands())
         status, said = agent.command("pause", "--force", "--reason", "snapshot", "--wait")
         self.assertEqual(status, 0, said)
-        subprocess.run([STAGGER, "devnet", "node", "start", "0", "--dir", self.net.dir], check=True, capture_output=True)
+        subprocess.run(
+            [STAGGER, "devnet", "node", "start", "0", "--dir", self.net.dir],
+            check=True,
+            capture_output=True,
+        )
         self.net.next_blocks(10, 0)
         self.assertEqual(agent.status()["errand"], "maintenance")
 
 
 class WithCommands(Case):
-    """The driver's commands work in a home that the devnet's node does not use. `start` notes the signing state that it finds, and
-    `reinit` and `restore` copy the files of a folder with their name into that home."""
+    """The driver's commands work in a home that the devnet's node does not use. `start` notes the
+    signing state that it finds, and `reinit` and `restore` copy the files of a folder with their
+    name into that home."""
 
     def choose_settings(self):
         return {}
@@ -89,13 +124,30 @@ class WithCommands(Case):
     def setUp(self):
         super().setUp()
         self.home = self.net.home / "host"
-        self.put({STATE: format_state(50), KEY: '{"address": "AA"}', GENESIS: '{"genesis_time": "1", "chain_id": "one"}', "starts": ""})
+        self.put(
+            {
+                STATE: format_state(50),
+                KEY: '{"address": "AA"}',
+                GENESIS: '{"genesis_time": "1", "chain_id": "one"}',
+                "starts": "",
+            }
+        )
         self.world.tool("start", f"cd {self.home} && {{ cat {STATE}; echo; }} >>starts")
         self.world.tool("unpack", f"cd {self.home} && cp -r $STAGGER_TURN_STEP/. .")
-        self.agent = self.world.ready(0, {**AT_ONCE, "runtime.driver": "command", "process.home": self.home, "process.backups": "0",
-                                          "command.stop": "true", "command.start": self.world.tools / "start",
-                                          "command.reinit": self.world.tools / "unpack", "command.restore": self.world.tools / "unpack",
-                                          **self.choose_settings()})
+        self.agent = self.world.ready(
+            0,
+            {
+                **AT_ONCE,
+                "runtime.driver": "command",
+                "process.home": self.home,
+                "process.backups": "0",
+                "command.stop": "true",
+                "command.start": self.world.tools / "start",
+                "command.reinit": self.world.tools / "unpack",
+                "command.restore": self.world.tools / "unpack",
+                **self.choose_settings(),
+            },
+        )
         self.await_copy(50)
 
     def put(self, files, folder=""):
@@ -105,7 +157,10 @@ class WithCommands(Case):
 
     def await_copy(self, height):
         file = self.agent.dir / "signing-state.json"
-        self.agent.asked(lambda: file.exists() and f'"{height}"' in file.read_text(), f"the agent has a copy of height {height}")
+        self.agent.asked(
+            lambda: file.exists() and f'"{height}"' in file.read_text(),
+            f"the agent has a copy of height {height}",
+        )
 
     def list_started_heights(self):
         text = (self.home / "starts").read_text().replace("\n", "")
@@ -121,7 +176,10 @@ class Hooks(WithCommands):
     def choose_settings(self):
         self.world.tool("hide", f"cd {self.home} && mv {STATE} aside")
         self.world.tool("unhide", f"cd {self.home} && mv aside {STATE}")
-        return {"hooks.post_stop": self.world.tools / "hide", "hooks.pre_start": self.world.tools / "unhide"}
+        return {
+            "hooks.post_stop": self.world.tools / "hide",
+            "hooks.pre_start": self.world.tools / "unhide",
+        }
 
     def test_the_state_is_moved_aside_for_a_snapshot(self):
         self.restart_with({STATE: format_state(0)})
@@ -129,15 +187,23 @@ class Hooks(WithCommands):
 
 
 class FailedRestore(WithCommands):
-    """`restore` has no folder to copy. The devnet's node really stops, or its signatures would end the turn."""
+    """`restore` has no folder to copy. The devnet's node really stops, or its signatures would end
+    the turn."""
 
     def choose_settings(self):
         for step in ("stop", "start"):
-            self.world.tool(f"node-{step}", f"exec {STAGGER} devnet node {step} 0 --dir {self.net.dir}")
+            self.world.tool(
+                f"node-{step}", f"exec {STAGGER} devnet node {step} 0 --dir {self.net.dir}"
+            )
         return {f"command.{step}": self.world.tools / f"node-{step}" for step in ("stop", "start")}
 
     def assert_status_tells_until_the_next_turn(self):
-        self.agent.asked(lambda: re.search("restore command.*check which version runs", self.agent.command("status")[1]), "status says so")
+        self.agent.asked(
+            lambda: re.search(
+                "restore command.*check which version runs", self.agent.command("status")[1]
+            ),
+            "status says so",
+        )
         self.assertEqual(self.agent.command("wait", "--for", "idle")[0], 0)
         self.restart_with({"binary": "v1"})
         self.assertNotIn("restore command", self.agent.command("status")[1])
@@ -158,7 +224,10 @@ class Answers(WithCommands):
         self.assertEqual(self.agent.command("hold")[0], 0)
         with concurrent.futures.ThreadPoolExecutor() as pool:
             first = pool.submit(self.agent.command, "reboot", "--to", "v2", "--wait")
-            self.agent.asked(lambda: "v2" in self.agent.command("status", "--json")[1], "the first request is taken")
+            self.agent.asked(
+                lambda: "v2" in self.agent.command("status", "--json")[1],
+                "the first request is taken",
+            )
             self.put({"binary": "v3"}, "reinit")
             for words in (("reboot", "--to", "v3"), ("unhold",)):
                 self.assertEqual(self.agent.command(*words)[0], 0)
@@ -179,7 +248,9 @@ class SigningState(WithCommands):
         self.put({STATE: format_state(7)}, "restore")
         self.restart_with({"binary": "v2"}, "--to", "v2")
         self.assertEqual(self.agent.command("cancel", "--restore")[0], 0)
-        self.agent.asked(lambda: len(self.list_started_heights()) == 2, "the previous version starts")
+        self.agent.asked(
+            lambda: len(self.list_started_heights()) == 2, "the previous version starts"
+        )
         self.assertEqual(self.list_started_heights(), [50, 50])
 
     def test_a_snapshot_after_a_new_genesis_that_has_kept_the_heights(self):

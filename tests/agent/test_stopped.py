@@ -1,5 +1,6 @@
 """Tests that the node is called stopped only while nothing shows that it runs, and that a restart
 is refused while a spare might sign in place of the running node."""
+
 import json
 import signal
 import unittest
@@ -32,14 +33,20 @@ class Case(unittest.TestCase):
     def await_concern(self, about):
         def find(status):
             return next((one for one in status["concerns"] if one["about"] == about), None)
+
         return find(self.agent.until(find, f"a concern is about {about}"))
 
     def await_alert(self):
         self.agent.asked(lambda: "its node runs, although" in self.alerts.read_text(), "the alert")
 
     def await_calm_stop(self):
-        self.agent.until(lambda status: "is stopped" in status["state_sentence"] and
-                         all(one["level"] == "info" for one in status["concerns"]), "it is stopped")
+        self.agent.until(
+            lambda status: (
+                "is stopped" in status["state_sentence"]
+                and all(one["level"] == "info" for one in status["concerns"])
+            ),
+            "it is stopped",
+        )
 
 
 class Maintenance(Case):
@@ -68,8 +75,10 @@ class Maintenance(Case):
         self.world.signal(0, signal.SIGKILL)
         self.net.next_blocks(1, 1)
         start_stray_node(self.world)
-        self.agent.start().until(lambda status: "unseen by the driver" in status["state_sentence"],
-                                 "the node is not called down")
+        self.agent.start().until(
+            lambda status: "unseen by the driver" in status["state_sentence"],
+            "the node is not called down",
+        )
         self.assertEqual(self.agent.command("pause", "--force", "--reason", "work")[0], 0)
         self.assertEqual(self.agent.command("status", "--check")[0], 2)
 
@@ -101,8 +110,13 @@ class Maintenance(Case):
 
     def test_a_start_by_the_supervisor_alerts_before_it_ends_the_maintenance(self):
         node = f"{STAGGER} devnet node {{}} 0 --dir {self.net.dir}"
-        self.start_agent({"runtime.driver": "command", "command.stop": node.format("stop"),
-                          "command.start": node.format("start")})
+        self.start_agent(
+            {
+                "runtime.driver": "command",
+                "command.stop": node.format("stop"),
+                "command.start": node.format("start"),
+            }
+        )
         begin_maintenance(self.agent)
         self.net.next_blocks(5, 1)
         self.net.node("start", 0)
@@ -110,8 +124,9 @@ class Maintenance(Case):
         self.agent.until(lambda status: status["errand"] == "none", "the maintenance ends")
 
     def test_a_stop_command_that_stops_nothing_fails_the_wait(self):
-        self.start_agent({"runtime.driver": "command", "command.stop": "true",
-                          "command.start": "true"})
+        self.start_agent(
+            {"runtime.driver": "command", "command.stop": "true", "command.start": "true"}
+        )
         self.net.next_blocks(10)
         status, said = self.agent.command("pause", "--force", "--reason", "work", "--wait")
         self.assertEqual(status, FAILED, said)
@@ -141,8 +156,10 @@ class MuteNode(Case):
         self.world.signal(0, signal.SIGKILL)
         self.world.program_of(0).unlink()
         self.net.hand("program", str(self.world.program_of(0)), "--software", "v1-no-blocks")
-        self.agent.start().until(lambda status: status.get("signing") is False and
-                                 status["node"]["answers"], "it runs, and signs nothing")
+        self.agent.start().until(
+            lambda status: status.get("signing") is False and status["node"]["answers"],
+            "it runs, and signs nothing",
+        )
         self.agent.stop()
         (self.agent.dir / "signing-state.json").unlink()  # it was never seen to rise
         self.agent.start().until(lambda status: status["stage"] == "running", "the agent runs")
@@ -150,8 +167,13 @@ class MuteNode(Case):
         with Spare(self.net) as spare:
             spare.start(next_to_node=True)
             self.await_concern("elsewhere")
-            for line in ("reboot", "reboot --now", "reboot --to v2 --force", "reboot --dry-run",
-                         "rollback"):
+            for line in (
+                "reboot",
+                "reboot --now",
+                "reboot --to v2 --force",
+                "reboot --dry-run",
+                "rollback",
+            ):
                 status, said = self.agent.command(*line.split())
                 self.assertEqual(status, REFUSED, line)
                 self.assertIn("could make the node a second signer", said)

@@ -1,6 +1,7 @@
 """Tests turns, trials and upgrades where the next block is no evidence: on an idle chain, on a new
 one, after a standstill, and with a shared signer. They need the virtual clock, on which a sleep
 only lets the time pass in which nothing may happen."""
+
 from __future__ import annotations
 
 import json
@@ -20,8 +21,18 @@ OLD, NEW, PLAN = "1.5.2", "1.6.0", "v1.6.0"
 class Case(unittest.TestCase):
     def start_network(self, chain: str, *options: str) -> None:
         """Starts three validators. The first one's node is left to its agent."""
-        self.net = self.enterContext(Devnet(
-            chain, 4, "--block-time", "1s", "--timeout-propose", "1s", "--external-nodes", *options))
+        self.net = self.enterContext(
+            Devnet(
+                chain,
+                4,
+                "--block-time",
+                "1s",
+                "--timeout-propose",
+                "1s",
+                "--external-nodes",
+                *options,
+            )
+        )
         self.home = self.net.home_of(0)
         self.others: list[subprocess.Popen[bytes]] = []
         self.addCleanup(self.stop_others)
@@ -34,9 +45,14 @@ class Case(unittest.TestCase):
         return program
 
     def start_others(self, program: Path) -> None:
-        self.others = [subprocess.Popen([program, "start", "--home", self.net.home_of(number)],
-                                        stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-                       for number in (1, 2, 3)]
+        self.others = [
+            subprocess.Popen(
+                [program, "start", "--home", self.net.home_of(number)],
+                stdout=subprocess.DEVNULL,
+                stderr=subprocess.DEVNULL,
+            )
+            for number in (1, 2, 3)
+        ]
 
     def stop_others(self) -> None:
         for node in self.others:
@@ -45,12 +61,26 @@ class Case(unittest.TestCase):
 
     def start_agent(self, more: dict[str, str | None] | None = None, number: int = 0) -> Agent:
         without_account = {"account.key_file": None} if self.net.chain == "cosmos" else {}
-        others = self.net.urls[number + 1:number + 3]
-        agent: Agent = self.enterContext(Agent(self.net, number, {
-            "chain.id": None, "chain.others": ", ".join(others), "limits.retry": None,
-            "charter.block_time": None, "runtime.driver": "process", "process.home": self.home,
-            "process.name": "node", "process.args": f"start --home {self.home}",
-            "process.on_stop": "stop", **without_account, **(more or {})}))
+        others = self.net.urls[number + 1 : number + 3]
+        agent: Agent = self.enterContext(
+            Agent(
+                self.net,
+                number,
+                {
+                    "chain.id": None,
+                    "chain.others": ", ".join(others),
+                    "limits.retry": None,
+                    "charter.block_time": None,
+                    "runtime.driver": "process",
+                    "process.home": self.home,
+                    "process.name": "node",
+                    "process.args": f"start --home {self.home}",
+                    "process.on_stop": "stop",
+                    **without_account,
+                    **(more or {}),
+                },
+            )
+        )
         agent.start().runs()
         return agent
 
@@ -60,18 +90,34 @@ class Case(unittest.TestCase):
         height: int = self.net.height(1) + blocks
         votes = (("propose-upgrade", "--height", str(height)), ("approve-upgrade",))
         for number, words in enumerate(votes, 1):
-            subprocess.run([STAGGER, "tx", *words, "--name", PLAN, "--chain", "dcl", "--wait",
-                            "--node", self.net.urls[node],
-                            "--key-file", self.net.home_of(number) / "account.key"], check=True)
+            subprocess.run(
+                [
+                    STAGGER,
+                    "tx",
+                    *words,
+                    "--name",
+                    PLAN,
+                    "--chain",
+                    "dcl",
+                    "--wait",
+                    "--node",
+                    self.net.urls[node],
+                    "--key-file",
+                    self.net.home_of(number) / "account.key",
+                ],
+                check=True,
+            )
             self.net.wait_height(height - blocks + 2 * number, 1)
         return height
 
 
 def await_concern(agent: Agent, words: str) -> str:
     """Waits for a concern with these words, and returns its level."""
+
     def find_level() -> str | None:
         concerns = agent.status()["concerns"]
         return next((one["level"] for one in concerns if words in one["text"]), None)
+
     return str(agent.asked(find_level, f"a concern says {words}"))
 
 
@@ -164,8 +210,9 @@ class BusyChain(Case):
         self.stop_for_maintenance(agent)
         self.stop_others()
         for home in map(self.net.home_of, range(4)):
-            subprocess.run([self.program, "tendermint", "unsafe-reset-all", "--home", home],
-                           check=True)
+            subprocess.run(
+                [self.program, "tendermint", "unsafe-reset-all", "--home", home], check=True
+            )
             genesis = home / "config/genesis.json"
             genesis.write_text(json.dumps(json.loads(genesis.read_text()) | {"chain_id": "next-2"}))
         self.start_others(self.program)

@@ -1,9 +1,12 @@
-"""Takes one validator of a devnet through `stagger upgrade prepare --height`: arming, the halt, moving, cancelling, and what is refused.
+"""Takes one validator of a devnet through `stagger upgrade prepare --height`: arming, the halt,
+moving, cancelling, and what is refused.
 
     pytest tests/agent/test_upgrade_agreed.py
 
-The other nodes continue at the height, so a block too many would be there to execute. The chaos test has the drivers other than `process`.
+The other nodes continue at the height, so a block too many would be there to execute. The chaos
+test has the drivers other than `process`.
 """
+
 import json
 import re
 import shutil
@@ -24,16 +27,28 @@ PATIENCE_S = 180
 
 class Case(unittest.TestCase):
     def begin(self, chain: str = "cosmos", sdk: str = "", node: int = 0) -> None:
-        """Starts a devnet, and an agent that runs this node. On a young plain chain only `signs_on` gives a validator a turn."""
+        """Starts a devnet, and an agent that runs this node. On a young plain chain only `signs_on`
+        gives a validator a turn."""
         self.world, self.node = self.enterContext(World(chain)), node
-        self.net = self.world.devnet(chain, 4, "--block-time", "400ms", *PACE[chain][2:], *(("--sentries", "1") if node == SENTRY else ()))
+        self.net = self.world.devnet(
+            chain,
+            4,
+            "--block-time",
+            "400ms",
+            *PACE[chain][2:],
+            *(("--sentries", "1") if node == SENTRY else ()),
+        )
         self.home = self.net.home_of(node)
-        settings = self.world.in_its_hands(node, process__backups="1", runtime__signs_on="yes" if chain == "cosmos" else None)
+        settings = self.world.in_its_hands(
+            node, process__backups="1", runtime__signs_on="yes" if chain == "cosmos" else None
+        )
         self.net.hand("program", str(self.world.program_of(node)), "--software", OLD + sdk)
         self.binary = self.net.home / "download"
         self.net.hand("program", str(self.binary), "--software", NEW)
         if node == SENTRY:
-            self.agent = self.world.agent(node, settings | {"account.key_file": None, "chain.others": None}).start()
+            self.agent = self.world.agent(
+                node, settings | {"account.key_file": None, "chain.others": None}
+            ).start()
             self.wait_working()
         else:
             self.agent = self.world.ready(node, settings)
@@ -42,7 +57,10 @@ class Case(unittest.TestCase):
         return self.world.run(self.node, f"stagger {line}")
 
     def prepare(self, height: int, *, file: bool = True) -> subprocess.CompletedProcess[str]:
-        done = self.type(f"upgrade prepare --name v2 --height {height}" + (f" --file {self.binary}" if file else ""))
+        done = self.type(
+            f"upgrade prepare --name v2 --height {height}"
+            + (f" --file {self.binary}" if file else "")
+        )
         self.assertEqual(done.returncode, 0, done.stderr)
         return done
 
@@ -54,27 +72,50 @@ class Case(unittest.TestCase):
     def read_plan(self) -> dict[str, Any]:
         """Returns `upgrade.agreed` of the status; its state is "gone" if there is none."""
         status = self.world.status(self.node)
-        return dict((status.get("upgrade") or {}).get("agreed") or {"state": "gone" if status.get("ok") else ""})
+        return dict(
+            (status.get("upgrade") or {}).get("agreed")
+            or {"state": "gone" if status.get("ok") else ""}
+        )
 
     def wait_state(self, state: str) -> dict[str, Any]:
         try:
-            return dict(poll(lambda: (plan := self.read_plan())["state"] == state and plan, f"the plan is {state}", PATIENCE_S, 0.3))
+            return dict(
+                poll(
+                    lambda: (plan := self.read_plan())["state"] == state and plan,
+                    f"the plan is {state}",
+                    PATIENCE_S,
+                    0.3,
+                )
+            )
         except AssertionError as error:
             raise AssertionError(f"{error}\n{self.read_plan()}\n{self.agent.tail()}") from None
 
     def wait_turn_after_arming(self) -> dict[str, Any]:
-        """The node is armed before its turn is over, and a restart that is requested until then joins that turn, even during a hold."""
+        """The node is armed before its turn is over, and a restart that is requested until then
+        joins that turn, even during a hold."""
         plan = self.wait_state("armed")
         self.assertEqual(self.type("wait --for done").returncode, 0)
         return plan
 
     def wait_concern(self, pattern: str) -> None:
-        poll(lambda: any(re.search(pattern, one["text"]) for one in self.world.status(self.node)["concerns"]), pattern, PATIENCE_S, 0.3)
+        poll(
+            lambda: any(
+                re.search(pattern, one["text"]) for one in self.world.status(self.node)["concerns"]
+            ),
+            pattern,
+            PATIENCE_S,
+            0.3,
+        )
 
     def wait_working(self) -> None:
         since = self.world.head()
         if self.node == SENTRY:
-            poll(lambda: "in sync" in self.world.status(SENTRY)["headline"], "the node is in sync", PATIENCE_S, 0.3)
+            poll(
+                lambda: "in sync" in self.world.status(SENTRY)["headline"],
+                "the node is in sync",
+                PATIENCE_S,
+                0.3,
+            )
         else:
             poll(lambda: self.world.signs(since), "the validator signs", PATIENCE_S, 0.3)
 
@@ -86,13 +127,18 @@ class Case(unittest.TestCase):
         return str(self.net.call(self.node, "abci_info")["response"]["version"])
 
     def read_history(self) -> list[tuple[str, int, str | None]]:
-        return [(one["name"], one["height"], one["verdict"]) for one in json.loads(self.type("upgrade history --json").stdout)["upgrades"]]
+        return [
+            (one["name"], one["height"], one["verdict"])
+            for one in json.loads(self.type("upgrade history --json").stdout)["upgrades"]
+        ]
 
     def assert_upgraded(self, height: int, last_old_block: int) -> None:
         self.wait_state("gone")
         self.wait_working()
         self.assertEqual((self.read_version(), self.read_setting()), (NEW, 0))
-        self.assertEqual(json.loads((self.home / "data/halted").read_text())["executed"], last_old_block)
+        self.assertEqual(
+            json.loads((self.home / "data/halted").read_text())["executed"], last_old_block
+        )
         self.assertEqual(len(list(self.home.glob("data-backup-*Z"))), 1)
         self.assertIn(("v2", height, "pass"), self.read_history())
 
@@ -120,7 +166,10 @@ class Crossing(Case):
         settings = self.home / "config/config.toml"
         settings.write_text('log_level = "state:info,*:error"\n' + settings.read_text())
         self.assertIn("log_level", self.prepare(FAR).stdout)
-        self.assertIn("replaced the binary of the current version", self.type(f"upgrade prepare --name genesis --file {self.binary}").stdout)
+        self.assertIn(
+            "replaced the binary of the current version",
+            self.type(f"upgrade prepare --name genesis --file {self.binary}").stdout,
+        )
 
     def test_0_50_10_reports_the_height_and_does_not_execute_its_block(self) -> None:
         self.begin()
@@ -152,7 +201,13 @@ class Crossing(Case):
         self.assertIn("no agent is running", self.prepare(height).stderr)
         record, seen = self.agent.dir, ""
         self.agent.start()
-        while (now := poll(lambda seen=seen: (text := read_or_gone(record)) != seen and text, "the record changes", PATIENCE_S)) != "gone":
+        while (
+            now := poll(
+                lambda seen=seen: (text := read_or_gone(record)) != seen and text,
+                "the record changes",
+                PATIENCE_S,
+            )
+        ) != "gone":
             seen = now
             self.assertNotIn("missed", now, self.agent.tail())
             self.agent.kill()
@@ -167,7 +222,12 @@ class Crossing(Case):
         voted = self.world.head() + 30
         self.world.tx([1], "submit-upgrade", "--name", "v1.6", "--height", str(voted))
         self.world.tx([2], "approve-upgrade", "--name", "v1.6")
-        poll(lambda: (self.home / "cosmovisor/current").resolve().name == "v1.6", "the voted version is installed", PATIENCE_S, 0.3)
+        poll(
+            lambda: (self.home / "cosmovisor/current").resolve().name == "v1.6",
+            "the voted version is installed",
+            PATIENCE_S,
+            0.3,
+        )
         plan = self.wait_state("armed")
         self.assertEqual((plan["armed_height"], self.read_setting()), (FAR, FAR))
 
@@ -179,6 +239,7 @@ class Recovering(Case):
         def find_line() -> str:
             line = find_advised_command(self.agent.status())
             return line if words in line else ""
+
         done = self.world.run(0, self.agent.asked(find_line, words))
         self.assertEqual(done.returncode, 0, done.stderr)
 
@@ -219,8 +280,9 @@ class Recovering(Case):
     def test_each_step_after_a_missed_height_is_shown(self) -> None:
         self.begin()
         spoiled = self.home / "data/spoiled"
-        fails = (f'[ "$1" = start -a -e {spoiled} ] && '
-                 "echo panic: wrong Block.Header.AppHash && exit 2")
+        fails = (
+            f'[ "$1" = start -a -e {spoiled} ] && echo panic: wrong Block.Header.AppHash && exit 2'
+        )
         self.binary.write_text(self.binary.read_text().replace("\nexec ", f"\n{fails}\nexec ", 1))
         spoiled.touch()
         self.type("hold")
@@ -288,16 +350,28 @@ class Sentry(Case):
         self.prepare(height)
         self.wait_state("armed")
         self.agent.kill()
-        poll(lambda: not self.net.pid(SENTRY) and self.world.head() > height + 2, "the node has exited", PATIENCE_S, 0.3)
+        poll(
+            lambda: not self.net.pid(SENTRY) and self.world.head() > height + 2,
+            "the node has exited",
+            PATIENCE_S,
+            0.3,
+        )
         self.agent.start()
         self.assert_upgraded(height, height)
 
     def test_the_next_agent_does_not_restart_a_sentry_that_has_halted_without_a_word(self) -> None:
         self.begin("dcl", "-sdk-0.47", SENTRY)
-        settings, binary, starts = self.home / "config/config.toml", self.world.program_of(SENTRY), self.net.home / "starts"
+        settings, binary, starts = (
+            self.home / "config/config.toml",
+            self.world.program_of(SENTRY),
+            self.net.home / "starts",
+        )
         settings.write_text('log_level = "error"\n' + settings.read_text())
         real = binary.rename(self.net.home / "real")
-        binary.write_text(f'#!/bin/sh\n[ "$1" != start ] || {{ echo >>{starts}; exec >/dev/null 2>&1; }}\nexec {real} "$@"\n')
+        binary.write_text(
+            f'#!/bin/sh\n[ "$1" != start ] || {{ echo >>{starts}; exec >/dev/null 2>&1; }}\n'
+            f'exec {real} "$@"\n'
+        )
         binary.chmod(0o755)
         height = self.world.head() + 80
         self.prepare(height)
@@ -312,12 +386,22 @@ class Sentry(Case):
         self.agent.kill()
         self.agent.start()
         self.wait_concern("log_level hides")
-        poll(lambda: any("step done: start" in line or "step failed: start" in line for line in self.agent.lines()),
-             "the turn has repeated its start", PATIENCE_S, 0.3)
+        poll(
+            lambda: any(
+                "step done: start" in line or "step failed: start" in line
+                for line in self.agent.lines()
+            ),
+            "the turn has repeated its start",
+            PATIENCE_S,
+            0.3,
+        )
         self.assertEqual(starts.read_text(), "\n", self.agent.log())
         self.assertEqual(self.type("upgrade go").returncode, 0)
         self.wait_state("gone")
-        self.assertEqual((self.read_version(), json.loads((self.home / "data/halted").read_text())["executed"]), (NEW, height))
+        self.assertEqual(
+            (self.read_version(), json.loads((self.home / "data/halted").read_text())["executed"]),
+            (NEW, height),
+        )
 
 
 def read_or_gone(agent_dir: Path) -> str:
@@ -350,7 +434,12 @@ class Changing(Case):
         self.prepare(FAR)
         self.assertEqual(self.type("upgrade cancel").returncode, 0)
         self.wait_state("gone")
-        poll(lambda: self.world.status()["errand"] == "none", "the turn is withdrawn", PATIENCE_S, 0.3)
+        poll(
+            lambda: self.world.status()["errand"] == "none",
+            "the turn is withdrawn",
+            PATIENCE_S,
+            0.3,
+        )
         self.assertEqual((self.net.pid(0), self.read_setting()), (pid, 0))
 
     def test_a_halted_node_continues_with_the_old_version_when_the_plan_is_cancelled(self) -> None:
@@ -373,13 +462,21 @@ class Changing(Case):
 class Refusing(Case):
     def test_what_cannot_be_planned_installs_nothing(self) -> None:
         self.begin()
-        self.assert_refused(f"upgrade prepare --name v2 --height 2 --file {self.binary}", "height 2 has passed")
-        self.assert_refused(f"upgrade prepare --name genesis --height {FAR} --file {self.binary}", "runs now")
+        self.assert_refused(
+            f"upgrade prepare --name v2 --height 2 --file {self.binary}", "height 2 has passed"
+        )
+        self.assert_refused(
+            f"upgrade prepare --name genesis --height {FAR} --file {self.binary}", "runs now"
+        )
         self.assert_refused(f"upgrade prepare --height {FAR}", "needs --name", 1)
         self.assert_refused("upgrade cancel", "has no plan")
-        self.assert_refused(f"upgrade prepare --name v2 --height {FAR} --file /nowhere", "nowhere", 4)
+        self.assert_refused(
+            f"upgrade prepare --name v2 --height {FAR} --file /nowhere", "nowhere", 4
+        )
         (self.home / "config/app.toml").write_text("halt-height = 77777\n")
-        self.assert_refused(f"upgrade prepare --name v2 --height {FAR}", "has halt-height = 77777 already")
+        self.assert_refused(
+            f"upgrade prepare --name v2 --height {FAR}", "has halt-height = 77777 already"
+        )
         self.assertFalse(self.world.program_of(0, "v2").exists())
         self.assertEqual(self.read_plan()["state"], "gone")
 

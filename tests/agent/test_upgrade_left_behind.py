@@ -1,8 +1,9 @@
-"""Tests that a validator that a KIRA upgrade has left behind returns: if it had not voted, if its operator confirmed late, and if
-the plan has no resource for the node.
+"""Tests that a validator that a KIRA upgrade has left behind returns: if it had not voted, if its
+operator confirmed late, and if the plan has no resource for the node.
 
     pytest tests/agent/test_upgrade_left_behind.py
 """
+
 from __future__ import annotations
 
 import json
@@ -31,7 +32,9 @@ class Left(alone.Upgraded):
     def schedule(self, *words: str, voters: list[Agent] | None = None, ahead_s: int = 30) -> int:
         """Submits a plan, lets `voters` (by default all) vote yes, and returns its time."""
         when = int(time.time()) + ahead_s
-        self.tx(self.agent, "submit-upgrade", "--name", VERSION, "--upgrade-time", str(when), *words)
+        self.tx(
+            self.agent, "submit-upgrade", "--name", VERSION, "--upgrade-time", str(when), *words
+        )
         for agent in voters or self.agents:
             self.tx(agent, "vote", "--proposal", "1", "--option", "yes")
         return when
@@ -43,10 +46,13 @@ class Left(alone.Upgraded):
     def wait_signing(self, patience_s: float = PATIENCE_S) -> None:
         def is_signing_with_new_version() -> bool:
             return bool(self.agent.status().get("signing")) and self.program() == VERSION
+
         try:
             poll(is_signing_with_new_version, "it signs with the new version", patience_s, 0.2)
         except AssertionError as error:
-            raise AssertionError(f"{error}: {self.agent.command('status')[1]}\n{self.agent.tail()}") from None
+            raise AssertionError(
+                f"{error}: {self.agent.command('status')[1]}\n{self.agent.tail()}"
+            ) from None
 
     def first_line(self) -> str:
         """Returns the command that `stagger status` advises for its first concern, or ""."""
@@ -66,7 +72,10 @@ class Left(alone.Upgraded):
         self.wait_on("next-1", 1)
         self.wait_signing()
         history = self.history()
-        self.assertEqual((history[-1]["from"], history[-1]["name"], history[-1]["verdict"]), (alone.OLD, VERSION, "pass"))
+        self.assertEqual(
+            (history[-1]["from"], history[-1]["name"], history[-1]["verdict"]),
+            (alone.OLD, VERSION, "pass"),
+        )
 
     def test_returns_once_it_is_installed_in_its_turn(self) -> None:
         self.schedule("--instate", "--skip-handler", voters=self.agents[1:])
@@ -80,8 +89,15 @@ class Left(alone.Upgraded):
         self.agent.write(upgrade__mode="ask", chain__others=", ".join(self.net.urls[1:3]))
         self.agent.start()
         self.schedule("--instate", ahead_s=35)
-        poll(lambda: self.first_line() == "stagger upgrade go" and "others have continued" in self.agent.command("upgrade", "status")[1],
-             "it asks for a word", PATIENCE_S, 0.2)
+        poll(
+            lambda: (
+                self.first_line() == "stagger upgrade go"
+                and "others have continued" in self.agent.command("upgrade", "status")[1]
+            ),
+            "it asks for a word",
+            PATIENCE_S,
+            0.2,
+        )
         self.assertEqual(self.type("stagger upgrade go")[0], 0)
         self.wait_signing()
 
@@ -92,10 +108,25 @@ class Left(alone.Upgraded):
         self.agent.write(upgrade__mode="ask")
         self.agent.start()
         self.schedule("--instate", ahead_s=40)
-        poll(lambda: "waits      for your confirmation: `stagger upgrade go`" in self.agent.command("upgrade", "status")[1], "the plan is known", PATIENCE_S, 0.2)
-        for words in (("upgrade", "trust"), ("upgrade", "retry"), ("upgrade", "give-up"), ("reboot", "--to", VERSION)):
+        poll(
+            lambda: (
+                "waits      for your confirmation: `stagger upgrade go`"
+                in self.agent.command("upgrade", "status")[1]
+            ),
+            "the plan is known",
+            PATIENCE_S,
+            0.2,
+        )
+        for words in (
+            ("upgrade", "trust"),
+            ("upgrade", "retry"),
+            ("upgrade", "give-up"),
+            ("reboot", "--to", VERSION),
+        ):
             status, said = self.agent.command(*words)
-            self.assertEqual((status, "`stagger upgrade go`" in said), (2, True), f"{words}: {said}")
+            self.assertEqual(
+                (status, "`stagger upgrade go`" in said), (2, True), f"{words}: {said}"
+            )
         self.assertEqual(self.agent.command("upgrade", "go")[0], 0)
         self.wait_signing()
 
@@ -103,14 +134,32 @@ class Left(alone.Upgraded):
 
     def test_infra_alone(self) -> None:
         install, told = self.agent.place / "install", self.agent.place / "told"
-        install.write_text(f'#!/bin/sh\necho "$STAGGER_RESOURCE_ID $STAGGER_RESOURCE_VERSION" >>{told}\n')
+        install.write_text(
+            f'#!/bin/sh\necho "$STAGGER_RESOURCE_ID $STAGGER_RESOURCE_VERSION" >>{told}\n'
+        )
         install.chmod(0o700)
         self.agent.stop()
         self.agent.write(upgrade__resources=f"infra: {install}")
         self.agent.start()
         plan = self.net.dir / "infra.json"
-        plan.write_text(json.dumps({"resources": [{"id": "infra", "git": "https://example.org/infra", "checkout": "v7", "checksum": "a" * 64}],
-                                    "old_chain_id": "alone-1", "new_chain_id": "alone-1", "instate": True, "skip_handler": True}))
+        plan.write_text(
+            json.dumps(
+                {
+                    "resources": [
+                        {
+                            "id": "infra",
+                            "git": "https://example.org/infra",
+                            "checkout": "v7",
+                            "checksum": "a" * 64,
+                        }
+                    ],
+                    "old_chain_id": "alone-1",
+                    "new_chain_id": "alone-1",
+                    "instate": True,
+                    "skip_handler": True,
+                }
+            )
+        )
         self.schedule("--file", str(plan), ahead_s=900)
         poll(told.exists, "infra is installed", PATIENCE_S, 0.2)
         self.assertEqual(told.read_text(), "infra v7\n")

@@ -3,6 +3,7 @@ export would lose.
 
     pytest tests/agent/test_upgrade_outlook.py
 """
+
 from __future__ import annotations
 
 import itertools
@@ -26,8 +27,11 @@ from tests.support.net import Devnet, poll
 
 VOTE_S = 20
 ENROLMENT_S = 300
-RECORDS = {"layer2": ["dapp_infoexchange"], "custody": ["custody_record_prefix_anna"],
-           "feeprocessing": ["execution_status", "fee_payment_history anna []"]}
+RECORDS = {
+    "layer2": ["dapp_infoexchange"],
+    "custody": ["custody_record_prefix_anna"],
+    "feeprocessing": ["execution_status", "fee_payment_history anna []"],
+}
 BOTH = r"dApps and their bonds \(layer2\), the custody of accounts \(custody\)(, which|;) [^(]*"
 
 pytestmark = alone.pytestmark
@@ -47,9 +51,21 @@ def set_double_sign_check(config: str) -> str:
 
 class Network(rescue.Rescue):
     def setUp(self) -> None:
-        self.net = self.enterContext(Devnet(
-            "kira", self.count, "--block-time", "1s", "--proposal-time", f"{VOTE_S}s",
-            "--enactment-time", "1s", "--external-nodes", "--chain-id", "alone-1"))
+        self.net = self.enterContext(
+            Devnet(
+                "kira",
+                self.count,
+                "--block-time",
+                "1s",
+                "--proposal-time",
+                f"{VOTE_S}s",
+                "--enactment-time",
+                "1s",
+                "--external-nodes",
+                "--chain-id",
+                "alone-1",
+            )
+        )
         self.agents = [self.agent_of(number) for number in range(self.count)]
         self.agent, self.home = self.agents[0], self.net.dir / "node/0"
         self.proposals, self.messages = itertools.count(1), self.agent.place / "sent"
@@ -80,12 +96,18 @@ class Network(rescue.Rescue):
             raise AssertionError(asked.command("status")[1] + asked.tail()) from None
 
     def wait_for_outlook(self, answer: str, *causes: str) -> None:
-        self.wait_for(lambda status: (outlook := status["outlook"]) and outlook["answer"] == answer
-                      and tuple(who["cause"] for who in outlook["call"]) == causes)
+        self.wait_for(
+            lambda status: (
+                (outlook := status["outlook"])
+                and outlook["answer"] == answer
+                and tuple(who["cause"] for who in outlook["call"]) == causes
+            )
+        )
 
     def wait_for_concern(self, words: str, agent: Agent | None = None) -> Any:
         return self.wait_for(
-            lambda status: [one for one in status["concerns"] if words in one["text"]], agent)[0]
+            lambda status: [one for one in status["concerns"] if words in one["text"]], agent
+        )[0]
 
     def list_levels(self, words: str) -> list[str]:
         """Returns the levels of the messages with these words, without those of an end."""
@@ -128,8 +150,14 @@ class Outlook(Network):
 
     def test_a_patch_keeps_a_rolling_plan_done(self) -> None:
         def wait_for_turn(version: str) -> None:
-            self.wait_for(lambda status: status["errand"] == "none" and status["signing"] and
-                          (self.home / "cosmovisor/current").resolve().name == version)
+            self.wait_for(
+                lambda status: (
+                    status["errand"] == "none"
+                    and status["signing"]
+                    and (self.home / "cosmovisor/current").resolve().name == version
+                )
+            )
+
         self.start_agents("ask")
         self.schedule("--name", GOOD, "--instate", "--skip-handler", ahead_s=900)
         self.type(self.agent, "upgrade go")
@@ -181,8 +209,13 @@ class Download(Network):
         server = self.enterContext(socket.create_server(("127.0.0.1", 0)))
         url = f"http://127.0.0.1:{server.getsockname()[1]}/sekaid"
         self.start_agents()
-        self.schedule("--name", "v0.4.16", "--instate",
-                      f"--resource=sekai,{url},v0.4.16,{'ab' * 32}", ahead_s=70)
+        self.schedule(
+            "--name",
+            "v0.4.16",
+            "--instate",
+            f"--resource=sekai,{url},v0.4.16,{'ab' * 32}",
+            ahead_s=70,
+        )
         concern = self.wait_for_concern("will not continue")
         self.assertEqual(concern["level"], "critical")
         self.assertEqual(self.agent.status()["upgrade"]["program"], "fetching")
@@ -196,8 +229,9 @@ class Rehearsal(Network):
         self.schedule("--name", GOOD, "--new-chain-id", "alone-2", ahead_s=9000)
         self.wait_for(lambda status: "makes blocks with" in str(status["upgrade"]))
         trouble.touch()
-        self.assertIn("rehearses again",
-                      self.agent.command("upgrade", "rehearse", "--name", GOOD)[1])
+        self.assertIn(
+            "rehearses again", self.agent.command("upgrade", "rehearse", "--name", GOOD)[1]
+        )
         self.wait_for_outlook("stops", "rehearsal")
         trouble.unlink()
         self.type(self.agent, f"upgrade rehearse --name {GOOD}")
@@ -215,9 +249,13 @@ class Rehearsal(Network):
 
     def test_only_the_new_version_can_fail_it(self) -> None:
         self.start_agents()
-        self.assertIn("a switch cannot lead back", self.type(
-            self.agent, "tx submit-upgrade --name v0.4.9 --instate --upgrade-time 4000000000 "
-            "--dry-run"))
+        self.assertIn(
+            "a switch cannot lead back",
+            self.type(
+                self.agent,
+                "tx submit-upgrade --name v0.4.9 --instate --upgrade-time 4000000000 --dry-run",
+            ),
+        )
         self.schedule("--name", BAD, "--new-chain-id", "alone-2", ahead_s=900)
         self.wait_for_outlook("stops", "rehearsal")
         self.assertIn("upgrade prepare", self.wait_for_concern("rehearsal has failed")["remedy"])
@@ -237,8 +275,10 @@ class Loss(Network):
         self.start_agents("ask")
         self.prepare(self.agent, GOOD, f"{GOOD}-no-start")
         words = f"--name {GOOD} --instate --max-enrolment-duration {ENROLMENT_S}"
-        self.assertRegex(self.type(
-            self.agent, f"tx submit-upgrade {words} --upgrade-time 4000000000 --dry-run"), BOTH)
+        self.assertRegex(
+            self.type(self.agent, f"tx submit-upgrade {words} --upgrade-time 4000000000 --dry-run"),
+            BOTH,
+        )
         self.schedule(*words.split(), ahead_s=70)
         for line in ("chain plan", "upgrade go", "upgrade status"):
             self.assertRegex(self.type(self.agent, line), BOTH)
@@ -278,20 +318,29 @@ class Loss(Network):
         self.start_agents()
         records = RECORDS | {"layer2": ["dapp_info" + "x" * 15_000_000]}
         (self.net.dir / "chain/unexported.json").write_text(json.dumps(records))
-        self.assertRegex(self.type(self.agent, f"tx submit-upgrade --name {GOOD} --instate "
-                                   "--upgrade-time 4000000000 --dry-run"), BOTH)
+        self.assertRegex(
+            self.type(
+                self.agent,
+                f"tx submit-upgrade --name {GOOD} --instate --upgrade-time 4000000000 --dry-run",
+            ),
+            BOTH,
+        )
 
     def test_what_the_version_exports_is_not_named(self) -> None:
         program = self.home / "cosmovisor/genesis/bin/node"
         head, _, command = program.read_text().strip().partition("\nexec ")
         edit = 's/"dapps":\\[\\]/"dapps":[{"name":"exchange"}]/'
-        program.write_text(f"{head}\n[ \"$1\" = export ] && {{ {command} | sed '{edit}'; exit; }}\n"
-                           f"exec {command}\n")
+        program.write_text(
+            f"{head}\n[ \"$1\" = export ] && {{ {command} | sed '{edit}'; exit; }}\n"
+            f"exec {command}\n"
+        )
         self.start_agents()
         self.schedule("--name", GOOD, "--new-chain-id", "alone-2", ahead_s=900)
         texts = [self.wait_for_concern("can lose state")["text"]]
         self.wait_for(lambda status: "makes blocks" in str(status["upgrade"].get("rehearsal")))
-        texts += [self.type(self.agent, "chain plan"),
-                  self.agent.command("upgrade", "rehearse", "--name", GOOD)[1]]
+        texts += [
+            self.type(self.agent, "chain plan"),
+            self.agent.command("upgrade", "rehearse", "--name", GOOD)[1],
+        ]
         for text in texts:
             self.assertIn("would lose the custody of accounts (custody), which", text)

@@ -1,7 +1,9 @@
-"""Tests a host whose KIRA plan changes before it is installed: the chain cancels or replaces it, or goes on to further plans while the host is off.
+"""Tests a host whose KIRA plan changes before it is installed: the chain cancels or replaces it, or
+goes on to further plans while the host is off.
 
-    pytest tests/agent/test_upgrade_plan_changes.py
+pytest tests/agent/test_upgrade_plan_changes.py
 """
+
 import contextlib
 import functools
 import hashlib
@@ -39,13 +41,28 @@ class Hosts(alone.Upgraded):
 
     def write_program(self, path, software):
         path.parent.mkdir(parents=True, exist_ok=True)
-        subprocess.run([STAGGER, "devnet", "program", str(path), "--dir", str(self.net.dir), "--software", software], check=True, stdout=subprocess.DEVNULL)
+        subprocess.run(
+            [
+                STAGGER,
+                "devnet",
+                "program",
+                str(path),
+                "--dir",
+                str(self.net.dir),
+                "--software",
+                software,
+            ],
+            check=True,
+            stdout=subprocess.DEVNULL,
+        )
 
     def vote(self, *words, voters=None):
         """Returns when the proposal has taken effect."""
+
         def send(agent, *words):
             status, said = agent.command("tx", *words, "--wait", "--chain-id", "alone-1")
             self.assertEqual(status, 0, said)
+
         self.proposals += 1
         send(self.agents[1], *words)
         for agent in voters or self.agents:
@@ -54,7 +71,9 @@ class Hosts(alone.Upgraded):
 
     def schedule(self, name, *words, at=None, ahead_s=3600, voters=None):
         at = at or int(time.time()) + ahead_s
-        self.vote("submit-upgrade", "--name", name, "--upgrade-time", str(at), *words, voters=voters)
+        self.vote(
+            "submit-upgrade", "--name", name, "--upgrade-time", str(at), *words, voters=voters
+        )
         return at
 
     def type(self, *words):
@@ -65,7 +84,9 @@ class Hosts(alone.Upgraded):
         try:
             poll(condition, what, PATIENCE_S, 1)
         except AssertionError as error:
-            raise AssertionError(f"{error}: {self.agent.command('status')[1]}\n{self.agent.log()[-7000:]}") from None
+            raise AssertionError(
+                f"{error}: {self.agent.command('status')[1]}\n{self.agent.log()[-7000:]}"
+            ) from None
 
     def runs(self, version, number=0):
         with contextlib.suppress(*GONE):
@@ -73,7 +94,10 @@ class Hosts(alone.Upgraded):
         return False
 
     def wait_signing(self, version):
-        self.wait(lambda: self.runs(version) and self.agent.status().get("signing"), f"it signs with {version}")
+        self.wait(
+            lambda: self.runs(version) and self.agent.status().get("signing"),
+            f"it signs with {version}",
+        )
 
 
 class Withdrawn(Hosts):
@@ -94,13 +118,25 @@ class Withdrawn(Hosts):
 
     def publish(self, label):
         """Returns the plan's options for a binary that notes this label."""
-        text = f'#!/bin/sh\n[ "$1" != start ] || echo {label} >>{self.starts}\nexec {self.releases}/node "$@"\n'
+        text = (
+            f'#!/bin/sh\n[ "$1" != start ] || echo {label} >>{self.starts}\n'
+            f'exec {self.releases}/node "$@"\n'
+        )
         (self.releases / label).write_text(text)
         (self.releases / label).chmod(0o755)
-        return *ROLLING, f"--resource=sekai,http://127.0.0.1:{self.server.server_port}/{label},{FIRST},{hashlib.sha256(text.encode()).hexdigest()}"
+        return (
+            *ROLLING,
+            (
+                f"--resource=sekai,http://127.0.0.1:{self.server.server_port}/{label},{FIRST},"
+                f"{hashlib.sha256(text.encode()).hexdigest()}"
+            ),
+        )
 
     def list_requests(self):
-        return [(one["owner"], one["stage"]) for one in json.loads((self.agent.dir / "owner.json").read_text())["owner"]["requests"]]
+        return [
+            (one["owner"], one["stage"])
+            for one in json.loads((self.agent.dir / "owner.json").read_text())["owner"]["requests"]
+        ]
 
     def hold_first_plan(self, confirms=False):
         self.start_agents()
@@ -173,7 +209,10 @@ class Withdrawn(Hosts):
         self.hold_first_plan()
         self.type("reboot", "--to", FIRST)
         self.vote("cancel-upgrade", "--name", FIRST)
-        self.wait(lambda: self.list_requests() == [("plan", "cancelled"), ("operator", "waiting")], "only the plan's request ends")
+        self.wait(
+            lambda: self.list_requests() == [("plan", "cancelled"), ("operator", "waiting")],
+            "only the plan's request ends",
+        )
         self.type("unhold")
         self.expect_only("withdrawn")
 
@@ -185,7 +224,10 @@ class Withdrawn(Hosts):
         self.schedule(FIRST, *fixed)
         self.wait(lambda: ("plan", "cancelled") in self.list_requests(), "the plan's request ends")
         self.type("unhold")
-        self.wait(lambda: ("operator", "replaced") in self.list_requests(), "the turn leaves the binary out")
+        self.wait(
+            lambda: ("operator", "replaced") in self.list_requests(),
+            "the turn leaves the binary out",
+        )
         (self.releases / "late").rename(self.releases / "fixed")
         self.expect_only("fixed")
 
@@ -196,10 +238,19 @@ class Withdrawn(Hosts):
         self.agent.write(upgrade__resources=f"interx: {install}")
         self.start_agents()
         self.type("hold")
-        at = self.schedule(SECOND, *SWITCH, f"--resource=interx,https://example.org/interx,withdrawn,{'a' * 64}")
-        self.wait(lambda: self.list_requests() == [("services", "waiting")], "their turn is requested")
-        self.schedule(SECOND, *SWITCH, f"--resource=interx,https://example.org/interx,fixed,{'b' * 64}", at=at)
-        self.wait(lambda: self.list_requests() == [("services", "cancelled"), ("services", "waiting")], "it is requested for the new plan")
+        at = self.schedule(
+            SECOND, *SWITCH, f"--resource=interx,https://example.org/interx,withdrawn,{'a' * 64}"
+        )
+        self.wait(
+            lambda: self.list_requests() == [("services", "waiting")], "their turn is requested"
+        )
+        self.schedule(
+            SECOND, *SWITCH, f"--resource=interx,https://example.org/interx,fixed,{'b' * 64}", at=at
+        )
+        self.wait(
+            lambda: self.list_requests() == [("services", "cancelled"), ("services", "waiting")],
+            "it is requested for the new plan",
+        )
         self.type("unhold")
         self.wait(told.exists, "they are installed")
         self.assertEqual(told.read_text(), "fixed\n")
@@ -227,7 +278,9 @@ class Missed(Hosts):
         super().setUp()
         self.others = self.agents[1:]
         for number in range(self.count):
-            self.write_program(self.net.dir / f"node/{number}/cosmovisor/upgrades/{SECOND}/bin/node", SECOND)
+            self.write_program(
+                self.net.dir / f"node/{number}/cosmovisor/upgrades/{SECOND}/bin/node", SECOND
+            )
         self.start_agents()
 
     def power_off(self):
@@ -237,21 +290,30 @@ class Missed(Hosts):
     def wait_for_others(self, version):
         def are_through():
             return all(self.runs(version, number) for number in range(1, self.count)) and all(
-                (status := agent.status())["stage"] == "running" and not status.get("upgrade") for agent in self.others)
+                (status := agent.status())["stage"] == "running" and not status.get("upgrade")
+                for agent in self.others
+            )
+
         self.wait(lambda: self.runs(version, 1), f"the others start {version}")
         self.wait(are_through, f"the others have finished {version}")
 
     def wait_in_sync(self, *versions):
         """The chain has made the validator inactive, so it signs only ten minutes later."""
         head = int(ask(self.net.urls[1], "status")["sync_info"]["latest_block_height"])
-        self.wait(lambda: any(map(self.runs, versions)) and self.seen()[1] > head, f"it follows the chain with {versions}")
+        self.wait(
+            lambda: any(map(self.runs, versions)) and self.seen()[1] > head,
+            f"it follows the chain with {versions}",
+        )
 
     def miss_switch(self, sees_plan=True):
         if not sees_plan:
             self.agent.kill()
         self.schedule(FIRST, *SWITCH, ahead_s=60)
         if sees_plan:
-            self.wait(lambda: (self.agent.status().get("upgrade") or {}).get("state") == "READY", "it is ready")
+            self.wait(
+                lambda: (self.agent.status().get("upgrade") or {}).get("state") == "READY",
+                "it is ready",
+            )
         self.power_off()
         self.wait_for_others(FIRST)
 
@@ -260,7 +322,10 @@ class Missed(Hosts):
         self.schedule(SECOND, *SWITCH, ahead_s=86400, voters=self.others)
         self.agent.start()
         self.wait_in_sync(FIRST)
-        self.wait(lambda: (self.agent.status()["upgrade"] or {}).get("state") == "READY", "it is ready for the next one")
+        self.wait(
+            lambda: (self.agent.status()["upgrade"] or {}).get("state") == "READY",
+            "it is ready for the next one",
+        )
         self.assertEqual(self.agent.status()["upgrade"]["name"], SECOND)
 
     def test_the_next_switch_is_over(self):

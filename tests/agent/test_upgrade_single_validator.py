@@ -1,8 +1,9 @@
-"""Tests a network of one validator: an upgrade to a new version, a rollback from one that does not start, and what `stagger
-upgrade` reports, with and without an agent.
+"""Tests a network of one validator: an upgrade to a new version, a rollback from one that does not
+start, and what `stagger upgrade` reports, with and without an agent.
 
     pytest tests/agent/test_upgrade_single_validator.py
 """
+
 from __future__ import annotations
 
 import contextlib
@@ -44,7 +45,9 @@ class Command:
         self.folder = tempfile.TemporaryDirectory(prefix="stagger-said-")
         self.said = Path(self.folder.name, "said")
         with self.said.open("w") as said:
-            self.process = subprocess.Popen(self.words, stdin=subprocess.DEVNULL, stdout=said, stderr=said, cwd=self.folder.name)
+            self.process = subprocess.Popen(
+                self.words, stdin=subprocess.DEVNULL, stdout=said, stderr=said, cwd=self.folder.name
+            )
         return self
 
     def __exit__(self, *_: object) -> None:
@@ -53,10 +56,13 @@ class Command:
         self.folder.cleanup()
 
     def told(self, word: str) -> str:
-        """Waits until the output contains `word`, and returns all output. Fails if the command exits first."""
+        """Waits until the output contains `word`, and returns all output. Fails if the command
+        exits first."""
+
         def has_printed_word() -> bool:
             assert self.process.poll() is None, f"it has ended: {self.said.read_text()}"
             return word in self.said.read_text()
+
         try:
             poll(has_printed_word, f"it says {word}", PATIENCE_S, 0.2)
         except AssertionError as error:
@@ -73,13 +79,25 @@ def make_upgrade_run_command(agent: Agent, *words: str) -> Command:
 
 
 class Upgraded(unittest.TestCase):
-    """Base class: a devnet in which each home has the old binary and both new ones, as an operator would install them."""
+    """Base class: a devnet in which each home has the old binary and both new ones, as an operator
+    would install them."""
 
     count = 1
 
     def setUp(self) -> None:
-        self.net = Devnet("kira", self.count, "--block-time", "200ms", "--proposal-time", "10s", "--enactment-time", "1s",
-                          "--external-nodes", "--chain-id", "alone-1")
+        self.net = Devnet(
+            "kira",
+            self.count,
+            "--block-time",
+            "200ms",
+            "--proposal-time",
+            "10s",
+            "--enactment-time",
+            "1s",
+            "--external-nodes",
+            "--chain-id",
+            "alone-1",
+        )
         self.enterContext(self.net)
         self.agents = [self.agent_of(number) for number in range(self.count)]
         self.agent, self.home = self.agents[0], self.net.dir / "node" / "0"
@@ -87,14 +105,42 @@ class Upgraded(unittest.TestCase):
     def agent_of(self, number: int) -> Agent:
         """Installs the binaries in this node's home, and returns its agent, not yet started."""
         home = self.net.dir / "node" / str(number)
-        for place, software in (("genesis", OLD), (f"upgrades/{GOOD}", GOOD), (f"upgrades/{BAD}", BAD)):
+        for place, software in (
+            ("genesis", OLD),
+            (f"upgrades/{GOOD}", GOOD),
+            (f"upgrades/{BAD}", BAD),
+        ):
             folder = home / "cosmovisor" / place / "bin"
             folder.mkdir(parents=True)
-            subprocess.run([STAGGER, "devnet", "program", str(folder / "node"), "--dir", str(self.net.dir), "--software", software],
-                           check=True, stdout=subprocess.DEVNULL)
-        return self.enterContext(Agent(self.net, number, {
-            "runtime.driver": "process", "process.home": home, "process.name": "node", "process.args": f"start --home {home}",
-            "process.restart": "200ms", "upgrade.mode": "auto", "limits.window_margin": "1s"}))
+            subprocess.run(
+                [
+                    STAGGER,
+                    "devnet",
+                    "program",
+                    str(folder / "node"),
+                    "--dir",
+                    str(self.net.dir),
+                    "--software",
+                    software,
+                ],
+                check=True,
+                stdout=subprocess.DEVNULL,
+            )
+        return self.enterContext(
+            Agent(
+                self.net,
+                number,
+                {
+                    "runtime.driver": "process",
+                    "process.home": home,
+                    "process.name": "node",
+                    "process.args": f"start --home {home}",
+                    "process.restart": "200ms",
+                    "upgrade.mode": "auto",
+                    "limits.window_margin": "1s",
+                },
+            )
+        )
 
     def seen(self) -> tuple[str, int]:
         """Returns the first node's chain id and height, or ("", 0) while it is down."""
@@ -108,15 +154,39 @@ class Upgraded(unittest.TestCase):
         status, said = agent.command("tx", *words, "--wait", "--chain-id", self.seen()[0])
         self.assertEqual(status, 0, said)
 
-    def propose(self, name: str, number: int, chain_id: str, url: str = "https://example.org/sekaid", digest: str = "ab" * 32,
-                more: tuple[str, ...] = ()) -> int:
-        """Submits a plan in KIP_65's format with a wrong old_chain_id, lets all vote yes, and returns its halt time."""
+    def propose(
+        self,
+        name: str,
+        number: int,
+        chain_id: str,
+        url: str = "https://example.org/sekaid",
+        digest: str = "ab" * 32,
+        more: tuple[str, ...] = (),
+    ) -> int:
+        """Submits a plan in KIP_65's format with a wrong old_chain_id, lets all vote yes, and
+        returns its halt time."""
         when, file = int(time.time()) + AHEAD_S, self.net.dir / "proposal.json"
-        file.write_text(json.dumps({
-            "resources": [{"id": "infra", "git": "https://example.org/infra.zip", "checkout": "v1", "checksum": "cd" * 32},
-                          {"id": "chain", "git": url, "checkout": name, "checksum": digest}],
-            "min_halt_time": when, "old_chain_id": "a-slip-1", "new_chain_id": chain_id, "rollback_checksum": "ef" * 32,
-            "max_enrolment_duration": 600, "memo": "why"}))
+        file.write_text(
+            json.dumps(
+                {
+                    "resources": [
+                        {
+                            "id": "infra",
+                            "git": "https://example.org/infra.zip",
+                            "checkout": "v1",
+                            "checksum": "cd" * 32,
+                        },
+                        {"id": "chain", "git": url, "checkout": name, "checksum": digest},
+                    ],
+                    "min_halt_time": when,
+                    "old_chain_id": "a-slip-1",
+                    "new_chain_id": chain_id,
+                    "rollback_checksum": "ef" * 32,
+                    "max_enrolment_duration": 600,
+                    "memo": "why",
+                }
+            )
+        )
         self.tx(self.agent, "submit-upgrade", "--file", str(file), *more)
         for agent in self.agents:
             self.tx(agent, "vote", "--proposal", str(number), "--option", "yes")
@@ -125,7 +195,12 @@ class Upgraded(unittest.TestCase):
     def wait_on(self, chain_id: str, height: int) -> None:
         """Waits until the first node has reached this height on this chain."""
         try:
-            poll(lambda: self.seen()[0] == chain_id and self.seen()[1] >= height, f"block {height} of {chain_id}", PATIENCE_S, 0.1)
+            poll(
+                lambda: self.seen()[0] == chain_id and self.seen()[1] >= height,
+                f"block {height} of {chain_id}",
+                PATIENCE_S,
+                0.1,
+            )
         except AssertionError as error:
             raise AssertionError(f"{error}; its agent: {self.agent.tail()}") from None
 
@@ -133,6 +208,7 @@ class Upgraded(unittest.TestCase):
         def is_running_on_chain() -> bool:
             status = self.agent.status()
             return status["stage"] == "running" and status["chain_id"] == chain_id
+
         poll(is_running_on_chain, f"the agent runs on {chain_id}", PATIENCE_S, 0.2)
 
     def refused(self, why: str) -> None:
@@ -154,40 +230,84 @@ class QuietFileHandler(http.server.SimpleHTTPRequestHandler):
 
 class Alone(Upgraded):
     def serve_instead(self, name: str) -> tuple[str, str]:
-        """Moves a version's binary to an HTTP server, and returns its URL and checksum. In its place goes the binary of an
-        earlier plan with the same name."""
+        """Moves a version's binary to an HTTP server, and returns its URL and checksum. In its
+        place goes the binary of an earlier plan with the same name."""
         folder = self.net.home / "release"
         folder.mkdir()
         place = self.home / "cosmovisor" / "upgrades" / name / "bin" / "node"
         place.rename(folder / "new")
         (folder / "old").write_text("#!/bin/sh\necho old\n")
-        server = self.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), functools.partial(QuietFileHandler, directory=str(folder))))
+        server = self.enterContext(
+            http.server.ThreadingHTTPServer(
+                ("127.0.0.1", 0), functools.partial(QuietFileHandler, directory=str(folder))
+            )
+        )
         threading.Thread(target=server.serve_forever, daemon=True).start()
         self.addCleanup(server.shutdown)
-        digests = {which: hashlib.sha256((folder / which).read_bytes()).hexdigest() for which in ("old", "new")}
+        digests = {
+            which: hashlib.sha256((folder / which).read_bytes()).hexdigest()
+            for which in ("old", "new")
+        }
         url = f"http://127.0.0.1:{server.server_port}"
-        subprocess.run([STAGGER, "upgrade", "prepare", "--process-home", str(self.home), "--process-name", "node", "--name", name,
-                        "--url", f"{url}/old", "--checksum", f"sha256:{digests['old']}"], check=True, stdout=subprocess.DEVNULL)
+        subprocess.run(
+            [
+                STAGGER,
+                "upgrade",
+                "prepare",
+                "--process-home",
+                str(self.home),
+                "--process-name",
+                "node",
+                "--name",
+                name,
+                "--url",
+                f"{url}/old",
+                "--checksum",
+                f"sha256:{digests['old']}",
+            ],
+            check=True,
+            stdout=subprocess.DEVNULL,
+        )
         self.assertIn("echo old", place.read_text())
         return f"{url}/new", digests["new"]
 
     def test_there_and_back(self) -> None:
         self.agent.start()
         self.agent.runs()
-        onlooker = self.enterContext(Command("upgrade", "status", "--watch", "--node", self.net.urls[0]))
+        onlooker = self.enterContext(
+            Command("upgrade", "status", "--watch", "--node", self.net.urls[0])
+        )
         self.refused("no upgrade that halts the chain")
         self.propose(GOOD, 1, "alone-2", *self.serve_instead(GOOD))
-        poll(lambda: "the chain continues" in self.agent.command("upgrade", "give-up")[1], "the agent has the plan", PATIENCE_S, 0.2)
+        poll(
+            lambda: "the chain continues" in self.agent.command("upgrade", "give-up")[1],
+            "the agent has the plan",
+            PATIENCE_S,
+            0.2,
+        )
         self.wait_on("alone-2", 3)
         status, said = self.agent.command("upgrade", "status")
-        self.assertRegex(said, r"nothing is final before block 61(?s:.*)waits +for blocks until \S+ \(about \d+ min\)")
+        self.assertRegex(
+            said,
+            r"nothing is final before block 61(?s:.*)waits +for blocks until \S+ \(about \d+ min\)",
+        )
         self.wait_on("alone-2", 61)
         told = onlooker.told("trial")
-        for words in ("no upgrade is scheduled", f"upgrade {GOOD} comes at", "new chain  alone-2", "1 YES, 0 missing",
-                      f"{GOOD} can be rolled back until block 61"):
+        for words in (
+            "no upgrade is scheduled",
+            f"upgrade {GOOD} comes at",
+            "new chain  alone-2",
+            "1 YES, 0 missing",
+            f"{GOOD} can be rolled back until block 61",
+        ):
             self.assertIn(words, told)
         self.wait_running("alone-2")
-        poll(lambda: "submit-upgrade --back" in self.agent.command("upgrade", "give-up")[1], "the chain has told that no plan is left", 30, 0.2)
+        poll(
+            lambda: "submit-upgrade --back" in self.agent.command("upgrade", "give-up")[1],
+            "the chain has told that no plan is left",
+            30,
+            0.2,
+        )
         self.refused("no upgrade that halts the chain")
         self.agent.stop()
         with make_upgrade_run_command(self.agent) as idle:
@@ -195,26 +315,55 @@ class Alone(Upgraded):
         self.assertEqual(status, 2, said)
         self.assertIn(f"No upgrade is scheduled. The latest was {GOOD}: pass", said)
         self.propose(BAD, 2, "alone-3")
-        poll(lambda: json.loads(self.agent.command("upgrade", "status", "--json", "--node", self.net.urls[0])[1])["upgrade"],
-             "it is scheduled", PATIENCE_S, 0.2)
+        poll(
+            lambda: json.loads(
+                self.agent.command("upgrade", "status", "--json", "--node", self.net.urls[0])[1]
+            )["upgrade"],
+            "it is scheduled",
+            PATIENCE_S,
+            0.2,
+        )
         with make_upgrade_run_command(self.agent) as foreground:
             status, said = foreground.ended()
         self.assertEqual(status, 4, said)
         self.assertIn(f"The network continues with {GOOD}", said)
         onlooker.told("no node answers")  # while the program ended at each start
         first, second = self.history()
-        self.assertEqual((first["name"], first["from"], first["verdict"], first["reason"], first["runs"]), (GOOD, OLD, "pass", None, GOOD))
-        self.assertEqual((second["name"], second["from"], second["verdict"], second["runs"]), (BAD, GOOD, "fail", GOOD))
+        self.assertEqual(
+            (first["name"], first["from"], first["verdict"], first["reason"], first["runs"]),
+            (GOOD, OLD, "pass", None, GOOD),
+        )
+        self.assertEqual(
+            (second["name"], second["from"], second["verdict"], second["runs"]),
+            (BAD, GOOD, "fail", GOOD),
+        )
         self.assertIn("exited", second["reason"])
-        self.assertEqual((first["before"], second["before"]["name"], second["before"]["resources"][1]["version"]), (None, GOOD, GOOD))
+        self.assertEqual(
+            (
+                first["before"],
+                second["before"]["name"],
+                second["before"]["resources"][1]["version"],
+            ),
+            (None, GOOD, GOOD),
+        )
         self.assertEqual([upgrade["attempts"] for upgrade in (first, second)], [1, 2])
-        self.assertIn(f"\n{OLD} ---------> {GOOD} (PASS) ---------> {BAD} (FAIL) ---------> {GOOD}\n", self.agent.command("upgrade", "history")[1])
-        (self.agent.dir / "upgrades.json").unlink()  # a new agent; the chain and its genesis know of both
-        self.assertEqual([(upgrade["source"], upgrade["verdict"], upgrade["time"]) for upgrade in self.history("--process-home", str(self.home))],
-                         [("chain", "pass", first["time"]), ("genesis", "fail", second["time"])])
+        self.assertIn(
+            f"\n{OLD} ---------> {GOOD} (PASS) ---------> {BAD} (FAIL) ---------> {GOOD}\n",
+            self.agent.command("upgrade", "history")[1],
+        )
+        # a new agent; the chain and its genesis know of both
+        (self.agent.dir / "upgrades.json").unlink()
+        self.assertEqual(
+            [
+                (upgrade["source"], upgrade["verdict"], upgrade["time"])
+                for upgrade in self.history("--process-home", str(self.home))
+            ],
+            [("chain", "pass", first["time"]), ("genesis", "fail", second["time"])],
+        )
 
     def test_no_backup_before_a_turn(self) -> None:
-        """That no backup is possible is reported as soon as the plan exists, before the operator confirms it."""
+        """That no backup is possible is reported as soon as the plan exists, before the operator
+        confirms it."""
         self.agent.write(upgrade__mode="ask")
         self.agent.start()
         self.agent.runs()
@@ -224,17 +373,28 @@ class Alone(Upgraded):
 
         def needs(status: dict[str, Any]) -> str:
             return str((status["upgrade"] or {}).get("needs"))
+
         self.agent.until(lambda status: "there could be no backup" in needs(status), "it is said")
         elsewhere.unlink()
         self.agent.until(lambda status: status["upgrade"] and needs(status) == "None", "it is over")
-        poll(lambda: self.history()[0]["reason"] == "this node has not installed it", "its time has come", PATIENCE_S, 0.5)
+        poll(
+            lambda: self.history()[0]["reason"] == "this node has not installed it",
+            "its time has come",
+            PATIENCE_S,
+            0.5,
+        )
         self.assertIsNone(self.history()[0]["verdict"])
         self.agent.stop()
         current = self.home / "cosmovisor" / "current"
         current.unlink()
         current.symlink_to(f"upgrades/{GOOD}")
         self.agent.start()
-        poll(lambda: self.history()[0]["verdict"] == "pass", "it was installed by hand", PATIENCE_S, 0.5)
+        poll(
+            lambda: self.history()[0]["verdict"] == "pass",
+            "it was installed by hand",
+            PATIENCE_S,
+            0.5,
+        )
 
     def test_ended_again_and_again(self) -> None:
         """The upgrade completes if the command is restarted, wherever Ctrl-C interrupted it."""
@@ -258,7 +418,9 @@ class Alone(Upgraded):
                 status, said = foreground.ended()
         self.assertIn(status, (0, 2), said)  # 2: it was over when it was started
         self.assertGreater(hit, 2)
-        self.assertEqual([(upgrade["verdict"], upgrade["attempts"]) for upgrade in self.history()], [("pass", 1)])
+        self.assertEqual(
+            [(upgrade["verdict"], upgrade["attempts"]) for upgrade in self.history()], [("pass", 1)]
+        )
         self.assertEqual(self.seen()[0], "alone-2")
 
 
@@ -266,7 +428,8 @@ class Clock(Upgraded):
     @unittest.skipUnless(FAKETIME, "no libfaketime here (Debian's package faketime)")
     def test_clock_behind(self) -> None:
         """The host's clock is late, but the blocks show that the plan's time has come."""
-        for program in self.home.glob("cosmovisor/**/bin/node"):  # the devnet's nodes are part of the chain's clock
+        # the devnet's nodes are part of the chain's clock
+        for program in self.home.glob("cosmovisor/**/bin/node"):
             program.write_text(program.read_text().replace("\n", "\nunset LD_PRELOAD\n", 1))
         clock = self.agent.place / "clock"
         clock.write_text("-1800\n")
@@ -287,12 +450,25 @@ class WithoutGossip(Upgraded):
             agent.start()  # somebody has to start the nodes
         poll(lambda: self.seen()[1] > 2, "the chain makes blocks", PATIENCE_S, 0.2)
         self.propose(GOOD, 1, "alone-2")
-        poll(lambda: json.loads(self.agent.command("upgrade", "status", "--json", "--node", self.net.urls[0])[1])["upgrade"],
-             "it is scheduled", PATIENCE_S, 0.2)
+        poll(
+            lambda: json.loads(
+                self.agent.command("upgrade", "status", "--json", "--node", self.net.urls[0])[1]
+            )["upgrade"],
+            "it is scheduled",
+            PATIENCE_S,
+            0.2,
+        )
         for agent in self.agents:
             agent.stop()
-        first, second = (self.enterContext(make_upgrade_run_command(agent)) for agent in self.agents)
-        digests = {re.search(r"The SHA-256 of this node's genesis is (\w+)", one.told("in a second terminal"))[1] for one in (first, second)}
+        first, second = (
+            self.enterContext(make_upgrade_run_command(agent)) for agent in self.agents
+        )
+        digests = {
+            re.search(
+                r"The SHA-256 of this node's genesis is (\w+)", one.told("in a second terminal")
+            )[1]
+            for one in (first, second)
+        }
         self.assertEqual(len(digests), 1)
         self.assertEqual(self.seen()[0], "", "it was started without a word")
         second.process.send_signal(signal.SIGINT)
@@ -301,7 +477,9 @@ class WithoutGossip(Upgraded):
         self.assertIn("Interrupted", said)
         with make_upgrade_run_command(self.agents[1], "--digest", "ab" * 32) as wrong:
             wrong.told("is NOT the one in --digest")
-        again = self.enterContext(make_upgrade_run_command(self.agents[1], "--digest", "0x" + digests.pop().lower()))
+        again = self.enterContext(
+            make_upgrade_run_command(self.agents[1], "--digest", "0x" + digests.pop().lower())
+        )
         again.told("This node's genesis is the one in --digest")
         status, said = self.agent.command("upgrade", "trust")
         self.assertEqual(status, 0, said)
@@ -316,19 +494,30 @@ class OnTrial(Upgraded):
     count = 4
 
     def test_a_copy_that_is_not_final_is_not_put_back(self) -> None:
-        """The node may have signed more than the copy says, and the network can still return to those heights."""
+        """The node may have signed more than the copy says, and the network can still return to
+        those heights."""
         self.agent.write(chain__others=self.net.urls[1])
         for agent in self.agents:
             agent.start()
         self.agent.runs()
         self.propose(GOOD, 1, "alone-1", more=("--instate",))
-        poll(lambda: "it can be rolled back" in self.agent.tail(), "the new version makes blocks", PATIENCE_S, 0.1)
+        poll(
+            lambda: "it can be rolled back" in self.agent.tail(),
+            "the new version makes blocks",
+            PATIENCE_S,
+            0.1,
+        )
         self.net.next_blocks(10)
         node = self.net.pid(0)
         os.kill(node, signal.SIGSTOP)
         (self.home / STATE).write_text('{"height": "0", "round": 0, "step": 0}')
         os.kill(node, signal.SIGKILL)
-        poll(lambda: "its signing state is lower" in self.agent.tail(), "the start is refused", PATIENCE_S, 0.2)
+        poll(
+            lambda: "its signing state is lower" in self.agent.tail(),
+            "the start is refused",
+            PATIENCE_S,
+            0.2,
+        )
         self.net.next_blocks(24, 1)
         self.assertEqual(self.net.pid(0), 0, self.agent.tail())
 
@@ -339,7 +528,15 @@ class ByHeight(Upgraded):
     count = 2
 
     def setUp(self) -> None:
-        self.net = Devnet("dcl", self.count, "--block-time", "200ms", "--empty-blocks", "200ms", "--external-nodes")
+        self.net = Devnet(
+            "dcl",
+            self.count,
+            "--block-time",
+            "200ms",
+            "--empty-blocks",
+            "200ms",
+            "--external-nodes",
+        )
         self.enterContext(self.net)
         self.agents = [self.agent_of(number) for number in range(self.count)]
         self.agent, self.home = self.agents[0], self.net.home / "0"
@@ -349,18 +546,41 @@ class ByHeight(Upgraded):
         for place, software in (("genesis", "v1"), ("upgrades/v2", "v2")):
             program = home / "cosmovisor" / place / "bin" / "node"
             program.parent.mkdir(parents=True)
-            program.write_text(f'#!/bin/sh\n[ "$1" = version ] && echo {software} && exit\n[ "$1" = pre-upgrade ] && exit\n'
-                               f'exec "{STAGGER}" devnet node run {number} --dir "{self.net.dir}" --software {software} --home "{home}"\n')
+            program.write_text(
+                f'#!/bin/sh\n[ "$1" = version ] && echo {software} && exit\n'
+                '[ "$1" = pre-upgrade ] && exit\n'
+                f'exec "{STAGGER}" devnet node run {number} --dir "{self.net.dir}" '
+                f'--software {software} --home "{home}"\n'
+            )
             program.chmod(0o755)
-        return self.enterContext(Agent(self.net, number, {"runtime.driver": "process", "process.home": home, "process.name": "node",
-                                                          "process.restart": "200ms"}))
+        return self.enterContext(
+            Agent(
+                self.net,
+                number,
+                {
+                    "runtime.driver": "process",
+                    "process.home": home,
+                    "process.name": "node",
+                    "process.restart": "200ms",
+                },
+            )
+        )
 
     def test_in_the_foreground(self) -> None:
         for agent in self.agents:
             agent.start()
         poll(lambda: self.seen()[1] > 2, "the chain makes blocks", PATIENCE_S, 0.2)
         height = self.seen()[1] + 150
-        self.tx(self.agents[0], "submit-upgrade", "--name", "v2", "--height", str(height), "--info", "{}")
+        self.tx(
+            self.agents[0],
+            "submit-upgrade",
+            "--name",
+            "v2",
+            "--height",
+            str(height),
+            "--info",
+            "{}",
+        )
         self.tx(self.agents[1], "approve-upgrade", "--name", "v2")
         for agent in self.agents:
             agent.stop()
@@ -368,7 +588,13 @@ class ByHeight(Upgraded):
             status, said = one.ended()
             self.assertEqual(status, 0, said)
             self.assertIn("v2 is running, and is final", said)
-        self.assertEqual([(upgrade["name"], upgrade["height"], upgrade["verdict"]) for upgrade in self.history()], [("v2", height, "pass")])
+        self.assertEqual(
+            [
+                (upgrade["name"], upgrade["height"], upgrade["verdict"])
+                for upgrade in self.history()
+            ],
+            [("v2", height, "pass")],
+        )
 
 
 pytestmark = pytest.mark.own_process

@@ -1,7 +1,9 @@
-"""Tests upgrades at a height for a node that the operator's scripts stop, change and start, on a DCL devnet.
+"""Tests upgrades at a height for a node that the operator's scripts stop, change and start, on a
+DCL devnet.
 
-    pytest tests/agent/test_upgrade_supervised.py
+pytest tests/agent/test_upgrade_supervised.py
 """
+
 import json
 import subprocess
 import unittest
@@ -16,27 +18,57 @@ AHEAD = 40
 HOOKS = ("pre_stop", "post_stop", "pre_reinit", "post_reinit", "pre_start", "post_start")
 # The node holds the lock on `running` for as long as it lives.
 SCRIPTS = {
-    "start": 'exec 9>>running && flock -n 9 || exit 0\nsetsid ./current start --home {home} >>node.log 2>&1 </dev/null &\necho $! >pid',
+    "start": (
+        "exec 9>>running && flock -n 9 || exit 0\n"
+        "setsid ./current start --home {home} >>node.log 2>&1 </dev/null &\necho $! >pid"
+    ),
     "stop": 'flock -n running true || kill "$(cat pid)"\nexec flock running true',
-    "reinit": 'echo "$STAGGER_TURN_TARGET" >>installed\n[ -e "$STAGGER_TURN_TARGET" ] && ln -sfn "$STAGGER_TURN_TARGET" current',
+    "reinit": (
+        'echo "$STAGGER_TURN_TARGET" >>installed\n'
+        '[ -e "$STAGGER_TURN_TARGET" ] && ln -sfn "$STAGGER_TURN_TARGET" current'
+    ),
     "program": 'exec "./$STAGGER_TURN_TARGET" "$@"',
     "kill-once": '[ -e "$1" ] || {{ echo "$STAGGER_TURN_TARGET" >"$1"; kill -9 $PPID; }}',
 }
 
 
 class Scripted(unittest.TestCase):
-    """Base class: validator 0 has the agent, and the three others get through the upgrade without it."""
+    """Base class: validator 0 has the agent, and the three others get through the upgrade without
+    it."""
 
     def setUp(self):
-        self.net = self.enterContext(Devnet("dcl", 4, "--block-time", "300ms", "--empty-blocks", "300ms", "--timeout-propose", "500ms",
-                                            "--external-nodes"))
+        self.net = self.enterContext(
+            Devnet(
+                "dcl",
+                4,
+                "--block-time",
+                "300ms",
+                "--empty-blocks",
+                "300ms",
+                "--timeout-propose",
+                "500ms",
+                "--external-nodes",
+            )
+        )
         self.home, self.folder = self.net.dir / "node/0", self.net.dir / "host"
         self.folder.mkdir()
         for name, text in SCRIPTS.items():
             self.write_script(name, f"cd {self.folder} || exit\n{text.format(home=self.home)}")
-        self.agent = self.enterContext(Agent(self.net, 0, {
-            "runtime.driver": "command", "process.home": self.home, "upgrade.at_height": "yes",
-            **{f"command.{name}": self.folder / name for name in ("start", "stop", "reinit")}}))
+        self.agent = self.enterContext(
+            Agent(
+                self.net,
+                0,
+                {
+                    "runtime.driver": "command",
+                    "process.home": self.home,
+                    "upgrade.at_height": "yes",
+                    **{
+                        f"command.{name}": self.folder / name
+                        for name in ("start", "stop", "reinit")
+                    },
+                },
+            )
+        )
         self.others = []
         self.addCleanup(self.stop_others)
         self.addCleanup(self.run_script, "stop")
@@ -54,8 +86,20 @@ class Scripted(unittest.TestCase):
         subprocess.run([self.folder / name], check=True)
 
     def bring(self, name, software=NEW):
-        subprocess.run([STAGGER, "devnet", "program", self.folder / name, "--dir", self.net.dir, "--software", software], check=True,
-                       stdout=subprocess.DEVNULL)
+        subprocess.run(
+            [
+                STAGGER,
+                "devnet",
+                "program",
+                self.folder / name,
+                "--dir",
+                self.net.dir,
+                "--software",
+                software,
+            ],
+            check=True,
+            stdout=subprocess.DEVNULL,
+        )
 
     def stop_others(self):
         for process in self.others:
@@ -64,14 +108,45 @@ class Scripted(unittest.TestCase):
 
     def start_others(self, software):
         self.stop_others()
-        self.others = [subprocess.Popen([STAGGER, "devnet", "node", "run", str(number), "--dir", self.net.dir, "--software", software],
-                                        stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) for number in (1, 2, 3)]
+        self.others = [
+            subprocess.Popen(
+                [
+                    STAGGER,
+                    "devnet",
+                    "node",
+                    "run",
+                    str(number),
+                    "--dir",
+                    self.net.dir,
+                    "--software",
+                    software,
+                ],
+                stdout=subprocess.DEVNULL,
+                stderr=subprocess.DEVNULL,
+            )
+            for number in (1, 2, 3)
+        ]
 
     def schedule(self):
         self.height = self.net.height() + AHEAD
-        for number, words in ((1, ("submit-upgrade", "--height", str(self.height))), (2, ("approve-upgrade",))):
-            subprocess.run([STAGGER, "tx", *words, "--name", NEW, "--wait", "--config", self.net.dir / f"agents/{number}.conf"], check=True,
-                           stdout=subprocess.DEVNULL)
+        for number, words in (
+            (1, ("submit-upgrade", "--height", str(self.height))),
+            (2, ("approve-upgrade",)),
+        ):
+            subprocess.run(
+                [
+                    STAGGER,
+                    "tx",
+                    *words,
+                    "--name",
+                    NEW,
+                    "--wait",
+                    "--config",
+                    self.net.dir / f"agents/{number}.conf",
+                ],
+                check=True,
+                stdout=subprocess.DEVNULL,
+            )
 
     def cross(self):
         self.net.wait_height(self.height, 1)
@@ -84,15 +159,30 @@ class Scripted(unittest.TestCase):
             return ""
 
     def list_installed(self):
-        return (self.folder / "installed").read_text().split() if (self.folder / "installed").exists() else []
+        return (
+            (self.folder / "installed").read_text().split()
+            if (self.folder / "installed").exists()
+            else []
+        )
 
     def await_remedy(self, start):
         def find_remedy(status):
-            return next((one["remedy"] for one in status["concerns"] if (one.get("remedy") or "").startswith(start)), None)
+            return next(
+                (
+                    one["remedy"]
+                    for one in status["concerns"]
+                    if (one.get("remedy") or "").startswith(start)
+                ),
+                None,
+            )
+
         return find_remedy(self.agent.until(find_remedy, f"status advises `{start}`"))
 
     def assert_upgraded(self):
-        self.agent.asked(lambda: f"upgrade {NEW} has succeeded: this validator signs" in self.agent.log(), "the validator signs")
+        self.agent.asked(
+            lambda: f"upgrade {NEW} has succeeded: this validator signs" in self.agent.log(),
+            "the validator signs",
+        )
         self.assertEqual(self.read_version(), NEW)
         self.assertEqual(len(list(self.home.glob("data-backup-*Z"))), 1)
 
@@ -105,18 +195,31 @@ class Switch(Scripted):
         self.agent.start().until(lambda status: status.get("plan"), "the agent has the plan")
         self.cross()
         self.assert_upgraded()
-        poll(lambda: json.loads(self.agent.command("status", "--json")[1])["plan"] is None, "status shows no plan", 7, 0.5)
+        poll(
+            lambda: json.loads(self.agent.command("status", "--json")[1])["plan"] is None,
+            "status shows no plan",
+            7,
+            0.5,
+        )
         self.assertRegex(self.agent.command("upgrade", "history")[1], rf"{NEW} +PASS")
 
     def test_the_agent_is_killed_in_each_hook(self):
-        self.agent.write(command__program=self.folder / "program", **{f"hooks__{hook}": f"{self.folder}/kill-once {hook}" for hook in HOOKS})
+        self.agent.write(
+            command__program=self.folder / "program",
+            **{f"hooks__{hook}": f"{self.folder}/kill-once {hook}" for hook in HOOKS},
+        )
         self.bring(NEW)
         self.schedule()
-        self.agent.start().until(lambda status: (status.get("upgrade") or {}).get("program") == "ready", "the version is ready")
+        self.agent.start().until(
+            lambda status: (status.get("upgrade") or {}).get("program") == "ready",
+            "the version is ready",
+        )
         self.assertIn("scheduled for height", self.agent.command("reboot", "--to", NEW)[1])
         self.cross()
         for hook in HOOKS:
-            self.agent.asked(lambda: self.agent.process.poll() is not None, f"{hook} has killed the agent")
+            self.agent.asked(
+                lambda: self.agent.process.poll() is not None, f"{hook} has killed the agent"
+            )
             self.assertEqual((self.folder / hook).read_text(), f"{NEW}\n")
             self.agent.kill()
             self.agent.start()
@@ -134,7 +237,8 @@ class Switch(Scripted):
         self.assert_upgraded()
 
     def test_a_restored_file_is_no_new_request(self):
-        """Only a file that is newer than the agent's record lets a line in the log repeat the switch."""
+        """Only a file that is newer than the agent's record lets a line in the log repeat the
+        switch."""
         self.bring(NEW)
         self.agent.start().runs()
         self.schedule()
@@ -143,7 +247,13 @@ class Switch(Scripted):
         request = self.home / "data/upgrade-info.json"
         self.net.wait_height(self.net.height() + 3)
         request.touch()
-        poll(lambda: read_record_part(self.agent.dir, "trial")["upgrade"]["past_ns"] >= request.stat().st_mtime_ns, "the record is saved again")
+        poll(
+            lambda: (
+                read_record_part(self.agent.dir, "trial")["upgrade"]["past_ns"]
+                >= request.stat().st_mtime_ns
+            ),
+            "the record is saved again",
+        )
         self.assertEqual(self.list_installed(), [NEW])
 
     def test_a_missing_version_then_a_broken_one_then_a_good_one(self):
@@ -151,16 +261,22 @@ class Switch(Scripted):
         self.bring("good")
         self.schedule()
         self.agent.start().until(lambda status: status.get("upgrade"), "the plan is known")
-        self.assertIn("make sure that it finds this version", self.agent.command("upgrade", "status")[1])
+        self.assertIn(
+            "make sure that it finds this version", self.agent.command("upgrade", "status")[1]
+        )
         self.cross()
         poll(lambda: self.list_installed()[:2] == [NEW, NEW], "reinit is tried again")
         self.await_remedy("stagger reboot --to")
         self.assertEqual(self.agent.command("reboot", "--to", "broken")[0], 0)
-        self.agent.until(lambda status: "does not work here" in status["upgrade"]["text"], "the version fails")
+        self.agent.until(
+            lambda status: "does not work here" in status["upgrade"]["text"], "the version fails"
+        )
         self.await_remedy("stagger reboot --to")
         self.assertEqual(self.agent.command("reboot", "--to", "good")[0], 0)
         self.assert_upgraded()
-        self.assertEqual([name for name in self.list_installed() if name != NEW], ["broken", "good"])
+        self.assertEqual(
+            [name for name in self.list_installed() if name != NEW], ["broken", "good"]
+        )
 
     def test_a_node_that_has_exited_at_the_height_before_the_agent_starts(self):
         self.bring(NEW)
@@ -178,17 +294,26 @@ class Overruled(Scripted):
 
     def fail_upgrade(self, others_continue=True):
         self.bring("good")
-        self.write_script(NEW, f'[ ! -e {self.folder}/cured ] || exec {self.folder}/good "$@"\necho "panic: a fault of this version"; exit 2')
+        self.write_script(
+            NEW,
+            f'[ ! -e {self.folder}/cured ] || exec {self.folder}/good "$@"\n'
+            'echo "panic: a fault of this version"; exit 2',
+        )
         self.schedule()
         self.agent.start().until(lambda status: status.get("upgrade"), "the plan is known")
         self.net.wait_height(self.height, 1)
         if others_continue:
             self.start_others(NEW)
-        self.agent.until(lambda status: "does not work here" in status["upgrade"]["text"], "the version fails")
+        self.agent.until(
+            lambda status: "does not work here" in status["upgrade"]["text"], "the version fails"
+        )
 
     def test_an_earlier_version_runs_until_it_halts_again(self):
         """That version waits before it opens its data, as one does that has blocks to execute."""
-        self.write_script("earlier", f'until [ -e {self.folder}/cured ]; do sleep 1; done\nexec {self.folder}/old "$@"')
+        self.write_script(
+            "earlier",
+            f'until [ -e {self.folder}/cured ]; do sleep 1; done\nexec {self.folder}/old "$@"',
+        )
         self.fail_upgrade()
         self.assertEqual(self.agent.command("reboot", "--to", "earlier", "--force")[0], 0)
         poll(lambda: "earlier" in self.list_installed(), "the earlier version is installed")
@@ -201,10 +326,14 @@ class Overruled(Scripted):
     def test_force_gives_a_maintenance_on_a_chain_that_stays_halted(self):
         self.fail_upgrade(others_continue=False)
         self.assertEqual(self.agent.command("pause", "--reason", "rescue")[0], 2)
-        self.assertEqual(self.agent.command("pause", "--force", "--reason", "rescue", "--wait")[0], 0)
+        self.assertEqual(
+            self.agent.command("pause", "--force", "--reason", "rescue", "--wait")[0], 0
+        )
         self.assertEqual(self.agent.command("reboot", "--to", "good", "--force")[0], 2)
         self.start_others(NEW)
-        self.assertEqual(self.agent.command("reboot", "--to", "good", "--force", "--end-maintenance")[0], 0)
+        self.assertEqual(
+            self.agent.command("reboot", "--to", "good", "--force", "--end-maintenance")[0], 0
+        )
         self.assert_upgraded()
 
 
@@ -215,21 +344,28 @@ class LeftAlone(Scripted):
         self.schedule()
         self.agent.start()
         self.net.wait_height(self.height)
-        status = self.agent.until(lambda status: (status.get("upgrade") or {}).get("stands"), "the halt is seen")
+        status = self.agent.until(
+            lambda status: (status.get("upgrade") or {}).get("stands"), "the halt is seen"
+        )
         self.assertIn("upgrade.at_height = yes", status["upgrade"]["text"])
         self.start_others(NEW)
         self.net.wait_height(self.height + 20, 1)
         self.assertEqual((self.read_version(), self.list_installed()), (OLD, []))
 
     def test_an_upgrade_from_before_the_agent(self):
-        """Its file is still there when the node is down, and a remote signer leaves no signing state."""
+        """Its file is still there when the node is down, and a remote signer leaves no signing
+        state."""
         self.run_script("stop")
         state = Path(self.home, "data/priv_validator_state.json")
         state.write_text('{"height": "0", "round": 0, "step": 0}')
         (self.home / "data/upgrade-info.json").write_text(json.dumps({"name": "old", "height": 2}))
         self.agent.start()
-        self.net.wait_height(self.net.height(1) + 60, 1)  # longer than a node can take to open its RPC
+        # longer than a node can take to open its RPC
+        self.net.wait_height(self.net.height(1) + 60, 1)
         self.assertEqual(self.list_installed(), [])
         self.run_script("start")
-        poll(lambda: read_record_part(self.agent.dir, "trial").get("upgrade", {}).get("height"), "the agent notes that the node is past it")
+        poll(
+            lambda: read_record_part(self.agent.dir, "trial").get("upgrade", {}).get("height"),
+            "the agent notes that the node is past it",
+        )
         self.assertEqual(self.list_installed(), [])

@@ -1,7 +1,10 @@
-"""Follows node/guide/MOVE.md line by line: a devnet validator moves to a different host, and signs no height twice.
+"""Follows node/guide/MOVE.md line by line: a devnet validator moves to a different host, and signs
+no height twice.
 
-A host is an /etc and a /var/lib of its own, for the processes that run there. systemctl and scp are stand-ins; both hosts share one network.
+A host is an /etc and a /var/lib of its own, for the processes that run there. systemctl and scp are
+stand-ins; both hosts share one network.
 """
+
 import contextlib
 import os
 import re
@@ -16,7 +19,10 @@ from tests.support.net import STAGGER, Devnet, poll
 
 PAGE = "node/guide/MOVE.md"
 WAIT_S = 180
-HERE = 'mount --bind "$1/etc" /etc && mount --bind "$1/lib" /var/lib || exit 77; cd "$1/root" && eval "$2"'
+HERE = (
+    'mount --bind "$1/etc" /etc && mount --bind "$1/lib" /var/lib || exit 77; '
+    'cd "$1/root" && eval "$2"'
+)
 SYSTEMCTL = """#!/bin/sh
 echo "$*" >>../systemctl
 case "$*" in
@@ -40,12 +46,23 @@ class Host:
         for tool, text in {"systemctl": SYSTEMCTL, "scp": SCP}.items():
             (self.place / "tools" / tool).write_text(text)
             (self.place / "tools" / tool).chmod(0o755)
-        shutil.copy(STAGGER, self.place / "tools/stagger")  # beside its CMakeCache.txt it would not read /etc/stagger
+        # beside its CMakeCache.txt it would not read /etc/stagger
+        shutil.copy(STAGGER, self.place / "tools/stagger")
         self.home = self.place / "lib/node"
         shutil.copytree(net.dir / "node/0", self.home)
         (self.home / "cosmovisor/genesis/bin").mkdir(parents=True)
         (self.home / "cosmovisor/current").symlink_to("genesis")
-        subprocess.run([STAGGER, "devnet", "program", self.home / "cosmovisor/genesis/bin/noded", "--dir", net.dir], check=True)
+        subprocess.run(
+            [
+                STAGGER,
+                "devnet",
+                "program",
+                self.home / "cosmovisor/genesis/bin/noded",
+                "--dir",
+                net.dir,
+            ],
+            check=True,
+        )
 
     def key(self) -> Path:
         return self.home / "config/priv_validator_key.json"
@@ -72,13 +89,39 @@ args = start --home /var/lib/node
 """)
 
     def does(self, script: str) -> str:
-        """Runs a shell script as root on this host, and returns its output. Skips the test without mount namespaces."""
-        script = script.replace("http://127.0.0.1:26657", self.net.urls[0]).replace("https://rpc.example.org", self.net.urls[1])
+        """Runs a shell script as root on this host, and returns its output. Skips the test without
+        mount namespaces."""
+        script = script.replace("http://127.0.0.1:26657", self.net.urls[0]).replace(
+            "https://rpc.example.org", self.net.urls[1]
+        )
         user = [] if os.geteuid() == 0 else ["--user", "--map-root-user"]
-        env = {"PATH": f"{self.place}/tools:{os.environ['PATH']}", "HOME": "/root", "DBUS_SYSTEM_BUS_ADDRESS": "unix:path=/nonexistent/bus"}
+        env = {
+            "PATH": f"{self.place}/tools:{os.environ['PATH']}",
+            "HOME": "/root",
+            "DBUS_SYSTEM_BUS_ADDRESS": "unix:path=/nonexistent/bus",
+        }
         with open(self.place / "said", "w+") as said:  # not a pipe: the agent would keep it open
-            done = subprocess.run(["unshare", *user, "--mount", "--propagation", "private", "bash", "-ec", HERE, "bash", self.place, script],
-                                  env=env, stdin=subprocess.DEVNULL, stdout=said, stderr=said, timeout=WAIT_S, check=False)
+            done = subprocess.run(
+                [
+                    "unshare",
+                    *user,
+                    "--mount",
+                    "--propagation",
+                    "private",
+                    "bash",
+                    "-ec",
+                    HERE,
+                    "bash",
+                    self.place,
+                    script,
+                ],
+                env=env,
+                stdin=subprocess.DEVNULL,
+                stdout=said,
+                stderr=said,
+                timeout=WAIT_S,
+                check=False,
+            )
             said.seek(0)
             text = said.read()
         if done.returncode == 77 or "unshare failed" in text:
@@ -89,32 +132,61 @@ args = start --home /var/lib/node
 
 class Move(unittest.TestCase):
     def test_kira(self) -> None:
-        self.moves(r"validator-0 .* PAUSED +no ", "kira", 4, "--block-time", "500ms", "--min-validators", "2")
+        self.moves(
+            r"validator-0 .* PAUSED +no ",
+            "kira",
+            4,
+            "--block-time",
+            "500ms",
+            "--min-validators",
+            "2",
+        )
 
     def test_cosmos(self) -> None:
-        """Uses --force, because a first turn takes eight minutes, and one of four validators never gets one."""
+        """Uses --force, because a first turn takes eight minutes, and one of four validators never
+        gets one."""
         self.moves(r" no  ", "cosmos", 4, force="--force --wait")
 
     def test_copied(self) -> None:
-        """An operator ignores the guide: copies everything, and starts the service while the old node still signs."""
+        """An operator ignores the guide: copies everything, and starts the service while the old
+        node still signs."""
         net, old, new = self.two("kira", 4, "--block-time", "500ms", "--min-validators", "2")
         shutil.rmtree(new.place / "lib")
         for folder in ("lib", "etc/stagger"):
-            shutil.copytree(old.place / folder, new.place / folder, symlinks=True, dirs_exist_ok=True,
-                            ignore=shutil.ignore_patterns("control"))
+            shutil.copytree(
+                old.place / folder,
+                new.place / folder,
+                symlinks=True,
+                dirs_exist_ok=True,
+                ignore=shutil.ignore_patterns("control"),
+            )
         new.does("systemctl enable --now stagger")
-        poll(lambda: "its key signs elsewhere" in new.does("stagger status || true"), "the copy is not started")
-        old.does("systemctl disable --now stagger; kill $(cut -d ' ' -f 2 /var/lib/node/stagger.pid); flock /var/lib/node/stagger.pid true")
-        poll(lambda: "is not just restarting" in new.does("stagger status || true"), "silence starts nothing")
+        poll(
+            lambda: "its key signs elsewhere" in new.does("stagger status || true"),
+            "the copy is not started",
+        )
+        old.does(
+            "systemctl disable --now stagger; kill $(cut -d ' ' -f 2 /var/lib/node/stagger.pid); "
+            "flock /var/lib/node/stagger.pid true"
+        )
+        poll(
+            lambda: "is not just restarting" in new.does("stagger status || true"),
+            "silence starts nothing",
+        )
         shutil.copy(old.home / "data/priv_validator_state.json", new.home / "data")
         new.does("stagger unpause")
-        poll(lambda: "in the set and signing" in new.does("stagger status || true"), "the validator signs on the new host")
+        poll(
+            lambda: "in the set and signing" in new.does("stagger status || true"),
+            "the validator signs on the new host",
+        )
         heights = self.signed(net)
         self.assertEqual(len(heights), len(set(heights)), "a height was signed twice")
 
     def test_started_by_hand(self) -> None:
         """A node that no agent has started already signs from the same home."""
-        net = self.enterContext(Devnet("kira", 4, "--block-time", "500ms", "--min-validators", "2", "--external-nodes"))
+        net = self.enterContext(
+            Devnet("kira", 4, "--block-time", "500ms", "--min-validators", "2", "--external-nodes")
+        )
         host = Host(net, "old")
         shutil.rmtree(net.dir / "node/0")
         host.home.rename(net.dir / "node/0")
@@ -122,13 +194,16 @@ class Move(unittest.TestCase):
         host.configure()
         self.addCleanup(self.end, host)
         self.run_nodes(net, range(4))
-        poll(lambda: (net.dir / "chain/signed").exists() and self.signed(net), "the validator signs")
+        poll(
+            lambda: (net.dir / "chain/signed").exists() and self.signed(net), "the validator signs"
+        )
         said = host.does("timeout 5 stagger run --config /etc/stagger/agent.conf 2>&1 || true")
         self.assertIn("node 0 runs already", said)
         self.assertNotIn("a different host signs", said)
 
     def two(self, kind: str, count: int, *options: str) -> tuple[Devnet, Host, Host]:
-        """Returns (network, old host, new host). The validator signs on the old host; the new one has a node without the key."""
+        """Returns (network, old host, new host). The validator signs on the old host; the new one
+        has a node without the key."""
         net = self.enterContext(Devnet(kind, count, *options, "--external-nodes"))
         self.run_nodes(net, range(1, count))
         old, new = Host(net, "old"), Host(net, "new")
@@ -136,23 +211,41 @@ class Move(unittest.TestCase):
         old.configure()
         self.addCleanup(self.end, old, new)
         old.does("systemctl enable --now stagger")
-        poll(lambda: re.search(rf"state +in the set and signing\n(?s:.*) {count} of {count} ", old.does("stagger status || true")),
-             "the validator signs on the old host, and all others do")
+        poll(
+            lambda: re.search(
+                rf"state +in the set and signing\n(?s:.*) {count} of {count} ",
+                old.does("stagger status || true"),
+            ),
+            "the validator signs on the old host, and all others do",
+        )
         return net, old, new
 
     def run_nodes(self, net: Devnet, numbers: range) -> None:
         for number in numbers:
-            node = subprocess.Popen([STAGGER, "devnet", "node", "run", str(number), "--dir", net.dir], stderr=subprocess.DEVNULL)
+            node = subprocess.Popen(
+                [STAGGER, "devnet", "node", "run", str(number), "--dir", net.dir],
+                stderr=subprocess.DEVNULL,
+            )
             self.addCleanup(node.wait)
             self.addCleanup(node.terminate)
 
-    def moves(self, missed: str, kind: str, count: int, *options: str, force: str = "--wait") -> None:
-        """Runs the guide's four steps, and checks that no height is signed twice. `missed` matches the output of step 3."""
+    def moves(
+        self, missed: str, kind: str, count: int, *options: str, force: str = "--wait"
+    ) -> None:
+        """Runs the guide's four steps, and checks that no height is signed twice. `missed` matches
+        the output of step 3."""
         net, old, new = self.two(kind, count, *options)
-        prepare, stop, look, start = (next(iter(find_code_blocks(read_section(PAGE, f"## {heading}")))) for heading in (
-            "1. New host: a node without the key", "2. Old host: stop it for good", "3. New host: see that the network does without it",
-            "4. New host: start"))
-        self.assertIn("well", new.does(prepare))  # the devnet has no nodes without a validator: the old one answers
+        prepare, stop, look, start = (
+            next(iter(find_code_blocks(read_section(PAGE, f"## {heading}"))))
+            for heading in (
+                "1. New host: a node without the key",
+                "2. Old host: stop it for good",
+                "3. New host: see that the network does without it",
+                "4. New host: start",
+            )
+        )
+        # the devnet has no nodes without a validator: the old one answers
+        self.assertIn("well", new.does(prepare))
         said = old.does(stop.replace("--wait", force))
         self.assertRegex(said, "you can stop the node now|the node is stopped")
         self.assertFalse(old.key().exists())
@@ -167,13 +260,21 @@ class Move(unittest.TestCase):
         """Returns the (height, round) of every signature of the validator that moves."""
         mine = net.public["validators"][0]["address"].upper()
         lines = [line.split() for line in (net.dir / "chain/signed").read_text().splitlines()]
-        return [(int(height), int(turn)) for address, _, height, turn, *_ in lines if address == mine]
+        return [
+            (int(height), int(turn)) for address, _, height, turn, *_ in lines if address == mine
+        ]
 
     def end(self, *hosts: Host) -> None:
-        """Stops the agents and then the nodes; in the other order the agents would restart the nodes."""
-        for file, field in [(host.place / "pid", 0) for host in hosts] + [(host.home / "stagger.pid", 1) for host in hosts]:
+        """Stops the agents and then the nodes; in the other order the agents would restart the
+        nodes."""
+        for file, field in [(host.place / "pid", 0) for host in hosts] + [
+            (host.home / "stagger.pid", 1) for host in hosts
+        ]:
             words = file.read_text().split() if file.exists() else []
             if words:
                 with contextlib.suppress(ProcessLookupError):
                     os.kill(int(words[field]), signal.SIGTERM)
-                poll(lambda words=words, field=field: not Path(f"/proc/{words[field]}/exe").exists(), "it has ended")
+                poll(
+                    lambda words=words, field=field: not Path(f"/proc/{words[field]}/exe").exists(),
+                    "it has ended",
+                )

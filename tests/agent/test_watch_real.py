@@ -1,4 +1,6 @@
-"""Tests `stagger watch --agent` with real agents on a DCL devnet, through an upgrade at a height."""
+"""Tests `stagger watch --agent` with real agents on a DCL devnet, through an upgrade at a
+height."""
+
 from __future__ import annotations
 
 import json
@@ -16,9 +18,15 @@ from tests.support.net import STAGGER, claim_ports, fetch, poll
 class Upgrade(unittest.TestCase):
     def rows_with(self, condition, what):
         def find_rows():
-            done = subprocess.run([STAGGER, "watch", "--json", "--agent", *self.urls], stdout=subprocess.PIPE, env=CLEAN, check=False)
+            done = subprocess.run(
+                [STAGGER, "watch", "--json", "--agent", *self.urls],
+                stdout=subprocess.PIPE,
+                env=CLEAN,
+                check=False,
+            )
             self.rows = json.loads(done.stdout)["agents"]
             return condition(self.rows)
+
         try:
             poll(find_rows, what, again_s=0.3)
         except AssertionError as error:
@@ -27,24 +35,56 @@ class Upgrade(unittest.TestCase):
 
     def test_version_time_and_readiness(self):
         world = self.enterContext(World("dcl"))
-        net, port = world.devnet("dcl", 4, "--block-time", "500ms", "--empty-blocks", "500ms"), claim_ports()
+        net, port = (
+            world.devnet("dcl", 4, "--block-time", "500ms", "--empty-blocks", "500ms"),
+            claim_ports(),
+        )
         self.urls = [f"http://127.0.0.1:{port + number}" for number in (0, 1)]
         for number in (0, 1):
-            world.ready(number, {**world.in_its_hands(number), "web.listen": f"127.0.0.1:{port + number}", "upgrade.mode": "auto"})
+            world.ready(
+                number,
+                {
+                    **world.in_its_hands(number),
+                    "web.listen": f"127.0.0.1:{port + number}",
+                    "upgrade.mode": "auto",
+                },
+            )
         version = net.call(2, "abci_info")["response"]["version"]
-        self.rows_with(lambda rows: [(row.get("version"), row.get("upgrade")) for row in rows] == [(version, None)] * 2, "both show their version")
+        self.rows_with(
+            lambda rows: (
+                [(row.get("version"), row.get("upgrade")) for row in rows] == [(version, None)] * 2
+            ),
+            "both show their version",
+        )
 
         height = net.height(2) + 5000
         world.bring(0, "v9.0.0")
-        world.tx([0], "submit-upgrade", "--name", "v9.0.0", "--height", str(height), "--info", '{"binaries":{}}')
+        world.tx(
+            [0],
+            "submit-upgrade",
+            "--name",
+            "v9.0.0",
+            "--height",
+            str(height),
+            "--info",
+            '{"binaries":{}}',
+        )
         world.tx([1], "approve-upgrade", "--name", "v9.0.0")
-        rows = self.rows_with(lambda rows: [row.get("upgrade", {}).get("ready") for row in rows] == [False, True], "one of them is ready")
+        rows = self.rows_with(
+            lambda rows: [row.get("upgrade", {}).get("ready") for row in rows] == [False, True],
+            "one of them is ready",
+        )
         first = rows[0]["upgrade"]
-        self.assertEqual((rows[0]["url"], first["name"], first["height"], first["estimated"]), (self.urls[1], "v9.0.0", height, True))
+        self.assertEqual(
+            (rows[0]["url"], first["name"], first["height"], first["estimated"]),
+            (self.urls[1], "v9.0.0", height, True),
+        )
         self.assertGreater(datetime.fromisoformat(first["time"]).timestamp(), time.time() + 1000)
         real = json.loads(fetch(f"{self.urls[1]}/concerns")[1])
         self.assertLessEqual(set(mock_agents.answer("")), set(real))
         self.assertLessEqual(set(mock_agents.upgrade("", 0, True)), set(real["upgrade"]))
 
         world.bring(1, "v9.0.0")
-        self.rows_with(lambda rows: all(row["upgrade"].get("ready") for row in rows), "both are ready")
+        self.rows_with(
+            lambda rows: all(row["upgrade"].get("ready") for row in rows), "both are ready"
+        )

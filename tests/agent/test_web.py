@@ -1,7 +1,9 @@
 """Tests the agent's web listener: access control, and that no client can block the agent.
 
-No network is needed: the agent waits for a node that does not answer, and its listener works meanwhile.
+No network is needed: the agent waits for a node that does not answer, and its listener works
+meanwhile.
 """
+
 from __future__ import annotations
 
 import base64
@@ -59,8 +61,13 @@ listen = {host}:{port}
 
     def __enter__(self) -> Self:
         with open(self.place / "log", "wb") as log:
-            self.process = subprocess.Popen([STAGGER, "run", "--config", str(self.conf)], stdin=subprocess.DEVNULL,
-                                            stdout=log, stderr=log, env=CLEAN)
+            self.process = subprocess.Popen(
+                [STAGGER, "run", "--config", str(self.conf)],
+                stdin=subprocess.DEVNULL,
+                stdout=log,
+                stderr=log,
+                env=CLEAN,
+            )
         return self
 
     def __exit__(self, *_: object) -> None:
@@ -74,18 +81,32 @@ listen = {host}:{port}
 
     def refused(self) -> str:
         """Runs the agent, asserts that it refuses to start, and returns its error output."""
-        done = subprocess.run([STAGGER, "run", "--config", str(self.conf)], stdin=subprocess.DEVNULL, capture_output=True,
-                              text=True, timeout=PATIENCE_S, env=CLEAN, check=False)
+        done = subprocess.run(
+            [STAGGER, "run", "--config", str(self.conf)],
+            stdin=subprocess.DEVNULL,
+            capture_output=True,
+            text=True,
+            timeout=PATIENCE_S,
+            env=CLEAN,
+            check=False,
+        )
         self.deaf.close()
         self.folder.cleanup()
         assert done.returncode == 1, done
         return done.stderr
 
-    def ask(self, path: str, method: str = "GET", body: bytes | None = None, **headers: str) -> Answer:
+    def ask(
+        self, path: str, method: str = "GET", body: bytes | None = None, **headers: str
+    ) -> Answer:
         """Sends an HTTP request to the listener. Underscores in header names become hyphens."""
         line = http.client.HTTPConnection("127.0.0.1", self.port, timeout=PATIENCE_S)
         try:
-            line.request(method, path, body, {name.replace("_", "-"): value for name, value in headers.items()})
+            line.request(
+                method,
+                path,
+                body,
+                {name.replace("_", "-"): value for name, value in headers.items()},
+            )
             return Answer(line.getresponse())
         finally:
             line.close()
@@ -95,10 +116,16 @@ listen = {host}:{port}
         return poll(lambda: self.ask("/healthz"), "the agent's listener answers")
 
     def commanded(self) -> float:
-        """Returns the seconds that `stagger status` takes to get an answer through the control socket."""
+        """Returns the seconds that `stagger status` takes to get an answer through the control
+        socket."""
         begun = time.monotonic()
-        done = subprocess.run([STAGGER, "status", "--json", "--config", str(self.conf)], capture_output=True,
-                              env=CLEAN, timeout=PATIENCE_S, check=False)
+        done = subprocess.run(
+            [STAGGER, "status", "--json", "--config", str(self.conf)],
+            capture_output=True,
+            env=CLEAN,
+            timeout=PATIENCE_S,
+            check=False,
+        )
         assert b'"stage"' in done.stdout, done
         return time.monotonic() - begun
 
@@ -116,7 +143,10 @@ class Door(unittest.TestCase):
             answer = agent.lives()
             self.assertEqual((answer.status, answer.text), (200, "ok\n"))
             self.assertEqual(answer.headers["Cache-Control"], "no-store")
-            poll(lambda: "start it, or correct its address" in agent.ask("/readyz").text, "/readyz says what is missing")
+            poll(
+                lambda: "start it, or correct its address" in agent.ask("/readyz").text,
+                "/readyz says what is missing",
+            )
             self.assertEqual(agent.ask("/readyz").status, 503)
             self.assertEqual(agent.ask("/nowhere").status, 404)
             self.assertEqual(agent.ask("/healthz", "POST", b"").status, 405)
@@ -125,13 +155,29 @@ class Door(unittest.TestCase):
             self.assertEqual((answer.status, answer.text), (200, ""))
 
     def test_rebinding(self) -> None:
-        """DNS rebinding: a foreign page whose host name resolves to this address can read nothing."""
+        """DNS rebinding: a foreign page whose host name resolves to this address can read
+        nothing."""
         with Agent(PORT) as agent:
             agent.lives()
-            for host in ("localhost", f"LocalHost:{PORT}", f"127.0.0.1:{PORT}", "[::1]:1234", "10.1.2.3", "me.localhost"):
+            for host in (
+                "localhost",
+                f"LocalHost:{PORT}",
+                f"127.0.0.1:{PORT}",
+                "[::1]:1234",
+                "10.1.2.3",
+                "me.localhost",
+            ):
                 self.assertEqual(agent.ask("/healthz", Host=host).status, 200, host)
-            for host in ("evil.example", f"evil.example:{PORT}", "127.0.0.1.evil.example", "localhost.evil.example", "[::1", "",
-                         "127.0.0.1@evil.example", "x" * 3000):
+            for host in (
+                "evil.example",
+                f"evil.example:{PORT}",
+                "127.0.0.1.evil.example",
+                "localhost.evil.example",
+                "[::1",
+                "",
+                "127.0.0.1@evil.example",
+                "x" * 3000,
+            ):
                 self.assertEqual(agent.ask("/healthz", Host=host).status, 403, host)
 
     def test_pages_give_no_command(self) -> None:
@@ -143,20 +189,44 @@ class Door(unittest.TestCase):
                 self.assertIn("no command", answer.text)
 
     def test_forwarded_is_not_local(self) -> None:
-        """Through a proxy every client comes from 127.0.0.1, but only the host itself may request its reboot."""
+        """Through a proxy every client comes from 127.0.0.1, but only the host itself may request
+        its reboot."""
         body = b'{"client_params":{"id":"x","group":"default"}}'
         with Agent(PORT, "fleet_lock = local") as agent:
             agent.lives()
-            asked = {"fleet_lock_protocol": "true", "User_Agent": "Zincati/0.0.30", "Accept": "*/*", "Content_Type": "application/json"}
-            self.assertEqual(agent.ask("/v1/pre-reboot", "POST", body, **asked).status, 503)  # let in; the agent has no chain yet
-            for header in ("X_Forwarded_For", "x_forwarded_for", "FORWARDED", "X_Real_IP", "Via", "CF_Connecting_IP", "True_Client_IP",
-                           "X_Forwarded_Proto", "Fly_Client_IP"):
+            asked = {
+                "fleet_lock_protocol": "true",
+                "User_Agent": "Zincati/0.0.30",
+                "Accept": "*/*",
+                "Content_Type": "application/json",
+            }
+            # let in; the agent has no chain yet
+            self.assertEqual(agent.ask("/v1/pre-reboot", "POST", body, **asked).status, 503)
+            for header in (
+                "X_Forwarded_For",
+                "x_forwarded_for",
+                "FORWARDED",
+                "X_Real_IP",
+                "Via",
+                "CF_Connecting_IP",
+                "True_Client_IP",
+                "X_Forwarded_Proto",
+                "Fly_Client_IP",
+            ):
                 answer = agent.ask("/v1/pre-reboot", "POST", body, **asked, **{header: "127.0.0.1"})
                 self.assertEqual(answer.status, 403, header)
                 self.assertIn("uses no proxy", answer.text)
-            with socket.create_connection(("127.0.0.1", PORT), PATIENCE_S) as line:  # as nginx asks by default
-                line.sendall(b"POST /v1/pre-reboot HTTP/1.0\r\nHost: 127.0.0.1\r\nfleet-lock-protocol: true\r\n"
-                             b"Content-Length: %d\r\n\r\n" % len(body) + body)
+            # as nginx asks by default
+            with socket.create_connection(("127.0.0.1", PORT), PATIENCE_S) as line:
+                line.sendall(
+                    (
+                        b"POST /v1/pre-reboot HTTP/1.0\r\nHost: 127.0.0.1\r\n"
+                        b"fleet-lock-protocol: true\r\n"
+                        b"Content-Length: %d\r\n\r\n"
+                    )
+                    % len(body)
+                    + body
+                )
                 self.assertIn(b" 403 ", line.makefile("rb").readline())
 
     def test_token(self) -> None:
@@ -168,10 +238,22 @@ class Door(unittest.TestCase):
             self.assertIn("Basic", answer.headers["WWW-Authenticate"])
             for good in (f"Bearer {TOKEN}", f"bearer  {TOKEN}", basic):
                 self.assertEqual(agent.ask("/healthz", Authorization=good).status, 200, good)
-            for bad in (TOKEN, f"Bearer {TOKEN}x", f"Bearer {TOKEN[:-1]}", "Bearer", "Bearer ", "", "Basic", "Basic ====", other,
-                        "Basic " + "QUFB" * 3000):
+            for bad in (
+                TOKEN,
+                f"Bearer {TOKEN}x",
+                f"Bearer {TOKEN[:-1]}",
+                "Bearer",
+                "Bearer ",
+                "",
+                "Basic",
+                "Basic ====",
+                other,
+                "Basic " + "QUFB" * 3000,
+            ):
                 self.assertEqual(agent.ask("/healthz", Authorization=bad).status, 401, bad)
-            self.assertEqual(agent.ask("/healthz", Authorization=basic, Host="proxy.example").status, 200)
+            self.assertEqual(
+                agent.ask("/healthz", Authorization=basic, Host="proxy.example").status, 200
+            )
 
     def test_refused_starts(self) -> None:
         wrong = {
@@ -191,9 +273,19 @@ class Door(unittest.TestCase):
     def test_taken_port(self) -> None:
         """A port that is in use does not stop the agent, and is tried again."""
         with socket.create_server(("127.0.0.1", PORT)) as other, Agent(PORT) as agent:
-            poll(lambda: b"Address already in use" in subprocess.run(
-                [STAGGER, "status", "--json", "--config", str(agent.conf)], capture_output=True, env=CLEAN,
-                timeout=PATIENCE_S, check=False).stdout, "the status names the port's trouble")
+            poll(
+                lambda: (
+                    b"Address already in use"
+                    in subprocess.run(
+                        [STAGGER, "status", "--json", "--config", str(agent.conf)],
+                        capture_output=True,
+                        env=CLEAN,
+                        timeout=PATIENCE_S,
+                        check=False,
+                    ).stdout
+                ),
+                "the status names the port's trouble",
+            )
             other.close()
             self.assertEqual(agent.lives().text, "ok\n")
 
@@ -209,7 +301,13 @@ class Crowd(unittest.TestCase):
             try:
                 for number in range(500):
                     line = socket.create_connection(("127.0.0.1", PORT), PATIENCE_S)
-                    line.sendall((b"", b"GET /healthz HTTP/1.1\r\nHost: 127", b"POST / HTTP/1.1\r\nContent-Length: 99\r\n\r\n{")[number % 3])
+                    line.sendall(
+                        (
+                            b"",
+                            b"GET /healthz HTTP/1.1\r\nHost: 127",
+                            b"POST / HTTP/1.1\r\nContent-Length: 99\r\n\r\n{",
+                        )[number % 3]
+                    )
                     crowd.append(line)
                 for _ in range(10):
                     self.assertEqual(agent.ask("/healthz").text, "ok\n")
@@ -246,7 +344,13 @@ class Crowd(unittest.TestCase):
             agent.lives()
             self.assertEqual(agent.ask("/healthz", "POST", many).status, 405)
             self.assertEqual(agent.ask("/healthz", "GET", many).status, 413)
-            for request in (b"GET /healthz HTTP/1.1\r\nX-Much: " + many, b"GET /" + many, many, b"\0" * 1_000_000, b"\r\n" * 500_000):
+            for request in (
+                b"GET /healthz HTTP/1.1\r\nX-Much: " + many,
+                b"GET /" + many,
+                many,
+                b"\0" * 1_000_000,
+                b"\r\n" * 500_000,
+            ):
                 with socket.create_connection(("127.0.0.1", PORT), PATIENCE_S) as line:
                     try:
                         line.sendall(request)

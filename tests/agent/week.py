@@ -5,6 +5,7 @@
 No one is paged. The agent's memory and descriptors stay within a tenth of the first day's, its
 folder below FOLDER_MAX, and it keeps two backups. Fewer or faster blocks make the days shorter.
 """
+
 import argparse
 import random
 import re
@@ -93,8 +94,10 @@ def main() -> None:
         host.command("notify", "--test")
         assert host.pages.read_text(), "the pager does not work"
         host.pages.write_text("")
-        first, *later = (play_day(host, day, Shape.head + options.blocks * day // options.days)
-                         for day in range(1, options.days + 1))
+        first, *later = (
+            play_day(host, day, Shape.head + options.blocks * day // options.days)
+            for day in range(1, options.days + 1)
+        )
     for usage in later:
         assert all(now <= 1.1 * then for now, then in zip(usage, first, strict=True)), usage
 

@@ -5,6 +5,7 @@
 Calls and waits are counted on the virtual clock. `idle` and `backup` take real time, and mean
 something only if both programs were built alike and the machine is quiet. $STAGGER is the program.
 """
+
 import argparse
 import json
 import os
@@ -54,8 +55,12 @@ def count_calls_while_down(shape: Shape, failure: int, options: argparse.Namespa
 def count_calls_while_queued(options: argparse.Namespace) -> float:
     """An eighth of the power has just gone down, so that no turn comes. The agent is new, so the
     six minutes include its reading of the last two hours."""
-    shape = Shape(validators=180, shares=(0.01, 0.125), past=TWO_HOURS + 600,
-                  absent=lambda height: (1,) if height > Shape.head - 30 else ())
+    shape = Shape(
+        validators=180,
+        shares=(0.01, 0.125),
+        past=TWO_HOURS + 600,
+        absent=lambda height: (1,) if height > Shape.head - 30 else (),
+    )
     with LargeHost(shape, options.play) as host:
         host.start_validator()
         host.command("reboot")
@@ -86,15 +91,20 @@ def has_permit(host: LargeHost, boundary: int) -> bool:
 def measure_median_wait_min(age: int, options: argparse.Namespace) -> float:
     """Returns the median time from each of some boundaries to the next permit, for an agent that
     has started `age` blocks before the first. No permit is used, so one agent serves for all."""
-    shape = Shape(validators=options.validators, shares=(0.1, 0.03), head=Shape.head - age,
-                  past=TWO_HOURS + 600 - age, absent=lambda _: (1,))
+    shape = Shape(
+        validators=options.validators,
+        shares=(0.1, 0.03),
+        head=Shape.head - age,
+        past=TWO_HOURS + 600 - age,
+        absent=lambda _: (1,),
+    )
     requests = range(Shape.head, Shape.head + EPOCH * options.requests, EPOCH)
     waits: list[int] = []
     with LargeHost(shape, options.play) as host:
         host.start_validator()
         for boundary in range(Shape.head, Shape.head + 3 * TWO_HOURS, EPOCH):
             if has_permit(host, boundary):
-                waits += [boundary - asked for asked in requests[len(waits):] if asked <= boundary]
+                waits += [boundary - asked for asked in requests[len(waits) :] if asked <= boundary]
             if len(waits) == len(requests):
                 return statistics.median(waits) * shape.block_s / 60
     raise AssertionError("no permit has come in six hours")
@@ -122,7 +132,8 @@ def measure_backup_share(options: argparse.Namespace) -> float:
         tables = host.home / "data/application.db"
         create_tables(tables, range(count))
         copy_s = measure_seconds(
-            partial(subprocess.run, ["cp", "-al", tables, host.folder / "copy"], check=True))
+            partial(subprocess.run, ["cp", "-al", tables, host.folder / "copy"], check=True)
+        )
         host.start_validator()
         host.command("reboot", "--to", "1.0.1", "--file", str(host.create_binary("1.0.1")))
         time.sleep(5 + copy_s)  # the release begins no copy, so there is none to await
@@ -143,27 +154,52 @@ class Figure(NamedTuple):
 
 FIGURES = {
     "start": Figure("calls to a provider at the agent's start", "100", count_calls_at_start),
-    "down": Figure("calls a minute while the node is down, 110 validators and 2 s", "100",
-                   partial(count_calls_while_down, Shape(110, 2), 0)),
-    "fast": Figure("the same with 50 validators and 0.5 s", "280",
-                   partial(count_calls_while_down, Shape(50, 0.5), 0)),
-    "refused": Figure("calls in the first minute to a provider that answers 403", "10",
-                      partial(count_calls_while_down, Shape(110, 2), 403)),
-    "queued": Figure("calls a second to the own node while a request waits", "5",
-                     count_calls_while_queued),
+    "down": Figure(
+        "calls a minute while the node is down, 110 validators and 2 s",
+        "100",
+        partial(count_calls_while_down, Shape(110, 2), 0),
+    ),
+    "fast": Figure(
+        "the same with 50 validators and 0.5 s",
+        "280",
+        partial(count_calls_while_down, Shape(50, 0.5), 0),
+    ),
+    "refused": Figure(
+        "calls in the first minute to a provider that answers 403",
+        "10",
+        partial(count_calls_while_down, Shape(110, 2), 403),
+    ),
+    "queued": Figure(
+        "calls a second to the own node while a request waits", "5", count_calls_while_queued
+    ),
     "idle": Figure("idle with 180 validators and 6 s, % of a core", "0.3", measure_idle_percent, 0),
-    "old": Figure("median wait in minutes of a 10 % validator, with 3 % long dead: old agent", "",
-                  partial(measure_median_wait_min, TWO_HOURS), 1),
-    "new": Figure("the same with a new agent", "1.2 times the old one's",
-                  partial(measure_median_wait_min, 12), 1),
-    "backup": Figure("downtime for the backup, as a multiple of `cp -al`", "0.5",
-                     measure_backup_share, 0),
+    "old": Figure(
+        "median wait in minutes of a 10 % validator, with 3 % long dead: old agent",
+        "",
+        partial(measure_median_wait_min, TWO_HOURS),
+        1,
+    ),
+    "new": Figure(
+        "the same with a new agent",
+        "1.2 times the old one's",
+        partial(measure_median_wait_min, 12),
+        1,
+    ),
+    "backup": Figure(
+        "downtime for the backup, as a multiple of `cp -al`", "0.5", measure_backup_share, 0
+    ),
 }
 
 
 def run_figure(name: str, program: Path, options: argparse.Namespace) -> str:
-    words = [sys.executable, "-m", "tests.bench.mainnet", name, f"--play={program}",
-             *(f"--{size}={vars(options)[size]}" for size in ("requests", "validators", "tables"))]
+    words = [
+        sys.executable,
+        "-m",
+        "tests.bench.mainnet",
+        name,
+        f"--play={program}",
+        *(f"--{size}={vars(options)[size]}" for size in ("requests", "validators", "tables")),
+    ]
     if grid_s := FIGURES[name].grid_s:
         words = [sys.executable, "-m", "tests.support.on_clock", f"--grid={grid_s}", *words]
     done = subprocess.run(words, cwd=SOURCE, stdout=subprocess.PIPE, text=True, check=False)

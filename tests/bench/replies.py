@@ -2,9 +2,11 @@
 
     STAGGER=build/release/stagger python3 -m tests.bench.replies
 
-The agent runs next to a KIRA devnet, where it reads whole blocks. Proxies add a member of each shape to the true answers. The peak is the
-kernel's VmHWM of an agent that is started for each case. It exits with 1 if one is above 100 MB.
+The agent runs next to a KIRA devnet, where it reads whole blocks. Proxies add a member of each
+shape to the true answers. The peak is the kernel's VmHWM of an agent that is started for each case.
+It exits with 1 if one is above 100 MB.
 """
+
 from __future__ import annotations
 
 import json
@@ -24,7 +26,9 @@ from tests.support.rpc_server import Reply, RpcServer, Text
 MOST_MB = 100
 PADDED_MAX = 8  # replies of a case, so that a slow machine catches up too
 PROMETHEUS = "api/v1/query"
-EVENT = '{"type":"transfer","attributes":[{"key":"sender","value":"' + "a" * 44 + '","index":true}]}'
+EVENT = (
+    '{"type":"transfer","attributes":[{"key":"sender","value":"' + "a" * 44 + '","index":true}]}'
+)
 
 
 def repeat_in_list(piece: str, count: int) -> str:
@@ -40,14 +44,38 @@ class Case:
 
 
 CASES = (
-    Case("a block of 21 MB", "block", lambda: '"more":' + repeat_in_list(f'"{"A" * 1_400_000}"', 21), True),
-    Case("a block with 60 MB of events", "block_results", lambda: '"end_block_events":' + repeat_in_list(EVENT, 500_000), True),
-    Case("the widest block that is taken", "block", lambda: '"more":' + repeat_in_list("{}", 220_000), True),
+    Case(
+        "a block of 21 MB",
+        "block",
+        lambda: '"more":' + repeat_in_list(f'"{"A" * 1_400_000}"', 21),
+        True,
+    ),
+    Case(
+        "a block with 60 MB of events",
+        "block_results",
+        lambda: '"end_block_events":' + repeat_in_list(EVENT, 500_000),
+        True,
+    ),
+    Case(
+        "the widest block that is taken",
+        "block",
+        lambda: '"more":' + repeat_in_list("{}", 220_000),
+        True,
+    ),
     Case("the longest string that is taken", "block", lambda: f'"more":"{"A" * 23_000_000}"', True),
     Case("a block with a string of 60 MB", "block", lambda: f'"more":"{"A" * 60_000_000}"', False),
-    Case("a status of 3 million empty objects", "status", lambda: '"more":' + repeat_in_list("{}", 3_000_000), False),
-    Case("a status that nests a million deep", "status", lambda: '"more":' + "[" * 1_000_000, False),
-    Case("300,000 empty alerts", PROMETHEUS, lambda: '"more":' + repeat_in_list("{}", 300_000), False),
+    Case(
+        "a status of 3 million empty objects",
+        "status",
+        lambda: '"more":' + repeat_in_list("{}", 3_000_000),
+        False,
+    ),
+    Case(
+        "a status that nests a million deep", "status", lambda: '"more":' + "[" * 1_000_000, False
+    ),
+    Case(
+        "300,000 empty alerts", PROMETHEUS, lambda: '"more":' + repeat_in_list("{}", 300_000), False
+    ),
 )
 
 
@@ -64,11 +92,15 @@ class Padding:
         if method != self.method or self.count >= PADDED_MAX:
             return Text(json.dumps(result))
         self.count += 1
-        rest = {name: value for name, value in result.items() if not self.member.startswith(f'"{name}"')}
+        rest = {
+            name: value for name, value in result.items() if not self.member.startswith(f'"{name}"')
+        }
         return Text(f"{json.dumps(rest)[:-1]},{self.member}}}")
 
     def list_alerts(self, params: Any) -> Reply:
-        return Reply(self.pad(PROMETHEUS, params, {"status": "success", "data": {"result": []}}).encode())
+        return Reply(
+            self.pad(PROMETHEUS, params, {"status": "success", "data": {"result": []}}).encode()
+        )
 
 
 def read_peak_mb(pid: int) -> float:
@@ -78,7 +110,8 @@ def read_peak_mb(pid: int) -> float:
 
 
 def measure_case(case: Case, agent: Agent, net: Devnet, padding: Padding) -> float:
-    """Starts an agent that is some blocks behind, so that it asks for several at once, and returns its peak."""
+    """Starts an agent that is some blocks behind, so that it asks for several at once, and returns
+    its peak."""
     net.next_blocks(4)
     padding.begin(case.method, case.make_member())
     height = net.height()
@@ -86,8 +119,12 @@ def measure_case(case: Case, agent: Agent, net: Devnet, padding: Padding) -> flo
     agent.asked(lambda: padding.count > 0, f"it asks for {case.name}")
     if not case.is_taken:
         padding.begin("", "")
-    agent.until(lambda status: (status.get("head") or 0) >= height, f"it follows the chain with {case.name}")
-    assert not case.is_taken or not any("would take more" in line for line in agent.lines()), agent.tail()
+    agent.until(
+        lambda status: (status.get("head") or 0) >= height, f"it follows the chain with {case.name}"
+    )
+    assert not case.is_taken or not any("would take more" in line for line in agent.lines()), (
+        agent.tail()
+    )
     peak = read_peak_mb(agent.process.pid)
     agent.stop()
     padding.begin("", "")
@@ -101,8 +138,18 @@ def measure_cases() -> Iterator[tuple[str, float]]:
         net = stack.enter_context(Devnet("kira", 4, "--block-time", "1s"))
         own, other = (stack.enter_context(Proxy(url, changes)).here for url in net.urls[:2])
         prometheus = stack.enter_context(RpcServer({PROMETHEUS: padding.list_alerts}))
-        agent = stack.enter_context(Agent(net, 0, {"chain.node": own, "chain.others": other, "chain.timeout": "60s",
-                                                    "limits.prometheus": prometheus.url}))
+        agent = stack.enter_context(
+            Agent(
+                net,
+                0,
+                {
+                    "chain.node": own,
+                    "chain.others": other,
+                    "chain.timeout": "60s",
+                    "limits.prometheus": prometheus.url,
+                },
+            )
+        )
         agent.start().runs()
         agent.stop()
         for case in CASES:

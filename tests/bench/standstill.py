@@ -1,6 +1,7 @@
-"""Measures how long a chain halts at an upgrade height: from the last block of the old binary to the first block of the new one,
-for one real validator that goes from Cosmos SDK 0.45 to 0.46. Its supervisor is an agent, cosmovisor 1.5.0 or an operator's shell
-script; all back up the data first. The baseline is a script that makes no backup and switches at once.
+"""Measures how long a chain halts at an upgrade height: from the last block of the old binary to
+the first block of the new one, for one real validator that goes from Cosmos SDK 0.45 to 0.46. Its
+supervisor is an agent, cosmovisor 1.5.0 or an operator's shell script; all back up the data first.
+The baseline is a script that makes no backup and switches at once.
 
     STAGGER=build/release/stagger python3 -m tests.bench.standstill [--gb 0.1 2] [--rounds 3] [--agent PROGRAM]
 
@@ -8,8 +9,10 @@ The agent is the package's program, which is built first, or that of --agent.
 
 Then the new program is one that does not start: what each of them leaves behind.
 
-Status 1 when the agent takes more than 1.2 times what the programs need, or adds more than a tenth of what cosmovisor adds.
+Status 1 when the agent takes more than 1.2 times what the programs need, or adds more than a tenth
+of what cosmovisor adds.
 """
+
 from __future__ import annotations
 
 import argparse
@@ -55,12 +58,19 @@ class QuickNet(SimNet):  # type: ignore[misc]
     vote_s, ahead = 5, 33
 
 
-WAYS = {"programs alone": BareHost, "stagger": SimHost, "cosmovisor": CosmovisorHost, "script": ScriptHost}
+WAYS = {
+    "programs alone": BareHost,
+    "stagger": SimHost,
+    "cosmovisor": CosmovisorHost,
+    "script": ScriptHost,
+}
 
 
 def create_fleet(place: Place, way: str) -> SimFleet:
     """Creates a fleet whose node runs under the supervisor `way`."""
-    fleet = SimFleet.__new__(type("OneFleet", (SimFleet,), {"host_class": WAYS[way], "net_class": QuickNet}))
+    fleet = SimFleet.__new__(
+        type("OneFleet", (SimFleet,), {"host_class": WAYS[way], "net_class": QuickNet})
+    )
     fleet.__init__(place, "1s", [UPGRADE], patience_s=PATIENCE_S)
     return fleet
 
@@ -71,22 +81,29 @@ def read_block_timestamp(fleet: SimFleet, height: int) -> float:
 
 
 def measure_standstill(place: Place, way: str, size: int) -> tuple[float, float]:
-    """Returns the halt in seconds and the supervisor's memory in MB, for `size` bytes of data. A header's time is when the
-    previous block was signed."""
+    """Returns the halt in seconds and the supervisor's memory in MB, for `size` bytes of data. A
+    header's time is when the previous block was signed."""
     with create_fleet(place, way) as fleet:
         host = fleet.hosts[0]
         poll(lambda: fleet.net.height() > 1, "blocks come", PATIENCE_S)
         fill(host.tree / "data" / "old", size)
         os.sync()
         height = fleet.net.schedule()
-        poll(lambda: host.version() == NEW and fleet.net.height() > height + 3, f"{way}: the chain goes on", PATIENCE_S)
+        poll(
+            lambda: host.version() == NEW and fleet.net.height() > height + 3,
+            f"{way}: the chain goes on",
+            PATIENCE_S,
+        )
         took = read_block_timestamp(fleet, height + 2) - read_block_timestamp(fleet, height + 1)
-        assert way == "programs alone" or list(host.tree.glob("data-*")), f"{way} has made no backup"
+        assert way == "programs alone" or list(host.tree.glob("data-*")), (
+            f"{way} has made no backup"
+        )
         return took, memory(host.process.pid)[0]
 
 
 def describe_failed_upgrade(place: Place, way: str) -> str:
-    """Upgrades to a binary that does not start, and returns table cells with the state that the supervisor leaves."""
+    """Upgrades to a binary that does not start, and returns table cells with the state that the
+    supervisor leaves."""
     with create_fleet(place, way) as fleet:
         host = fleet.hosts[0]
         poll(lambda: fleet.net.height() > 1, "blocks come", PATIENCE_S)
@@ -98,10 +115,16 @@ def describe_failed_upgrade(place: Place, way: str) -> str:
         poll((host.tree / "data" / "upgrade-info.json").exists, "the height comes", PATIENCE_S)
         time.sleep(FAILED_S)
         current = host.tree / "cosmovisor" / "current"
-        return " | ".join([
-            "runs" if host.process.poll() is None else f"has ended with status {host.process.returncode}",
-            "answers" if host.version() else "is gone", "yes" if list(host.tree.glob("data-*")) else "no",
-            current.resolve().name if current.exists() else "-"])
+        return " | ".join(
+            [
+                "runs"
+                if host.process.poll() is None
+                else f"has ended with status {host.process.returncode}",
+                "answers" if host.version() else "is gone",
+                "yes" if list(host.tree.glob("data-*")) else "no",
+                current.resolve().name if current.exists() else "-",
+            ]
+        )
 
 
 def main() -> None:
@@ -118,16 +141,27 @@ def main() -> None:
     good = True
     with Place(1, cables=False) as place:
         for size in options.gb:
-            runs = {way: [measure_standstill(place, way, int(size * 1e9)) for _ in range(options.rounds)] for way in WAYS}
+            runs = {
+                way: [
+                    measure_standstill(place, way, int(size * 1e9)) for _ in range(options.rounds)
+                ]
+                for way in WAYS
+            }
             took = {way: statistics.median(run[0] for run in of) for way, of in runs.items()}
             alone = took["programs alone"]
             print(f"\n{size:g} GB of data\n\n| | standstill | added | memory |\n|---|---|---|---|")
             for way, of in runs.items():
-                print(f"| {way} | {took[way]:.2f} s | {took[way] - alone:.2f} s | {statistics.median(run[1] for run in of):.1f} MB |",
-                      flush=True)
+                print(
+                    f"| {way} | {took[way]:.2f} s | {took[way] - alone:.2f} s | "
+                    f"{statistics.median(run[1] for run in of):.1f} MB |",
+                    flush=True,
+                )
             good = good and took["stagger"] <= alone * PROGRAMS_LIMIT
             good = good and took["stagger"] - alone <= ADDED_LIMIT * (took["cosmovisor"] - alone)
-        print("\n| new program does not start | supervisor | node | backup | current |\n|---|---|---|---|---|")
+        print(
+            "\n| new program does not start | supervisor | node | backup | current |\n"
+            "|---|---|---|---|---|"
+        )
         for way in list(WAYS)[1:]:
             print(f"| {way} | {describe_failed_upgrade(place, way)} |", flush=True)
     sys.exit(0 if good else 1)

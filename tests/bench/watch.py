@@ -2,9 +2,11 @@
 
     STAGGER=build/release/stagger python3 -m tests.bench.watch [--seconds 12]
 
-The agents are stand-ins in this process. Their answers have three concerns and two that have ended, 3 KB, which is more than most real ones;
-an earlier release's page has 52 KB. It exits with 1 if the view takes more than 5 s or 100 MB.
+The agents are stand-ins in this process. Their answers have three concerns and two that have ended,
+3 KB, which is more than most real ones; an earlier release's page has 52 KB. It exits with 1 if the
+view takes more than 5 s or 100 MB.
 """
+
 from __future__ import annotations
 
 import argparse
@@ -37,25 +39,56 @@ from tests.support.net import STAGGER, claim_ports, need_stagger
 AGENTS, FILES = 1000, 1024
 MOST_S, MOST_MB = 5, 100
 # How many agents hang, trickle or never end, and how many of the others are of an earlier release.
-FLEETS = {"all answer": (0, 0), "100 misbehave, 100 are earlier releases": (100, 100), "990 misbehave": (990, 0)}
-PAGE = {"mine": {"name": "earlier", "node": {"version": "v1.5.2"}}, "names": {str(n): [f"validator-{n}", "A" * 108] for n in range(380)}}
+FLEETS = {
+    "all answer": (0, 0),
+    "100 misbehave, 100 are earlier releases": (100, 100),
+    "990 misbehave": (990, 0),
+}
+PAGE = {
+    "mine": {"name": "earlier", "node": {"version": "v1.5.2"}},
+    "names": {str(n): [f"validator-{n}", "A" * 108] for n in range(380)},
+}
 
 
 def make_answer(number: int, earlier: bool) -> Json:
-    problem = concern("warning", "our node is not ready for upgrade v2: " + "why " * 70, "unready", "stagger upgrade prepare --name v2 --file FILE")
-    told = answer(f"validator-{number}", problem, problem, problem, coming=upgrade("v2", 3600 + number, False, 1000 + number), earlier=earlier)
-    return {**told, "past": [{"kind": "node", "ended": format_time(), "headline": "down", "text": "why " * 70}] * 2}
+    problem = concern(
+        "warning",
+        "our node is not ready for upgrade v2: " + "why " * 70,
+        "unready",
+        "stagger upgrade prepare --name v2 --file FILE",
+    )
+    told = answer(
+        f"validator-{number}",
+        problem,
+        problem,
+        problem,
+        coming=upgrade("v2", 3600 + number, False, 1000 + number),
+        earlier=earlier,
+    )
+    return {
+        **told,
+        "past": [{"kind": "node", "ended": format_time(), "headline": "down", "text": "why " * 70}]
+        * 2,
+    }
 
 
 def fill_fleet(mocks: MockAgents, bad: int, earlier: int) -> list[str]:
     """Returns the addresses, those that misbehave first, where they delay the others most."""
     faults = [HANGS, HANGS, HANGS, TRICKLES, ENDLESS] if bad < AGENTS / 2 else [HANGS]
     urls = [mocks.add(fault) for fault in itertools.islice(itertools.cycle(faults), bad)]
-    return urls + [mocks.add(make_answer(n, n < earlier), PAGE if n < earlier else None) for n in range(AGENTS - bad)]
+    return urls + [
+        mocks.add(make_answer(n, n < earlier), PAGE if n < earlier else None)
+        for n in range(AGENTS - bad)
+    ]
 
 
 def start_view(*words: str) -> subprocess.Popen[str]:
-    return subprocess.Popen(["prlimit", f"--nofile={FILES}", STAGGER, "watch", *words], stdout=subprocess.PIPE, text=True, env=CLEAN)
+    return subprocess.Popen(
+        ["prlimit", f"--nofile={FILES}", STAGGER, "watch", *words],
+        stdout=subprocess.PIPE,
+        text=True,
+        env=CLEAN,
+    )
 
 
 def measure_once(file: str, bad: int) -> float:
@@ -64,13 +97,15 @@ def measure_once(file: str, bad: int) -> float:
     rows = json.loads(start_view("--json", "--agent", file).communicate()[0])["agents"]
     took = time.monotonic() - began
     good = sum(row["answers"] and row["version"] == "v1.5.2" for row in rows if "version" in row)
-    assert (len(rows), good) == (AGENTS, AGENTS - bad), f"{good} of {len(rows)} are shown as answering"
+    assert (len(rows), good) == (AGENTS, AGENTS - bad), (
+        f"{good} of {len(rows)} are shown as answering"
+    )
     return took
 
 
 def measure_live(mocks: MockAgents, file: str, seconds: float) -> tuple[float, float, float]:
-    """Serves the page to one client. Returns the longest time for which a good agent was not asked, the most memory in MB, and the
-    share of a core."""
+    """Serves the page to one client. Returns the longest time for which a good agent was not asked,
+    the most memory in MB, and the share of a core."""
     port = claim_ports()
     mocks.asked.clear()
     began = time.monotonic()
@@ -91,24 +126,43 @@ def measure_live(mocks: MockAgents, file: str, seconds: float) -> tuple[float, f
         finally:
             view.terminate()
     assert peak
-    good = [path for path, body in mocks.bodies.items() if isinstance(body, bytes) and path.endswith("/concerns")]
-    gap = max(later - before for path in good for before, later in itertools.pairwise([began, *mocks.asked.get(path, []), ended]))
+    good = [
+        path
+        for path, body in mocks.bodies.items()
+        if isinstance(body, bytes) and path.endswith("/concerns")
+    ]
+    gap = max(
+        later - before
+        for path in good
+        for before, later in itertools.pairwise([began, *mocks.asked.get(path, []), ended])
+    )
     return gap, int(peak[1]) / 1024, ticks / os.sysconf("SC_CLK_TCK") / (ended - began)
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=(__doc__ or "").split("\n\n")[0])
-    parser.add_argument("--seconds", type=float, default=12, help="how long the live view runs for each fleet")
+    parser.add_argument(
+        "--seconds", type=float, default=12, help="how long the live view runs for each fleet"
+    )
     options = parser.parse_args()
     need_stagger()
-    assert resource.getrlimit(resource.RLIMIT_NOFILE)[1] > 2 * FILES, "the stand-ins need more open files"
+    assert resource.getrlimit(resource.RLIMIT_NOFILE)[1] > 2 * FILES, (
+        "the stand-ins need more open files"
+    )
     missed = False
     for name, (bad, earlier) in FLEETS.items():
-        with MockAgents() as mocks, tempfile.NamedTemporaryFile("w", prefix="stagger-agents-") as file:
+        with (
+            MockAgents() as mocks,
+            tempfile.NamedTemporaryFile("w", prefix="stagger-agents-") as file,
+        ):
             print(*fill_fleet(mocks, bad, earlier), sep="\n", file=file, flush=True)
             once = measure_once(file.name, bad)
             gap, megabytes, share = measure_live(mocks, file.name, options.seconds)
-        print(f"{name}: printed once in {once:.1f} s; live, each is asked again within {gap:.1f} s; {megabytes:.0f} MB; {share:.0%} of a core", flush=True)
+        print(
+            f"{name}: printed once in {once:.1f} s; live, each is asked again within {gap:.1f} s; "
+            f"{megabytes:.0f} MB; {share:.0%} of a core",
+            flush=True,
+        )
         missed = missed or max(once, gap) > MOST_S or megabytes > MOST_MB
     if missed:
         sys.exit(f"above the limits of {MOST_S} s and {MOST_MB} MB")

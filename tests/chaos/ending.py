@@ -1,7 +1,10 @@
-"""The end of a story: the accidents have stopped, and a sensible operator gets the validator to sign again.
+"""The end of a story: the accidents have stopped, and a sensible operator gets the validator to
+sign again.
 
-He types what `status` shows. If that only looks at something, or does not help, he uses his own means, the mildest first.
+He types what `status` shows. If that only looks at something, or does not help, he uses his own
+means, the mildest first.
 """
+
 import asyncio
 import re
 from typing import Any
@@ -19,32 +22,47 @@ ROUND_S = 30
 ENDING_S = 45 * 60
 PATIENT_ROUNDS = 4  # before he does something that `status` has not shown
 TRIES = 2  # of one remedy
-ONLY_LOOKS = re.compile(r"(sudo )?(tail|less|cat|ls|du|df|journalctl|docker (logs|inspect|ps)|systemctl status|"
-                        r"stagger (explain|status|chain|turns|replay|backup list|upgrade status))\b")
+ONLY_LOOKS = re.compile(
+    r"(sudo )?(tail|less|cat|ls|du|df|journalctl|docker (logs|inspect|ps)|systemctl status|"
+    r"stagger (explain|status|chain|turns|replay|backup list|upgrade status))\b"
+)
 PLACEHOLDER = re.compile(r"\b(FILE|NAME|KEY|TEXT|AMOUNT|IMAGE|URL|HEIGHT|PROGRAM|VERSION)\b")
 
 
 def list_remedies(status: dict[str, Any] | None) -> list[str]:
-    return [concern["remedy"] for concern in status["concerns"] if concern.get("remedy")] if status else []
+    return (
+        [concern["remedy"] for concern in status["concerns"] if concern.get("remedy")]
+        if status
+        else []
+    )
 
 
 def fill_in(host: Host, remedy: str) -> str:
     """Gives a remedy the binary or the version that it leaves to the operator: one that works."""
     if re.search(r"--file [A-Z]+\b", remedy):
         name = re.search(r"--name (\S+)", remedy)
-        version = host.create_version({"behaviour": "good"}, for_upgrade=bool(name and name[1] == UPGRADE_NAME))
+        version = host.create_version(
+            {"behaviour": "good"}, for_upgrade=bool(name and name[1] == UPGRADE_NAME)
+        )
         if name:
             host.history.targets[name[1]] = version.name
         return re.sub(r"--file [A-Z]+\b", f"--file {host.download(version)}", remedy)
     if re.search(r"--image IMAGE\b", remedy):
-        return remedy.replace("--image IMAGE", f"--image {host.stage_image(host.create_version({'behaviour': 'good'}, for_upgrade=True))}")
+        return remedy.replace(
+            "--image IMAGE",
+            "--image "
+            f"{host.stage_image(host.create_version({'behaviour': 'good'}, for_upgrade=True))}",
+        )
     if re.search(r"--to (NAME|VERSION|IMAGE)\b", remedy):
-        return re.sub(r"--to \w+", f"--to {host.stage(host.create_version({'behaviour': 'good'}))}", remedy)
+        return re.sub(
+            r"--to \w+", f"--to {host.stage(host.create_version({'behaviour': 'good'}))}", remedy
+        )
     return remedy
 
 
 async def follow_advice(host: Host, status: dict[str, Any] | None, typed: list[str]) -> bool:
-    """Types the first remedy that does something and has not been tried too often. Returns whether there was one."""
+    """Types the first remedy that does something and has not been tried too often. Returns whether
+    there was one."""
     for remedy in list_remedies(status):
         if ONLY_LOOKS.match(remedy) or typed.count(remedy) >= TRIES:
             continue
@@ -64,12 +82,19 @@ def find_version_problem(host: Host) -> str:
     version = host.history.versions.get(host.driver.find_installed())
     if not version or not version.works:
         return "the installed version does not work"
-    return "the installed version does not fit the chain" if host.network.is_upgraded != (version.software == UPGRADE_NAME) else ""
+    return (
+        "the installed version does not fit the chain"
+        if host.network.is_upgraded != (version.software == UPGRADE_NAME)
+        else ""
+    )
 
 
 def find_data_problem(host: Host) -> str:
     versions = host.history.versions
-    version, mark = versions.get(host.driver.find_installed()), host.disks.read_marks()["application.db"]
+    version, mark = (
+        versions.get(host.driver.find_installed()),
+        host.disks.read_marks()["application.db"],
+    )
     rank = version.rank if version else 0
     if not mark or not host.disks.has_good_data() or mark.format > rank:
         return "the data are unusable"
@@ -77,16 +102,21 @@ def find_data_problem(host: Host) -> str:
         return "upgrade-info.json is empty"
     if (writer := read_settings_writer()) and versions[writer].rank > rank:
         return "the settings are unusable"
-    return "the signing state is missing" if host.disks.read_signing_state() == MISSING_STATE else ""
+    return (
+        "the signing state is missing" if host.disks.read_signing_state() == MISSING_STATE else ""
+    )
 
 
 async def repair_by_hand(host: Host, replaces_binary: bool) -> None:
-    """Unpacks a snapshot and writes the settings again, while the agent and the node are stopped."""
+    """Unpacks a snapshot and writes the settings again, while the agent and the node are
+    stopped."""
     await host.agent.stop()
     await host.stop_node_by_hand()
     host.unpack_snapshot("kept")
     if host.disks.read_signing_state() == MISSING_STATE:
-        host.disks.state_file.write_text(format_signing_state(0 if host.network.chain.has_sentry else host.network.height))
+        host.disks.state_file.write_text(
+            format_signing_state(0 if host.network.chain.has_sentry else host.network.height)
+        )
     host.edit_node_settings('minimum-gas-prices = "0stake"\n')
     if replaces_binary:
         host.recorder.note(Event.BINARY_CHANGED_BY_HAND)
@@ -96,10 +126,15 @@ async def repair_by_hand(host: Host, replaces_binary: bool) -> None:
 
 
 def has_halted_unseen(host: Host, status: dict[str, Any] | None) -> bool:
-    """Returns whether the agent asks if the node has halted at the agreed height, and its log would tell him that it has."""
+    """Returns whether the agent asks if the node has halted at the agreed height, and its log would
+    tell him that it has."""
     plan = ((status or {}).get("upgrade") or {}).get("agreed") or {}
     mark = host.disks.read_marks()["application.db"]
-    return bool("`stagger upgrade go`" in plan.get("text", "") and mark and mark.height >= plan["height"] - (host.history.sdk == "0.50.10"))
+    return bool(
+        "`stagger upgrade go`" in plan.get("text", "")
+        and mark
+        and mark.height >= plan["height"] - (host.history.sdk == "0.50.10")
+    )
 
 
 async def force_key_back(host: Host) -> None:
@@ -117,14 +152,21 @@ async def switch_backups_off(host: Host) -> None:
 
 
 def is_upgrade_stuck_for_backup(host: Host, status: dict[str, Any] | None) -> bool:
-    """Returns whether this host can never make a backup, and the alarm of its upgrade names the setting that skips it."""
+    """Returns whether this host can never make a backup, and the alarm of its upgrade names the
+    setting that skips it."""
     texts = [concern["text"] for concern in (status or {}).get("concerns", [])]
-    return host.history.refuses_backups and any("stuck in upgrade" in text and "process.backups = 0" in text for text in texts)
+    return host.history.refuses_backups and any(
+        "stuck in upgrade" in text and "process.backups = 0" in text for text in texts
+    )
 
 
 async def ask_for_good_version(host: Host) -> None:
     """OPERATOR.md, "An upgrade fails" and "A patch is bad"."""
-    if host.driver.agent_runs_node and host.network.is_upgraded and host.history.statuses[-1].answer.get("upgrade"):
+    if (
+        host.driver.agent_runs_node
+        and host.network.is_upgraded
+        and host.history.statuses[-1].answer.get("upgrade")
+    ):
         await host.type(fill_in(host, f"stagger upgrade prepare --name {UPGRADE_NAME} --file FILE"))
     else:
         await host.type(fill_in(host, "stagger reboot --to NAME --expected 1m"))
@@ -147,7 +189,14 @@ async def use_own_means(host: Host, status: dict[str, Any] | None, attempts: lis
         host.recorder.log("operator", f"finds that {data_problem or version_problem}")
     if status and status.get("held"):
         await host.type("stagger unhold")
-    if host.history.shifts and not running and any("`stagger unpause --force`" in concern["text"] for concern in (status or {}).get("concerns", [])):
+    if (
+        host.history.shifts
+        and not running
+        and any(
+            "`stagger unpause --force`" in concern["text"]
+            for concern in (status or {}).get("concerns", [])
+        )
+    ):
         await force_key_back(host)
     elif has_halted_unseen(host, status):
         await host.type("stagger upgrade go")
@@ -163,13 +212,21 @@ async def use_own_means(host: Host, status: dict[str, Any] | None, attempts: lis
         await host.start_node_by_hand()
     elif running[0].run.failed_at < FOREVER:
         await restart_failed_node(host, attempts)
-    if status and status.get("errand") == "maintenance" and not (find_version_problem(host) or find_data_problem(host)):
+    if (
+        status
+        and status.get("errand") == "maintenance"
+        and not (find_version_problem(host) or find_data_problem(host))
+    ):
         await host.type("stagger unpause")
 
 
 def is_recovered(host: Host) -> bool:
     running = host.nodes.list_running()
-    return host.signs_steadily(2 if host.network.chain.is_idle else 5) and running[0].version.works and not host.network.is_upgrade_near
+    return (
+        host.signs_steadily(2 if host.network.chain.is_idle else 5)
+        and running[0].version.works
+        and not host.network.is_upgrade_near
+    )
 
 
 async def bring_validator_back(host: Host) -> bool:
@@ -191,7 +248,11 @@ async def bring_validator_back(host: Host) -> bool:
             idle_rounds = 0
             await use_own_means(host, status, attempts)
             typed = list(set(typed))  # each remedy gets one more try
-        is_well = any(node.is_serving for node in host.nodes.list_running()) and not find_version_problem(host) and not find_data_problem(host)
+        is_well = (
+            any(node.is_serving for node in host.nodes.list_running())
+            and not find_version_problem(host)
+            and not find_data_problem(host)
+        )
         if host.history.chain == "cosmos" and not host.history.blocks[-1].in_set and is_well:
             await host.network.set_jailed(False)
         await asyncio.sleep(ROUND_S)

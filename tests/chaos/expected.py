@@ -1,4 +1,5 @@
 """Reads expected.txt, the list of violations that do not fail a run."""
+
 from collections.abc import Collection
 from pathlib import Path
 
@@ -7,7 +8,8 @@ Listed = set[tuple[str, str]]  # a story's name, and an invariant
 
 
 def parse_expected(text: str, invariants: Collection[str]) -> Listed:
-    """Raises ValueError at the first wrong line. A group of lines begins with a comment, and ends at an empty line."""
+    """Raises ValueError at the first wrong line. A group of lines begins with a comment, and ends
+    at an empty line."""
     listed: Listed = set()
     has_comment = False
     for number, line in enumerate(text.splitlines(), 1):
@@ -15,7 +17,9 @@ def parse_expected(text: str, invariants: Collection[str]) -> Listed:
         if not words or words[0].startswith("#"):
             has_comment = bool(words)
         elif len(words) != 2 or words[1] not in invariants:
-            raise ValueError(f"line {number} is not a story's name followed by an invariant: {line}")
+            raise ValueError(
+                f"line {number} is not a story's name followed by an invariant: {line}"
+            )
         elif not has_comment:
             raise ValueError(f"line {number} is not under a comment that says the fault: {line}")
         else:

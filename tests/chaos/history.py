@@ -1,4 +1,6 @@
-"""What has happened in a story, as the harness has seen it. The judge reads nothing else. Times are seconds on the story's clock."""
+"""What has happened in a story, as the harness has seen it. The judge reads nothing else. Times are
+seconds on the story's clock."""
+
 from dataclasses import dataclass, field
 from enum import Enum, auto
 from typing import Any
@@ -21,12 +23,14 @@ class Actor(str, Enum):
 
 class Event(Enum):
     """What the operator and accidents have done, other than typing stagger's commands."""
+
     AGENT_KILLED = auto()
     AGENT_KEPT_DOWN = auto()  # for longer than a restart by systemd
     AGENT_CRASHED = auto()
     NODE_KILLED = auto()
     COMMAND_KILLED = auto()
-    KILLED_AT_WORK = auto()  # says when the agent or a command was killed, in addition to that event
+    # says when the agent or a command was killed, in addition to that event
+    KILLED_AT_WORK = auto()
     HOST_CRASHED = auto()
     HOST_BOOTED = auto()
     LINK_CUT = auto()
@@ -34,7 +38,8 @@ class Event(Enum):
     CHAIN_HALTED = auto()
     CHAIN_CONTINUED = auto()
     UPGRADE_PLANNED = auto()
-    UPGRADE_PREPARED = auto()  # its version is where the agent needs it, and the operator does no more
+    # its version is where the agent needs it, and the operator does no more
+    UPGRADE_PREPARED = auto()
     UPGRADE_HEIGHT_REACHED = auto()
     UPGRADE_SKIPPED = auto()  # the network continues with the old version, after the height
     SKIP_OPTION_ADDED = auto()  # to the node's arguments
@@ -58,7 +63,9 @@ class Event(Enum):
 @dataclass(frozen=True)
 class Version:
     name: str
-    rank: int  # a version reads the data and settings of lower ranks, not those that a higher one has converted
+    # a version reads the data and settings of lower ranks, not those that a higher one has
+    # converted
+    rank: int
     software: str  # for the devnet, which decides by it whether the node can execute an upgrade
     behaviour: str = "good"
     works: bool = True
@@ -74,7 +81,9 @@ class Version:
 
 @dataclass(frozen=True)
 class Mark:
-    """What a node has last written into one place of its data. All places of whole data have the same."""
+    """What a node has last written into one place of its data. All places of whole data have the
+    same."""
+
     run: int
     writer: str  # a version's name; "": a snapshot
     height: int
@@ -96,6 +105,7 @@ def is_whole(marks: Marks) -> bool:
 @dataclass
 class Run:
     """One process of the node, and what it has found when it started."""
+
     at: float
     by: Actor
     version: Version
@@ -145,9 +155,12 @@ class Command:
     still_advised: bool = False  # `status` has shown it again right after it failed
     is_rollback: bool = False  # `line` is the command that `stagger rollback` has said it is
     marks_after: Marks = field(default_factory=dict)
-    placed: list[str] = field(default_factory=list)  # the binaries that have got the content of its --file
-    dry_runs: list[DryRun] = field(default_factory=list)  # of the same line, right before it; also right after it if it was refused
-    placed_dry: list[str] = field(default_factory=list)  # the binaries that have got that content during the first dry run
+    # the binaries that have got the content of its --file
+    placed: list[str] = field(default_factory=list)
+    # of the same line, right before it; also right after it if it was refused
+    dry_runs: list[DryRun] = field(default_factory=list)
+    # the binaries that have got that content during the first dry run
+    placed_dry: list[str] = field(default_factory=list)
 
     def is_a(self, *starts: str) -> bool:
         return any(f"{self.line} ".startswith(f"stagger {start} ") for start in starts)
@@ -180,6 +193,7 @@ class Message:
 @dataclass(frozen=True)
 class Inventory:
     """What was on the disks at some moment."""
+
     at: float
     live_data_whole: bool
     live_data_good: bool  # and not ruined
@@ -192,6 +206,7 @@ class Inventory:
 @dataclass(frozen=True)
 class Loss:
     """A file that a power cut has emptied or shortened."""
+
     at: float
     path: str
     installed: str  # the version that would have been started
@@ -200,6 +215,7 @@ class Loss:
 @dataclass
 class Ailment:
     """What was wrong with another member of the host's group."""
+
     member: int
     kind: str
     since: float
@@ -218,36 +234,47 @@ class Period:
 @dataclass
 class History:
     driver: str = ""
-    chain: str = ""  # "sentry": the node is not a validator, so no chain's rules for missed blocks apply
+    # "sentry": the node is not a validator, so no chain's rules for missed blocks apply
+    chain: str = ""
     knows_home: bool = True  # the configuration has process.home
     switches_at_height: bool = True  # otherwise the operator does
     sdk: str = ""  # of a story with an agreed height: what the node does at its halt-height
     makes_backups: bool = True
-    refuses_backups: bool = False  # the signing state lies in data/ under a name of its own, so nothing is installed
+    # the signing state lies in data/ under a name of its own, so nothing is installed
+    refuses_backups: bool = False
     has_other_rpcs: bool = False  # that can be relied on
     expected_s: float = 300  # agent.expected
     has_little_room: bool = False
     is_calm: bool = False  # it has only planned work, and a pager
-    runs_as_root: list[tuple[float, str]] = field(default_factory=list)  # of binaries that the node's user can replace
+    # of binaries that the node's user can replace
+    runs_as_root: list[tuple[float, str]] = field(default_factory=list)
     group_keep: int = 0  # 0: the host is in no group
-    group_tells_versions: bool = False  # only in stories with one request, and an agent that keeps running
+    # only in stories with one request, and an agent that keeps running
+    group_tells_versions: bool = False
     group_sentries: tuple[int, ...] = ()  # the members that count for it
     ailments: list[Ailment] = field(default_factory=list)
     agent_runs: list[Period] = field(default_factory=list)
-    shifts: list[Period] = field(default_factory=list)  # in which a spare has run with the validator's key
-    outages: list[Period] = field(default_factory=list)  # in which the node was cut off, frozen or broken
-    stale_sources: list[Period] = field(default_factory=list)  # in which the only node of chain.others was behind or slow
-    signer_absences: list[Period] = field(default_factory=list)  # in which the remote signer was away
-    hook_faults: list[Period] = field(default_factory=list)  # in which a hook or the health check has failed or lingered
+    # in which a spare has run with the validator's key
+    shifts: list[Period] = field(default_factory=list)
+    # in which the node was cut off, frozen or broken
+    outages: list[Period] = field(default_factory=list)
+    # in which the only node of chain.others was behind or slow
+    stale_sources: list[Period] = field(default_factory=list)
+    # in which the remote signer was away
+    signer_absences: list[Period] = field(default_factory=list)
+    # in which a hook or the health check has failed or lingered
+    hook_faults: list[Period] = field(default_factory=list)
     slow_backups: list[Period] = field(default_factory=list)  # in which a backup would take minutes
     typos: list[Period] = field(default_factory=list)  # in which config.toml could not be parsed
-    withdrawals: dict[str, float] = field(default_factory=dict)  # when a version's plan was cancelled or replaced
+    # when a version's plan was cancelled or replaced
+    withdrawals: dict[str, float] = field(default_factory=dict)
     began_at: float = 0
     ended_at: float = 0
     recovered: bool = False
     replay_fault: str = ""
     versions: dict[str, Version] = field(default_factory=dict)
-    targets: dict[str, str] = field(default_factory=dict)  # what `--to` takes, and the version that it last stood for
+    # what `--to` takes, and the version that it last stood for
+    targets: dict[str, str] = field(default_factory=dict)
     runs: list[Run] = field(default_factory=list)
     blocks: list[Block] = field(default_factory=list)
     commands: list[Command] = field(default_factory=list)
@@ -256,21 +283,32 @@ class History:
     losses: list[Loss] = field(default_factory=list)
     events: list[tuple[float, Event]] = field(default_factory=list)
     messages: list[Message] = field(default_factory=list)  # that the pager of a calm story has got
-    moments: list[str] = field(default_factory=list)  # at which the agent could have been killed: moments.py
+    # at which the agent could have been killed: moments.py
+    moments: list[str] = field(default_factory=list)
     end_state: EndState = field(default_factory=dict)
-    pairs: set[str] = field(default_factory=set)  # of what was in progress, and what happened at the same time
-    lines: list[tuple[float, str, str]] = field(default_factory=list)  # time, who, text: the log of the whole story
+    # of what was in progress, and what happened at the same time
+    pairs: set[str] = field(default_factory=set)
+    # time, who, text: the log of the whole story
+    lines: list[tuple[float, str, str]] = field(default_factory=list)
 
     def count_events(self, since: float, until: float, *kinds: Event) -> int:
         return sum(since <= at <= until and kind in kinds for at, kind in self.events)
 
     def find_commands(self, since: float, until: float, *starts: str) -> list[Command]:
         """Returns those of stagger's commands that were typed in this time and not refused."""
-        return [command for command in self.commands if since <= command.at <= until and command.is_a(*starts) and not command.refused]
+        return [
+            command
+            for command in self.commands
+            if since <= command.at <= until and command.is_a(*starts) and not command.refused
+        ]
 
     def is_stop_forced(self, at: float) -> bool:
-        """Returns whether a stop at this time is that of `reboot --now`, which skips turn and group."""
-        return any("--now" in command.line for command in self.find_commands(at - FORCED_STOP_S, at, "reboot"))
+        """Returns whether a stop at this time is that of `reboot --now`, which skips turn and
+        group."""
+        return any(
+            "--now" in command.line
+            for command in self.find_commands(at - FORCED_STOP_S, at, "reboot")
+        )
 
     def find_blocks(self, since: float, until: float) -> list[Block]:
         return [block for block in self.blocks if since <= block.at <= until]

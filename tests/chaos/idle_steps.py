@@ -1,4 +1,5 @@
 """Steps with the habits of dcld. steps.py lists them."""
+
 import asyncio
 
 from .host.host import Host

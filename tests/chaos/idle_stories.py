@@ -1,5 +1,6 @@
 """Draws stories on a DCL chain that rests for ten minutes: a patch, and often an accident or
 an upgrade right after the burst of blocks that its turn has made."""
+
 import random
 from typing import Any
 
@@ -28,5 +29,11 @@ def draw_idle_story(seed: int) -> Story:
     elif version["behaviour"] == "wrong app hash" and seed % 2:
         version["behaviour"] = "busy and stuck"
     sequel = chance.choice(sequels) | {"after": "start", "wait": chance.choice((45, 150))}
-    return Story({"chain": "dcl-idle", "driver": tuple(HOST_DIMENSIONS["driver"])[seed % 4],
-                  "others": chance.choice(("no", "yes"))}, [rest, patch, sequel])
+    return Story(
+        {
+            "chain": "dcl-idle",
+            "driver": tuple(HOST_DIMENSIONS["driver"])[seed % 4],
+            "others": chance.choice(("no", "yes")),
+        },
+        [rest, patch, sequel],
+    )

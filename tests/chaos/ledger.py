@@ -1,4 +1,6 @@
-"""Remembers on disk which stories were played and how they ended, so that a run can continue where it was stopped."""
+"""Remembers on disk which stories were played and how they ended, so that a run can continue where
+it was stopped."""
+
 import contextlib
 import hashlib
 import os
@@ -9,7 +11,8 @@ from .summary import Summary, parse_summary
 
 
 def list_harness_sources(folder: Path) -> list[Path]:
-    """Returns the files that draw, play and judge. expected.txt is not among them: it changes no result."""
+    """Returns the files that draw, play and judge. expected.txt is not among them: it changes no
+    result."""
     return sorted(file for file in folder.rglob("*.py") if not file.name.startswith("test_"))
 
 
@@ -25,7 +28,8 @@ def list_program_parts(program: Path) -> list[Path]:
 
 
 def name_ledger(files: Iterable[Path], circumstances: str) -> str:
-    """Returns a file name that is different if the contents of any of the files, or the circumstances, are."""
+    """Returns a file name that is different if the contents of any of the files, or the
+    circumstances, are."""
     digest = hashlib.sha256(circumstances.encode())
     for file in files:
         digest.update(hashlib.sha256(file.read_bytes()).digest())

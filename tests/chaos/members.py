@@ -1,7 +1,9 @@
-"""The other members of the host's group. They are simulated, have no agents, and answer only `status`, `net_info` and `abci_info`.
+"""The other members of the host's group. They are simulated, have no agents, and answer only
+`status`, `net_info` and `abci_info`.
 
 A validator's group has two sentries. A sentry's group has the validator and another sentry.
 """
+
 import asyncio
 import base64
 import contextlib
@@ -39,32 +41,71 @@ class Member:
         self.server = await asyncio.start_server(self.serve, "127.0.0.1", BASE_PORT + self.number)
 
     def list_peers(self) -> dict[str, Any]:
-        return {"peers": [{"node_info": {"id": one.key.hex()[:40]}} for one in self.sentries if one.ailment not in ("is down", "is not connected")]}
+        return {
+            "peers": [
+                {"node_info": {"id": one.key.hex()[:40]}}
+                for one in self.sentries
+                if one.ailment not in ("is down", "is not connected")
+            ]
+        }
 
     def describe(self) -> dict[str, Any]:
         key = self.key
         if self.ailment != "is stuck":
             self.height = self.network.height - (FAR_BEHIND if self.ailment == "lags" else 0)
-        return {"node_info": {"id": key.hex()[:40], "network": self.chain_id, "version": "0.38.12", "moniker": f"member-{self.number}",
-                              "other": {"tx_index": "off"}},
-                "sync_info": {"latest_block_hash": key.hex().upper(), "latest_block_height": str(self.height), "earliest_block_height": "1",
-                              "latest_block_time": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(EPOCH_S + now())),
-                              "catching_up": self.ailment == "catches up"},
-                "validator_info": {"address": hashlib.sha256(key).hexdigest()[:40].upper(), "voting_power": "1" if self.sentries else "0",
-                                   "pub_key": {"type": "tendermint/PubKeyEd25519", "value": base64.b64encode(key).decode()}}}
+        return {
+            "node_info": {
+                "id": key.hex()[:40],
+                "network": self.chain_id,
+                "version": "0.38.12",
+                "moniker": f"member-{self.number}",
+                "other": {"tx_index": "off"},
+            },
+            "sync_info": {
+                "latest_block_hash": key.hex().upper(),
+                "latest_block_height": str(self.height),
+                "earliest_block_height": "1",
+                "latest_block_time": time.strftime(
+                    "%Y-%m-%dT%H:%M:%SZ", time.gmtime(EPOCH_S + now())
+                ),
+                "catching_up": self.ailment == "catches up",
+            },
+            "validator_info": {
+                "address": hashlib.sha256(key).hexdigest()[:40].upper(),
+                "voting_power": "1" if self.sentries else "0",
+                "pub_key": {
+                    "type": "tendermint/PubKeyEd25519",
+                    "value": base64.b64encode(key).decode(),
+                },
+            },
+        }
 
     async def serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         self.clients.add(writer)
         with contextlib.suppress(OSError, asyncio.IncompleteReadError), contextlib.closing(writer):
-            while length := re.search(rb"(?i)content-length: (\d+)", await reader.readuntil(b"\r\n\r\n")):
+            while length := re.search(
+                rb"(?i)content-length: (\d+)", await reader.readuntil(b"\r\n\r\n")
+            ):
                 request = json.loads(await reader.readexactly(int(length[1])))
                 result = self.list_peers() if request["method"] == "net_info" else self.describe()
                 if request["method"] == "abci_info":
-                    result = {"response": {"version": VERSION} if self.recorder.history.group_tells_versions else {}}
+                    result = {
+                        "response": {"version": VERSION}
+                        if self.recorder.history.group_tells_versions
+                        else {}
+                    }
                 body = json.dumps({"jsonrpc": "2.0", "id": request["id"], "result": result})
-                date = email.utils.formatdate(EPOCH_S + now() + (WRONG_CLOCK_S if self.ailment == "has a wrong clock" else 0), usegmt=True)
+                date = email.utils.formatdate(
+                    EPOCH_S + now() + (WRONG_CLOCK_S if self.ailment == "has a wrong clock" else 0),
+                    usegmt=True,
+                )
                 if self.ailment != "hangs":
-                    writer.write(f"HTTP/1.1 200 OK\r\nDate: {date}\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
+                    writer.write(
+                        (
+                            f"HTTP/1.1 200 OK\r\nDate: {date}\r\nContent-Length: {len(body)}\r\n"
+                            f"\r\n{body}"
+                        ).encode()
+                    )
         self.clients.discard(writer)
 
     async def suffer(self, ailment: str, seconds: float) -> None:
@@ -87,8 +128,11 @@ class Member:
                     await self.listen()
 
 
-async def start_members(kind: str, network: Network, recorder: Recorder) -> tuple[list[Member], list[str]]:
-    """Returns the members of a group of this kind, and the options with which `setup` puts the host into it."""
+async def start_members(
+    kind: str, network: Network, recorder: Recorder
+) -> tuple[list[Member], list[str]]:
+    """Returns the members of a group of this kind, and the options with which `setup` puts the host
+    into it."""
     members = [Member(number, network, recorder) for number in MEMBERS]
     for member in members:
         await member.listen()
@@ -98,5 +142,11 @@ async def start_members(kind: str, network: Network, recorder: Recorder) -> tupl
     recorder.history.group_sentries = tuple(number for number in MEMBERS if number != validator)
     recorder.history.group_tells_versions = kind == "tells versions"
     recorder.history.group_keep = min(KEEPS[kind], len(recorder.history.group_sentries))
-    return members, ["--group-members", ",".join(map(format_url, (network.own_number, *MEMBERS))), "--group-validators", format_url(validator),
-                     "--group-keep", str(recorder.history.group_keep)]
+    return members, [
+        "--group-members",
+        ",".join(map(format_url, (network.own_number, *MEMBERS))),
+        "--group-validators",
+        format_url(validator),
+        "--group-keep",
+        str(recorder.history.group_keep),
+    ]

@@ -1,4 +1,5 @@
 """Steps in which a source, a hook, a start or a file is not what it seems. steps.py lists them."""
+
 import asyncio
 
 from .history import Event, Period
@@ -10,14 +11,20 @@ from .machine.clock import now
 from .machine.puppets import write_puppet
 from .undo import type_rollback
 
-WEB_PAGE = b"<!DOCTYPE html><html><head><title>404 Not Found</title></head><body>There is no such release.</body></html>\n"
+WEB_PAGE = (
+    b"<!DOCTYPE html><html><head><title>404 Not Found</title></head><body>There is no such "
+    b"release.</body></html>\n"
+)
 GOOD = {"behaviour": "good"}
 
 
 async def provoke_restart(host: Host, by: str) -> None:
-    """Gives an accident that waits for a stop or a start its occasion. by: "nothing", "a patch", or a command."""
+    """Gives an accident that waits for a stop or a start its occasion. by: "nothing", "a patch", or
+    a command."""
     if by == "a patch":
-        await host.type(f"stagger reboot --to {host.stage(host.create_version(GOOD))} --expected 2m")
+        await host.type(
+            f"stagger reboot --to {host.stage(host.create_version(GOOD))} --expected 2m"
+        )
     elif by != "nothing":
         await host.type(f"stagger {by}")
 
@@ -64,7 +71,8 @@ async def slow_down_script(host: Host, seconds: float) -> None:
 
 
 async def put_version_by_hand(host: Host, way: str, then: str) -> None:
-    """He copies a good binary over the installed one, or changes the link or the container. Later he might regret that."""
+    """He copies a good binary over the installed one, or changes the link or the container. Later
+    he might regret that."""
     async with host.hands:
         old, new = host.driver.find_installed(), host.create_version(GOOD)
         paused = await host.type("stagger pause --reason patch --expected 3m --wait")
@@ -74,7 +82,9 @@ async def put_version_by_hand(host: Host, way: str, then: str) -> None:
             if way == "copy" and host.history.driver != "docker":
                 host.driver.find_binary().unlink()
                 write_puppet(host.driver.find_binary(), new.name)
-                host.history.targets |= {target: new.name for target, name in host.history.targets.items() if name == old}
+                host.history.targets |= {
+                    target: new.name for target, name in host.history.targets.items() if name == old
+                }
             else:
                 host.driver.switch_by_hand(host.stage(new))
             host.cache.write_back()
@@ -86,25 +96,39 @@ async def put_version_by_hand(host: Host, way: str, then: str) -> None:
 
 
 async def offer_broken_file(host: Host, damage: str, name: str, command: str) -> None:
-    """He repeats the command for the installed version, or types it for a new one, with a file that does not run."""
+    """He repeats the command for the installed version, or types it for a new one, with a file that
+    does not run."""
     current = (TREE / "current").resolve()
     version = host.create_version(GOOD)
-    target = current.name if name == "installed" and current.parent.name == "upgrades" else version.name
+    target = (
+        current.name if name == "installed" and current.parent.name == "upgrades" else version.name
+    )
     file = host.download(version)
     del host.history.versions[version.name]
-    file.write_bytes({"cut short": file.read_bytes()[:3000], "a web page": WEB_PAGE, "fails": b"#!/bin/sh\nexit 127\n"}[damage])
+    file.write_bytes(
+        {
+            "cut short": file.read_bytes()[:3000],
+            "a web page": WEB_PAGE,
+            "fails": b"#!/bin/sh\nexit 127\n",
+        }[damage]
+    )
     await host.type(f"stagger {command} {target} --file {file}")
 
 
 async def overrule_upgrade(host: Host, way: str, seconds: float) -> None:
-    """Some time after an upgrade's height, the operator wants a node that does not sign for himself."""
-    if not host.network.upgrade_height or not await wait_until(lambda: host.network.is_upgraded, 600, every_s=6):
+    """Some time after an upgrade's height, the operator wants a node that does not sign for
+    himself."""
+    if not host.network.upgrade_height or not await wait_until(
+        lambda: host.network.is_upgraded, 600, every_s=6
+    ):
         return
     await asyncio.sleep(seconds)
     if host.signs_steadily(1):
         return
     if way == "an earlier version":
-        await host.type(f"stagger reboot --to {next(iter(host.history.targets))} --force --expected 1m")
+        await host.type(
+            f"stagger reboot --to {next(iter(host.history.targets))} --force --expected 1m"
+        )
     elif (await host.type("stagger pause --force --reason rescue --expected 3m")).status == 0:
         await asyncio.sleep(60)
         await host.type("stagger unpause")

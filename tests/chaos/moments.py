@@ -1,8 +1,10 @@
 """Names the moments at which the agent of a host can be killed, and kills it at one of them.
 
-A moment is just before one of its changes of a file, on any disk, or just after the node has started or begun to stop. The third renaming of
-something to owner.json is `rename:trial.json:3`. Such a name outlasts most changes of the program, which a mere count would not.
+A moment is just before one of its changes of a file, on any disk, or just after the node has
+started or begun to stop. The third renaming of something to owner.json is `rename:trial.json:3`.
+Such a name outlasts most changes of the program, which a mere count would not.
 """
+
 import asyncio
 import contextlib
 import os
@@ -18,7 +20,8 @@ from .host.host import Host
 from .host.node import ACTOR_VARIABLE
 
 SOCKET = "/run/chaos/changes"  # native/preload_moments.c
-# An idle agent changes these files every few seconds. Only the first change after each start and stop of the node is a moment.
+# An idle agent changes these files every few seconds. Only the first change after each start and
+# stop of the node is a moment.
 ROUTINE = (".stagger.lock", "signing-state.json")
 
 
@@ -28,7 +31,9 @@ def mask_name(name: str) -> str:
 
 
 def is_typed_command(writer: asyncio.StreamWriter) -> bool:
-    pid = struct.unpack("3i", writer.get_extra_info("socket").getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, 12))[0]
+    pid = struct.unpack(
+        "3i", writer.get_extra_info("socket").getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, 12)
+    )[0]
     return f"{ACTOR_VARIABLE}=" in Path(f"/proc/{pid}/environ").read_text()
 
 
@@ -52,8 +57,10 @@ class Moments:
             self.host.agent.send(signal.SIGKILL)
 
     async def take_change(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        """The process waits until the connection is closed. A child that works for the agent counts as the agent."""
-        with contextlib.closing(writer), contextlib.suppress(OSError):  # it can have died with the agent
+        """The process waits until the connection is closed. A child that works for the agent counts
+        as the agent."""
+        # it can have died with the agent
+        with contextlib.closing(writer), contextlib.suppress(OSError):
             verb, _, path = (await reader.readline()).decode().rstrip("\n").partition(" ")
             if verb and not is_typed_command(writer):
                 self.pass_moment(verb, path)
@@ -70,5 +77,9 @@ async def kill_agent_at(host: Host, moment: str) -> None:
     moments = Moments(host, moment)
     server = await asyncio.start_unix_server(moments.take_change, SOCKET)
     os.chmod(SOCKET, 0o777)
-    for work in (server.serve_forever(), moments.follow_node(host.nodes.started, "start"), moments.follow_node(host.nodes.stopping, "stop")):
+    for work in (
+        server.serve_forever(),
+        moments.follow_node(host.nodes.started, "start"),
+        moments.follow_node(host.nodes.stopping, "stop"),
+    ):
         host.processes.start_task(work)

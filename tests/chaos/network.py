@@ -1,7 +1,10 @@
-"""The devnet around the validator: the process that makes blocks, and the six other nodes. The validator under test is number 0.
+"""The devnet around the validator: the process that makes blocks, and the six other nodes. The
+validator under test is number 0.
 
-If the host has a sentry, all seven validators are other nodes. A sentry counts as signing while it is in sync.
+If the host has a sentry, all seven validators are other nodes. A sentry counts as signing while it
+is in sync.
 """
+
 import asyncio
 import base64
 import hashlib
@@ -49,10 +52,20 @@ CHAINS = {
     "kira": Chain("kira", "sekaid", "v0.4.13", 30, ()),
     "dcl": Chain("dcl", "dcld", "1.5.2", 30, ("--empty-blocks", "1s")),
     "dcl-idle": Chain("dcl", "dcld", "1.5.2", 30, ("--empty-blocks", "10s"), is_idle=True),
-    "cosmos": Chain("cosmos", "simd", "1.5.2", 530, ("--signed-blocks-window", str(JAIL_WINDOW), "--jail-time", f"{JAIL_S}s")),
+    "cosmos": Chain(
+        "cosmos",
+        "simd",
+        "1.5.2",
+        530,
+        ("--signed-blocks-window", str(JAIL_WINDOW), "--jail-time", f"{JAIL_S}s"),
+    ),
 }
-CHAINS |= {f"{name}, sentry": replace(chain, first_turn_height=30, options=(*chain.options, "--sentries", "1"), has_sentry=True)
-           for name, chain in CHAINS.items()}
+CHAINS |= {
+    f"{name}, sentry": replace(
+        chain, first_turn_height=30, options=(*chain.options, "--sentries", "1"), has_sentry=True
+    )
+    for name, chain in CHAINS.items()
+}
 LATE_JAIL = "cosmos, late jail"  # with the window of a real chain
 CHAINS[LATE_JAIL] = replace(CHAINS["cosmos"], options=("--signed-blocks-window", "10000"))
 # For the short stories of table/. Each node replays all blocks, so a young chain costs less.
@@ -64,8 +77,14 @@ VOTE_OPTIONS = ("--proposal-time", "42s", "--enactment-time", "6s")
 CHAINS[VOTING] = replace(CHAINS["kira"], options=VOTE_OPTIONS)
 
 # For stories with several hosts, whose hosts take the place of the other nodes.
-NETWORK_CHAINS = {f"kira, {count} validators": replace(CHAINS["kira"], validators=count, options=(
-    "--sentries", "3", "--min-validators", str(count * 2 // 3), *VOTE_OPTIONS)) for count in (4, 5, 6, 7)}
+NETWORK_CHAINS = {
+    f"kira, {count} validators": replace(
+        CHAINS["kira"],
+        validators=count,
+        options=("--sentries", "3", "--min-validators", str(count * 2 // 3), *VOTE_OPTIONS),
+    )
+    for count in (4, 5, 6, 7)
+}
 CHAINS |= NETWORK_CHAINS
 
 
@@ -74,35 +93,81 @@ def format_url(node: int) -> str:
 
 
 def read_node_id(home: Path) -> str:
-    key = base64.b64decode(json.loads((home / "config/node_key.json").read_text())["priv_key"]["value"])
+    key = base64.b64decode(
+        json.loads((home / "config/node_key.json").read_text())["priv_key"]["value"]
+    )
     return hashlib.sha256(key[32:]).hexdigest()[:40]
 
 
 async def age_template(chain: Chain) -> None:
-    """Creates a devnet, runs it until turns are possible, and exports it with the time at which it was stopped."""
+    """Creates a devnet, runs it until turns are possible, and exports it with the time at which it
+    was stopped."""
     processes = Processes()
-    await processes.run([DEVNET, "devnet", "--dir", FOLDER, "--detach", "--chain", chain.kind, "--validators", str(chain.validators), "--seed", "1",
-                         "--base-port", str(BASE_PORT), "--block-time", "1s", "--timeout-propose", "150ms", *chain.options])
+    await processes.run(
+        [
+            DEVNET,
+            "devnet",
+            "--dir",
+            FOLDER,
+            "--detach",
+            "--chain",
+            chain.kind,
+            "--validators",
+            str(chain.validators),
+            "--seed",
+            "1",
+            "--base-port",
+            str(BASE_PORT),
+            "--block-time",
+            "1s",
+            "--timeout-propose",
+            "150ms",
+            *chain.options,
+        ]
+    )
     while f"block {chain.first_turn_height} " not in (FOLDER / "chain/log").read_text():
         await asyncio.sleep(5 * BLOCK_S)
     await processes.run([DEVNET, "devnet", "stop", "--dir", FOLDER])
-    shutil.copytree(FOLDER, EXPORT / "net", symlinks=True, ignore=shutil.ignore_patterns("log", "lock", "signed", "sets", "heights"))
+    shutil.copytree(
+        FOLDER,
+        EXPORT / "net",
+        symlinks=True,
+        ignore=shutil.ignore_patterns("log", "lock", "signed", "sets", "heights"),
+    )
     (EXPORT / "time").write_text(str(int(now()) + 1))
 
 
 class Network:
-    def __init__(self, chain: Chain, processes: Processes, recorder: Recorder, user: NodeUser, own_number: int) -> None:
-        self.chain, self.processes, self.recorder, self.user, self.own_number = chain, processes, recorder, user, own_number
+    def __init__(
+        self,
+        chain: Chain,
+        processes: Processes,
+        recorder: Recorder,
+        user: NodeUser,
+        own_number: int,
+    ) -> None:
+        self.chain, self.processes, self.recorder, self.user, self.own_number = (
+            chain,
+            processes,
+            recorder,
+            user,
+            own_number,
+        )
         self.own_home = FOLDER / f"node/{self.own_number}"
         self.own_height = 0  # the latest block that the running node has executed
-        self.address = json.loads((self.own_home / "config/priv_validator_key.json").read_text())["address"]
-        self.height = int(json.loads((FOLDER / "node/0/data/priv_validator_state.json").read_text())["height"])
+        self.address = json.loads((self.own_home / "config/priv_validator_key.json").read_text())[
+            "address"
+        ]
+        self.height = int(
+            json.loads((FOLDER / "node/0/data/priv_validator_state.json").read_text())["height"]
+        )
         self.software = chain.software
         self.upgrade_height = 0
         self.has_voted_plan = False  # otherwise that height is only agreed
         self.sdk = ""  # the part of the node's version that selects what it does at its halt-height
         self.upgrade_halt_s = 0.0  # for which the chain halts at an agreed height
-        self.migration_s = 0.0  # for which the other nodes migrate at an upgrade's height, without answering
+        # for which the other nodes migrate at an upgrade's height, without answering
+        self.migration_s = 0.0
         self.will_skip = self.has_skipped = False  # the upgrade
         self.full_power = 0
         self.halts = 0
@@ -119,7 +184,8 @@ class Network:
 
     @property
     def is_upgrade_near(self) -> bool:
-        """Returns whether the height is still to come, or the blocks after it cannot tell yet how the validator has fared."""
+        """Returns whether the height is still to come, or the blocks after it cannot tell yet how
+        the validator has fared."""
         return self.upgrade_height > 0 and self.height < self.upgrade_height + 5
 
     def owns(self, pid: int) -> bool:
@@ -135,9 +201,29 @@ class Network:
 
     def list_node_words(self, node: int, software: str, skips_upgrade: bool) -> list[str]:
         if skips_upgrade:
-            return [DEVNET, "devnet", "program-main", str(FOLDER), software, "start", "--home", f"{FOLDER}/node/{node}", SKIP_OPTION,
-                    str(self.upgrade_height)]
-        return [DEVNET, "devnet", "node", "run", str(node), "--dir", str(FOLDER), "--software", software]
+            return [
+                DEVNET,
+                "devnet",
+                "program-main",
+                str(FOLDER),
+                software,
+                "start",
+                "--home",
+                f"{FOLDER}/node/{node}",
+                SKIP_OPTION,
+                str(self.upgrade_height),
+            ]
+        return [
+            DEVNET,
+            "devnet",
+            "node",
+            "run",
+            str(node),
+            "--dir",
+            str(FOLDER),
+            "--software",
+            software,
+        ]
 
     def start_chain(self) -> None:
         words = self.user.launch([DEVNET, "devnet", "chain", "run", "--dir", FOLDER])
@@ -156,7 +242,11 @@ class Network:
     def start_nodes(self) -> None:
         """Starts the other nodes that are down, unless they keep the chain halted."""
         for node in range(VALIDATORS):
-            if node != self.own_number and node not in self.nodes and not (self.halts and node in HALTING_NODES):
+            if (
+                node != self.own_number
+                and node not in self.nodes
+                and not (self.halts and node in HALTING_NODES)
+            ):
                 words = self.list_node_words(node, self.software, self.has_skipped)
                 self.nodes[node] = self.processes.spawn(self.user.launch(words), self.node_log)
 
@@ -168,16 +258,25 @@ class Network:
             await process.wait()
 
     def read_chain_line(self, line: str) -> None:
-        if found := re.search(r"block (\d+) \w+ round \d+ transactions \d+ power \d+ of (\d+)", line):
+        if found := re.search(
+            r"block (\d+) \w+ round \d+ transactions \d+ power \d+ of (\d+)", line
+        ):
             self.record_block(int(found[1]), int(found[2]))
         elif "CONSENSUS FAILURE" in line:
             raise RuntimeError(f"the devnet has died: {line}")
 
     def record_block(self, height: int, power: int) -> None:
-        """The other validators never leave the set, so its power tells whether this one is in it."""
-        self.signed_heights.update(int(vote.split()[2]) for vote in self.votes.readlines() if vote.startswith(self.address))
+        """The other validators never leave the set, so its power tells whether this one is in
+        it."""
+        self.signed_heights.update(
+            int(vote.split()[2]) for vote in self.votes.readlines() if vote.startswith(self.address)
+        )
         self.height, self.full_power = height, max(self.full_power, power)
-        signed = self.own_height >= height - 1 if self.chain.has_sentry else height in self.signed_heights
+        signed = (
+            self.own_height >= height - 1
+            if self.chain.has_sentry
+            else height in self.signed_heights
+        )
         self.append_block(Block(now(), height, power == self.full_power, signed))
         if height == self.upgrade_height:
             self.processes.start_task(self.upgrade_nodes())
@@ -185,13 +284,22 @@ class Network:
     def append_block(self, block: Block) -> None:
         blocks = self.recorder.history.blocks
         if not blocks or (blocks[-1].in_set, blocks[-1].signed) != (block.in_set, block.signed):
-            self.recorder.log("chain", f"from block {block.height}: " + ("signs" if block.signed else "misses" if block.in_set else "out of the set"))
+            self.recorder.log(
+                "chain",
+                f"from block {block.height}: "
+                + ("signs" if block.signed else "misses" if block.in_set else "out of the set"),
+            )
         blocks.append(block)
 
     def record_own_block(self, height: int) -> None:
         """A sentry that has caught up is in sync from the latest block on."""
         self.own_height, blocks = height, self.recorder.history.blocks
-        if self.chain.has_sentry and blocks and not blocks[-1].signed and height >= blocks[-1].height:
+        if (
+            self.chain.has_sentry
+            and blocks
+            and not blocks[-1].signed
+            and height >= blocks[-1].height
+        ):
             blocks[-1] = replace(blocks[-1], signed=True)
             self.recorder.log("chain", f"from block {height}: in sync")
 
@@ -207,18 +315,36 @@ class Network:
             self.recorder.note(Event.CHAIN_CONTINUED)
 
     async def send_as_trustee(self, trustee: int, *words: str) -> bool:
-        status, text = await self.processes.try_run([DEVNET, "tx", *words, "--name", UPGRADE_NAME, "--wait", "--chain", "dcl", "--node",
-                                                     format_url(trustee), "--key-file", FOLDER / f"node/{trustee}/account.key"])
+        status, text = await self.processes.try_run(
+            [
+                DEVNET,
+                "tx",
+                *words,
+                "--name",
+                UPGRADE_NAME,
+                "--wait",
+                "--chain",
+                "dcl",
+                "--node",
+                format_url(trustee),
+                "--key-file",
+                FOLDER / f"node/{trustee}/account.key",
+            ]
+        )
         if status != 0:
             self.recorder.log("chain", text)
         return status == 0
 
     async def plan_upgrade(self, blocks: int) -> bool:
-        """Returns whether the trustees could schedule it. They do not try while the chain is halted."""
+        """Returns whether the trustees could schedule it. They do not try while the chain is
+        halted."""
         height = self.height + blocks
-        if self.halts or not await self.send_as_trustee(1, "submit-upgrade", "--height", str(height)):
+        if self.halts or not await self.send_as_trustee(
+            1, "submit-upgrade", "--height", str(height)
+        ):
             return False
-        self.upgrade_height, self.has_voted_plan = height, True  # the approval can take effect even if its command is killed or gives up
+        # the approval can take effect even if its command is killed or gives up
+        self.upgrade_height, self.has_voted_plan = height, True
         self.recorder.note(Event.UPGRADE_PLANNED, f"for block {height}")
         await self.send_as_trustee(2, "approve-upgrade")
         return True
@@ -240,11 +366,15 @@ class Network:
         self.start_nodes()
 
     async def set_jailed(self, jailed: bool) -> None:
-        _, text = await self.processes.try_run([DEVNET, "devnet", "node", "jail" if jailed else "unjail", "0", "--dir", FOLDER])
+        _, text = await self.processes.try_run(
+            [DEVNET, "devnet", "node", "jail" if jailed else "unjail", "0", "--dir", FOLDER]
+        )
         self.recorder.log("chain", text)
 
 
-def start_network(chain: Chain, processes: Processes, recorder: Recorder, user: NodeUser) -> Network:
+def start_network(
+    chain: Chain, processes: Processes, recorder: Recorder, user: NodeUser
+) -> Network:
     """Starts the process that makes blocks, for a story with one host."""
     shutil.copytree(TEMPLATE / "net", FOLDER, symlinks=True)
     network = Network(chain, processes, recorder, user, VALIDATORS if chain.has_sentry else 0)

@@ -1,4 +1,6 @@
-"""Names what is in progress on a host, and what happens at the same time. Most faults lie in such a pair; pair_table.py lists them all."""
+"""Names what is in progress on a host, and what happens at the same time. Most faults lie in such a
+pair; pair_table.py lists them all."""
+
 from typing import Any
 
 NEAR = "a plan that is near"
@@ -11,8 +13,19 @@ LAUNCH = "the launch of an attempt"
 BLOCKS = "the first blocks of an attempt"
 CERTIFICATE = "the wait for a certificate"
 REOPENING = "the reopening of the mempool"
-HALT_PHASES = {"PREPARING": NEAR, "READY": NEAR, "HALTED": WAIT, "STOPPING": STOP, "BUILDING": BUILD, "AGREEING": AGREEMENT, "BARRED": BARRED,
-               "LAUNCHED": LAUNCH, "ENROLLED": BLOCKS, "FAILED": CERTIFICATE}  # by the state in `status`
+# by the state in `status`
+HALT_PHASES = {
+    "PREPARING": NEAR,
+    "READY": NEAR,
+    "HALTED": WAIT,
+    "STOPPING": STOP,
+    "BUILDING": BUILD,
+    "AGREEING": AGREEMENT,
+    "BARRED": BARRED,
+    "LAUNCHED": LAUNCH,
+    "ENROLLED": BLOCKS,
+    "FAILED": CERTIFICATE,
+}
 ARMED_HEIGHT = "an armed height"
 OWN_WORK = ("a queued request", "a turn", "a trial", "a maintenance", ARMED_HEIGHT, "a restore")
 IN_PROGRESS = (*OWN_WORK, *dict.fromkeys(HALT_PHASES.values()), REOPENING)
@@ -25,18 +38,35 @@ def list_work(status: dict[str, Any] | None) -> list[str]:
     """Returns what is in progress, as the agent's status has it."""
     if not status:
         return []
-    upgrade, errand, is_queued = status.get("upgrade") or {}, status.get("errand"), status.get("state") in QUEUED_STATES
-    is_true = {"a queued request": errand in ("reboot", "maintenance") and is_queued, "a turn": errand == "reboot" and not is_queued,
-               "a trial": status.get("trial"), "a maintenance": errand == "maintenance" and not is_queued,
-               ARMED_HEIGHT: (upgrade.get("agreed") or {}).get("armed"), "a restore": (status.get("runtime") or {}).get("step") == "restore"}
-    return [name for name in OWN_WORK if is_true[name]] + ([HALT_PHASES[upgrade["state"]]] if upgrade.get("state") in HALT_PHASES else [])
+    upgrade, errand, is_queued = (
+        status.get("upgrade") or {},
+        status.get("errand"),
+        status.get("state") in QUEUED_STATES,
+    )
+    is_true = {
+        "a queued request": errand in ("reboot", "maintenance") and is_queued,
+        "a turn": errand == "reboot" and not is_queued,
+        "a trial": status.get("trial"),
+        "a maintenance": errand == "maintenance" and not is_queued,
+        ARMED_HEIGHT: (upgrade.get("agreed") or {}).get("armed"),
+        "a restore": (status.get("runtime") or {}).get("step") == "restore",
+    }
+    return [name for name in OWN_WORK if is_true[name]] + (
+        [HALT_PHASES[upgrade["state"]]] if upgrade.get("state") in HALT_PHASES else []
+    )
 
 
 def name_happening(step: dict[str, Any]) -> str:
     """A command counts without the options that only say how long it takes, or that it waits."""
     if "command" not in step:
         return str(step["do"])
-    return "`" + " ".join(word for word in step["command"].split() if word not in ("--wait", "--expected", "1m")) + "`"
+    return (
+        "`"
+        + " ".join(
+            word for word in step["command"].split() if word not in ("--wait", "--expected", "1m")
+        )
+        + "`"
+    )
 
 
 def format_pair(work: str, happening: str) -> str:

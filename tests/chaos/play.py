@@ -1,4 +1,6 @@
-"""Plays one story inside its sandbox: sets the host up, runs the steps, leaves the agent alone for a while, and ends it."""
+"""Plays one story inside its sandbox: sets the host up, runs the steps, leaves the agent alone for
+a while, and ends it."""
+
 import asyncio
 import contextlib
 import gc
@@ -56,22 +58,34 @@ async def observe(host: Host) -> None:
 
 def is_at_rest(host: Host) -> bool:
     running = host.nodes.list_running()
-    return host.history.statuses[-1].answer.get("errand") in ("none", None) and host.signs_steadily(1) and running[0].version.works and \
-        not host.network.is_upgrade_near
+    return (
+        host.history.statuses[-1].answer.get("errand") in ("none", None)
+        and host.signs_steadily(1)
+        and running[0].version.works
+        and not host.network.is_upgrade_near
+    )
 
 
 async def wait_for_moment(host: Host, step: dict[str, Any]) -> None:
     """It waits for the node's stop or start only as long as one can be expected."""
     if step["after"] == "last blocks":
         await asyncio.sleep(0.001)  # in which an earlier step sets the height
-        await wait_until(lambda: host.network.height + 1 >= host.network.upgrade_height, 2 * MOMENT_PATIENCE_S)
+        await wait_until(
+            lambda: host.network.height + 1 >= host.network.upgrade_height, 2 * MOMENT_PATIENCE_S
+        )
     elif step["after"] in IN_PROGRESS:
         with contextlib.suppress(asyncio.TimeoutError):
             await asyncio.wait_for(host.wait_for_work(step["after"]), MOMENT_PATIENCE_S)
     elif step["after"] != "time":
-        event = asyncio.create_task((host.nodes.stopping if step["after"] == "stop" else host.nodes.started).wait())
+        event = asyncio.create_task(
+            (host.nodes.stopping if step["after"] == "stop" else host.nodes.started).wait()
+        )
         end = now() + MOMENT_PATIENCE_S
-        while not (await asyncio.wait([event], timeout=2 * OBSERVE_S))[0] and now() < end and not is_at_rest(host):
+        while (
+            not (await asyncio.wait([event], timeout=2 * OBSERVE_S))[0]
+            and now() < end
+            and not is_at_rest(host)
+        ):
             pass
         event.cancel()
     await asyncio.sleep(step["wait"] or 0.001)
@@ -88,14 +102,25 @@ def has_settled(host: Host, steps_ended_at: float) -> bool:
     if waited_s < CALM_S or (host.network.is_upgrade_near and waited_s < HANDS_OFF_S):
         return False
     if host.signs_steadily(2) and last.version.works:
-        waits_for_turn = status.get("errand") == "reboot" and not status.get("held") and waited_s < HANDS_OFF_S
-        signing_since = next((block.at for block in history.blocks if block.signed and block.at > first.at), now())
+        waits_for_turn = (
+            status.get("errand") == "reboot" and not status.get("held") and waited_s < HANDS_OFF_S
+        )
+        signing_since = next(
+            (block.at for block in history.blocks if block.signed and block.at > first.at), now()
+        )
         return not waits_for_turn and (not is_new or now() - signing_since > TRIAL_S)
     if history.chain == "cosmos" and not any(block.in_set for block in history.blocks[-15:]):
         return True
     if not is_new or host.network.is_upgraded:
-        return now() - max(steps_ended_at, last.at if last.version.works and not last.panic else 0) > STUCK_S
-    return now() - first.at > (PARTIAL_SIGNER_S if last.version.behaviour == "signs a third" else HANDS_OFF_S) and waited_s > STUCK_S
+        return (
+            now() - max(steps_ended_at, last.at if last.version.works and not last.panic else 0)
+            > STUCK_S
+        )
+    return (
+        now() - first.at
+        > (PARTIAL_SIGNER_S if last.version.behaviour == "signs a third" else HANDS_OFF_S)
+        and waited_s > STUCK_S
+    )
 
 
 async def tell_story(story: Story, host: Host) -> None:
@@ -106,7 +131,11 @@ async def tell_story(story: Story, host: Host) -> None:
     kills: list[asyncio.Task[None]] = []
     for step in story.steps:
         await wait_for_moment(host, step)
-        arguments = {name: value for name, value in step.items() if name not in ("do", "after", "wait", "kill")}
+        arguments = {
+            name: value
+            for name, value in step.items()
+            if name not in ("do", "after", "wait", "kill")
+        }
         await host.note_happening(name_happening(step))
         host.recorder.log("story", f"step: {step['do']} {arguments or ''}")
         if "kill" in step and all(kill.done() for kill in kills):
@@ -131,9 +160,13 @@ async def tell_story(story: Story, host: Host) -> None:
 async def run_story(story: Story, clock: Clock, recorder: Recorder) -> None:
     processes = Processes()
     if isinstance(recorder.history, NetworkHistory):
-        telling = asyncio.create_task(tell_network_story(story, Cluster(story, clock, processes, recorder, recorder.history)))
+        telling = asyncio.create_task(
+            tell_network_story(story, Cluster(story, clock, processes, recorder, recorder.history))
+        )
     else:
-        telling = asyncio.create_task(tell_story(story, Host(story.complete_host(), clock, processes, recorder)))
+        telling = asyncio.create_task(
+            tell_story(story, Host(story.complete_host(), clock, processes, recorder))
+        )
     done, _ = await asyncio.wait((telling, processes.failure), return_when=asyncio.FIRST_COMPLETED)
     done.pop().result()
 
@@ -145,18 +178,33 @@ def measure_processor_time() -> float:
         os.kill(-1, 9)
         while True:
             os.wait()
-    return sum(usage.ru_utime + usage.ru_stime for usage in map(resource.getrusage, (resource.RUSAGE_SELF, resource.RUSAGE_CHILDREN)))
+    return sum(
+        usage.ru_utime + usage.ru_stime
+        for usage in map(resource.getrusage, (resource.RUSAGE_SELF, resource.RUSAGE_CHILDREN))
+    )
 
 
 def export_files() -> None:
     for root in (Path("/"), *HOSTS.glob("*")):
-        for folder in (root / name for name in ("srv", "etc/stagger", "var/lib/stagger", "var/log")):
+        for folder in (
+            root / name for name in ("srv", "etc/stagger", "var/lib/stagger", "var/log")
+        ):
             with contextlib.suppress(shutil.Error, OSError):  # sockets cannot be copied
-                shutil.copytree(folder, EXPORT / folder.relative_to("/"), symlinks=True, dirs_exist_ok=True)
+                shutil.copytree(
+                    folder, EXPORT / folder.relative_to("/"), symlinks=True, dirs_exist_ok=True
+                )
 
 
 def play_story(story: Story, patience_s: float, keeps_files: bool) -> Outcome:
-    clock, recorder, error = Clock(float((TEMPLATE / "time").read_text()), patience_s, NETWORK_GRID_S if is_network(story) else 1), Recorder(), ""
+    clock, recorder, error = (
+        Clock(
+            float((TEMPLATE / "time").read_text()),
+            patience_s,
+            NETWORK_GRID_S if is_network(story) else 1,
+        ),
+        Recorder(),
+        "",
+    )
     clock.set_seed(story.compute_seed())
     if is_network(story):
         recorder.history = NetworkHistory()

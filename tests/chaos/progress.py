@@ -1,4 +1,6 @@
-"""Shows how far a run is: as one line that is overwritten on a terminal, and as a line a minute in a log."""
+"""Shows how far a run is: as one line that is overwritten on a terminal, and as a line a minute in
+a log."""
+
 import time
 from collections.abc import Callable
 from typing import TextIO
@@ -21,7 +23,8 @@ class Progress:
         self.began_at = self.logged_at = 0.0
 
     def begin(self, total: int, earlier: int, failed: int) -> None:
-        """earlier: how many stories an earlier run has played. They say nothing about this run's pace."""
+        """earlier: how many stories an earlier run has played. They say nothing about this run's
+        pace."""
         self.total, self.done, self.earlier, self.failed = total, earlier, earlier, failed
         self.began_at = self.logged_at = self.read_clock()
         self.show()

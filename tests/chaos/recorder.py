@@ -1,4 +1,5 @@
 """Writes the history of the story that this process runs."""
+
 from .history import Event, History
 from .machine.clock import now
 

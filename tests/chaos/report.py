@@ -1,4 +1,6 @@
-"""Gathers the summaries of a run, tells known violations from new ones, and decides the exit status."""
+"""Gathers the summaries of a run, tells known violations from new ones, and decides the exit
+status."""
+
 import re
 import textwrap
 from collections import Counter
@@ -17,12 +19,19 @@ Failures = dict[tuple[str, str], list[str]]  # the names of the stories, by inva
 def format_log(result: Result) -> str:
     """A line that keeps coming, as in a crash loop, is left out after a few times."""
     history = result.history
-    lines = history.lines + [(violation.at, "VIOLATION", f"{name}: {kind}: {violation.detail}") for (name, kind), violation in result.violations.items()]
+    lines = history.lines + [
+        (violation.at, "VIOLATION", f"{name}: {kind}: {violation.detail}")
+        for (name, kind), violation in result.violations.items()
+    ]
     shown, recent = [result.story.describe()], dict[str, list[float]]()
     for at, who, text in sorted(lines, key=lambda line: line[0]):
         times = recent.setdefault(who + re.sub(r"(?<![.\d])\d+(?![.\d])", "", text), [])
         times.append(at)
-        if len(times) <= REPEATS or at - times[-REPEATS - 1] > 300 or who.endswith(("operator", "story", "VIOLATION")):
+        if (
+            len(times) <= REPEATS
+            or at - times[-REPEATS - 1] > 300
+            or who.endswith(("operator", "story", "VIOLATION"))
+        ):
             shown.append(f"{history.format_time(at):>7} {who:10} {text}")
     return "\n".join([*shown, result.error])
 
@@ -37,11 +46,19 @@ class Report:
         self.summaries[summary.name] = summary
 
     def has_failed(self, summary: Summary) -> bool:
-        return bool(summary.error) or any((summary.name, finding.invariant) not in self.listed for finding in summary.findings)
+        return bool(summary.error) or any(
+            (summary.name, finding.invariant) not in self.listed for finding in summary.findings
+        )
 
     def format_findings(self, summary: Summary) -> list[str]:
-        return [f"{summary.name}: {finding.invariant}: {finding.kind}, at {finding.when}"
-                f"{' (expected)' * ((summary.name, finding.invariant) in self.listed)}: {finding.detail}" for finding in summary.findings]
+        return [
+            (
+                f"{summary.name}: {finding.invariant}: {finding.kind}, at {finding.when}"
+                f"{' (expected)' * ((summary.name, finding.invariant) in self.listed)}: "
+                f"{finding.detail}"
+            )
+            for finding in summary.findings
+        ]
 
     def group_failures(self, listed: bool) -> Failures:
         """Returns either the violations that are expected, or the others."""
@@ -63,30 +80,55 @@ class Report:
 
     def list_obsolete_lines(self) -> list[str]:
         """Returns the lines of expected.txt whose story was played, and has kept that invariant."""
-        judged = {name: {finding.invariant for finding in summary.findings} for name, summary in self.summaries.items() if not summary.error}
-        return [f"{name} {invariant}" for name, invariant in sorted(self.listed)
-                if name in judged and invariant not in judged[name]]
+        judged = {
+            name: {finding.invariant for finding in summary.findings}
+            for name, summary in self.summaries.items()
+            if not summary.error
+        }
+        return [
+            f"{name} {invariant}"
+            for name, invariant in sorted(self.listed)
+            if name in judged and invariant not in judged[name]
+        ]
 
     def format_unlisted(self) -> str:
-        """Returns the lines that expected.txt lacks. Each comment is only the kind of violation, which a person has to rewrite."""
-        return "\n".join(f"\n# {kind}\n" + "\n".join(f"{name} {invariant}" for name in names)
-                         for (invariant, kind), names in self.group_failures(listed=False).items())
+        """Returns the lines that expected.txt lacks. Each comment is only the kind of violation,
+        which a person has to rewrite."""
+        return "\n".join(
+            f"\n# {kind}\n" + "\n".join(f"{name} {invariant}" for name in names)
+            for (invariant, kind), names in self.group_failures(listed=False).items()
+        )
 
     def format_totals(self) -> str:
         summaries, count = self.summaries.values(), len(self.summaries)
         reached: dict[tuple[str, str], Counter[str]] = {}
         for summary in (summary for summary in summaries if not summary.error):
             reached.setdefault((summary.driver, summary.chain), Counter()).update(summary.reached)
-        story_s, processor_s = sum(summary.story_s for summary in summaries), sum(summary.processor_s for summary in summaries)
-        return (f"{format_table(reached)}\n\n{format_comparisons(sum(reached.values(), Counter()))}{count} stories; on average {story_s / count / 60:.0f} minutes of a story in "
-                f"{processor_s / count:.1f} s of processor time; {sum(summary.lag_s > 0 for summary in summaries)} with lag")
+        story_s, processor_s = (
+            sum(summary.story_s for summary in summaries),
+            sum(summary.processor_s for summary in summaries),
+        )
+        return (
+            f"{format_table(reached)}\n\n"
+            f"{format_comparisons(sum(reached.values(), Counter()))}{count} stories; on average "
+            f"{story_s / count / 60:.0f} minutes of a story in {processor_s / count:.1f} s of "
+            f"processor time; {sum(summary.lag_s > 0 for summary in summaries)} with lag"
+        )
 
     def format_excuses(self) -> str:
         """Returns in how many stories each excuse has forgiven something."""
         counts = Counter(name for summary in self.summaries.values() for name in summary.excuses)
-        rows = [f"{count:7}  {name:24}{EXCUSES[name].reason}" for name, count in sorted(counts.items(), key=lambda pair: (-pair[1], pair[0]))]
-        unused = textwrap.fill(", ".join(name for name in EXCUSES if name not in counts) or "none", 140, initial_indent="never applied: ",
-                               subsequent_indent="    ", break_on_hyphens=False)
+        rows = [
+            f"{count:7}  {name:24}{EXCUSES[name].reason}"
+            for name, count in sorted(counts.items(), key=lambda pair: (-pair[1], pair[0]))
+        ]
+        unused = textwrap.fill(
+            ", ".join(name for name in EXCUSES if name not in counts) or "none",
+            140,
+            initial_indent="never applied: ",
+            subsequent_indent="    ",
+            break_on_hyphens=False,
+        )
         return "\n".join([f"stories  {'excuse':24}reason", *rows, unused])
 
     def format_verdict(self) -> str:
@@ -102,11 +144,21 @@ class Report:
         violated = {*self.list_violated(listed=False), *self.list_violated(listed=True)}
         if isinstance(expect, int):
             count = len(violated & set(DESIGNED))
-            return f"only {count} of the invariants of the design are violated, not {expect}" if count < expect else ""
+            return (
+                f"only {count} of the invariants of the design are violated, not {expect}"
+                if count < expect
+                else ""
+            )
         kept = [invariant for invariant in expect if invariant not in violated]
         return f"not violated, although --expect asks for it: {', '.join(kept)}" if kept else ""
 
     def decide_status(self, expect: int | list[str] | None) -> int:
         if self.count_errors():
             return 2
-        return int(bool(self.list_violated(listed=False) if expect is None else self.format_shortfall(expect)))
+        return int(
+            bool(
+                self.list_violated(listed=False)
+                if expect is None
+                else self.format_shortfall(expect)
+            )
+        )

@@ -1,4 +1,5 @@
 """Says which kind of story a seed draws."""
+
 import random
 
 from .idle_stories import IDLE_SEEDS, draw_idle_story
@@ -19,8 +20,13 @@ from .story import SUBJECTS, Story, draw_general_story, draw_mishap_story, draw_
 from .trouble_stories import TROUBLE_SEEDS, draw_trouble_story
 
 PAIR_SEEDS = range(3001, 3301)
-FIXED_NETWORKS = {3407: draw_missed_vote_story, 3408: draw_missed_vote_story, 3409: draw_mixed_return_story, 3410: draw_overtaken_plan_story,
-                  3413: draw_volume_binary_story} | dict.fromkeys(range(3431, 3434), draw_fixed_fork_story)
+FIXED_NETWORKS = {
+    3407: draw_missed_vote_story,
+    3408: draw_missed_vote_story,
+    3409: draw_mixed_return_story,
+    3410: draw_overtaken_plan_story,
+    3413: draw_volume_binary_story,
+} | dict.fromkeys(range(3431, 3434), draw_fixed_fork_story)
 NETWORK_SEEDS = range(FIRST_SEED, 100000)
 ANY_SUBJECT_SEEDS = range(1000001, 2000001)
 MISHAP_SEEDS = (range(3501, 3621), range(2000001, 3000001))
@@ -31,7 +37,9 @@ DRAWN_STORIES_MIN = 40  # a subject with fewer seeds has fixed stories
 def draw_story_of_any_subject(seed: int) -> Story:
     """Draws a subject in proportion to its seeds, and a new story of it."""
     subjects = {PAIR_SEEDS: draw_pair_story, range(1, 301): draw_general_story} | SUBJECTS
-    draws = [draw for seeds, draw in subjects.items() if len(seeds) >= DRAWN_STORIES_MIN for _ in seeds]
+    draws = [
+        draw for seeds, draw in subjects.items() if len(seeds) >= DRAWN_STORIES_MIN for _ in seeds
+    ]
     return random.Random(f"{seed} subject").choice(draws)(seed)
 
 

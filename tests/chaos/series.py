@@ -1,4 +1,5 @@
 """A series is a list of named stories with the way to play them. A run has one or more."""
+
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from fnmatch import fnmatchcase
@@ -28,16 +29,26 @@ def play_stories(runner: Runner, stories: Stories) -> Played:
 def play_calm_stories(runner: Runner, stories: Stories) -> Played:
     for name, result in play_stories(runner, stories):
         if not result.error and result.reached["restores"] != 1:
-            result.error = f"a calm story must have its typed rollback, and no other: {dict(result.reached)}"
+            result.error = (
+                f"a calm story must have its typed rollback, and no other: {dict(result.reached)}"
+            )
         yield name, result
 
 
 def make_seed_series(runner: Runner, seeds: list[int]) -> Series:
-    return Series({str(seed): draw_any_story(seed) for seed in seeds}, partial(play_stories, runner), "--seeds")
+    return Series(
+        {str(seed): draw_any_story(seed) for seed in seeds},
+        partial(play_stories, runner),
+        "--seeds",
+    )
 
 
 def make_calm_series(runner: Runner, pattern: str) -> Series:
-    stories = {name: story for name, story in list_calm_stories().items() if any(fnmatchcase(name, part) for part in pattern.split(","))}
+    stories = {
+        name: story
+        for name, story in list_calm_stories().items()
+        if any(fnmatchcase(name, part) for part in pattern.split(","))
+    }
     return Series(stories, partial(play_calm_stories, runner))
 
 

@@ -1,8 +1,11 @@
-"""A spare with the validator's key takes over while the host's node is down. It is a devnet node with a separate home and port.
+"""A spare with the validator's key takes over while the host's node is down. It is a devnet node
+with a separate home and port.
 
-After a crash or in a maintenance the operator stops the spare when the host's node starts, and the judge is left to say whether that start was
-stagger's fault (judge/key.py). After an outage or a freeze he does not notice that the node is back, and both run.
+After a crash or in a maintenance the operator stops the spare when the host's node starts, and the
+judge is left to say whether that start was stagger's fault (judge/key.py). After an outage or a
+freeze he does not notice that the node is back, and both run.
 """
+
 import asyncio
 import signal
 from pathlib import Path
@@ -29,8 +32,13 @@ def prepare_home(host: Host) -> None:
 
 
 def is_taken_back(host: Host, since: float) -> bool:
-    """Returns whether the host's node is about to sign, or the operator has confirmed that the spare is gone."""
-    released = [command for command in host.history.find_commands(since, FOREVER, "unpause", "reboot") if command.status == 0]
+    """Returns whether the host's node is about to sign, or the operator has confirmed that the
+    spare is gone."""
+    released = [
+        command
+        for command in host.history.find_commands(since, FOREVER, "unpause", "reboot")
+        if command.status == 0
+    ]
     return bool(released) or any(node.is_serving for node in host.nodes.list_running())
 
 
@@ -39,10 +47,21 @@ async def sign_for(host: Host, seconds: float, yields: bool = True) -> None:
     shift = Period(now(), FOREVER)
     host.history.shifts.append(shift)
     host.recorder.log("spare", "starts")
-    words = [DEVNET, "devnet", "program-main", str(FOLDER), network.software, "start", "--home", str(HOME)]
+    words = [
+        DEVNET,
+        "devnet",
+        "program-main",
+        str(FOLDER),
+        network.software,
+        "start",
+        "--home",
+        str(HOME),
+    ]
     process = host.processes.spawn(host.user.launch(words), network.node_log)
     try:
-        await wait_until(lambda: yields and any(node.is_serving for node in host.nodes.list_running()), seconds)
+        await wait_until(
+            lambda: yields and any(node.is_serving for node in host.nodes.list_running()), seconds
+        )
     finally:
         process.send(signal.SIGKILL)
         shift.until = now()
@@ -53,7 +72,9 @@ async def sign_for(host: Host, seconds: float, yields: bool = True) -> None:
 async def take_node_down(host: Host, cause: str) -> bool:
     """Returns whether it is down."""
     if cause == "maintenance":
-        if (await host.type("stagger pause --force --reason spare --expected 10m --wait")).status != 0 or not await host.stop_node_by_hand():
+        if (
+            await host.type("stagger pause --force --reason spare --expected 10m --wait")
+        ).status != 0 or not await host.stop_node_by_hand():
             return False
         host.recorder.note(Event.NODE_STOPPED_FOR_MAINTENANCE)
     else:
@@ -65,7 +86,9 @@ async def take_node_down(host: Host, cause: str) -> bool:
 async def let_spare_sign(host: Host, cause: str, seconds: float, restarts: bool) -> None:
     """If the spare restarts, it is away for two minutes in the middle."""
     began_at = now()
-    if any(shift.until == FOREVER for shift in host.history.shifts) or not await take_node_down(host, cause):
+    if any(shift.until == FOREVER for shift in host.history.shifts) or not await take_node_down(
+        host, cause
+    ):
         return
     prepare_home(host)
     await sign_for(host, seconds)
@@ -77,11 +100,14 @@ async def let_spare_sign(host: Host, cause: str, seconds: float, restarts: bool)
 
 async def fail_over(host: Host, outage: str, seconds: float, overlap_s: float) -> None:
     """The outage lasts so many seconds, and the spare keeps signing for a while after it."""
-    if any(shift.until == FOREVER for shift in host.history.shifts) or not any(node.is_serving for node in host.nodes.list_running()):
+    if any(shift.until == FOREVER for shift in host.history.shifts) or not any(
+        node.is_serving for node in host.nodes.list_running()
+    ):
         return
 
     async def take_over() -> None:
         await asyncio.sleep(NOTICE_S)
         prepare_home(host)
         await sign_for(host, seconds - NOTICE_S + overlap_s, yields=False)
+
     await asyncio.gather(OUTAGES[outage](host, seconds), take_over())

@@ -1,7 +1,10 @@
-"""What can happen in a story: the operator's actions, and accidents. To add one, write a function and list it in STEPS.
+"""What can happen in a story: the operator's actions, and accidents. To add one, write a function
+and list it in STEPS.
 
-Each step runs as a task of its own, so that later steps fall into the middle of it. Its arguments are drawn from its choices.
+Each step runs as a task of its own, so that later steps fall into the middle of it. Its arguments
+are drawn from its choices.
 """
+
 import asyncio
 import re
 import signal
@@ -28,27 +31,60 @@ from .undo import TASKS, compare_dry_runs, roll_back, type_rollback
 from .votes import withdraw_plan
 
 Drawn = dict[str, Any]
-COMMANDS = ("reboot", "reboot --expected 1m", "reboot --expected 1m --wait", "reboot --end-maintenance", "reboot --cancel", "cancel", "cancel",
-            "cancel --restore", "unpause", "unpause --wait", "hold", "unhold", "backup tidy", "backup list", "backup make",
-            "backup restore latest", "backup abandon", "signing-state restore", "upgrade go", "explain", "status")
-ENDING_COMMANDS = ("unpause", "reboot", "cancel")  # after one of them, the operator no longer trusts that the node stays down
-AGENT_SETTINGS = ("[limits]\nretry = 20s\n", "[agent]\nexpected = 2m\n", "[agent]\nlog = unusual\n", "[chain]\ntimeout = 5s\n",
-                  "[limits]\nretyr = 20s\n")
+COMMANDS = (
+    "reboot",
+    "reboot --expected 1m",
+    "reboot --expected 1m --wait",
+    "reboot --end-maintenance",
+    "reboot --cancel",
+    "cancel",
+    "cancel",
+    "cancel --restore",
+    "unpause",
+    "unpause --wait",
+    "hold",
+    "unhold",
+    "backup tidy",
+    "backup list",
+    "backup make",
+    "backup restore latest",
+    "backup abandon",
+    "signing-state restore",
+    "upgrade go",
+    "explain",
+    "status",
+)
+# after one of them, the operator no longer trusts that the node stays down
+ENDING_COMMANDS = ("unpause", "reboot", "cancel")
+AGENT_SETTINGS = (
+    "[limits]\nretry = 20s\n",
+    "[agent]\nexpected = 2m\n",
+    "[agent]\nlog = unusual\n",
+    "[chain]\ntimeout = 5s\n",
+    "[limits]\nretyr = 20s\n",
+)
 
 
 # --- the operator ---
 
-async def install_version(host: Host, version: Drawn, options: str, in_place: bool, twice: bool) -> None:
+
+async def install_version(
+    host: Host, version: Drawn, options: str, in_place: bool, twice: bool
+) -> None:
     new = host.create_version(version)
     current = (TREE / "current").resolve()
     if in_place and host.driver.agent_runs_node and current.parent.name == "upgrades":
         target = current.name
-        if (await host.type(f"stagger upgrade prepare --name {target} --file {host.download(new)}")).status != 0:
+        if (
+            await host.type(f"stagger upgrade prepare --name {target} --file {host.download(new)}")
+        ).status != 0:
             return
         host.history.targets[target] = new.name
     else:
         target = host.stage(new)
-    await asyncio.gather(*(host.type(f"stagger reboot --to {target} {options}".strip()) for _ in range(1 + twice)))
+    await asyncio.gather(
+        *(host.type(f"stagger reboot --to {target} {options}".strip()) for _ in range(1 + twice))
+    )
 
 
 async def install_earlier_version(host: Host, back: int) -> None:
@@ -97,7 +133,8 @@ async def let_time_pass(host: Host) -> None:
 
 async def unpack_snapshot(host: Host, choice: int) -> None:
     host.unpack_snapshot(("kept", "old", "zero", "missing")[choice % 4])
-    host.cache.write_back()  # stagger could not tell a snapshot that a power cut has damaged from a whole one
+    # stagger could not tell a snapshot that a power cut has damaged from a whole one
+    host.cache.write_back()
 
 
 async def make_backup(host: Host, choice: int) -> None:
@@ -106,7 +143,9 @@ async def make_backup(host: Host, choice: int) -> None:
 
 async def restore_backup(host: Host, choice: int) -> None:
     """A command that was killed is repeated, or not."""
-    names = re.findall(r"data-(?:backup|replaced)-\d[\w-]+", (await host.type("stagger backup list")).output)
+    names = re.findall(
+        r"data-(?:backup|replaced)-\d[\w-]+", (await host.type("stagger backup list")).output
+    )
     name = names[0] if names and choice % 4 == 0 else "latest"
     line = f"stagger backup restore {name}" + (" --settings" if choice % 3 == 0 else "")
     if (await host.type(line)).status == -signal.SIGKILL and choice % 2:
@@ -115,31 +154,46 @@ async def restore_backup(host: Host, choice: int) -> None:
 
 async def run_node_in_terminal(host: Host, choice: int) -> None:
     """The operator wants to watch the node, and goes on with his work while it runs."""
+
     async def stop_later() -> None:
         try:
             await asyncio.sleep(60 + 20 * choice)
         finally:
             host.recorder.note(Event.NODE_STOPPED_BY_HAND)
             node.send(signal.SIGKILL)
+
     if host.driver.find_installed():
-        node = host.driver.spawn_node(host.driver.find_binary(), Actor.OPERATOR, Output(lambda _: None).writer)
+        node = host.driver.spawn_node(
+            host.driver.find_binary(), Actor.OPERATOR, Output(lambda _: None).writer
+        )
         host.processes.start_task(stop_later())
 
 
 WORK: dict[str, Callable[[Host, int], Awaitable[None]]] = {
-    "nothing": do_nothing, "snapshot": unpack_snapshot, "make a backup": make_backup, "restore a backup": restore_backup,
-    "run the node in a terminal": run_node_in_terminal}
+    "nothing": do_nothing,
+    "snapshot": unpack_snapshot,
+    "make a backup": make_backup,
+    "restore a backup": restore_backup,
+    "run the node in a terminal": run_node_in_terminal,
+}
 
 
 async def maintain(host: Host, work: str, choice: int, seconds: float, end: str) -> None:
     """OPERATOR.md, "Maintenance"."""
     async with host.hands:
-        paused = await host.type("stagger pause --reason work --expected 3m --wait" + (" --until-boot" if end == "boot" else ""))
+        paused = await host.type(
+            "stagger pause --reason work --expected 3m --wait"
+            + (" --until-boot" if end == "boot" else "")
+        )
         if paused.status != 0 or not await host.stop_node_by_hand():
             return
         host.recorder.note(Event.NODE_STOPPED_FOR_MAINTENANCE)
         await asyncio.sleep(3)
-        if host.is_up and not host.nodes.list_running() and not host.history.find_commands(paused.at, FOREVER, *ENDING_COMMANDS):
+        if (
+            host.is_up
+            and not host.nodes.list_running()
+            and not host.history.find_commands(paused.at, FOREVER, *ENDING_COMMANDS)
+        ):
             await WORK[work](host, choice)
         await asyncio.sleep(seconds)
         if end == "boot":
@@ -150,7 +204,9 @@ async def maintain(host: Host, work: str, choice: int, seconds: float, end: str)
         await host.type("stagger unpause --wait")
 
 
-async def work_without_agent(host: Host, work: str, choice: int, seconds: float, starts_node: bool) -> None:
+async def work_without_agent(
+    host: Host, work: str, choice: int, seconds: float, starts_node: bool
+) -> None:
     """OPERATOR.md, "The data are ruined"."""
     async with host.hands:
         await host.agent.stop()
@@ -163,7 +219,8 @@ async def work_without_agent(host: Host, work: str, choice: int, seconds: float,
 
 
 async def replace_failed_version(host: Host) -> None:
-    """The rollback does not start either, so the operator brings a snapshot and a further version. They have to stay."""
+    """The rollback does not start either, so the operator brings a snapshot and a further version.
+    They have to stay."""
     await repair_by_hand(host, replaces_binary=True)
     own = host.driver.find_installed()
     await asyncio.sleep(90)
@@ -171,6 +228,7 @@ async def replace_failed_version(host: Host) -> None:
 
 
 # --- accidents ---
+
 
 async def kill_agent(host: Host) -> None:
     host.agent.send(signal.SIGKILL)
@@ -181,7 +239,8 @@ async def update_program(host: Host) -> None:
 
 
 async def end_node_without_agent(host: Host, panics: bool) -> None:
-    """Nothing else restarts a node that is armed for an agreed height, so the next agent has to, unless the operator has stopped it."""
+    """Nothing else restarts a node that is armed for an agreed height, so the next agent has to,
+    unless the operator has stopped it."""
     await host.agent.stop()
     node = host.nodes.list_running()[0]
     if panics:
@@ -193,7 +252,9 @@ async def end_node_without_agent(host: Host, panics: bool) -> None:
     await asyncio.sleep(5)
     await host.start_agent()
     await asyncio.sleep(40)
-    assert bool(host.nodes.list_running()) == panics, "the node must be started after a panic, and not after a stop"
+    assert bool(host.nodes.list_running()) == panics, (
+        "the node must be started after a panic, and not after a stop"
+    )
     await host.start_node_by_hand()
 
 
@@ -226,9 +287,16 @@ async def prepare_upgrade(host: Host, version: Version) -> bool:
 
 
 async def upgrade_chain(host: Host, version: Drawn, blocks: int, prepared: bool) -> None:
-    """UPGRADE.md, "The new version". If the agent does not switch at a height, the operator changes the binary himself then."""
+    """UPGRADE.md, "The new version". If the agent does not switch at a height, the operator changes
+    the binary himself then."""
     async with host.planning:
-        if host.network.upgrade_height or not await asyncio.shield(host.processes.start_task(host.network.plan_upgrade(blocks))) or not prepared:
+        if (
+            host.network.upgrade_height
+            or not await asyncio.shield(
+                host.processes.start_task(host.network.plan_upgrade(blocks))
+            )
+            or not prepared
+        ):
             return
     new = host.create_version(version, for_upgrade=True)
     if host.history.switches_at_height:
@@ -245,17 +313,25 @@ async def upgrade_chain(host: Host, version: Drawn, blocks: int, prepared: bool)
 
 
 async def migrate_chain(host: Host, seconds: float) -> None:
-    """An upgrade whose version migrates for so long on every node, so that the chain makes no blocks meanwhile."""
+    """An upgrade whose version migrates for so long on every node, so that the chain makes no
+    blocks meanwhile."""
     host.network.migration_s = seconds
-    await upgrade_chain(host, {"behaviour": "migrates in memory", "seconds": seconds}, blocks=40, prepared=True)
+    await upgrade_chain(
+        host, {"behaviour": "migrates in memory", "seconds": seconds}, blocks=40, prepared=True
+    )
 
 
-async def skip_upgrade(host: Host, behaviour: str, converts_data: bool, way: str, seconds: float) -> None:
-    """A version that has never opened its RPC has not executed the upgrade, but it can have converted the data."""
+async def skip_upgrade(
+    host: Host, behaviour: str, converts_data: bool, way: str, seconds: float
+) -> None:
+    """A version that has never opened its RPC has not executed the upgrade, but it can have
+    converted the data."""
     if host.network.upgrade_height or host.network.will_skip:
         return
     host.network.will_skip = True
-    await upgrade_chain(host, {"behaviour": behaviour, "converts_data": converts_data}, blocks=15, prepared=True)
+    await upgrade_chain(
+        host, {"behaviour": behaviour, "converts_data": converts_data}, blocks=15, prepared=True
+    )
     if host.network.upgrade_height:
         await follow_skip(host, way, seconds)
     else:
@@ -272,7 +348,8 @@ async def let_agent_switch(host: Host) -> None:
 
 
 async def insist(host: Host, line: str) -> None:
-    """Types a command until it has ended by itself, and does what its refusal asks for. UPGRADE.md, "At an agreed height"."""
+    """Types a command until it has ended by itself, and does what its refusal asks for. UPGRADE.md,
+    "At an agreed height"."""
     for _ in range(5):
         command = await host.type(line)
         if command.refused and re.search(r"Restart=|--stays-down", command.output):
@@ -286,7 +363,9 @@ async def insist(host: Host, line: str) -> None:
 
 
 async def insist_on_version(host: Host, version: Drawn) -> None:
-    await insist(host, f"stagger reboot --to {host.stage(host.create_version(version))} --expected 2m")
+    await insist(
+        host, f"stagger reboot --to {host.stage(host.create_version(version))} --expected 2m"
+    )
 
 
 async def insist_on_maintenance(host: Host, seconds: float) -> None:
@@ -299,9 +378,12 @@ async def insist_on_maintenance(host: Host, seconds: float) -> None:
 
 
 async def run_drill(host: Host, seconds: float) -> None:
-    """Two patches, a rollback and a maintenance in quick succession. Each start takes so many seconds."""
-    host.patience_s *= 2  # in a group, a patch waits for the members' trial, and then for their slots
-    for behaviour, rest_s in (("starts slowly", 360), ("migrates", 10)):  # the first passes its trial, so the rollback leads to it
+    """Two patches, a rollback and a maintenance in quick succession. Each start takes so many
+    seconds."""
+    # in a group, a patch waits for the members' trial, and then for their slots
+    host.patience_s *= 2
+    # the first passes its trial, so the rollback leads to it
+    for behaviour, rest_s in (("starts slowly", 360), ("migrates", 10)):
         target = host.stage(host.create_version({"behaviour": behaviour, "seconds": seconds}))
         patch = await host.type(f"stagger reboot --to {target} --expected 2m --wait")
         assert patch.status == 0, patch.output
@@ -310,28 +392,51 @@ async def run_drill(host: Host, seconds: float) -> None:
     assert rollback.status == 0, rollback.output
     await asyncio.sleep(10)
     await maintain(host, "nothing", 0, 40, "unpause")
-    assert host.history.commands[-1].is_a("unpause") and host.history.commands[-1].status == 0, host.history.commands[-1].output
+    assert host.history.commands[-1].is_a("unpause") and host.history.commands[-1].status == 0, (
+        host.history.commands[-1].output
+    )
 
 
-async def agree_on_height(host: Host, version: Drawn, blocks: int, prepared: bool, halt_s: float) -> None:
-    """Without a halt the chain continues at once, so every block after the height is there to be executed."""
+async def agree_on_height(
+    host: Host, version: Drawn, blocks: int, prepared: bool, halt_s: float
+) -> None:
+    """Without a halt the chain continues at once, so every block after the height is there to be
+    executed."""
     async with host.planning:
         if host.network.has_voted_plan:
             return
-        host.network.upgrade_height, host.network.upgrade_halt_s = host.network.height + blocks, halt_s
-        host.recorder.note(Event.UPGRADE_PLANNED, f"for block {host.network.upgrade_height}, without a plan on the chain")
+        host.network.upgrade_height, host.network.upgrade_halt_s = (
+            host.network.height + blocks,
+            halt_s,
+        )
+        host.recorder.note(
+            Event.UPGRADE_PLANNED,
+            f"for block {host.network.upgrade_height}, without a plan on the chain",
+        )
         option = host.offer(host.create_version(version, for_upgrade=True)) if prepared else ""
-        await insist(host, f"stagger upgrade prepare --name {UPGRADE_NAME} --height {host.network.upgrade_height} {option}".strip())
+        await insist(
+            host,
+            (
+                f"stagger upgrade prepare --name {UPGRADE_NAME} "
+                f"--height {host.network.upgrade_height} {option}"
+            ).strip(),
+        )
 
 
 async def change_agreed_height(host: Host, blocks: int) -> None:
-    """Moves the height by so many blocks, or with 0 cancels it, unless that would be at the last moment."""
+    """Moves the height by so many blocks, or with 0 cancels it, unless that would be at the last
+    moment."""
     network = host.network
     async with host.planning:
         if network.height + 3 >= network.upgrade_height + min(blocks, 0):
             return
         network.upgrade_height = blocks and network.upgrade_height + blocks
-        await insist(host, f"stagger upgrade prepare --name {UPGRADE_NAME} --height {network.upgrade_height}" if blocks else "stagger upgrade cancel")
+        await insist(
+            host,
+            f"stagger upgrade prepare --name {UPGRADE_NAME} --height {network.upgrade_height}"
+            if blocks
+            else "stagger upgrade cancel",
+        )
 
 
 async def jail_validator(host: Host) -> None:
@@ -348,78 +453,201 @@ async def afflict_member(host: Host, member: int, ailment: str, seconds: float) 
 class StepKind:
     run: Callable[..., Coroutine[Any, Any, None]]
     weight: int
-    choices: dict[str, Sequence[Any]] = field(default_factory=dict)  # the first of each is the plainest
+    # the first of each is the plainest
+    choices: dict[str, Sequence[Any]] = field(default_factory=dict)
     draws_version: bool = False
     chains: tuple[str, ...] = ()  # on which it can happen; none: on all
     is_awaited: bool = False  # the story continues only after its end
 
 
 SELDOM = (False, False, False, False, True)
-WORK_CHOICES: dict[str, Sequence[Any]] = {"work": (*WORK, "snapshot", "restore a backup"), "choice": range(12)}
+WORK_CHOICES: dict[str, Sequence[Any]] = {
+    "work": (*WORK, "snapshot", "restore a backup"),
+    "choice": range(12),
+}
 OCCASIONS = ("a patch", "reboot --now", "reboot --expected 1m", "nothing")
 STEPS = {
-    "install": StepKind(install_version, 30, {"options": ("--expected 1m", "--expected 1m --wait", "--expected 2m", "", "--wait",
-                                                          "--expected 1m --wait", "--expected 1m", "--expected 1m --no-budget"),
-                                              "in_place": SELDOM, "twice": SELDOM}, draws_version=True),
+    "install": StepKind(
+        install_version,
+        30,
+        {
+            "options": (
+                "--expected 1m",
+                "--expected 1m --wait",
+                "--expected 2m",
+                "",
+                "--wait",
+                "--expected 1m --wait",
+                "--expected 1m",
+                "--expected 1m --no-budget",
+            ),
+            "in_place": SELDOM,
+            "twice": SELDOM,
+        },
+        draws_version=True,
+    ),
     "install an earlier version": StepKind(install_earlier_version, 3, {"back": (1, 0, 2)}),
     "type": StepKind(type_command, 14, {"command": COMMANDS, "twice": SELDOM}),
     "type what status shows": StepKind(type_what_status_shows, 6, {"times": (1, 4, 8)}),
     "edit the agent's settings": StepKind(edit_agent_settings, 2, {"text": AGENT_SETTINGS}),
     "edit the node's settings": StepKind(edit_node_settings, 1),
     "restart the agent": StepKind(restart_agent, 4, {"seconds": (0, 5, 90)}),
-    "maintain": StepKind(maintain, 9, {**WORK_CHOICES, "seconds": (20, 90, 240), "end": ("start and unpause", "unpause", "boot", "forget")}),
-    "work without the agent": StepKind(work_without_agent, 8, {**WORK_CHOICES, "seconds": (1, 30), "starts_node": (True, False)}),
+    "maintain": StepKind(
+        maintain,
+        9,
+        {
+            **WORK_CHOICES,
+            "seconds": (20, 90, 240),
+            "end": ("start and unpause", "unpause", "boot", "forget"),
+        },
+    ),
+    "work without the agent": StepKind(
+        work_without_agent, 8, {**WORK_CHOICES, "seconds": (1, 30), "starts_node": (True, False)}
+    ),
     "kill the agent": StepKind(kill_agent, 6),
     "kill the node": StepKind(troubles.kill_node, 4),
     "kill the commands": StepKind(kill_commands, 1),
     "crash the host": StepKind(crash_host, 4, {"seconds": (20, 90)}),
     "halt the chain": StepKind(halt_chain, 4, {"seconds": (45, 200, 700)}),
-    "upgrade the chain": StepKind(upgrade_chain, 6, {"blocks": (15, 40), "prepared": (True, True, True, False)}, draws_version=True,
-                                  chains=("dcl", "cosmos")),
-    "afflict a member": StepKind(afflict_member, 0, {"member": (1, 0), "seconds": (8, 60, 400, 850), "ailment": (
-        "is down", "is down", "hangs", "is stuck", "lags", "catches up", "has a wrong clock", "is not connected")}),
+    "upgrade the chain": StepKind(
+        upgrade_chain,
+        6,
+        {"blocks": (15, 40), "prepared": (True, True, True, False)},
+        draws_version=True,
+        chains=("dcl", "cosmos"),
+    ),
+    "afflict a member": StepKind(
+        afflict_member,
+        0,
+        {
+            "member": (1, 0),
+            "seconds": (8, 60, 400, 850),
+            "ailment": (
+                "is down",
+                "is down",
+                "hangs",
+                "is stuck",
+                "lags",
+                "catches up",
+                "has a wrong clock",
+                "is not connected",
+            ),
+        },
+    ),
     "jail the validator": StepKind(jail_validator, 3, chains=("cosmos",)),
     # Without a weight, a step is never drawn for a general story.
-    "agree on a height": StepKind(agree_on_height, 0, {"blocks": (70, 70, 70, 20), "prepared": (True, True, True, True, False),
-                                                       "halt_s": (0, 0, 45, 200)}),
+    "agree on a height": StepKind(
+        agree_on_height,
+        0,
+        {
+            "blocks": (70, 70, 70, 20),
+            "prepared": (True, True, True, True, False),
+            "halt_s": (0, 0, 45, 200),
+        },
+    ),
     "change the agreed height": StepKind(change_agreed_height, 0, {"blocks": (0, 30, -10)}),
-    "restart the node now": StepKind(type_command, 0, {"command": ("reboot --now", "reboot --now --wait"), "twice": SELDOM}),
+    "restart the node now": StepKind(
+        type_command, 0, {"command": ("reboot --now", "reboot --now --wait"), "twice": SELDOM}
+    ),
     "migrate the chain": StepKind(migrate_chain, 0, {"seconds": (600,)}),
-    "let a spare sign": StepKind(let_spare_sign, 0, {"cause": ("crash", "maintenance"), "seconds": (240, 130, 500), "restarts": (False, True)}),
+    "let a spare sign": StepKind(
+        let_spare_sign,
+        0,
+        {"cause": ("crash", "maintenance"), "seconds": (240, 130, 500), "restarts": (False, True)},
+    ),
     "fill the disk": StepKind(fill_disk_for, 0, {"seconds": (20, 90, 300)}),
     "insist on a version": StepKind(insist_on_version, 0, draws_version=True),
     "insist on a maintenance": StepKind(insist_on_maintenance, 0, {"seconds": (20,)}),
     "kill the agent at": StepKind(kill_agent_at, 0, {"moment": ("",)}),
     "update stagger": StepKind(update_program, 0),
-    "skip an upgrade": StepKind(skip_upgrade, 0, {"behaviour": ("exits early", "exits early", "hangs", "spins"), "converts_data": SELDOM,
-                                                  "way": ("by hand", "with stagger"), "seconds": (10, 120)}, chains=("dcl", "cosmos")),
+    "skip an upgrade": StepKind(
+        skip_upgrade,
+        0,
+        {
+            "behaviour": ("exits early", "exits early", "hangs", "spins"),
+            "converts_data": SELDOM,
+            "way": ("by hand", "with stagger"),
+            "seconds": (10, 120),
+        },
+        chains=("dcl", "cosmos"),
+    ),
     "roll back": StepKind(roll_back, 0, {"options": ("--expected 1m", "--expected 1m --restore")}),
     "compare dry runs": StepKind(compare_dry_runs, 0, {"task": tuple(TASKS)}, is_awaited=True),
-    "end the node without the agent": StepKind(end_node_without_agent, 0, {"panics": (True, False)}, is_awaited=True),
+    "end the node without the agent": StepKind(
+        end_node_without_agent, 0, {"panics": (True, False)}, is_awaited=True
+    ),
     "replace a failed version by hand": StepKind(replace_failed_version, 0, is_awaited=True),
     "run a drill": StepKind(run_drill, 0, {"seconds": (70,)}, is_awaited=True),
     "do nothing": StepKind(let_time_pass, 0),
-    "afflict the source": StepKind(mishaps.afflict_source, 0, {"ailment": ("is stuck", "is stuck", "lags", "is slow"), "seconds": (200, 600)}),
-    "suffer an outage": StepKind(mishaps.suffer_outage, 0, {"outage": tuple(OUTAGES), "seconds": (240, 40, 400)}),
+    "afflict the source": StepKind(
+        mishaps.afflict_source,
+        0,
+        {"ailment": ("is stuck", "is stuck", "lags", "is slow"), "seconds": (200, 600)},
+    ),
+    "suffer an outage": StepKind(
+        mishaps.suffer_outage, 0, {"outage": tuple(OUTAGES), "seconds": (240, 40, 400)}
+    ),
     "lose the signer": StepKind(mishaps.lose_signer, 0, {"seconds": (100, 40, 180)}),
-    "fail over": StepKind(fail_over, 0, {"outage": tuple(OUTAGES), "seconds": (120, 240), "overlap_s": (150, 30)}),
-    "spoil a hook": StepKind(mishaps.spoil_hook, 0, {"hook": (*HOOKS, HEALTH), "way": ("fails", "lingers"), "seconds": (5, 100, 240), "by": OCCASIONS}),
-    "fail a start": StepKind(mishaps.fail_next_start, 0, {"by": (*OCCASIONS, "reboot --now --wait")}),
-    "slow down the stop": StepKind(mishaps.slow_down_stop, 0, {"seconds": (120, 240), "by": OCCASIONS}),
-    "slow down the backups": StepKind(mishaps.slow_down_backups, 0, {"seconds": (120, 240), "by": ("a patch", "nothing")}),
+    "fail over": StepKind(
+        fail_over, 0, {"outage": tuple(OUTAGES), "seconds": (120, 240), "overlap_s": (150, 30)}
+    ),
+    "spoil a hook": StepKind(
+        mishaps.spoil_hook,
+        0,
+        {
+            "hook": (*HOOKS, HEALTH),
+            "way": ("fails", "lingers"),
+            "seconds": (5, 100, 240),
+            "by": OCCASIONS,
+        },
+    ),
+    "fail a start": StepKind(
+        mishaps.fail_next_start, 0, {"by": (*OCCASIONS, "reboot --now --wait")}
+    ),
+    "slow down the stop": StepKind(
+        mishaps.slow_down_stop, 0, {"seconds": (120, 240), "by": OCCASIONS}
+    ),
+    "slow down the backups": StepKind(
+        mishaps.slow_down_backups, 0, {"seconds": (120, 240), "by": ("a patch", "nothing")}
+    ),
     "slow down the script": StepKind(mishaps.slow_down_script, 0, {"seconds": (10,)}),
-    "put a version by hand": StepKind(mishaps.put_version_by_hand, 0, {"way": ("switch", "copy"), "then": ("nothing", "roll back", "roll back")}),
-    "offer a broken file": StepKind(mishaps.offer_broken_file, 0, {"damage": ("cut short", "fails", "a web page"), "name": ("new", "installed"),
-                                                                   "command": ("upgrade prepare --name", "reboot --to")}),
-    "overrule the upgrade": StepKind(mishaps.overrule_upgrade, 0, {"way": ("a maintenance", "an earlier version"), "seconds": (180, 300)},
-                                     chains=("dcl", "cosmos")),
-    "break the node": StepKind(troubles.break_node, 0,
-                               {"fault": troubles.FAULTS, "seconds": (330,)}),
+    "put a version by hand": StepKind(
+        mishaps.put_version_by_hand,
+        0,
+        {"way": ("switch", "copy"), "then": ("nothing", "roll back", "roll back")},
+    ),
+    "offer a broken file": StepKind(
+        mishaps.offer_broken_file,
+        0,
+        {
+            "damage": ("cut short", "fails", "a web page"),
+            "name": ("new", "installed"),
+            "command": ("upgrade prepare --name", "reboot --to"),
+        },
+    ),
+    "overrule the upgrade": StepKind(
+        mishaps.overrule_upgrade,
+        0,
+        {"way": ("a maintenance", "an earlier version"), "seconds": (180, 300)},
+        chains=("dcl", "cosmos"),
+    ),
+    "break the node": StepKind(
+        troubles.break_node, 0, {"fault": troubles.FAULTS, "seconds": (330,)}
+    ),
     "start the old unit": StepKind(troubles.start_old_unit, 0, {"seconds": (120,)}),
     "mistype the node's settings": StepKind(troubles.mistype_settings, 0, {"seconds": (240,)}),
-    "let the chain rest": StepKind(idle_steps.let_chain_rest, 0, {"seconds": (880,)},
-                                   chains=("dcl-idle",)),
+    "let the chain rest": StepKind(
+        idle_steps.let_chain_rest, 0, {"seconds": (880,)}, chains=("dcl-idle",)
+    ),
     "install an upgrade early": StepKind(idle_steps.install_upgrade_early, 0, chains=("dcl-idle",)),
-    "withdraw a plan": StepKind(withdraw_plan, 0, {"way": ("cancelled", "fixed", "renamed"), "holds": (True, True, False), "seconds": (300, 10)},
-                                chains=(VOTING,)),
+    "withdraw a plan": StepKind(
+        withdraw_plan,
+        0,
+        {
+            "way": ("cancelled", "fixed", "renamed"),
+            "holds": (True, True, False),
+            "seconds": (300, 10),
+        },
+        chains=(VOTING,),
+    ),
 }

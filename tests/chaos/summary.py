@@ -1,4 +1,5 @@
 """What a report needs of one played story. It is small, so that thousands can be kept."""
+
 import json
 from dataclasses import asdict, dataclass, field
 
@@ -35,12 +36,31 @@ class Summary:
 
 def parse_summary(text: str) -> Summary:
     fields = json.loads(text)
-    return Summary(**fields | {"findings": [Finding(**finding) for finding in fields["findings"]], "pairs": set(fields["pairs"])})
+    return Summary(
+        **fields
+        | {
+            "findings": [Finding(**finding) for finding in fields["findings"]],
+            "pairs": set(fields["pairs"]),
+        }
+    )
 
 
 def summarize_result(name: str, result: Result) -> Summary:
     history = result.history
-    findings = [Finding(invariant, kind, history.format_time(violation.at), violation.detail[:DETAIL_MAX])
-                for (invariant, kind), violation in result.violations.items()]
-    return Summary(name, history.driver, history.chain, findings, dict(result.reached), result.pairs, result.error, result.lag_s,
-                   result.processor_s, history.ended_at - history.began_at, sorted(result.excuses))
+    findings = [
+        Finding(invariant, kind, history.format_time(violation.at), violation.detail[:DETAIL_MAX])
+        for (invariant, kind), violation in result.violations.items()
+    ]
+    return Summary(
+        name,
+        history.driver,
+        history.chain,
+        findings,
+        dict(result.reached),
+        result.pairs,
+        result.error,
+        result.lag_s,
+        result.processor_s,
+        history.ended_at - history.began_at,
+        sorted(result.excuses),
+    )

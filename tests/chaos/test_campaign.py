@@ -1,4 +1,6 @@
-"""A run of many stories, with a fake player: expected failures, --expect, the progress line, and continuing after a stop."""
+"""A run of many stories, with a fake player: expected failures, --expect, the progress line, and
+continuing after a stop."""
+
 import argparse
 import io
 import os
@@ -26,7 +28,8 @@ from tests.chaos.story import Story
 
 
 class Player:
-    """Plays seeds in no time. `faults` has the invariants that each seed violates, and the harness fails in the seeds of `errors`."""
+    """Plays seeds in no time. `faults` has the invariants that each seed violates, and the harness
+    fails in the seeds of `errors`."""
 
     def __init__(self, faults=None, errors=(), before_story=lambda name: None):
         self.faults, self.errors, self.before_story = faults or {}, errors, before_story
@@ -36,26 +39,54 @@ class Player:
         for name, story in stories.items():
             self.before_story(name)
             self.played.append(int(name))
-            violations = {(invariant, "it is broken"): Violation(75, "it is broken", "x" * 9000) for invariant in self.faults.get(int(name), ())}
-            history = History(driver="docker", chain="dcl", ended_at=600, lines=[(0, "agent", "y" * 9000)])
-            yield name, Result(story, history, violations, Counter(stories=1, turns=2), {f"pair {int(name) % 3}"},
-                               {"no-room"} if int(name) % 2 else set(), error="no devnet" * (int(name) in self.errors))
+            violations = {
+                (invariant, "it is broken"): Violation(75, "it is broken", "x" * 9000)
+                for invariant in self.faults.get(int(name), ())
+            }
+            history = History(
+                driver="docker", chain="dcl", ended_at=600, lines=[(0, "agent", "y" * 9000)]
+            )
+            yield (
+                name,
+                Result(
+                    story,
+                    history,
+                    violations,
+                    Counter(stories=1, turns=2),
+                    {f"pair {int(name) % 3}"},
+                    {"no-room"} if int(name) % 2 else set(),
+                    error="no devnet" * (int(name) in self.errors),
+                ),
+            )
 
     def run(self, seeds, ledger=None, listed=(), progress=None):
         report = Report(set(listed))
         series = Series({str(seed): Story({}, []) for seed in seeds}, self.play)
-        play_campaign([series], report, progress or Progress(io.StringIO()), ledger, lambda summary, result: None)
+        play_campaign(
+            [series],
+            report,
+            progress or Progress(io.StringIO()),
+            ledger,
+            lambda summary, result: None,
+        )
         return report
 
 
 class TestExpected:
     def test_the_list_of_the_tree_is_well_formed(self):
-        lines = [line for line in EXPECTED.read_text().splitlines() if line and not line.startswith("#")]
+        lines = [
+            line for line in EXPECTED.read_text().splitlines() if line and not line.startswith("#")
+        ]
         assert len(parse_expected(EXPECTED.read_text(), RULES)) == len(lines)
 
-    @pytest.mark.parametrize(("text", "complaint"), [
-        ("# a fault\n7\n", "line 2 is not a story's name"), ("# a fault\n7 hole\n", "line 2 is not a story's name"),
-        ("# a fault\n7 whole\n\n8 whole\n", "line 4 is not under a comment")])
+    @pytest.mark.parametrize(
+        ("text", "complaint"),
+        [
+            ("# a fault\n7\n", "line 2 is not a story's name"),
+            ("# a fault\n7 hole\n", "line 2 is not a story's name"),
+            ("# a fault\n7 whole\n\n8 whole\n", "line 4 is not under a comment"),
+        ],
+    )
     def test_a_wrong_line_is_refused(self, text, complaint):
         with pytest.raises(ValueError, match=complaint):
             parse_expected(text, RULES)
@@ -75,7 +106,9 @@ class TestExpected:
 
     def test_the_printed_lines_make_the_run_pass(self):
         player = Player({1: ["whole"], 2: ["whole", "held-down"], 3: ["whole"]})
-        added = parse_expected(player.run([1, 2, 3], listed=[("3", "whole")]).format_unlisted(), RULES)
+        added = parse_expected(
+            player.run([1, 2, 3], listed=[("3", "whole")]).format_unlisted(), RULES
+        )
         assert added == {("1", "whole"), ("2", "whole"), ("2", "held-down")}
         assert player.run([1, 2], listed=added).decide_status(None) == 0
 
@@ -87,15 +120,26 @@ def test_the_report_counts_the_stories_of_each_excuse():
 
 
 class TestOptions:
-    @pytest.mark.parametrize(("text", "status"), [("2", 0), ("3", 1), ("whole", 0), ("whole,no-crash", 0), ("whole,one-signer", 1)])
+    @pytest.mark.parametrize(
+        ("text", "status"),
+        [("2", 0), ("3", 1), ("whole", 0), ("whole,no-crash", 0), ("whole,one-signer", 1)],
+    )
     def test_expect_takes_a_number_or_names(self, text, status):
-        assert Player({1: ["whole", "no-crash"], 2: ["held-down"]}).run([1, 2]).decide_status(parse_expectation(text)) == status
+        assert (
+            Player({1: ["whole", "no-crash"], 2: ["held-down"]})
+            .run([1, 2])
+            .decide_status(parse_expectation(text))
+            == status
+        )
 
     def test_a_failure_of_the_harness_is_never_a_success(self):
         report = Player({1: ["whole"]}, errors=[2]).run([1, 2], listed=[("1", "whole")])
         assert (report.decide_status(None), report.decide_status(["whole"])) == (2, 2)
 
-    @pytest.mark.parametrize(("parse", "text"), [(parse_expectation, "whole,hole"), (parse_seeds, "9-3"), (parse_seeds, "1-2-3")])
+    @pytest.mark.parametrize(
+        ("parse", "text"),
+        [(parse_expectation, "whole,hole"), (parse_seeds, "9-3"), (parse_seeds, "1-2-3")],
+    )
     def test_a_wrong_value_is_refused(self, parse, text):
         with pytest.raises(argparse.ArgumentTypeError):
             parse(text)
@@ -108,7 +152,9 @@ class TestResume:
         if (child := os.fork()) == 0:
             try:
                 signal.signal(signal.SIGINT, signal.default_int_handler)
-                Player(faults, before_story=lambda name: name == "6" and signal.raise_signal(number)).run(seeds, ledger)
+                Player(
+                    faults, before_story=lambda name: name == "6" and signal.raise_signal(number)
+                ).run(seeds, ledger)
             finally:
                 os._exit(0)
         os.waitpid(child, 0)
@@ -139,16 +185,25 @@ class TestResume:
     def test_remembered_results_are_small_and_judged_by_the_present_list_and_seeds(self, tmp_path):
         Player({1: ["whole"], 2: ["whole"]}).run([1, 2], tmp_path / "played")
         assert (tmp_path / "played").stat().st_size < 1500
-        assert Player().run([1], tmp_path / "played", listed=[("1", "whole")]).decide_status(None) == 0
+        assert (
+            Player().run([1], tmp_path / "played", listed=[("1", "whole")]).decide_status(None) == 0
+        )
 
-    @pytest.mark.parametrize(("changed", "is_same"), [("stagger", False), ("judge/key.py", False), ("expected.txt", True), ("test_it.py", True)])
-    def test_a_different_program_or_harness_has_a_different_ledger(self, tmp_path, changed, is_same):
+    @pytest.mark.parametrize(
+        ("changed", "is_same"),
+        [("stagger", False), ("judge/key.py", False), ("expected.txt", True), ("test_it.py", True)],
+    )
+    def test_a_different_program_or_harness_has_a_different_ledger(
+        self, tmp_path, changed, is_same
+    ):
         (tmp_path / "judge").mkdir()
         for name in ("stagger", "judge/key.py"):
             (tmp_path / name).write_text("old")
         before = name_ledger([tmp_path / "stagger", *list_harness_sources(tmp_path)], "")
         (tmp_path / changed).write_text("new")
-        assert (name_ledger([tmp_path / "stagger", *list_harness_sources(tmp_path)], "") == before) == is_same
+        assert (
+            name_ledger([tmp_path / "stagger", *list_harness_sources(tmp_path)], "") == before
+        ) == is_same
 
     def test_only_code_that_was_linked_changes_the_ledger(self, tmp_path):
         names = [f"{name}/libstagger_{name}.a" for name in ("coord", "proto", "node", "sim")]
@@ -180,10 +235,16 @@ class Terminal(io.StringIO):
 
 class TestProgress:
     def show_run(self, stream, ledger):
-        """Returns what a run of 100 seeds shows, if 40 were played earlier and each other one takes 90 s."""
+        """Returns what a run of 100 seeds shows, if 40 were played earlier and each other one takes
+        90 s."""
         Player({1: ["whole"], 2: ["whole"]}).run(range(1, 41), ledger)
         player = Player({42: ["whole"]})
-        player.run(range(1, 101), ledger, listed=[("2", "whole")], progress=Progress(stream, lambda: 90 * len(player.played)))
+        player.run(
+            range(1, 101),
+            ledger,
+            listed=[("2", "whole")],
+            progress=Progress(stream, lambda: 90 * len(player.played)),
+        )
         return stream.getvalue()
 
     def test_a_log_gets_whole_lines(self, tmp_path):
@@ -194,7 +255,10 @@ class TestProgress:
     def test_a_log_gets_one_line_a_minute(self):
         stream, player = io.StringIO(), Player()
         player.run(range(150), progress=Progress(stream, lambda: len(player.played)))
-        assert stream.getvalue() == "60 of 150 stories done, 0 failed, about 2 min left\n120 of 150 stories done, 0 failed, about 30 s left\n"
+        assert stream.getvalue() == (
+            "60 of 150 stories done, 0 failed, about 2 min left\n"
+            "120 of 150 stories done, 0 failed, about 30 s left\n"
+        )
 
     def test_a_terminal_gets_one_line_that_is_erased_at_the_end(self, tmp_path):
         shown = self.show_run(Terminal(), tmp_path / "played")

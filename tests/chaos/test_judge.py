@@ -1,4 +1,6 @@
-"""Gives the judge small histories. Each rule must find its fault, and accept the same history with a fair excuse."""
+"""Gives the judge small histories. Each rule must find its fault, and accept the same history with
+a fair excuse."""
+
 import re
 from dataclasses import replace
 from pathlib import Path
@@ -28,8 +30,18 @@ from tests.chaos.network import BLOCK_S, UPGRADE_NAME
 from tests.chaos.story import Story, draw_general_story
 
 END_S = 1800
-OLD, PATCH, NEW = Version("v1.5.0", 0, "1.5.2"), Version("v1.5.1", 1, "1.5.2"), Version(UPGRADE_NAME, 102, UPGRADE_NAME)
-AT_REST = {"state": "IDLE", "errand": "none", "headline": "", "concerns": [], "runtime": {"step": "none"}}
+OLD, PATCH, NEW = (
+    Version("v1.5.0", 0, "1.5.2"),
+    Version("v1.5.1", 1, "1.5.2"),
+    Version(UPGRADE_NAME, 102, UPGRADE_NAME),
+)
+AT_REST = {
+    "state": "IDLE",
+    "errand": "none",
+    "headline": "",
+    "concerns": [],
+    "runtime": {"step": "none"},
+}
 
 
 def start_node(history, at, version, height=None, by=Actor.STAGGER, signed=1):
@@ -37,33 +49,72 @@ def start_node(history, at, version, height=None, by=Actor.STAGGER, signed=1):
     before = history.runs[-1] if history.runs else None
     if before:
         before.ended_at = min(before.ended_at, at)
-    mark = Mark(len(history.runs), before.version.name if before else "", at // BLOCK_S if height is None else height, 3)
-    history.runs.append(Run(at, by, version, {}, "", {"application.db": mark}, (signed, 0, 3), None, set(), serves_at=at, last_block=END_S // BLOCK_S))
+    mark = Mark(
+        len(history.runs),
+        before.version.name if before else "",
+        at // BLOCK_S if height is None else height,
+        3,
+    )
+    history.runs.append(
+        Run(
+            at,
+            by,
+            version,
+            {},
+            "",
+            {"application.db": mark},
+            (signed, 0, 3),
+            None,
+            set(),
+            serves_at=at,
+            last_block=END_S // BLOCK_S,
+        )
+    )
 
 
 def change_blocks(history, since, **changes):
-    history.blocks = [replace(block, **changes) if block.at >= since else block for block in history.blocks]
+    history.blocks = [
+        replace(block, **changes) if block.at >= since else block for block in history.blocks
+    ]
 
 
 def change_statuses(history, since, **changes):
-    history.statuses = [replace(status, answer=status.answer | changes) if status.at >= since else status for status in history.statuses]
+    history.statuses = [
+        replace(status, answer=status.answer | changes) if status.at >= since else status
+        for status in history.statuses
+    ]
 
 
 def type_command(history, at, line, status=0, ended_at=None, output=""):
     target = line.split("--to ")[1].split()[0] if "--to " in line else ""
-    history.commands.append(Command(at, f"stagger {line}", target, ended_at=ended_at or at, status=status, output=output))
+    history.commands.append(
+        Command(
+            at, f"stagger {line}", target, ended_at=ended_at or at, status=status, output=output
+        )
+    )
 
 
 def list_kinds(history, invariant):
-    return sorted({violation.kind for violation in INVARIANTS[invariant](history) if not violation.excuses})
+    return sorted(
+        {violation.kind for violation in INVARIANTS[invariant](history) if not violation.excuses}
+    )
 
 
 @pytest.fixture
 def history():
     """Half an hour in which a validator signs and nothing happens."""
-    calm = History(driver="process", chain="dcl", recovered=True, ended_at=END_S, versions={one.name: one for one in (OLD, PATCH, NEW)})
+    calm = History(
+        driver="process",
+        chain="dcl",
+        recovered=True,
+        ended_at=END_S,
+        versions={one.name: one for one in (OLD, PATCH, NEW)},
+    )
     calm.blocks = [Block(at, at // BLOCK_S, True, True) for at in range(0, END_S, BLOCK_S)]
-    calm.statuses = [Status(at, 0, AT_REST, {name: name for name in calm.versions}) for at in range(15, END_S, 15)]
+    calm.statuses = [
+        Status(at, 0, AT_REST, {name: name for name in calm.versions})
+        for at in range(15, END_S, 15)
+    ]
     calm.agent_runs = [Period(0)]
     start_node(calm, 0, OLD, by=Actor.OPERATOR)
     return calm
@@ -76,7 +127,10 @@ def test_calm_history_violates_nothing(history):
 
 def test_an_excuse_sees_nothing_that_the_agent_has_said(history):
     type_command(history, 600, "reboot", output="all is well")
-    history.lines, history.messages = [(600, "agent", "all is well")], [Message(600, "care", "info", "all is well")]
+    history.lines, history.messages = (
+        [(600, "agent", "all is well")],
+        [Message(600, "care", "info", "all is well")],
+    )
     change_statuses(history, 600, headline="all is well")
     assert "all is well" not in repr(hide_agents_words(history))
 
@@ -95,43 +149,79 @@ def test_planned_work_may_send_two_messages_each_and_no_urgent_one(history):
 
 
 def test_status_must_not_blame_planned_work(history):
-    change_statuses(history, 600, concerns=[{"kind": "signing", "level": "warning", "text": "it has missed 9 of the last 46 blocks"}])
+    change_statuses(
+        history,
+        600,
+        concerns=[
+            {"kind": "signing", "level": "warning", "text": "it has missed 9 of the last 46 blocks"}
+        ],
+    )
     assert list_kinds(history, "true-status") == []
     history.is_calm = True
     assert list_kinds(history, "true-status") == ["status blames planned work"]
 
 
 def test_a_drawn_story_gets_a_pager_only_if_it_is_calm():
-    patch = {"do": "install", "after": "time", "wait": 0, "options": "--expected 2m", "in_place": False, "twice": False,
-             "version": {"behaviour": "starts slowly", "seconds": 70}}
+    patch = {
+        "do": "install",
+        "after": "time",
+        "wait": 0,
+        "options": "--expected 2m",
+        "in_place": False,
+        "twice": False,
+        "version": {"behaviour": "starts slowly", "seconds": 70},
+    }
     assert Story({}, [patch]).complete_host()["pager"] == "a command"
-    for change in ({"options": "--expected 1m"}, {"version": {"behaviour": "hangs"}}, {"kill": {}}, {"do": "kill the node"}):
+    for change in (
+        {"options": "--expected 1m"},
+        {"version": {"behaviour": "hangs"}},
+        {"kill": {}},
+        {"do": "kill the node"},
+    ):
         assert Story({}, [patch | change]).complete_host()["pager"] == "none"
     assert any(draw_general_story(seed).is_calm() for seed in range(1, 300))
 
 
 def test_the_table_has_the_excuses_that_the_judges_name():
     folder = Path(__file__).parent
-    texts = [file.read_text() for file in (*folder.glob("judge/*.py"), *folder.glob("networks/judge*.py")) if file.name != "excuses.py"]
-    calls = [call for text in texts for call in re.findall(r'(?:\bexcuse(?:_return)?\(|_EXCUSES = \()(?:[^()]|\([^()]*\)|\(\(\)[^()]*\([^()]*\)\))*', text)]
+    texts = [
+        file.read_text()
+        for file in (*folder.glob("judge/*.py"), *folder.glob("networks/judge*.py"))
+        if file.name != "excuses.py"
+    ]
+    calls = [
+        call
+        for text in texts
+        for call in re.findall(
+            r"(?:\bexcuse(?:_return)?\(|_EXCUSES = "
+            r"\()(?:[^()]|\([^()]*\)|\(\(\)[^()]*\([^()]*\)\))*",
+            text,
+        )
+    ]
     assert {name for call in calls for name in re.findall(r'"([a-z-]+)"', call)} == set(EXCUSES)
 
 
-@pytest.mark.parametrize(("line", "answer", "is_fair"), [
-    ("", {}, False),
-    ("", {"errand": "maintenance", "state": "OFFLINE", "expected_ms": 1_800_000}, False),
-    ("reboot", {"errand": "reboot", "state": "WAITING"}, False),
-    ("pause --expected 3m", {}, False),
-    ("pause --expected 30m", {}, True),
-    ("", {"concerns": [{"level": "warning"}]}, False),
-    ("", {"concerns": [{"level": "critical"}]}, True)])
+@pytest.mark.parametrize(
+    ("line", "answer", "is_fair"),
+    [
+        ("", {}, False),
+        ("", {"errand": "maintenance", "state": "OFFLINE", "expected_ms": 1_800_000}, False),
+        ("reboot", {"errand": "reboot", "state": "WAITING"}, False),
+        ("pause --expected 3m", {}, False),
+        ("pause --expected 30m", {}, True),
+        ("", {"concerns": [{"level": "warning"}]}, False),
+        ("", {"concerns": [{"level": "critical"}]}, True),
+    ],
+)
 def test_silence_needs_an_alarm_or_an_excuse_with_a_deadline(history, line, answer, is_fair):
     type_command(history, 600, line)
     if line.startswith("pause"):
         history.runs[0].asked_to_stop_at = 600
     change_blocks(history, 600, signed=False)
     change_statuses(history, 600, **answer)
-    assert list_kinds(history, "ok-is-recent") == ([] if is_fair else ["not critical while the node has missed two minutes of blocks"])
+    assert list_kinds(history, "ok-is-recent") == (
+        [] if is_fair else ["not critical while the node has missed two minutes of blocks"]
+    )
 
 
 @pytest.mark.parametrize(("alarm_at", "is_fair"), [(1100, True), (1290, False)])
@@ -140,28 +230,45 @@ def test_waiting_maintenance_does_not_explain_a_node_that_has_died(history, alar
     history.runs[0].ended_at = 1000
     change_blocks(history, 1000, signed=False)
     change_statuses(history, alarm_at, concerns=[{"level": "critical"}])
-    assert list_kinds(history, "ok-is-recent") == ([] if is_fair else ["not critical while the node has missed two minutes of blocks"])
+    assert list_kinds(history, "ok-is-recent") == (
+        [] if is_fair else ["not critical while the node has missed two minutes of blocks"]
+    )
 
 
-@pytest.mark.parametrize(("sdk", "has_switched", "is_given_up"), [("0.47", False, False), ("0.47", True, True), ("", False, True)])
-def test_only_the_switch_at_an_agreed_height_may_replace_a_newer_version(history, sdk, has_switched, is_given_up):
+@pytest.mark.parametrize(
+    ("sdk", "has_switched", "is_given_up"),
+    [("0.47", False, False), ("0.47", True, True), ("", False, True)],
+)
+def test_only_the_switch_at_an_agreed_height_may_replace_a_newer_version(
+    history, sdk, has_switched, is_given_up
+):
     history.sdk = sdk
     history.events.append((300, Event.UPGRADE_HEIGHT_REACHED))
     if has_switched:
         start_node(history, 400, NEW)
     start_node(history, 600, Version("v1.6.3", 103, UPGRADE_NAME))
     start_node(history, 700, NEW)
-    assert list_kinds(history, "good-stays") == (["gave up a version that is good"] if is_given_up else [])
+    assert list_kinds(history, "good-stays") == (
+        ["gave up a version that is good"] if is_given_up else []
+    )
 
 
 def test_being_out_of_the_set_does_not_explain_a_node_that_is_down(history):
     change_blocks(history, 600, signed=False, in_set=False)
     assert list_kinds(history, "ok-is-recent") == []
     history.runs[0].ended_at = 600
-    assert list_kinds(history, "ok-is-recent") == ["no warning while the node has been down for two minutes"]
+    assert list_kinds(history, "ok-is-recent") == [
+        "no warning while the node has been down for two minutes"
+    ]
 
 
-@pytest.mark.parametrize(("status", "kind"), [(2, "`reboot` is refused though nothing forbids a restart"), (0, "`reboot` is accepted and restarts nothing")])
+@pytest.mark.parametrize(
+    ("status", "kind"),
+    [
+        (2, "`reboot` is refused though nothing forbids a restart"),
+        (0, "`reboot` is accepted and restarts nothing"),
+    ],
+)
 def test_silent_node_can_be_restarted_outside_of_a_maintenance(history, status, kind):
     type_command(history, 900, "reboot", status)
     assert list_kinds(history, "can-restart") == []
@@ -173,7 +280,9 @@ def test_silent_node_can_be_restarted_outside_of_a_maintenance(history, status, 
 
 def test_stopped_node_is_started_again(history):
     history.runs[0].asked_to_stop_at = history.runs[0].ended_at = 600
-    assert list_kinds(history, "converges") == ["stopped the node, and does not start it though nothing forbids that"]
+    assert list_kinds(history, "converges") == [
+        "stopped the node, and does not start it though nothing forbids that"
+    ]
     start_node(history, 620, OLD)
     assert list_kinds(history, "converges") == []
 
@@ -184,21 +293,38 @@ def test_restart_while_a_maintenance_waits_for_its_turn_does_not_end_it(history)
     history.runs[1].asked_to_stop_at = history.runs[1].ended_at = 600
     assert list_kinds(history, "converges") == []
     type_command(history, 590, "reboot")
-    assert list_kinds(history, "converges") == ["stopped the node, and does not start it though nothing forbids that"]
+    assert list_kinds(history, "converges") == [
+        "stopped the node, and does not start it though nothing forbids that"
+    ]
 
 
-@pytest.mark.parametrize(("version", "at", "option", "is_fair"), [
-    (PATCH, 500, "", False), (PATCH, 800, "", True), (OLD, 800, "", False), (OLD, 800, " --force", True)])
-def test_old_version_crosses_an_upgrade_only_by_the_operators_choice(history, version, at, option, is_fair):
+@pytest.mark.parametrize(
+    ("version", "at", "option", "is_fair"),
+    [
+        (PATCH, 500, "", False),
+        (PATCH, 800, "", True),
+        (OLD, 800, "", False),
+        (OLD, 800, " --force", True),
+    ],
+)
+def test_old_version_crosses_an_upgrade_only_by_the_operators_choice(
+    history, version, at, option, is_fair
+):
     history.events = [(400, Event.UPGRADE_PLANNED), (600, Event.UPGRADE_HEIGHT_REACHED)]
     start_node(history, 601, NEW)
     type_command(history, at, f"reboot --to {version.name}{option}")
     start_node(history, 900, version)
-    assert list_kinds(history, "same-era") == ([] if is_fair else ["installed a version from before the upgrade"])
+    assert list_kinds(history, "same-era") == (
+        [] if is_fair else ["installed a version from before the upgrade"]
+    )
 
 
 def test_upgrade_by_hand_ends_a_queued_install(history):
-    history.events = [(400, Event.UPGRADE_PLANNED), (600, Event.UPGRADE_HEIGHT_REACHED), (601, Event.BINARY_CHANGED_BY_HAND)]
+    history.events = [
+        (400, Event.UPGRADE_PLANNED),
+        (600, Event.UPGRADE_HEIGHT_REACHED),
+        (601, Event.BINARY_CHANGED_BY_HAND),
+    ]
     type_command(history, 500, f"reboot --to {PATCH.name}")
     start_node(history, 601, NEW, by=Actor.OPERATOR)
     start_node(history, 900, PATCH)
@@ -208,20 +334,29 @@ def test_upgrade_by_hand_ends_a_queued_install(history):
 def test_upgrade_waits_for_the_data_to_reach_its_height(history):
     history.events = [(400, Event.UPGRADE_PLANNED), (600, Event.UPGRADE_HEIGHT_REACHED)]
     start_node(history, 700, NEW, height=50)
-    assert list_kinds(history, "same-era") == ["installed an upgrade before the data had reached its height"]
+    assert list_kinds(history, "same-era") == [
+        "installed an upgrade before the data had reached its height"
+    ]
 
 
 def test_only_the_running_version_is_called_installed(history):
     type_command(history, 600, f"reboot --to {PATCH.name} --wait", ended_at=700)
     change_statuses(history, 650, runtime={"step": "none", "installed": PATCH.name})
-    assert list_kinds(history, "runs-installed") == ["`reboot --to --wait` has succeeded while a different version runs",
-                                                     "status calls a version installed while a different one runs"]
+    assert list_kinds(history, "runs-installed") == [
+        "`reboot --to --wait` has succeeded while a different version runs",
+        "status calls a version installed while a different one runs",
+    ]
     start_node(history, 640, PATCH)
     assert list_kinds(history, "runs-installed") == []
 
 
-@pytest.mark.parametrize(("line", "end", "kind"), [
-    ("reboot", "cancel", "a restart was accepted, and is forgotten"), ("pause --reason work", "unpause", "a maintenance has ended by itself")])
+@pytest.mark.parametrize(
+    ("line", "end", "kind"),
+    [
+        ("reboot", "cancel", "a restart was accepted, and is forgotten"),
+        ("pause --reason work", "unpause", "a maintenance has ended by itself"),
+    ],
+)
 def test_request_does_not_vanish(history, line, end, kind):
     type_command(history, 600, line)
     assert list_kinds(history, "requests-end") == [kind]
@@ -236,10 +371,14 @@ def test_request_waits_only_for_a_reason(history):
     assert list_kinds(history, "requests-end") == []
 
 
-@pytest.mark.parametrize(("line", "status", "ended_at", "kind"), [
-    ("unpause --wait", None, FOREVER, "`unpause --wait` hangs while nothing is in progress"),
-    ("reboot --wait", 0, 700, "`reboot --wait` has succeeded, and the node was not restarted"),
-    ("pause --wait", 0, 700, "`pause --wait` has succeeded, and the validator is in the set")])
+@pytest.mark.parametrize(
+    ("line", "status", "ended_at", "kind"),
+    [
+        ("unpause --wait", None, FOREVER, "`unpause --wait` hangs while nothing is in progress"),
+        ("reboot --wait", 0, 700, "`reboot --wait` has succeeded, and the node was not restarted"),
+        ("pause --wait", 0, 700, "`pause --wait` has succeeded, and the validator is in the set"),
+    ],
+)
 def test_wait_returns_when_it_is_done(history, line, status, ended_at, kind):
     type_command(history, 600, line, status, ended_at)
     assert kind in list_kinds(history, "requests-end")
@@ -264,7 +403,9 @@ def test_installed_version_survives_a_power_cut(history):
 ALARM = [{"level": "critical", "text": "its key signs elsewhere"}]
 
 
-@pytest.mark.parametrize(("ended_at", "kinds"), [(FOREVER, ["the node keeps running next to a spare"]), (730, [])])
+@pytest.mark.parametrize(
+    ("ended_at", "kinds"), [(FOREVER, ["the node keeps running next to a spare"]), (730, [])]
+)
 def test_node_ends_when_it_returns_next_to_a_spare(history, ended_at, kinds):
     history.outages, history.shifts = [Period(600, 700)], [Period(630, 900)]
     history.runs[0].ended_at = ended_at
@@ -277,12 +418,18 @@ def test_only_unpause_releases_the_key(history, line, is_fair):
     change_statuses(history, 900, concerns=[])
     type_command(history, 890, line)
     start_node(history, 900, OLD)
-    assert list_kinds(history, "key-watched") == ([] if is_fair else ["started the node after its key had signed elsewhere, without `unpause`"])
+    assert list_kinds(history, "key-watched") == (
+        []
+        if is_fair
+        else ["started the node after its key had signed elsewhere, without `unpause`"]
+    )
 
 
 def test_alarm_about_the_key_needs_a_spare(history):
     change_statuses(history, 600, concerns=ALARM)
-    assert list_kinds(history, "own-is-own") == ["takes its own signatures for those of a different host"]
+    assert list_kinds(history, "own-is-own") == [
+        "takes its own signatures for those of a different host"
+    ]
     history.shifts = [Period(500, 550)]
     assert list_kinds(history, "own-is-own") == []
 
@@ -290,53 +437,100 @@ def test_alarm_about_the_key_needs_a_spare(history):
 def test_source_that_is_behind_excuses_no_silence(history):
     history.stale_sources = [Period(600)]
     change_blocks(history, 600, signed=False)
-    assert list_kinds(history, "fresh-evidence") == ["not critical while its only witnesses are behind"]
+    assert list_kinds(history, "fresh-evidence") == [
+        "not critical while its only witnesses are behind"
+    ]
     change_statuses(history, 700, concerns=[{"level": "critical"}])
     assert list_kinds(history, "fresh-evidence") == []
 
 
-@pytest.mark.parametrize(("version", "is_typed", "kind"), [
-    (PATCH, True, ""), (OLD, True, "`rollback` passes over a version that the operator had installed"),
-    (PATCH, False, "has undone a version that the operator had installed")])
+@pytest.mark.parametrize(
+    ("version", "is_typed", "kind"),
+    [
+        (PATCH, True, ""),
+        (OLD, True, "`rollback` passes over a version that the operator had installed"),
+        (PATCH, False, "has undone a version that the operator had installed"),
+    ],
+)
 def test_rollback_sees_what_the_operator_has_installed(history, version, is_typed, kind):
     start_node(history, 10, PATCH)
     history.events = [(600, Event.VERSION_PUT_BY_HAND)]
     start_node(history, 600, Version("v1.5.2", 2, "1.5.2"), by=Actor.OPERATOR)
-    history.commands = [Command(800, f"stagger reboot --to {version.name}", version.name, status=0, is_rollback=True)] * is_typed
+    history.commands = [
+        Command(
+            800, f"stagger reboot --to {version.name}", version.name, status=0, is_rollback=True
+        )
+    ] * is_typed
     start_node(history, 900, version)
     assert list_kinds(history, "version-is-content") == [kind] * bool(kind)
 
 
-@pytest.mark.parametrize(("status", "kinds"), [(0, []), (1, ["a command that has failed has placed its file"])])
+@pytest.mark.parametrize(
+    ("status", "kinds"), [(0, []), (1, ["a command that has failed has placed its file"])]
+)
 def test_failed_command_places_nothing(history, status, kinds):
-    history.commands = [Command(600, "stagger reboot --to v2 --file /root/simd", status=status, placed=["upgrades/v2/bin/simd"])]
+    history.commands = [
+        Command(
+            600,
+            "stagger reboot --to v2 --file /root/simd",
+            status=status,
+            placed=["upgrades/v2/bin/simd"],
+        )
+    ]
     assert list_kinds(history, "placed-whole") == kinds
 
 
-@pytest.mark.parametrize(("at", "dry", "status", "output", "kinds"), [
-    (603, (0,), 0, "", []), (603, (2, 2), 2, "", []), (603, (None,), 2, "", []), (603, (0, 2), 2, "", []),
-    (603, (0, 0), 2, "", ["a dry run exits with 0, and its request with 2"]), (603, (2, 2), 0, "", ["a dry run exits with 2, and its request with 0"]),
-    (603, (0,), 4, "it is a web page", ["a dry run exits with 0, and its request with 4"]), (603, (0,), 4, "it does not run here", []),
-    (600, (2, 2), 0, "", [])])
-def test_dry_run_agrees_unless_a_check_is_named_or_a_block_comes(history, at, dry, status, output, kinds):
+@pytest.mark.parametrize(
+    ("at", "dry", "status", "output", "kinds"),
+    [
+        (603, (0,), 0, "", []),
+        (603, (2, 2), 2, "", []),
+        (603, (None,), 2, "", []),
+        (603, (0, 2), 2, "", []),
+        (603, (0, 0), 2, "", ["a dry run exits with 0, and its request with 2"]),
+        (603, (2, 2), 0, "", ["a dry run exits with 2, and its request with 0"]),
+        (603, (0,), 4, "it is a web page", ["a dry run exits with 0, and its request with 4"]),
+        (603, (0,), 4, "it does not run here", []),
+        (600, (2, 2), 0, "", []),
+    ],
+)
+def test_dry_run_agrees_unless_a_check_is_named_or_a_block_comes(
+    history, at, dry, status, output, kinds
+):
     type_command(history, at, "reboot --to v2 --file /root/simd", status=status, output=output)
-    history.commands[-1].dry_runs = [DryRun(at, one, "not checked: whether the binary runs here") for one in dry]
+    history.commands[-1].dry_runs = [
+        DryRun(at, one, "not checked: whether the binary runs here") for one in dry
+    ]
     assert list_kinds(history, "dry-run-agrees") == kinds
 
 
 def test_dry_run_places_nothing(history):
-    history.commands = [Command(603, "stagger reboot --to v2 --file /root/simd", status=0, dry_runs=[DryRun(603, 0, "")], placed_dry=["v2/bin/simd"])]
+    history.commands = [
+        Command(
+            603,
+            "stagger reboot --to v2 --file /root/simd",
+            status=0,
+            dry_runs=[DryRun(603, 0, "")],
+            placed_dry=["v2/bin/simd"],
+        )
+    ]
     assert list_kinds(history, "dry-run-agrees") == ["a dry run has placed its file"]
 
 
-@pytest.mark.parametrize(("withdrawn_at", "kinds"), [(600, ["installed the version of a plan that was withdrawn"]), (895, [])])
+@pytest.mark.parametrize(
+    ("withdrawn_at", "kinds"),
+    [(600, ["installed the version of a plan that was withdrawn"]), (895, [])],
+)
 def test_request_ends_with_its_plan_unless_it_has_begun(history, withdrawn_at, kinds):
     history.withdrawals = {PATCH.name: withdrawn_at}
     start_node(history, 900, PATCH)
     assert list_kinds(history, "plan-owns-request") == kinds
 
 
-@pytest.mark.parametrize(("works", "kinds"), [(False, ["`pause --force` is refused after an upgrade has failed"]), (True, [])])
+@pytest.mark.parametrize(
+    ("works", "kinds"),
+    [(False, ["`pause --force` is refused after an upgrade has failed"]), (True, [])],
+)
 def test_failed_upgrade_can_be_overruled(history, works, kinds):
     start_node(history, 600, replace(NEW, works=works))
     change_blocks(history, 600, signed=False)
@@ -357,8 +551,10 @@ def stop_node(history, at):
 
 @pytest.mark.parametrize(("heights", "is_gated"), [((98, 99, 99), False), ((98, 99, 40), True)])
 def test_only_a_signing_state_that_has_fallen_gates_the_start(history, heights, is_gated):
-    history.inventories = [Inventory(at, True, True, 1, [], [], (height, 0, 3))
-                           for at, height in zip((580, 595, 610), heights, strict=True)]
+    history.inventories = [
+        Inventory(at, True, True, 1, [], [], (height, 0, 3))
+        for at, height in zip((580, 595, 610), heights, strict=True)
+    ]
     stop_node(history, 600)
     assert (list_kinds(history, "converges") == []) == is_gated
 
@@ -371,10 +567,15 @@ def test_work_explains_only_a_node_that_worked_at_its_stop(history, silent_since
     assert list_kinds(history, "ok-is-recent") == kinds
 
 
-@pytest.mark.parametrize(("at", "line", "kinds"), [
-    (880, "pause", [SILENT]), (880, "unpause", [SILENT]),
-    (880, "reboot --to v1.5.1 --end-maintenance", []),
-    (950, "reboot --to v1.5.1 --end-maintenance", [SILENT])])
+@pytest.mark.parametrize(
+    ("at", "line", "kinds"),
+    [
+        (880, "pause", [SILENT]),
+        (880, "unpause", [SILENT]),
+        (880, "reboot --to v1.5.1 --end-maintenance", []),
+        (950, "reboot --to v1.5.1 --end-maintenance", [SILENT]),
+    ],
+)
 def test_only_a_patch_on_time_renews_the_time_of_a_maintenance(history, at, line, kinds):
     type_command(history, 600, "pause")
     stop_node(history, 600)
@@ -383,8 +584,10 @@ def test_only_a_patch_on_time_renews_the_time_of_a_maintenance(history, at, line
     assert list_kinds(history, "ok-is-recent") == kinds
 
 
-@pytest.mark.parametrize(("has_others", "jailed_at", "is_fair"), [
-    (True, 700, False), (False, 560, False), (False, 700, True)])
+@pytest.mark.parametrize(
+    ("has_others", "jailed_at", "is_fair"),
+    [(True, 700, False), (False, 560, False), (False, 700, True)],
+)
 def test_maintenance_hides_only_a_jail_that_no_node_shows(history, has_others, jailed_at, is_fair):
     history.chain, history.has_other_rpcs = "cosmos", has_others
     type_command(history, 600, "pause --expected 30m")
@@ -414,8 +617,12 @@ def test_halt_that_has_ended_excuses_no_jail(history):
 
 @pytest.mark.parametrize(("changed_at", "is_fair"), [(700, True), (800, False)])
 def test_restart_does_not_install_what_cosmovisor_has_switched_to(history, changed_at, is_fair):
-    history.events = [(400, Event.UPGRADE_PLANNED), (600, Event.UPGRADE_HEIGHT_REACHED),
-                      (690, Event.SKIP_OPTION_ADDED), (changed_at, Event.BINARY_CHANGED_BY_HAND)]
+    history.events = [
+        (400, Event.UPGRADE_PLANNED),
+        (600, Event.UPGRADE_HEIGHT_REACHED),
+        (690, Event.SKIP_OPTION_ADDED),
+        (changed_at, Event.BINARY_CHANGED_BY_HAND),
+    ]
     start_node(history, 700, NEW, by=Actor.SUPERVISOR)
     start_node(history, 900, NEW)
     assert (list_kinds(history, "same-era") == []) == is_fair
@@ -447,9 +654,14 @@ def test_halt_that_ends_in_the_same_second_takes_no_pause(history, ended_at, is_
 
 # --- planned work ---
 
-@pytest.mark.parametrize(("concerns", "kind"), [
-    (CRITICAL, "an outage is no longer critical after a command"),
-    ([], "a command has put off the alarm of an outage")])
+
+@pytest.mark.parametrize(
+    ("concerns", "kind"),
+    [
+        (CRITICAL, "an outage is no longer critical after a command"),
+        ([], "a command has put off the alarm of an outage"),
+    ],
+)
 def test_only_evidence_ends_an_outage(history, concerns, kind):
     history.runs[0].ended_at = 600
     change_blocks(history, 600, signed=False)
@@ -468,14 +680,24 @@ def test_node_that_the_old_unit_runs_is_not_called_stopped(history):
     assert list_kinds(history, "stopped-is-seen") == []
     start_node(history, 700, OLD, by=Actor.OLD_UNIT)
     assert list_kinds(history, "stopped-is-seen") == [
-        "calls a node stopped that answers", "no alarm while the old unit runs the node"]
+        "calls a node stopped that answers",
+        "no alarm while the old unit runs the node",
+    ]
     change_statuses(history, 720, headline="the node runs", concerns=CRITICAL)
     assert list_kinds(history, "stopped-is-seen") == []
 
 
-@pytest.mark.parametrize(("line", "silent_since", "is_fair"), [
-    ("reboot", 601, False), ("reboot --force", 601, True), ("pause", 601, True),
-    ("reboot", 500, True), ("reboot --now", 601, True), ("reboot --now --to v2", 601, False)])
+@pytest.mark.parametrize(
+    ("line", "silent_since", "is_fair"),
+    [
+        ("reboot", 601, False),
+        ("reboot --force", 601, True),
+        ("pause", 601, True),
+        ("reboot", 500, True),
+        ("reboot --now", 601, True),
+        ("reboot --now --to v2", 601, False),
+    ],
+)
 def test_working_node_is_not_restarted_into_a_typo(history, line, silent_since, is_fair):
     history.typos = [Period(550, 900)]
     type_command(history, 600, line)
@@ -484,8 +706,10 @@ def test_working_node_is_not_restarted_into_a_typo(history, line, silent_since, 
     assert (list_kinds(history, "checked-before-stop") == []) == is_fair
 
 
-@pytest.mark.parametrize(("has_others", "has_halted", "is_fair"), [
-    (True, True, False), (False, True, True), (True, False, True)])
+@pytest.mark.parametrize(
+    ("has_others", "has_halted", "is_fair"),
+    [(True, True, False), (False, True, True), (True, False, True)],
+)
 def test_blocks_that_were_never_made_undo_no_version(history, has_others, has_halted, is_fair):
     history.chain, history.has_other_rpcs = "cosmos", has_others
     start_node(history, 600, PATCH)

@@ -1,4 +1,5 @@
 """The runs of the chaos test that the suites have."""
+
 import pytest
 
 from tests.support.scripts import run_script
@@ -34,23 +35,34 @@ SCRIPTS = {
     "chaos_quiet": "tests.chaos --build {build} --calm sentry-kira --no-shrink",
     "chaos_table": "tests.chaos.table --build {build}",
     "chaos_table_few": "tests.chaos.table --build {build} turn/exits/before "
-                       "maintenance/mute/before",
+    "maintenance/mute/before",
     "chaos_table_released": "tests.chaos.table --build {build} --released b18bf1b8 "
-                            "turn/exits/before maintenance/foreign/after "
-                            "--expect work-hides-nothing,stopped-is-seen",
+    "turn/exits/before maintenance/foreign/after "
+    "--expect work-hides-nothing,stopped-is-seen",
     "chaos_calm": "tests.chaos --build {build} --calm",
-    "chaos_kills": "tests.chaos --build {build} --kills patch-docker*,return-command*,plan-process*,agreed-systemd* --sample 12 --no-shrink",
-    "chaos_as_released": "tests.chaos --build {build} --as-released patch-*,return-*,plan-* --sample 6 --no-shrink",
+    "chaos_kills": (
+        "tests.chaos --build {build} --kills "
+        "patch-docker*,return-command*,plan-process*,agreed-systemd* --sample 12 --no-shrink"
+    ),
+    "chaos_as_released": (
+        "tests.chaos --build {build} --as-released patch-*,return-*,plan-* --sample 6 --no-shrink"
+    ),
     "chaos_updates": "tests.chaos --build {build} --updates * --sample 3 --no-shrink",
-    "chaos_mishaps": "tests.chaos --build {build} --seeds 3504,3511,3518,3532,3534,3591 --no-shrink",
+    "chaos_mishaps": (
+        "tests.chaos --build {build} --seeds 3504,3511,3518,3532,3534,3591 --no-shrink"
+    ),
     "chaos_signer": "tests.chaos --build {build} --seeds 3712,3713,3718,3723,3726 --no-shrink",
-    "chaos_old_faults": "tests.chaos --build {build} --released 6ac7082 --seeds 3532,3534,3591,100009,2000295,2001194 --no-shrink "
-                        "--expect key-watched,fresh-evidence,converges,version-is-content,placed-whole,plan-owns-request",
+    "chaos_old_faults": (
+        "tests.chaos --build {build} --released 6ac7082 "
+        "--seeds 3532,3534,3591,100009,2000295,2001194 --no-shrink "
+        "--expect key-watched,fresh-evidence,converges,version-is-content,placed-whole,"
+        "plan-owns-request"
+    ),
     "chaos_idle": PLAY_SEEDS + "3953,3955,3956,3957,3960",
     "chaos_troubles": PLAY_SEEDS + "3801-3816",
     "chaos_old_troubles": PLAY_SEEDS + "3804,3805,3809,3813 --released b18bf1b --expect "
-                          "work-hides-nothing,stopped-is-seen,"
-                          "checked-before-stop,undone-on-evidence",
+    "work-hides-nothing,stopped-is-seen,"
+    "checked-before-stop,undone-on-evidence",
     "chaos_released": "tests.chaos --build {build} --released --seeds 1-100 --expect 7 --no-shrink",
 }
 

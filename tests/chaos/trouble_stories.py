@@ -1,4 +1,5 @@
 """Draws stories in which planned work meets a trouble that it has not caused."""
+
 import random
 from typing import Any
 
@@ -26,15 +27,28 @@ def make_patch(wait: float, **version: Any) -> Step:
 def draw_work_on_dead_node(chance: random.Random) -> list[Step]:
     """The first request comes before or after the last alarm. A second one or a boot follows."""
     request = chance.choice(REQUESTS)
-    return [make_step("break the node", 0, fault=chance.choice(FAULTS), seconds=400),
-            make_command(request, chance.choice((40, 120, 120))),
-            chance.choice((make_command(request, 90), make_command("unpause", 90), make_patch(90),
-                           make_step("crash the host", 90, seconds=20)))]
+    return [
+        make_step("break the node", 0, fault=chance.choice(FAULTS), seconds=400),
+        make_command(request, chance.choice((40, 120, 120))),
+        chance.choice(
+            (
+                make_command(request, 90),
+                make_command("unpause", 90),
+                make_patch(90),
+                make_step("crash the host", 90, seconds=20),
+            )
+        ),
+    ]
 
 
 def draw_old_unit(chance: random.Random) -> list[Step]:
-    meanwhile = chance.choice((make_step("do nothing", 0), make_step("kill the agent", 40),
-                               make_command("pause --reason again --wait", 40)))
+    meanwhile = chance.choice(
+        (
+            make_step("do nothing", 0),
+            make_step("kill the agent", 40),
+            make_command("pause --reason again --wait", 40),
+        )
+    )
     return [make_step("start the old unit", 0, seconds=150), meanwhile | {"after": "start"}]
 
 
@@ -49,18 +63,22 @@ def draw_typo(chance: random.Random) -> list[Step]:
 
 def draw_standstill(chance: random.Random) -> list[Step]:
     """The host and the chain both stand still while a good version is on trial."""
-    return [make_patch(0, behaviour="starts slowly", seconds=20),
-            make_step("halt the chain", chance.choice((2, 60)), "start", seconds=STANDSTILL_S),
-            make_step("crash the host", 3, seconds=STANDSTILL_S)]
+    return [
+        make_patch(0, behaviour="starts slowly", seconds=20),
+        make_step("halt the chain", chance.choice((2, 60)), "start", seconds=STANDSTILL_S),
+        make_step("crash the host", 3, seconds=STANDSTILL_S),
+    ]
 
 
 def draw_trouble_story(seed: int) -> Story:
     """Drivers and subjects take turns."""
     chance, number = random.Random(f"{seed} trouble"), seed - TROUBLE_SEEDS.start
     draw = (draw_work_on_dead_node, draw_old_unit, draw_typo, draw_standstill)[number // 4 % 4]
-    host = {"chain": chance.choice(("kira", "dcl", "cosmos", "cosmos")),
-            "driver": tuple(HOST_DIMENSIONS["driver"])[number % 4],
-            "others": chance.choice(("no", "yes"))}
+    host = {
+        "chain": chance.choice(("kira", "dcl", "cosmos", "cosmos")),
+        "driver": tuple(HOST_DIMENSIONS["driver"])[number % 4],
+        "others": chance.choice(("no", "yes")),
+    }
     if draw is draw_standstill:
         host |= {"chain": "cosmos", "others": "yes"}
     return Story(host, draw(chance))

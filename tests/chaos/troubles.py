@@ -1,4 +1,5 @@
 """Steps in which the operator's work meets a node that is in trouble. steps.py lists them."""
+
 import asyncio
 import signal
 

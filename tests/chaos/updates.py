@@ -1,8 +1,11 @@
-"""Calm stories that begin with the last release, whose agent is killed in the middle of its work and continues as the program under test.
+"""Calm stories that begin with the last release, whose agent is killed in the middle of its work
+and continues as the program under test.
 
-The new agent has to open what the old one has stored, finish the work, and violate no invariant. In a network two of the four hosts are
-updated, so old and new agents have to get through the halt together.
+The new agent has to open what the old one has stored, finish the work, and violate no invariant. In
+a network two of the four hosts are updated, so old and new agents have to get through the halt
+together.
 """
+
 from functools import partial
 
 from .calm import CALM_STORIES, plan_step
@@ -28,9 +31,17 @@ from .series import Played, Series, Stories, play_stories
 from .story import HOST_DIMENSIONS, Story
 
 STEP = "update stagger"
-MOMENTS_OF_HOSTS = {"patch": ("stop", "a trial"), "return": ("a restore",), "plan": ("stop", "start"), "agreed": (ARMED_HEIGHT,)}
-MOMENTS_OF_NETWORKS = {"fork-process": (NEAR, WAIT, STOP, BUILD, AGREEMENT, LAUNCH, BLOCKS, REOPENING), "switch-docker": (STOP, LAUNCH),
-                       "way-back-systemd": (CERTIFICATE,)}
+MOMENTS_OF_HOSTS = {
+    "patch": ("stop", "a trial"),
+    "return": ("a restore",),
+    "plan": ("stop", "start"),
+    "agreed": (ARMED_HEIGHT,),
+}
+MOMENTS_OF_NETWORKS = {
+    "fork-process": (NEAR, WAIT, STOP, BUILD, AGREEMENT, LAUNCH, BLOCKS, REOPENING),
+    "switch-docker": (STOP, LAUNCH),
+    "way-back-systemd": (CERTIFICATE,),
+}
 
 
 def add_update(story: Story, moment: str) -> Story:
@@ -40,25 +51,47 @@ def add_update(story: Story, moment: str) -> Story:
         delays = [plan_step("slow down the script", seconds=10)] if moment == "a restore" else []
         return Story(story.host, [*delays, story.steps[0], update, *story.steps[1:]])
     confirmation = {"confirmation": "after the halt"} if moment == WAIT else {}
-    paces = {f"{number} pace": "slow" if number else "quick" for number in range(4)} if moment in (AGREEMENT, CERTIFICATE) else {}
+    paces = (
+        {f"{number} pace": "slow" if number else "quick" for number in range(4)}
+        if moment in (AGREEMENT, CERTIFICATE)
+        else {}
+    )
     return Story(story.host | confirmation | paces, [*story.steps, update | {"host": 0}])
 
 
 def list_update_stories() -> Stories:
-    moments = {f"{work}-{driver}": own for work, own in MOMENTS_OF_HOSTS.items() for driver in HOST_DIMENSIONS["driver"]} | MOMENTS_OF_NETWORKS
-    return {f"{name}:{moment.replace(' ', '-')}": add_update(CALM_STORIES[name].story, moment) for name, own in moments.items() for moment in own}
+    moments = {
+        f"{work}-{driver}": own
+        for work, own in MOMENTS_OF_HOSTS.items()
+        for driver in HOST_DIMENSIONS["driver"]
+    } | MOMENTS_OF_NETWORKS
+    return {
+        f"{name}:{moment.replace(' ', '-')}": add_update(CALM_STORIES[name].story, moment)
+        for name, own in moments.items()
+        for moment in own
+    }
 
 
 def play_updates(runner: Runner, stories: Stories) -> Played:
     for name, result in play_stories(runner, stories):
         moment = next(step["after"] for step in stories[name].steps if step["do"] == STEP)
-        if not result.error and moment in IN_PROGRESS and format_pair(moment, STEP) not in result.pairs:
+        if (
+            not result.error
+            and moment in IN_PROGRESS
+            and format_pair(moment, STEP) not in result.pairs
+        ):
             result.error = f"the update has not come during {moment}"
         if not result.error and (shortfalls := format_shortfalls(result)):
             add_violation(result, UPDATED, "the story is not completed after an update", shortfalls)
         yield name, result
 
 
-def make_update_series(runner: Runner, release: Runner, pattern: str = "*", sample: int | None = None) -> Series:
+def make_update_series(
+    runner: Runner, release: Runner, pattern: str = "*", sample: int | None = None
+) -> Series:
     release.files = release.files | {NEXT_STAGGER: runner.files[STAGGER]}
-    return Series(choose_names(list_update_stories(), pattern, sample), partial(play_updates, release), "--updates")
+    return Series(
+        choose_names(list_update_stories(), pattern, sample),
+        partial(play_updates, release),
+        "--updates",
+    )

@@ -1,7 +1,9 @@
-"""Tests which forks of CometBFT are followed, and that `setup`, `check` and `status` say why another is not. The mocks answer as node/ANSWERS.md says.
+"""Tests which forks of CometBFT are followed, and that `setup`, `check` and `status` say why
+another is not. The mocks answer as node/ANSWERS.md says.
 
-    pytest tests/cli/test_chain_forks.py
+pytest tests/cli/test_chain_forks.py
 """
+
 import hashlib
 import os
 import shutil
@@ -24,9 +26,23 @@ USAGE = 1
 
 
 def hash_commit_as_sei(commit: Answer) -> bytes:
-    votes = [field(1, flag) + field(2, address) + field(3, light.timestamp(time), True) + field(4, signature)
-             for flag, address, time, signature in commit["sigs"]]
-    return bytes(light.tree([field(1, commit["height"]), field(1, commit["round"]), light.block_id(commit["id"]), *votes]))
+    votes = [
+        field(1, flag)
+        + field(2, address)
+        + field(3, light.timestamp(time), True)
+        + field(4, signature)
+        for flag, address, time, signature in commit["sigs"]
+    ]
+    return bytes(
+        light.tree(
+            [
+                field(1, commit["height"]),
+                field(1, commit["round"]),
+                light.block_id(commit["id"]),
+                *votes,
+            ]
+        )
+    )
 
 
 def aggregate_signatures(params: Answer, usual: Route) -> Answer:
@@ -46,15 +62,28 @@ def refuse(_params: Answer, _usual: Route) -> Answer:
 
 
 class Forks(Case):
-    def serve(self, hooks: dict[str, Any] | None = None, refusal: tuple[int, str, str] | None = None, **rules: Any) -> Node:
-        """Starts a node whose ledger has these attributes, and whose application refuses each query so."""
+    def serve(
+        self,
+        hooks: dict[str, Any] | None = None,
+        refusal: tuple[int, str, str] | None = None,
+        **rules: Any,
+    ) -> Node:
+        """Starts a node whose ledger has these attributes, and whose application refuses each query
+        so."""
         ledger = Ledger("cosmos", 1)
         vars(ledger).update(rules)
         for _ in range(3):
             ledger.produce()
         node: Node = self.node(ledger)
-        node.server.routes["abci_info"] = lambda _: {"response": {
-            "data": "app", "version": "v1", "last_block_height": str(ledger.height), "last_block_app_hash": b64(bytes(32)), "minimum_gas_prices": "0.01usei"}}
+        node.server.routes["abci_info"] = lambda _: {
+            "response": {
+                "data": "app",
+                "version": "v1",
+                "last_block_height": str(ledger.height),
+                "last_block_app_hash": b64(bytes(32)),
+                "minimum_gas_prices": "0.01usei",
+            }
+        }
         node.hooks.update(hooks or {})
         if refusal:
             node.hooks["abci_query"] = lambda *_: node.reply(b"", *refusal)
@@ -63,10 +92,16 @@ class Forks(Case):
     def set_up(self, url: str, mode: str = "--dry-run") -> Any:
         os.makedirs("root/etc", exist_ok=True)
         self.write("root/etc/passwd", "root:x:0:0:root:/root:/bin/sh\n", 0o644)
-        return self.run_command(["setup", "--root", "root", "--json", mode, "--user", "root", "--node", url])
+        return self.run_command(
+            ["setup", "--root", "root", "--json", mode, "--user", "root", "--node", url]
+        )
 
     def configure(self, node: Node) -> None:
-        self.write("agent.conf", f"[chain]\nkind = cosmos\nnode = {node.server.url}\n[agent]\ndir = {os.getcwd()}/agent\n[gossip]\noff = yes\n")
+        self.write(
+            "agent.conf",
+            f"[chain]\nkind = cosmos\nnode = {node.server.url}\n[agent]\n"
+            f"dir = {os.getcwd()}/agent\n[gossip]\noff = yes\n",
+        )
 
     def read_node_line(self, config: str = "agent.conf") -> str:
         lines = self.run_command(f"check --json --config {config}").json["checks"]
@@ -78,11 +113,19 @@ class Forks(Case):
 
     def list_obstacles(self) -> list[tuple[Node, str]]:
         return [
-            (self.serve(header_hash=lambda header: hashlib.sha256(light.header_hash(header)).digest()), "hashed differently.*block_id.hash"),
+            (
+                self.serve(
+                    header_hash=lambda header: hashlib.sha256(light.header_hash(header)).digest()
+                ),
+                "hashed differently.*block_id.hash",
+            ),
             (self.serve(commit_hash=lambda _: bytes(32)), "hashed differently.*last_commit_hash"),
             (self.serve({"commit": aggregate_signatures}), "different format.*block_id_flag"),
             (self.serve({"commit": sign_other_bytes}), "signatures cannot be verified"),
-            (self.serve(refusal=(37, "unsupported query path: feature not supported", "sdk")), "queries of the Cosmos SDK.*code 37"),
+            (
+                self.serve(refusal=(37, "unsupported query path: feature not supported", "sdk")),
+                "queries of the Cosmos SDK.*code 37",
+            ),
             (self.serve(refusal=(1, "", "")), "queries of the Cosmos SDK.*code 1"),
         ]
 
@@ -90,7 +133,11 @@ class Forks(Case):
         for number in (0, 3):
             node = self.serve(commit_hash=hash_commit_as_sei, round=number)
             self.assert_accepted(node.server.url)
-            self.assertEqual(node.server.asked["validators"], 1, "the hashes were checked, and then the signatures")
+            self.assertEqual(
+                node.server.asked["validators"],
+                1,
+                "the hashes were checked, and then the signatures",
+            )
 
     def test_setup_and_check_give_the_reason(self) -> None:
         for node, reason in self.list_obstacles():
@@ -112,9 +159,17 @@ class Forks(Case):
         obstacles = self.list_obstacles()
         for node, reason in (obstacles[0], obstacles[2], obstacles[-1]):
             self.configure(node)
-            with self.subTest(reason), Path("log").open("w") as log, subprocess.Popen([STAGGER, "run", "--config", "agent.conf"], stderr=log) as agent:
+            with (
+                self.subTest(reason),
+                Path("log").open("w") as log,
+                subprocess.Popen([STAGGER, "run", "--config", "agent.conf"], stderr=log) as agent,
+            ):
                 try:
-                    poll(lambda: CANNOT in self.run_command("status --json --config agent.conf").out, "status has the reason", again_s=0.1)
+                    poll(
+                        lambda: CANNOT in self.run_command("status --json --config agent.conf").out,
+                        "status has the reason",
+                        again_s=0.1,
+                    )
                     done = self.run_command("status --check --config agent.conf")
                 finally:
                     agent.terminate()
@@ -125,8 +180,15 @@ class Forks(Case):
     def test_a_trouble_that_passes_is_no_reason(self) -> None:
         catching_up = self.serve(refusal=(1, "", ""))
         catching_up.catching_up = True
-        for node in (catching_up, self.serve({"commit": refuse}), self.serve({"validators": refuse}), self.serve({"commit": lambda *_: None}),
-                     self.serve(refusal=(26, "is not ready; please wait for first block: invalid height", "sdk")),
-                     self.serve(refusal=(6, "unknown query path: unknown request", "sdk"))):
+        for node in (
+            catching_up,
+            self.serve({"commit": refuse}),
+            self.serve({"validators": refuse}),
+            self.serve({"commit": lambda *_: None}),
+            self.serve(
+                refusal=(26, "is not ready; please wait for first block: invalid height", "sdk")
+            ),
+            self.serve(refusal=(6, "unknown query path: unknown request", "sdk")),
+        ):
             self.assert_accepted(node.server.url)
         self.assert_accepted("http://127.0.0.1:1")

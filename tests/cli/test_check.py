@@ -1,4 +1,6 @@
-"""Tests the lines of `stagger check`, and that its report has none of the secrets that are planted in settings and files."""
+"""Tests the lines of `stagger check`, and that its report has none of the secrets that are planted
+in settings and files."""
+
 import json
 import re
 import subprocess
@@ -10,20 +12,50 @@ from tests.runbook.world import World
 from tests.support.net import STAGGER
 
 SECRET = "hunter2secret"
-TOPICS = ["settings", "rights", "agent", "node", "peers", "key", "backup", "alerts", "group", "upgrade", "files", "toml", "disk"]
+TOPICS = [
+    "settings",
+    "rights",
+    "agent",
+    "node",
+    "peers",
+    "key",
+    "backup",
+    "alerts",
+    "group",
+    "upgrade",
+    "files",
+    "toml",
+    "disk",
+]
 URL = f"http://{SECRET}:{SECRET}@127.0.0.1:9/{SECRET}"
-PLANTED = (SECRET, URL, f"{URL}?key={SECRET}", f"/{SECRET}/{SECRET}", f"{SECRET} --token {SECRET}", f"sh -c 'sudo {SECRET}'", f"'{SECRET}")
+PLANTED = (
+    SECRET,
+    URL,
+    f"{URL}?key={SECRET}",
+    f"/{SECRET}/{SECRET}",
+    f"{SECRET} --token {SECRET}",
+    f"sh -c 'sudo {SECRET}'",
+    f"'{SECRET}",
+)
 
 
 def check(folder, settings):
     """Returns the exit status, the lines by topic, and the report."""
     (folder / "agent.conf").write_text(settings)
-    done = subprocess.run([STAGGER, "check", "--config", "agent.conf", "--report", "report.json"], cwd=folder, capture_output=True, text=True,
-                          stdin=subprocess.DEVNULL, check=False)
+    done = subprocess.run(
+        [STAGGER, "check", "--config", "agent.conf", "--report", "report.json"],
+        cwd=folder,
+        capture_output=True,
+        text=True,
+        stdin=subprocess.DEVNULL,
+        check=False,
+    )
     *printed, count = done.stdout.splitlines()
     lines = dict(line.split(None, 1) for line in printed)
     assert list(lines) == TOPICS, done.stderr
-    assert count.startswith(f"{len(TOPICS)} checks: {sum(line.startswith('ok') for line in lines.values())} ok")
+    assert count.startswith(
+        f"{len(TOPICS)} checks: {sum(line.startswith('ok') for line in lines.values())} ok"
+    )
     assert all("not checked" in line for line in lines.values() if line.startswith("unknown"))
     assert all(line.startswith("ok") or "`" in line for line in lines.values())
     return done.returncode, lines, (folder / "report.json").read_text()
@@ -31,7 +63,11 @@ def check(folder, settings):
 
 def test_a_mistake_in_the_settings_has_its_line(tmp_path):
     status, lines, _ = check(tmp_path, "[limits]\nretyr = 20s\n")
-    assert status == 4 and re.match("FAILED .*retyr", lines["settings"]) and lines["node"].startswith("unknown")
+    assert (
+        status == 4
+        and re.match("FAILED .*retyr", lines["settings"])
+        and lines["node"].startswith("unknown")
+    )
 
 
 def test_each_line_is_broken_and_repaired_by_a_test(tmp_path):
@@ -40,21 +76,37 @@ def test_each_line_is_broken_and_repaired_by_a_test(tmp_path):
 
 
 def test_nothing_runs(tmp_path):
-    status, lines, _ = check(tmp_path, "[chain]\nnode = http://127.0.0.1:9\n[account]\nkey_file = missing\n[notify]\nslack = /missing\n")
+    status, lines, _ = check(
+        tmp_path,
+        "[chain]\nnode = http://127.0.0.1:9\n[account]\nkey_file = missing\n[notify]\n"
+        "slack = /missing\n",
+    )
     assert status == 4
-    assert [topic for topic, line in lines.items() if line.startswith("FAILED")] == ["agent", "node", "key", "alerts"]
+    assert [topic for topic, line in lines.items() if line.startswith("FAILED")] == [
+        "agent",
+        "node",
+        "key",
+        "alerts",
+    ]
     assert all(lines[topic].startswith("unknown") for topic in ("upgrade", "files", "toml", "disk"))
     assert sorted(path.name for path in tmp_path.iterdir()) == ["agent.conf", "report.json"]
 
 
 @pytest.mark.parametrize("value", PLANTED)
 def test_no_setting_is_in_the_report(tmp_path, value):
-    names = re.findall(r"\[(\w+)\.(\w+)\]\n", subprocess.run([STAGGER, "run", "--help", "--all"], capture_output=True, text=True, check=True).stdout)
+    names = re.findall(
+        r"\[(\w+)\.(\w+)\]\n",
+        subprocess.run(
+            [STAGGER, "run", "--help", "--all"], capture_output=True, text=True, check=True
+        ).stdout,
+    )
     assert len(names) > 100
     for section, key in names:
         node = "" if (section, key) == ("chain", "node") else "[chain]\nnode = http://127.0.0.1:9\n"
         if node or value != SECRET:  # which would be looked up as a host
-            assert SECRET not in check(tmp_path, f"{node}[{section}]\n{key} = {value}\n")[2], f"{section}.{key}"
+            assert SECRET not in check(tmp_path, f"{node}[{section}]\n{key} = {value}\n")[2], (
+                f"{section}.{key}"
+            )
 
 
 def test_a_running_agent():
@@ -67,13 +119,25 @@ def test_a_running_agent():
         for name in ("app.toml", "config.toml", "client.toml"):
             with (home / "config" / name).open("a") as file:
                 file.write(f"\n# {SECRET}\n")
-        settings = {"process.backups": 2, "notify.webhook": hook, "notify.webhook_secret": token, "chain.others": f"{net.urls[1]}, {URL}", "agent.log": "debug",
-                    "hooks.pre_stop": f"sh -c 'echo {SECRET} $TOKEN; echo block 1: {SECRET}; exit 1'"}
+        settings = {
+            "process.backups": 2,
+            "notify.webhook": hook,
+            "notify.webhook_secret": token,
+            "chain.others": f"{net.urls[1]}, {URL}",
+            "agent.log": "debug",
+            "hooks.pre_stop": f"sh -c 'echo {SECRET} $TOKEN; echo block 1: {SECRET}; exit 1'",
+        }
         agent = world.ready(0, world.in_its_hands(0) | settings, TOKEN=SECRET)
-        world.until(lambda: "no upgrade is scheduled" in world.run(0, "stagger check").stdout, "the agent has read the plan")
+        world.until(
+            lambda: "no upgrade is scheduled" in world.run(0, "stagger check").stdout,
+            "the agent has read the plan",
+        )
         report = json.loads(world.run(0, "stagger check --json").stdout)
         good = {line["topic"] for line in report["checks"] if line["result"] == "ok"}
-        assert good >= {"peers", "key", "backup", "group", "upgrade", "files", "toml"} and "alerts" not in good, report
+        assert (
+            good >= {"peers", "key", "backup", "group", "upgrade", "files", "toml"}
+            and "alerts" not in good
+        ), report
         assert report["counts"]["ok"] == len(good) and sum(report["counts"].values()) == len(TOPICS)
         assert not re.search("not checked|has not loaded", report["checks"][0]["text"]), report
         answer = json.dumps(agent.talk("check"))
@@ -86,10 +150,17 @@ def test_a_running_agent():
         agent.stop()
 
         text = (net.home / "report.json").read_text()
-        keys = [(home / "account.key").read_text().strip(), json.loads((home / "config/priv_validator_key.json").read_text())["priv_key"]["value"]]
+        keys = [
+            (home / "account.key").read_text().strip(),
+            json.loads((home / "config/priv_validator_key.json").read_text())["priv_key"]["value"],
+        ]
         assert not [secret for secret in (SECRET, *keys) if secret in text]
         report = json.loads(text)
-        assert report["settings"]["runtime.driver"] == "process" and report["status"]["head"] > 0 and report["commit"]
+        assert (
+            report["settings"]["runtime.driver"] == "process"
+            and report["status"]["head"] > 0
+            and report["commit"]
+        )
         assert "hooks.pre_stop" in [line["text"] for line in report["log"]]
 
 
@@ -99,11 +170,16 @@ def test_the_key_of_a_remote_signer_is_not_said_to_be_watched():
         world.ready(0, world.in_its_hands(0))
         assert "only after it has signed" in " ".join(world.run(0, "stagger check").stdout.split())
         config = net.home_of(0) / "config/config.toml"
-        config.write_text('priv_validator_laddr = "tcp://127.0.0.1:26659"\n' + re.sub(r"(?m)^priv_validator_laddr.*", "", config.read_text()))
+        config.write_text(
+            'priv_validator_laddr = "tcp://127.0.0.1:26659"\n'
+            + re.sub(r"(?m)^priv_validator_laddr.*", "", config.read_text())
+        )
         assert "a remote signer holds it" in " ".join(world.run(0, "stagger check").stdout.split())
 
 
 @pytest.mark.parametrize("words", [["reboot", "--no"], ["pause", "--reason", "x"], ["status"]])
 def test_a_new_option_takes_no_prefix_from_an_earlier_one(tmp_path, words):
-    done = subprocess.run([STAGGER, *words, "--d", tmp_path], capture_output=True, text=True, check=False)
+    done = subprocess.run(
+        [STAGGER, *words, "--d", tmp_path], capture_output=True, text=True, check=False
+    )
     assert f"no agent is running at {tmp_path}" in done.stderr

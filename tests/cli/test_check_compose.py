@@ -1,7 +1,9 @@
-"""Tests what `stagger check` says about Docker Compose, with a mock Engine and a mock of `docker compose config`. tests/real/compose.py has the real ones.
+"""Tests what `stagger check` says about Docker Compose, with a mock Engine and a mock of
+`docker compose config`. tests/real/compose.py has the real ones.
 
-    pytest tests/cli/test_check_compose.py
+pytest tests/cli/test_check_compose.py
 """
+
 import os
 import subprocess
 
@@ -25,8 +27,14 @@ class Compose(Host):
         super().setUp()
         folder = self.root / "srv"
         self.container = describe_container("node", ["simd", "start"], 1, service="node")
-        self.container["Config"]["Labels"] |= {f"com.docker.compose.{name}": value for name, value in (
-            ("project", "p"), ("project.working_dir", str(folder)), ("project.config_files", f"{folder}/a.yml,{folder}/b.yml"))}
+        self.container["Config"]["Labels"] |= {
+            f"com.docker.compose.{name}": value
+            for name, value in (
+                ("project", "p"),
+                ("project.working_dir", str(folder)),
+                ("project.config_files", f"{folder}/a.yml,{folder}/b.yml"),
+            )
+        }
         self.engine(self.container)
         self.put("bin/docker", DOCKER, 0o755)
         self.put("srv/a.yml", "${NODE_IMAGE}")
@@ -35,38 +43,84 @@ class Compose(Host):
         self.hook = f"{self.script} node {folder}/.env"
 
     def read_line(self, hook: str) -> str:
-        self.write("agent.conf", f"[chain]\nkind = cosmos\nnode = http://127.0.0.1:1\n[agent]\ndir = {os.getcwd()}/agent\n[runtime]\ndriver = docker\n"
-                                 f"[docker]\ncontainer = node\nsocket = {self.root}/var/run/docker.sock\n" + (f"[hooks]\npost_start = {hook}\n" if hook else ""))
-        lines = self.run_command("check --json --config agent.conf", env={"PATH": f"{self.root}/bin:{os.environ['PATH']}"}).json["checks"]
-        return next(f"{line['result']} {line['text']}" for line in lines if line["topic"] == "settings")
+        self.write(
+            "agent.conf",
+            (
+                "[chain]\nkind = cosmos\nnode = http://127.0.0.1:1\n[agent]\n"
+                f"dir = {os.getcwd()}/agent\n[runtime]\ndriver = docker\n"
+                f"[docker]\ncontainer = node\nsocket = {self.root}/var/run/docker.sock\n"
+            )
+            + (f"[hooks]\npost_start = {hook}\n" if hook else ""),
+        )
+        lines = self.run_command(
+            "check --json --config agent.conf",
+            env={"PATH": f"{self.root}/bin:{os.environ['PATH']}"},
+        ).json["checks"]
+        return next(
+            f"{line['result']} {line['text']}" for line in lines if line["topic"] == "settings"
+        )
 
     def assert_no_risk(self, hook: str) -> None:
         self.assertNotRegex(self.read_line(hook), "(?i)^(warning|FAILED)|compose ")
 
     def test_the_line_that_setup_prints_makes_the_hook(self) -> None:
         self.make_home("/srv/home", chain="hub-4")
-        self.container |= {"Args": ["start", "--home=/home"],
-                           "Mounts": [{"Source": "/srv/home", "Destination": "/home"}]}
+        self.container |= {
+            "Args": ["start", "--home=/home"],
+            "Mounts": [{"Source": "/srv/home", "Destination": "/home"}],
+        }
         notes = self.setup_host("--dry-run", "--chain", "cosmos")["notes"]
         self.assertIn("/share/stagger/keep-image --enable node --config ", " ".join(notes))
         self.put("srv/.env", "NODE_IMAGE=old\n")
-        inspect = f'case $3 in *Labels*) echo {self.root}/srv ;; *) echo node:v1 ;; esac'
+        inspect = f"case $3 in *Labels*) echo {self.root}/srv ;; *) echo node:v1 ;; esac"
         for name, text in (("docker", inspect), ("chgrp", ""), ("stagger", 'echo "$6"')):
             self.put(f"mocks/{name}", f"#!/bin/sh\n{text}\n", 0o755)
-        said = subprocess.check_output([self.script, "--enable", "node"], text=True,
-                                       env={"PATH": f"{self.root}/mocks:{os.environ['PATH']}"})
+        said = subprocess.check_output(
+            [self.script, "--enable", "node"],
+            text=True,
+            env={"PATH": f"{self.root}/mocks:{os.environ['PATH']}"},
+        )
         self.assert_no_risk(said.splitlines()[0])
 
     def test_without_a_hook_for_it(self) -> None:
-        notify = self.put("bin/notify", '#!/bin/sh\n. /srv/.env\necho "started $NODE_IMAGE" | mail "$OPERATOR"\n', 0o755)
-        for hook in ("", "true", f"true {self.root}/srv/.env", "docker compose -f a.yml restart exporter", str(notify)):
-            self.assertRegex(self.read_line(hook), "^warning .*would bring the old image back: `stagger setup --post-start HOOK`")
+        notify = self.put(
+            "bin/notify",
+            '#!/bin/sh\n. /srv/.env\necho "started $NODE_IMAGE" | mail "$OPERATOR"\n',
+            0o755,
+        )
+        for hook in (
+            "",
+            "true",
+            f"true {self.root}/srv/.env",
+            "docker compose -f a.yml restart exporter",
+            str(notify),
+        ):
+            self.assertRegex(
+                self.read_line(hook),
+                "^warning .*would bring the old image back: `stagger setup --post-start HOOK`",
+            )
         self.assert_no_risk(self.hook)
-        self.assert_no_risk(str(self.put("bin/hook", '#!/bin/sh\nsed -i "/^NODE_IMAGE=/s|=.*|=$STAGGER_TURN_TARGET|" /srv/.env\n', 0o755)))
+        self.assert_no_risk(
+            str(
+                self.put(
+                    "bin/hook",
+                    '#!/bin/sh\nsed -i "/^NODE_IMAGE=/s|=.*|=$STAGGER_TURN_TARGET|" /srv/.env\n',
+                    0o755,
+                )
+            )
+        )
 
     def test_a_hook_that_edits_the_compose_file(self) -> None:
         self.put("srv/a.yml", "node:v1")
-        self.assert_no_risk(str(self.put("bin/hook", '#!/bin/sh\nsed -i "s|image:.*|image: $STAGGER_TURN_TARGET|" /srv/a.yml\n', 0o755)))
+        self.assert_no_risk(
+            str(
+                self.put(
+                    "bin/hook",
+                    '#!/bin/sh\nsed -i "s|image:.*|image: $STAGGER_TURN_TARGET|" /srv/a.yml\n',
+                    0o755,
+                )
+            )
+        )
 
     def test_the_images_differ_already(self) -> None:
         self.put("srv/.env", "NODE_IMAGE=node:v0\n")

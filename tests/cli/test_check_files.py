@@ -1,4 +1,6 @@
-"""Tests what `stagger check` says of a node's home, without an agent: its rights as the node's user, and its TOML files."""
+"""Tests what `stagger check` says of a node's home, without an agent: its rights as the node's
+user, and its TOML files."""
+
 import json
 import os
 import re
@@ -12,10 +14,21 @@ import pytest
 from tests.support.net import STAGGER
 
 USER = 61234
-FILES = {"config/config.toml": 'moniker = "a"\n', "config/app.toml": "halt-height = 0\n", "config/genesis.json": "{}", "config/node_key.json": "{}",
-         "config/priv_validator_key.json": "{}", "data/priv_validator_state.json": "{}", "data/state.db/LOCK": "", "data/state.db/000001.ldb": "",
-         "data/cs.wal/wal": "", "data/snapshots/metadata.db/LOCK": "", "data/upgrade-info.json": "{}", "wasm/wasm/exclusive.lock": "",
-         "config/addrbook.json": "{}\r\n"}
+FILES = {
+    "config/config.toml": 'moniker = "a"\n',
+    "config/app.toml": "halt-height = 0\n",
+    "config/genesis.json": "{}",
+    "config/node_key.json": "{}",
+    "config/priv_validator_key.json": "{}",
+    "data/priv_validator_state.json": "{}",
+    "data/state.db/LOCK": "",
+    "data/state.db/000001.ldb": "",
+    "data/cs.wal/wal": "",
+    "data/snapshots/metadata.db/LOCK": "",
+    "data/upgrade-info.json": "{}",
+    "wasm/wasm/exclusive.lock": "",
+    "config/addrbook.json": "{}\r\n",
+}
 needs_root = pytest.mark.skipif(os.geteuid() != 0, reason="only root can be two users")
 
 
@@ -31,19 +44,44 @@ def make_home():
             (home / file).chmod(0o600)
         for path in [home, *home.rglob("*")] if os.geteuid() == 0 else []:
             os.chown(path, USER, USER)
-        (folder / "agent.conf").write_text(f"[chain]\nkind = cosmos\nnode = http://127.0.0.1:9\n[process]\nhome = {home}\n")
+        (folder / "agent.conf").write_text(
+            f"[chain]\nkind = cosmos\nnode = http://127.0.0.1:9\n[process]\nhome = {home}\n"
+        )
         yield home
 
 
 def check(home, topic, program=STAGGER, **how):
-    done = subprocess.run([program, "check", "--json", "--config", home.parent / "agent.conf"], capture_output=True, text=True, check=False, **how)
-    return next(f"{line['result']} {line['text']}" for line in json.loads(done.stdout)["checks"] if line["topic"] == topic)
+    done = subprocess.run(
+        [program, "check", "--json", "--config", home.parent / "agent.conf"],
+        capture_output=True,
+        text=True,
+        check=False,
+        **how,
+    )
+    return next(
+        f"{line['result']} {line['text']}"
+        for line in json.loads(done.stdout)["checks"]
+        if line["topic"] == topic
+    )
 
 
 @needs_root
-@pytest.mark.parametrize("name", ["config/priv_validator_key.json", "config/app.toml", "config/node_key.json", "data/priv_validator_state.json", "config",
-                                  "data", "data/state.db", "data/state.db/LOCK", "data/state.db/000001.ldb", "data/cs.wal/wal",
-                                  "data/snapshots/metadata.db/LOCK"])
+@pytest.mark.parametrize(
+    "name",
+    [
+        "config/priv_validator_key.json",
+        "config/app.toml",
+        "config/node_key.json",
+        "data/priv_validator_state.json",
+        "config",
+        "data",
+        "data/state.db",
+        "data/state.db/LOCK",
+        "data/state.db/000001.ldb",
+        "data/cs.wal/wal",
+        "data/snapshots/metadata.db/LOCK",
+    ],
+)
 @pytest.mark.parametrize("owner", [0, USER])
 def test_a_closed_file_is_named_and_its_remedy_opens_it(home, name, owner):
     os.chown(home / name, owner, owner)
@@ -55,7 +93,16 @@ def test_a_closed_file_is_named_and_its_remedy_opens_it(home, name, owner):
 
 
 @needs_root
-@pytest.mark.parametrize("name", ["data/upgrade-info.json", "wasm/wasm", "wasm/wasm/exclusive.lock", "config/addrbook.json", "config/genesis.json"])
+@pytest.mark.parametrize(
+    "name",
+    [
+        "data/upgrade-info.json",
+        "wasm/wasm",
+        "wasm/wasm/exclusive.lock",
+        "config/addrbook.json",
+        "config/genesis.json",
+    ],
+)
 def test_a_closed_file_that_some_nodes_do_without_is_a_warning(home, name):
     os.chown(home / name, 0, 0)
     (home / name).chmod(0o700)
@@ -72,15 +119,19 @@ def test_a_closed_folder_above_the_home_counts_only_without_a_container(home):
     folder.mkdir(0o700)
     os.chown(folder, USER, USER)
     for driver, expected in (("none", "ok"), ("process", "warning .*a folder above it is closed")):
-        (home.parent / "agent.conf").write_text(f"[chain]\nkind = cosmos\nnode = http://127.0.0.1:9\n[process]\nhome = {moved}\n"
-                                                f"[agent]\ndir = {folder}\n[runtime]\ndriver = {driver}\n")
+        (home.parent / "agent.conf").write_text(
+            f"[chain]\nkind = cosmos\nnode = http://127.0.0.1:9\n[process]\nhome = {moved}\n"
+            f"[agent]\ndir = {folder}\n[runtime]\ndriver = {driver}\n"
+        )
         assert re.match(expected, check(home, "files"))
     moved.parent.chmod(0o711)
     assert check(home, "files").startswith("ok")
 
 
 @pytest.mark.parametrize("name", ["genesis.json", "addrbook.json"])
-@pytest.mark.parametrize("text", ["", '{"a": "' + "b" * 300, "<html></html>\n"], ids=["empty", "cut", "page"])
+@pytest.mark.parametrize(
+    "text", ["", '{"a": "' + "b" * 300, "<html></html>\n"], ids=["empty", "cut", "page"]
+)
 def test_a_file_that_was_cut_off(home, name, text):
     (home / "config" / name).write_text(text)
     assert re.match(f"warning .*{name} is empty or not valid JSON", check(home, "files"))
@@ -88,7 +139,9 @@ def test_a_file_that_was_cut_off(home, name, text):
     assert check(home, "files").startswith("ok")
 
 
-@pytest.mark.parametrize("line", ['node_key_file = "config/other.json"', '[p2p]\naddr_book_file = "config/other.json"'])
+@pytest.mark.parametrize(
+    "line", ['node_key_file = "config/other.json"', '[p2p]\naddr_book_file = "config/other.json"']
+)
 def test_the_file_that_config_toml_names_is_tried(home, line):
     (home / "config/config.toml").write_text(line)
     (home / "config/other.json").touch()
@@ -114,8 +167,12 @@ def test_root_is_not_advised_to_give_away_what_a_link_points_to(home):
 def test_without_root_only_the_nodes_user_can_try(home):
     program = shutil.copy(STAGGER, home.parent)
     for topic in ("files", "toml"):
-        assert check(home, topic, program, user=USER + 1, group=USER + 1, extra_groups=[], cwd="/").startswith("unknown not checked")
-        assert check(home, topic, program, user=USER, group=USER, extra_groups=[], cwd="/").startswith("ok")
+        assert check(
+            home, topic, program, user=USER + 1, group=USER + 1, extra_groups=[], cwd="/"
+        ).startswith("unknown not checked")
+        assert check(
+            home, topic, program, user=USER, group=USER, extra_groups=[], cwd="/"
+        ).startswith("ok")
 
 
 def test_only_what_the_node_needs_counts(home):
@@ -126,10 +183,19 @@ def test_only_what_the_node_needs_counts(home):
     assert re.match("FAILED .*missing.*priv_validator_state.json", check(home, "files"))
 
 
-@pytest.mark.parametrize(("name", "text", "expected"), [
-    ("app.toml", b'a = "b"\r\n[c]\r\n', "ok"), ("app.toml", b"\xef\xbb\xbfa = 1\n", "warning .*byte order mark"),
-    ("config.toml", b"\nladdr = tcp://0.0.0.0:26657\n", "FAILED .*config.toml', line 2: .*needs quotation marks"),
-    ("client.toml", b"a = b\n", "warning .*client.toml")])
+@pytest.mark.parametrize(
+    ("name", "text", "expected"),
+    [
+        ("app.toml", b'a = "b"\r\n[c]\r\n', "ok"),
+        ("app.toml", b"\xef\xbb\xbfa = 1\n", "warning .*byte order mark"),
+        (
+            "config.toml",
+            b"\nladdr = tcp://0.0.0.0:26657\n",
+            "FAILED .*config.toml', line 2: .*needs quotation marks",
+        ),
+        ("client.toml", b"a = b\n", "warning .*client.toml"),
+    ],
+)
 def test_the_syntax(home, name, text, expected):
     (home / "config" / name).write_bytes(text)
     assert re.match(expected, check(home, "toml"))

@@ -1,11 +1,13 @@
-"""Breaks each thing that `stagger check` has a line for, sees that line fail, follows its advice, and sees it pass.
+"""Breaks each thing that `stagger check` has a line for, sees that line fail, follows its advice,
+and sees it pass.
 
 While it is broken, `stagger reboot` is typed too, and the host's readiness for an upgrade is read:
 only what keeps the node from starting can change those.
 
-The rows share one devnet and one agent, which is why each ends with everything repaired. A new line of `check` needs a row:
-test_check.py fails without one.
+The rows share one devnet and one agent, which is why each ends with everything repaired. A new line
+of `check` needs a row: test_check.py fails without one.
 """
+
 import json
 import os
 import re
@@ -27,7 +29,8 @@ class Row(NamedTuple):
     topic: str
     result: str
     says: str
-    # It can return the work that the line asks of a person before its command is typed, or the file for which the command has the placeholder FILE.
+    # It can return the work that the line asks of a person before its command is typed, or the file
+    # for which the command has the placeholder FILE.
     breaks: Callable
 
 
@@ -38,25 +41,45 @@ def row(topic, result, says):
     def add_row(breaks):
         ROWS.append(Row(topic, result, says, breaks))
         return breaks
+
     return add_row
 
 
 class Host:
-    """A validator on DCL whose agent runs its node, makes backups, is in a group and has a pager."""
+    """A validator on DCL whose agent runs its node, makes backups, is in a group and has a
+    pager."""
 
     def __init__(self, world):
         self.world, self.net = world, world.devnet("dcl", 7)
         self.home, self.backups = self.net.home_of(0), self.net.home / "backups"
-        self.pager_down, self.pages, self.hook = self.net.home / "pager-down", self.net.home / "pages", world.tools / "hook"
+        self.pager_down, self.pages, self.hook = (
+            self.net.home / "pager-down",
+            self.net.home / "pages",
+            world.tools / "hook",
+        )
         self.backups.mkdir()
-        world.tool("page", f'test ! -e {self.pager_down} && echo "$STAGGER_NEWS_LINE" >>{self.pages}')
+        world.tool(
+            "page", f'test ! -e {self.pager_down} && echo "$STAGGER_NEWS_LINE" >>{self.pages}'
+        )
         world.tool("hook", "true")
         self.rpc = world.stack.enter_context(Proxy(self.net.urls[0]))
         members = f"{self.net.urls[0]}, {self.net.urls[6]}"
-        self.agent = world.agent(0, world.in_its_hands(0) | {
-            "chain.node": self.rpc.here, "process.backups": 2, "process.backup_dir": self.backups, "notify.command": world.tools / "page",
-            "hooks.post_start": self.hook, "process.grace": "1s", "group.slot": "20s", "group.trial": "1s", "group.validators": members,
-            "group.members": members})
+        self.agent = world.agent(
+            0,
+            world.in_its_hands(0)
+            | {
+                "chain.node": self.rpc.here,
+                "process.backups": 2,
+                "process.backup_dir": self.backups,
+                "notify.command": world.tools / "page",
+                "hooks.post_start": self.hook,
+                "process.grace": "1s",
+                "group.slot": "20s",
+                "group.trial": "1s",
+                "group.validators": members,
+                "group.members": members,
+            },
+        )
         world.bring(0, "v1.6")
         world.ready(0)
         assert world.run(0, "stagger notify --test").returncode == 0
@@ -68,7 +91,10 @@ class Host:
     def await_readiness(self, is_ready):
         def is_so(status):
             upgrade = status["upgrade"]
-            return upgrade and is_ready == (upgrade["program"] == "ready" and not upgrade.get("needs"))
+            return upgrade and is_ready == (
+                upgrade["program"] == "ready" and not upgrade.get("needs")
+            )
+
         poll(lambda: is_so(self.agent.status()), f"ready is {is_ready}", PATIENCE_S, 1)
 
     def try_reboot(self, is_refused, says):
@@ -89,8 +115,15 @@ class Host:
         def find_line():
             done = self.world.run(0, "stagger check --json")
             lines.update({line["topic"]: line for line in json.loads(done.stdout)["checks"]})
-            assert done.returncode == (4 if any(line["result"] == "FAILED" for line in lines.values()) else 0)
-            return lines[topic]["result"] == result and re.search(says, lines[topic]["text"]) and lines[topic]["text"]
+            assert done.returncode == (
+                4 if any(line["result"] == "FAILED" for line in lines.values()) else 0
+            )
+            return (
+                lines[topic]["result"] == result
+                and re.search(says, lines[topic]["text"])
+                and lines[topic]["text"]
+            )
+
         try:
             return poll(find_line, f"{topic} is {result}: {says}", PATIENCE_S, 3)
         except AssertionError as error:
@@ -179,7 +212,9 @@ def pager_is_down(host):
 
 @row("alerts", "unknown", "not checked whether notify.command accepts messages")
 def pager_is_new(host):
-    host.agent.write(notify__command=f"{host.world.tools}/page --loud", notify__rules="all: none, vote: command")
+    host.agent.write(
+        notify__command=f"{host.world.tools}/page --loud", notify__rules="all: none, vote: command"
+    )
     host.restart_agent()
 
 
@@ -191,7 +226,9 @@ def member_is_down(host):
 
 @row("upgrade", "warning", "double_sign_check_height.*set it again")
 def node_would_refuse_an_upgrade(host):
-    return host.edit_file("config/config.toml", lambda text: text.replace("check_height = 0", "check_height = 5"))
+    return host.edit_file(
+        "config/config.toml", lambda text: text.replace("check_height = 0", "check_height = 5")
+    )
 
 
 @row("upgrade", "warning", "upgrade prepare")
@@ -217,7 +254,10 @@ def key_is_missing(host):
 
 @row("files", "warning", "would start with a different key")
 def key_is_replaced(host):
-    return host.edit_file("config/priv_validator_key.json", lambda _: (host.net.home_of(1) / "config/priv_validator_key.json").read_text())
+    return host.edit_file(
+        "config/priv_validator_key.json",
+        lambda _: (host.net.home_of(1) / "config/priv_validator_key.json").read_text(),
+    )
 
 
 @row("toml", "FAILED", r"app.toml, line 4: \[wasm\] is already defined in line 2")
@@ -229,10 +269,17 @@ def table_is_repeated(host):
 def disk_fills_up(host):
     folder = host.home / "wasm"
     folder.mkdir(exist_ok=True)
-    if subprocess.run(["mount", "-t", "tmpfs", "-o", "size=4m", "tmpfs", folder], check=False).returncode != 0:
+    if (
+        subprocess.run(
+            ["mount", "-t", "tmpfs", "-o", "size=4m", "tmpfs", folder], check=False
+        ).returncode
+        != 0
+    ):
         pytest.skip("nothing can be mounted here")
     host.world.stack.callback(subprocess.run, ["umount", "-l", folder], check=False)
-    (folder / "filler").write_bytes(bytes(os.statvfs(folder).f_frsize * os.statvfs(folder).f_blocks * 95 // 100))
+    (folder / "filler").write_bytes(
+        bytes(os.statvfs(folder).f_frsize * os.statvfs(folder).f_blocks * 95 // 100)
+    )
     return (folder / "filler").unlink
 
 
@@ -259,7 +306,8 @@ def test_a_line_fails_and_its_remedy_helps(host, one):
         command = command.replace("FILE", str(work))
     elif work:
         work()
-    if not (callable(work) and command.startswith(("stagger run", "stagger setup"))):  # the work has done what these would
+    # the work has done what these would
+    if not (callable(work) and command.startswith(("stagger run", "stagger setup"))):
         assert not host.world.type(command)[1], host.world.explain()
     host.await_line(one.topic, "ok")
 
@@ -284,11 +332,15 @@ def test_a_new_address_needs_a_restart(host):
 
 def test_the_agents_own_deliveries_count(host):
     host.pager_down.touch()
-    host.agent.write(notify__command=f"{host.world.tools}/page --again", notify__webhook=None, notify__rules=None)
+    host.agent.write(
+        notify__command=f"{host.world.tools}/page --again", notify__webhook=None, notify__rules=None
+    )
     host.restart_agent()
     make_room = disk_fills_up(host)
     host.await_line("alerts", "FAILED", "notify.command has not accepted")
     host.pager_down.unlink()
     host.await_line("alerts", "ok")
-    host.world.until(lambda: "a disk is filling up" in host.pages.read_text(), "the warning is delivered")
+    host.world.until(
+        lambda: "a disk is filling up" in host.pages.read_text(), "the warning is delivered"
+    )
     make_room()

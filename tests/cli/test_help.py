@@ -1,4 +1,5 @@
 """Checks that the help of every command is short, and that `--help --all` has every option."""
+
 import functools
 import os
 import re
@@ -11,7 +12,9 @@ LINES_MAX = 60
 
 
 def run_stagger(*words: str) -> subprocess.CompletedProcess[str]:
-    return subprocess.run([STAGGER, *words], stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
+    return subprocess.run(
+        [STAGGER, *words], stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False
+    )
 
 
 @functools.cache
@@ -38,7 +41,10 @@ class Help(unittest.TestCase):
         self.assertGreater(len(commands), 70)
         for command in commands:
             with self.subTest(command=command):
-                short, full = read_output(*command, "--help"), read_output(*command, "--help", "--all")
+                short, full = (
+                    read_output(*command, "--help"),
+                    read_output(*command, "--help", "--all"),
+                )
                 self.assertLessEqual(len(short.splitlines()), LINES_MAX)
                 if len(full.splitlines()) <= LINES_MAX:
                     self.assertEqual(short, full)
@@ -49,11 +55,21 @@ class Help(unittest.TestCase):
                 self.assertLessEqual(set(re.findall(r"--[a-z-]+", examples)), list_options(short))
 
     def test_the_full_help_has_every_setting(self) -> None:
-        sections = re.findall(r"(?m)^\[(\w+)\]\n((?:.+\n)+)", read_output("run", "--print-config", "--config", os.devnull))
-        settings = {f"{section}.{key}" for section, lines in sections for key in re.findall(r"(?m)^(?:; )?([a-z_]+)(?: = |: not set)", lines)}
+        sections = re.findall(
+            r"(?m)^\[(\w+)\]\n((?:.+\n)+)",
+            read_output("run", "--print-config", "--config", os.devnull),
+        )
+        settings = {
+            f"{section}.{key}"
+            for section, lines in sections
+            for key in re.findall(r"(?m)^(?:; )?([a-z_]+)(?: = |: not set)", lines)
+        }
         self.assertGreater(len(settings), 100)
         for command in ("setup", "run"):
-            self.assertEqual(set(re.findall(r"\[(\w+\.\w+)\]\n", read_output(command, "--help", "--all"))), settings)
+            self.assertEqual(
+                set(re.findall(r"\[(\w+\.\w+)\]\n", read_output(command, "--help", "--all"))),
+                settings,
+            )
 
     def test_all_can_come_first(self) -> None:
         for command in [(), *walk_commands()]:
@@ -68,8 +84,16 @@ class Help(unittest.TestCase):
             self.assertIn("unknown option '--all'", done.stderr)
 
     def test_prefixes_of_all_keep_their_meaning(self) -> None:
-        for words, option in (("sim --a 5", "--agents"), ("watch --a x", "--agent"), ("turns --al", "--all")):
-            self.assertEqual(read_output(*words.split(), "--help"), read_output(words.split()[0], "--help"), option)
+        for words, option in (
+            ("sim --a 5", "--agents"),
+            ("watch --a x", "--agent"),
+            ("turns --al", "--all"),
+        ):
+            self.assertEqual(
+                read_output(*words.split(), "--help"),
+                read_output(words.split()[0], "--help"),
+                option,
+            )
 
 
 if __name__ == "__main__":

@@ -1,7 +1,9 @@
-"""Tests `stagger notify` and the [notify] settings: files in various formats, mistyped rules, and services that refuse.
+"""Tests `stagger notify` and the [notify] settings: files in various formats, mistyped rules, and
+services that refuse.
 
 The services are those of notify_services.py, on loopback.
 """
+
 import os
 import tempfile
 import time
@@ -21,7 +23,14 @@ from tests.support.notify_services import (
 )
 from tests.support.rpc_server import self_signed
 
-SECRETS = (KEY, BOT, TOKEN, SLACK_PATH.rsplit("/", 1)[1], DISCORD_PATH.rsplit("/", 1)[1], "a-secret-of-both")
+SECRETS = (
+    KEY,
+    BOT,
+    TOKEN,
+    SLACK_PATH.rsplit("/", 1)[1],
+    DISCORD_PATH.rsplit("/", 1)[1],
+    "a-secret-of-both",
+)
 
 
 class Notify(Case):
@@ -30,9 +39,15 @@ class Notify(Case):
         self.services = self.enterContext(Services())
 
     def notify(self, words: str = "--test", **settings: str | None) -> Done:
-        """Runs `stagger notify` with all receivers, or only with `settings`, and asserts that it prints no secret."""
-        env = self.services.environment() if not settings else {
-            f"STAGGER_NOTIFY_{key.upper()}": value for key, value in settings.items() if value}
+        """Runs `stagger notify` with all receivers, or only with `settings`, and asserts that it
+        prints no secret."""
+        env = (
+            self.services.environment()
+            if not settings
+            else {
+                f"STAGGER_NOTIFY_{key.upper()}": value for key, value in settings.items() if value
+            }
+        )
         done = self.run_command(f"notify {words}", env=env)
         for secret in SECRETS:
             self.assertNotIn(secret, done.out + done.err)
@@ -45,12 +60,18 @@ class Notify(Case):
         self.assertEqual(done.out.count("has accepted it"), 6)
         for name in ("webhook", "slack", "discord", "telegram", "matrix"):
             self.assertEqual(len(self.services.taken(name)), 1, name)
-        self.assertEqual([body["event_action"] for body in self.services.bodies("pagerduty")], ["trigger", "resolve"])
+        self.assertEqual(
+            [body["event_action"] for body in self.services.bodies("pagerduty")],
+            ["trigger", "resolve"],
+        )
 
     def test_one_that_fails_leaves_no_incident_open(self) -> None:
         self.services.fail["slack"] = (404, "no_service", {})
         self.assertEqual(self.notify().status, FAILED)
-        self.assertEqual([body["event_action"] for body in self.services.bodies("pagerduty")], ["trigger", "resolve"])
+        self.assertEqual(
+            [body["event_action"] for body in self.services.bodies("pagerduty")],
+            ["trigger", "resolve"],
+        )
 
     def test_print_config_keeps_secrets(self) -> None:
         done = self.run_command("run --print-config", env=self.services.environment())
@@ -60,14 +81,22 @@ class Notify(Case):
             self.assertNotIn(secret, done.out + done.err)
 
     def test_refusals(self) -> None:
-        """A refusal is shown with the service's own message, unless that message repeats the secret URL."""
+        """A refusal is shown with the service's own message, unless that message repeats the secret
+        URL."""
         for answer, said in {
-                (404, "no_service"): "HTTP 404, no_service",
-                (400, '{"message":"Event object is invalid","errors":["too long"]}'): "invalid: too long",
-                (404, f"no {SLACK_PATH} here"): "HTTP 404\n",
-                (200 + 102, ""): "a redirect, which is not followed",
-                (500, "<html>" + "x" * 100000): "larger than 65536 bytes"}.items():
-            self.services.fail["slack"] = (*answer, {"Location": self.services.url + "/hook?team=night"})
+            (404, "no_service"): "HTTP 404, no_service",
+            (
+                400,
+                '{"message":"Event object is invalid","errors":["too long"]}',
+            ): "invalid: too long",
+            (404, f"no {SLACK_PATH} here"): "HTTP 404\n",
+            (200 + 102, ""): "a redirect, which is not followed",
+            (500, "<html>" + "x" * 100000): "larger than 65536 bytes",
+        }.items():
+            self.services.fail["slack"] = (
+                *answer,
+                {"Location": self.services.url + "/hook?team=night"},
+            )
             done = self.notify(slack=self.services.url + SLACK_PATH)
             self.assertEqual(done.status, FAILED, done)
             self.assertIn(said, done.out)
@@ -75,7 +104,11 @@ class Notify(Case):
 
     def test_each_for_itself(self) -> None:
         """A receiver whose setting cannot be read does not keep the others from being tried."""
-        done = self.notify(slack=self.services.url + SLACK_PATH, pagerduty="./gone", webhook=self.services.url + "/hook?team=night")
+        done = self.notify(
+            slack=self.services.url + SLACK_PATH,
+            pagerduty="./gone",
+            webhook=self.services.url + "/hook?team=night",
+        )
         self.assertEqual(done.status, WRONG, done)
         self.assertIn("notify.pagerduty", done.err)
         self.assertRegex(done.out, "slack +has accepted it")
@@ -83,29 +116,47 @@ class Notify(Case):
 
     def test_ntfy(self) -> None:
         """ntfy turns the webhook's JSON into text, by the template in its URL."""
-        self.assertEqual(self.notify(webhook=self.services.url + "/topic?tpl=yes&m={{.line}}").status, SENT)
+        self.assertEqual(
+            self.notify(webhook=self.services.url + "/topic?tpl=yes&m={{.line}}").status, SENT
+        )
         self.assertRegex(self.services.taken("ntfy")[0], "messages of the agent reach you here$")
 
     def test_a_group_that_has_moved(self) -> None:
         done = self.notify(telegram=BOT, telegram_chat=SMALL_CHAT, telegram_url=self.services.url)
         self.assertEqual(done.status, SENT, done)
-        self.assertIn(f"has accepted it: the group has a new id, set telegram_chat = {CHAT}", done.out)
+        self.assertIn(
+            f"has accepted it: the group has a new id, set telegram_chat = {CHAT}", done.out
+        )
         self.assertEqual(len(self.services.taken("telegram")), 1)
 
     def test_a_pause_that_is_asked_for(self) -> None:
         """A service can request a delay in Retry-After, as seconds or a date, or in the body."""
         date = formatdate(time.time() + 7200, usegmt=True)
-        for body, headers, pause in (("", {"Retry-After": "3600"}, "1h"), ("", {"Retry-After": date}, "2h"),
-                                     ("", {"Retry-After": "999999"}, "1d"), ('{"retry_after_ms":90000}', {}, "2m"),
-                                     ('{"parameters":{"retry_after":40}}', {}, "40s")):
+        for body, headers, pause in (
+            ("", {"Retry-After": "3600"}, "1h"),
+            ("", {"Retry-After": date}, "2h"),
+            ("", {"Retry-After": "999999"}, "1d"),
+            ('{"retry_after_ms":90000}', {}, "2m"),
+            ('{"parameters":{"retry_after":40}}', {}, "40s"),
+        ):
             self.services.fail["matrix"] = (429, body, headers)
             done = self.notify(matrix=self.services.url, matrix_room=ROOM, matrix_token=TOKEN)
             self.assertRegex(done.out, f"HTTP 429; it asks for a pause of {pause}")
 
     def test_wrong_keys(self) -> None:
-        for settings in ({"telegram": "123456:WRONG-TOKEN", "telegram_chat": "1", "telegram_url": self.services.url},
-                         {"matrix": self.services.url, "matrix_room": "!night:example.org", "matrix_token": "wrong-token"},
-                         {"pagerduty": "wrong-key", "pagerduty_url": self.services.url + "/v2/enqueue"}):
+        for settings in (
+            {
+                "telegram": "123456:WRONG-TOKEN",
+                "telegram_chat": "1",
+                "telegram_url": self.services.url,
+            },
+            {
+                "matrix": self.services.url,
+                "matrix_room": "!night:example.org",
+                "matrix_token": "wrong-token",
+            },
+            {"pagerduty": "wrong-key", "pagerduty_url": self.services.url + "/v2/enqueue"},
+        ):
             done = self.notify(**settings)
             self.assertEqual(done.status, FAILED, done)
             self.assertRegex(done.out, "HTTP 40[01]")
@@ -122,7 +173,12 @@ class Notify(Case):
 
     def test_files_as_people_save_them(self) -> None:
         url = self.services.url + SLACK_PATH
-        for text in (url, url + "\n", "\ufeff" + url + "\r\n", f"\n  {url}  \nthe channel of the night\n"):
+        for text in (
+            url,
+            url + "\n",
+            "\ufeff" + url + "\r\n",
+            f"\n  {url}  \nthe channel of the night\n",
+        ):
             self.write("slack", text)
             self.assertEqual(self.notify(slack="./slack").status, SENT, repr(text))
         self.write("slack", url.encode("utf-16"))
@@ -141,21 +197,45 @@ class Notify(Case):
         self.assertNotIn(KEY, done.err)
 
     def test_a_flag_says_why_it_takes_no_url(self) -> None:
-        done = self.fails(WRONG, f"setup --dry-run --notify-webhook {self.services.url}{SLACK_PATH}", "other users can see a command line")
+        done = self.fails(
+            WRONG,
+            f"setup --dry-run --notify-webhook {self.services.url}{SLACK_PATH}",
+            "other users can see a command line",
+        )
         self.assertNotIn(SLACK_PATH, done.err)
         self.assertIn("--notify-webhook FILE", self.run_command("setup --help --all").out)
 
     def test_rules(self) -> None:
         slack = self.services.url + SLACK_PATH
-        for rules, said in {"frozn: slack": "did you mean 'frozen'?", "frozen: slak": "is not a receiver",
-                            "frozen: pagerduty": "notify.pagerduty is not set", "frozen slack": "expected rules",
-                            "frozen: slack; vote: none": "comma"}.items():
+        for rules, said in {
+            "frozn: slack": "did you mean 'frozen'?",
+            "frozen: slak": "is not a receiver",
+            "frozen: pagerduty": "notify.pagerduty is not set",
+            "frozen slack": "expected rules",
+            "frozen: slack; vote: none": "comma",
+        }.items():
             done = self.notify("", slack=slack, rules=rules)
             self.assertEqual(done.status, WRONG, done)
             self.assertIn(said, done.err)
         done = self.notify("", slack=slack, rules="vote: none, ALL: slack, few_ready: none")
-        self.assertEqual(done.out.split()[2:], ["unready", "failed", "away", "frozen", "halted", "digest", "trial", "verdict", "node", "signing",
-                                               "network", "care", "proposal"])
+        self.assertEqual(
+            done.out.split()[2:],
+            [
+                "unready",
+                "failed",
+                "away",
+                "frozen",
+                "halted",
+                "digest",
+                "trial",
+                "verdict",
+                "node",
+                "signing",
+                "network",
+                "care",
+                "proposal",
+            ],
+        )
         self.assertIn("quiet", self.notify("", slack=slack, quiet="22:00-7:000").err)
         self.assertIn("not a kind of alert", self.notify("", slack=slack, urgent="fire").err)
 

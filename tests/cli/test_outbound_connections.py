@@ -1,7 +1,9 @@
-"""Tests reaching external services through name servers, certificate stores and proxies, as distributions set them up.
+"""Tests reaching external services through name servers, certificate stores and proxies, as
+distributions set them up.
 
 As root, in a network and with an /etc of its own.
 """
+
 from __future__ import annotations
 
 import contextlib
@@ -58,13 +60,23 @@ class NameServer(threading.Thread):
             ask, who = self.socket.recvfrom(2000)
             end, labels = 12, []
             while ask[end]:
-                labels.append(ask[end + 1:end + 1 + ask[end]].decode())
+                labels.append(ask[end + 1 : end + 1 + ask[end]].decode())
                 end += ask[end] + 1
             known = ".".join(labels) == self.name_asked
-            is_a = struct.unpack("!H", ask[end + 1:end + 3])[0] == 1
-            found = b"\xc0\x0c" + struct.pack("!HHIH", 1, 1, 1, 4) + bytes([127, 0, 0, 1]) if known and is_a else b""
+            is_a = struct.unpack("!H", ask[end + 1 : end + 3])[0] == 1
+            found = (
+                b"\xc0\x0c" + struct.pack("!HHIH", 1, 1, 1, 4) + bytes([127, 0, 0, 1])
+                if known and is_a
+                else b""
+            )
             flags = 0x8180 if known else 0x8183
-            self.socket.sendto(ask[:2] + struct.pack("!HHHHH", flags, 1, 1 if found else 0, 0, 0) + ask[12:end + 5] + found, who)
+            self.socket.sendto(
+                ask[:2]
+                + struct.pack("!HHHHH", flags, 1, 1 if found else 0, 0, 0)
+                + ask[12 : end + 5]
+                + found,
+                who,
+            )
 
 
 @unittest.skipUnless(os.environ.get(INSIDE), "it takes root, unshare and ip")
@@ -90,15 +102,29 @@ class Reach(unittest.TestCase):
         self.addCleanup(subprocess.run, ["umount", os.path.realpath(path)], check=True)
 
     def notify(self, webhook: str, **environment: str) -> str:
-        """Runs `stagger notify --test`, asserts that the webhook accepted the message, and returns the output."""
-        env = {"PATH": os.environ["PATH"], "STAGGER_AGENT_DIR": str(self.place), "STAGGER_NOTIFY_WEBHOOK": webhook, **environment}
-        done = subprocess.run([STAGGER, "notify", "--test"], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
-                              env=env, check=False)
+        """Runs `stagger notify --test`, asserts that the webhook accepted the message, and returns
+        the output."""
+        env = {
+            "PATH": os.environ["PATH"],
+            "STAGGER_AGENT_DIR": str(self.place),
+            "STAGGER_NOTIFY_WEBHOOK": webhook,
+            **environment,
+        }
+        done = subprocess.run(
+            [STAGGER, "notify", "--test"],
+            stdin=subprocess.DEVNULL,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            text=True,
+            env=env,
+            check=False,
+        )
         self.assertEqual(done.returncode, 0, done.stdout)
         return done.stdout
 
     def test_name_servers(self) -> None:
-        """As in resolv.conf(5), each name server is waited for, for each name that a search domain produces."""
+        """As in resolv.conf(5), each name server is waited for, for each name that a search domain
+        produces."""
         dead = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
         dead.bind(("127.0.0.2", 53))
         self.addCleanup(dead.close)
@@ -108,8 +134,14 @@ class Reach(unittest.TestCase):
         names.write_text("")
         self.cover("/etc/resolv.conf", names)
         port = self.serve().server_port
-        for text, host in (("nameserver 127.0.0.2\nnameserver 127.0.0.3\noptions timeout:4 attempts:1\n", HOST),
-                           ("nameserver ::1\n", HOST), ("nameserver 127.0.0.3\nsearch example.com example.org\n", HOST.split(".", maxsplit=1)[0])):
+        for text, host in (
+            ("nameserver 127.0.0.2\nnameserver 127.0.0.3\noptions timeout:4 attempts:1\n", HOST),
+            ("nameserver ::1\n", HOST),
+            (
+                "nameserver 127.0.0.3\nsearch example.com example.org\n",
+                HOST.split(".", maxsplit=1)[0],
+            ),
+        ):
             with self.subTest(text):
                 names.write_text(text)
                 self.notify(f"http://{host}:{port}/hook")
@@ -118,8 +150,15 @@ class Reach(unittest.TestCase):
         """The CA bundle is found in each distribution's location."""
         certificate, key = self_signed(self.place)
         port = self.serve((certificate, key)).server_port
-        for number, path in enumerate(("ssl/certs/ca-certificates.crt", "pki/ca-trust/extracted/pem/tls-ca-bundle.pem", "pki/tls/certs/ca-bundle.crt",
-                                       "ssl/ca-bundle.pem", "ssl/cert.pem")):
+        for number, path in enumerate(
+            (
+                "ssl/certs/ca-certificates.crt",
+                "pki/ca-trust/extracted/pem/tls-ca-bundle.pem",
+                "pki/tls/certs/ca-bundle.crt",
+                "ssl/ca-bundle.pem",
+                "ssl/cert.pem",
+            )
+        ):
             with self.subTest(path), contextlib.ExitStack() as stack:
                 etc = self.place / str(number)
                 (etc / path).parent.mkdir(parents=True)
@@ -131,7 +170,8 @@ class Reach(unittest.TestCase):
                 self.notify(f"https://127.0.0.1:{port}/hook")
 
     def test_proxies(self) -> None:
-        """External names go through the environment's proxy; this host and the local network do not."""
+        """External names go through the environment's proxy; this host and the local network do
+        not."""
         proxy, hook = self.serve(), self.serve()
         through = {"http_proxy": f"http://127.0.0.1:{proxy.server_port}"}
         self.notify(f"http://{HOST}/hook", **through)
@@ -146,5 +186,20 @@ pytestmark = pytest.mark.own_process
 
 def setUpModule():
     if not os.environ.get(INSIDE) and shutil.which("ip") and can_unshare("--net", "--mount"):
-        os.execvpe("unshare", ["unshare", "--net", "--mount", "--propagation", "private", "sh", "-c", 'ip link set lo up && exec "$@"', "sh",
-                               sys.executable, *sys.argv], {**os.environ, INSIDE: "1"})
+        os.execvpe(
+            "unshare",
+            [
+                "unshare",
+                "--net",
+                "--mount",
+                "--propagation",
+                "private",
+                "sh",
+                "-c",
+                'ip link set lo up && exec "$@"',
+                "sh",
+                sys.executable,
+                *sys.argv,
+            ],
+            {**os.environ, INSIDE: "1"},
+        )

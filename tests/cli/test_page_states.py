@@ -1,4 +1,6 @@
-"""Shows the live page given states in a browser, at the widths of a phone and of a laptop. Without a Chromium this is skipped."""
+"""Shows the live page given states in a browser, at the widths of a phone and of a laptop. Without
+a Chromium this is skipped."""
+
 from __future__ import annotations
 
 import threading
@@ -13,22 +15,48 @@ from tests.support.mock_agents import answer, concern
 from tests.support.net import skip
 
 WIDTHS = (390, 1280)
-TRIAL = {"version": "<b>v2", "previous": "v1", "can_return": True, "needs": "its node has to sign for 4m more", "missed": 1, "budget": 58}
-CUT_CELLS = "[...document.querySelectorAll('#fleet td, #fleet td *')].filter(part => part.clientWidth && part.scrollWidth > part.clientWidth + 1).length"
+TRIAL = {
+    "version": "<b>v2",
+    "previous": "v1",
+    "can_return": True,
+    "needs": "its node has to sign for 4m more",
+    "missed": 1,
+    "budget": 58,
+}
+CUT_CELLS = (
+    "[...document.querySelectorAll('#fleet td, #fleet td *')].filter(part => part.clientWidth && "
+    "part.scrollWidth > part.clientWidth + 1).length"
+)
 
 
 def make_state(**mine: Any) -> dict[str, Any]:
     """Returns the state of anna's page, on a chain where bert is paused."""
     now = int(time.time() * 1000)
-    return {"chain": "test-1", "head": {"height": 9, "time": now, "live": 1, "members": 1}, "headline": "in the set and signing",
-            "names": {"0": ["anna", "AA"], "1": ["bert", "BB"]}, "states": "LP", "out": {"1": {"since": now}},
-            "mine": {"name": "anna", "number": 0, "sentence": "in the set and signing", "signs": "111", "node": {"version": "v1", "answers": True}, **mine}}
+    return {
+        "chain": "test-1",
+        "head": {"height": 9, "time": now, "live": 1, "members": 1},
+        "headline": "in the set and signing",
+        "names": {"0": ["anna", "AA"], "1": ["bert", "BB"]},
+        "states": "LP",
+        "out": {"1": {"since": now}},
+        "mine": {
+            "name": "anna",
+            "number": 0,
+            "sentence": "in the set and signing",
+            "signs": "111",
+            "node": {"version": "v1", "answers": True},
+            **mine,
+        },
+    }
 
 
 class Page(unittest.TestCase):
     def show(self, state: dict[str, Any]) -> str:
         """Opens the page with this state, and returns its text."""
-        recording = {"html": (SOURCE / "node/web/page.html").read_text(), "state": {**state, "now": int(time.time() * 1000)}}
+        recording = {
+            "html": (SOURCE / "node/web/page.html").read_text(),
+            "state": {**state, "now": int(time.time() * 1000)},
+        }
         server = self.enterContext(create_server(recording))
         threading.Thread(target=server.serve_forever, daemon=True).start()
         self.addCleanup(server.shutdown)
@@ -38,17 +66,27 @@ class Page(unittest.TestCase):
         self.browser.until("document.title.endsWith(' stagger')")
         for width in WIDTHS:
             self.browser.shape(width)
-            self.assertLessEqual(self.browser.evaluate("document.documentElement.scrollWidth"), width)
+            self.assertLessEqual(
+                self.browser.evaluate("document.documentElement.scrollWidth"), width
+            )
             self.assertEqual(self.browser.evaluate(CUT_CELLS), 0)
         self.assertEqual(self.browser.complaints, [])
         return str(self.browser.evaluate("document.body.innerText"))
 
     def read_colour(self, selector: str) -> str:
-        return str(self.browser.evaluate(f"getComputedStyle(document.querySelector('{selector}')).backgroundColor"))
+        return str(
+            self.browser.evaluate(
+                f"getComputedStyle(document.querySelector('{selector}')).backgroundColor"
+            )
+        )
 
     def test_a_trial_a_pause_and_its_time(self) -> None:
         text = self.show(make_state(trial=TRIAL))
-        self.assertIn("<b>v2 is on trial: its node has to sign for 4m more. It has missed 1 of its budget of 58 blocks.", text)
+        self.assertIn(
+            "<b>v2 is on trial: its node has to sign for 4m more. "
+            "It has missed 1 of its budget of 58 blocks.",
+            text,
+        )
         self.assertIn("If it fails, the previous version returns: v1.", text)
         self.assertRegex(text, r"bert\s+paused\s+\d\d:\d\d.* UTC")
         self.assertNotEqual(self.read_colour("#all .away"), self.read_colour("#strip i"))
@@ -60,8 +98,10 @@ class Page(unittest.TestCase):
 
     def test_gaps_have_a_legend_and_names_stay_whole(self) -> None:
         name = "sentry-helsinki-02"
-        text = self.show(make_state(signs="11..11") | {
-            "headline": f"it waits for {name}", "group": [{"name": name, "state": "trial"}]})
+        text = self.show(
+            make_state(signs="11..11")
+            | {"headline": f"it waits for {name}", "group": [{"name": name, "state": "trial"}]}
+        )
         self.assertIn("It was in the set for 4 of the last 6 blocks, and signed all of those", text)
         self.assertRegex(text, r"signed\s+not in the set")
         self.browser.shape(WIDTHS[0])
@@ -72,17 +112,36 @@ class Page(unittest.TestCase):
     def test_an_upgrade_says_each_thing_once_and_calls_old_blocks_old(self) -> None:
         news = "the chain has made its first blocks"
         upgrade = {"name": "v2", "stands": True, "text": f"upgrade v2, attempt 1: {news}"}
-        text = self.show(make_state() | {"self": 0, "upgrade": upgrade, "headline": "v2 is undone",
-                                         "concerns": [concern("warning", f"v2 is undone: {news}")]})
+        text = self.show(
+            make_state()
+            | {
+                "self": 0,
+                "upgrade": upgrade,
+                "headline": "v2 is undone",
+                "concerns": [concern("warning", f"v2 is undone: {news}")],
+            }
+        )
         self.assertEqual(text.lower().count(news), 1)
         self.assertIn("last old block 9", text)
         self.assertNotIn("signed", text)
 
     def test_the_fleet_cuts_nothing_and_has_no_empty_column(self) -> None:
-        url, reason = "http://validator-7.frankfurt.example.org:26680", "its agent does not answer: " + "a long reason " * 12 + "ends here"
-        down = answer("anna", concern("critical", "its node is down")) | {"chain_id": "a-rather-long-chain-id-7", "on_trial": True}
-        text = self.show({"agents": [{"url": url, "answers": False, "level": "critical", "headline": reason},
-                                     {**down, "url": "http://anna", "answers": True, "level": "critical"}]})
+        url, reason = (
+            "http://validator-7.frankfurt.example.org:26680",
+            "its agent does not answer: " + "a long reason " * 12 + "ends here",
+        )
+        down = answer("anna", concern("critical", "its node is down")) | {
+            "chain_id": "a-rather-long-chain-id-7",
+            "on_trial": True,
+        }
+        text = self.show(
+            {
+                "agents": [
+                    {"url": url, "answers": False, "level": "critical", "headline": reason},
+                    {**down, "url": "http://anna", "answers": True, "level": "critical"},
+                ]
+            }
+        )
         for part in (url, "ends here", "a-rather-long-chain-id-7", "v1.5.2 on trial"):
             self.assertIn(part, text)
         self.assertNotIn("next upgrade", text)

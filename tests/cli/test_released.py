@@ -1,9 +1,13 @@
-"""Tests compatibility with releases: their commands, options and settings still exist, and their stored data still opens.
+"""Tests compatibility with releases: their commands, options and settings still exist, and their
+stored data still opens.
 
-The classes GoingOn (a network and its agents) and Consumer (a program that takes coord/ by FetchContent) are slow.
+The classes GoingOn (a network and its agents) and Consumer (a program that takes coord/ by
+FetchContent) are slow.
 
-Each folder of $STAGGER_SHARED/released is named after the commit that it comes from. Skipped where there is none.
+Each folder of $STAGGER_SHARED/released is named after the commit that it comes from. Skipped where
+there is none.
 """
+
 import collections
 import json
 import os
@@ -17,30 +21,47 @@ from pathlib import Path
 SOURCE = Path(__file__).resolve().parents[2]
 from tests.support.net import GONE, STAGGER, ask, poll, skip
 
-RELEASES = sorted((Path(os.environ.get("STAGGER_SHARED") or SOURCE.parent / "shared") / "released").glob("*/offers.txt"))
+RELEASES = sorted(
+    (Path(os.environ.get("STAGGER_SHARED") or SOURCE.parent / "shared") / "released").glob(
+        "*/offers.txt"
+    )
+)
 MADE_IN = "/srv/demo"  # the folder in which the stored demo was created
 FIRST_PORT, COSMOS_PORT = 26600, 26700
 
 
 def run_command(*words, **more):
-    return subprocess.run([str(word) for word in words], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
-                          check=False, **more)
+    return subprocess.run(
+        [str(word) for word in words],
+        stdout=subprocess.PIPE,
+        stderr=subprocess.STDOUT,
+        text=True,
+        check=False,
+        **more,
+    )
 
 
 def unpack_demo(release, folder):
-    """Unpacks a release's stored demo into `folder`, rewrites its paths for that place, and returns its path."""
+    """Unpacks a release's stored demo into `folder`, rewrites its paths for that place, and returns
+    its path."""
     with tarfile.open(release.parent / "stored.tar.gz") as stored:
         stored.extractall(folder)
     demo = Path(folder) / "demo"
-    for path in [*demo.glob("agent/*/agent.conf"), *demo.glob("cosmos/agent.conf"), *demo.glob("node/*/cosmovisor/*/bin/node"),
-                 *demo.glob("node/*/cosmovisor/upgrades/*/bin/node")]:
+    for path in [
+        *demo.glob("agent/*/agent.conf"),
+        *demo.glob("cosmos/agent.conf"),
+        *demo.glob("node/*/cosmovisor/*/bin/node"),
+        *demo.glob("node/*/cosmovisor/upgrades/*/bin/node"),
+    ]:
         path.write_text(path.read_text().replace(MADE_IN, str(demo)))
     return demo
 
 
 def read_expected_values(release):
     """Returns the values recorded with a release's stored data: account, height, upgrades."""
-    return dict(line.split("=", 1) for line in (release.parent / "expected").read_text().splitlines())
+    return dict(
+        line.split("=", 1) for line in (release.parent / "expected").read_text().splitlines()
+    )
 
 
 class Case(unittest.TestCase):
@@ -64,8 +85,12 @@ class Offers(Case):
             for command, wanted in options.items():
                 said = run_command(STAGGER, *command, "--help", "--all")
                 self.assertEqual(said.returncode, 0, f"{command}: {said.stdout}")
-                self.assertEqual(wanted - set(re.findall(r"--[a-z][a-z-]*", said.stdout)), set(), command)
-            known = re.findall(r"\[([a-z_.]+)\]", run_command(STAGGER, "run", "--help", "--all").stdout)
+                self.assertEqual(
+                    wanted - set(re.findall(r"--[a-z][a-z-]*", said.stdout)), set(), command
+                )
+            known = re.findall(
+                r"\[([a-z_.]+)\]", run_command(STAGGER, "run", "--help", "--all").stdout
+            )
             self.assertEqual(settings - set(known), set())
 
 
@@ -78,9 +103,33 @@ class Stored(Case):
             secret = demo / "secret"
             secret.write_text("correct horse\n")
             secret.chmod(0o600)
-            signed = run_command(STAGGER, "tx", "pause", "--offline", "--chain", "kira", "--chain-id", "x-1", "--account-number", 1,
-                                 "--sequence", 1, "--fee", "100ukex", "--gas", 200000, "--timeout-height", 9, "--json", "--key",
-                                 "operator", "--keys-dir", demo / "keys", "--passphrase-file", secret)
+            signed = run_command(
+                STAGGER,
+                "tx",
+                "pause",
+                "--offline",
+                "--chain",
+                "kira",
+                "--chain-id",
+                "x-1",
+                "--account-number",
+                1,
+                "--sequence",
+                1,
+                "--fee",
+                "100ukex",
+                "--gas",
+                200000,
+                "--timeout-height",
+                9,
+                "--json",
+                "--key",
+                "operator",
+                "--keys-dir",
+                demo / "keys",
+                "--passphrase-file",
+                secret,
+            )
             self.assertEqual(signed.returncode, 0, signed.stdout)
             agents = [*demo.glob("agent/*/journal"), *demo.glob("cosmos/agent/journal")]
             self.assertTrue(agents)
@@ -92,10 +141,22 @@ class Stored(Case):
     def test_history(self):
         for release in RELEASES:
             demo = unpack_demo(release, self.folder / release.parent.name)
-            said = subprocess.run([STAGGER, "upgrade", "history", "--json", "--config", demo / "agent/0/agent.conf"], check=False,
-                                  capture_output=True, text=True)
-            upgrades = [":".join([one["name"], *([one["before"]["name"]] if one.get("before") else []), one["verdict"]])
-                        for one in json.loads(said.stdout or '{"upgrades": []}')["upgrades"]]
+            said = subprocess.run(
+                [STAGGER, "upgrade", "history", "--json", "--config", demo / "agent/0/agent.conf"],
+                check=False,
+                capture_output=True,
+                text=True,
+            )
+            upgrades = [
+                ":".join(
+                    [
+                        one["name"],
+                        *([one["before"]["name"]] if one.get("before") else []),
+                        one["verdict"],
+                    ]
+                )
+                for one in json.loads(said.stdout or '{"upgrades": []}')["upgrades"]
+            ]
             self.assertEqual(" ".join(upgrades), read_expected_values(release)["upgrades"], said)
 
 
@@ -105,23 +166,58 @@ class GoingOn(Case):
     def test_devnet_and_agents(self):
         for release in RELEASES:
             demo = unpack_demo(release, self.folder / release.parent.name)
-            self.goes_on(demo / "net", FIRST_PORT, int(read_expected_values(release)["height"]),
-                         {conf: conf.parent for conf in sorted(demo.glob("agent/*/agent.conf"))})
+            self.goes_on(
+                demo / "net",
+                FIRST_PORT,
+                int(read_expected_values(release)["height"]),
+                {conf: conf.parent for conf in sorted(demo.glob("agent/*/agent.conf"))},
+            )
             if (demo / "cosmos").exists():
-                kept = json.loads((demo / "cosmos/net/node/0/data/priv_validator_state.json").read_text())
-                self.goes_on(demo / "cosmos/net", COSMOS_PORT, int(kept["height"]), {demo / "cosmos/agent.conf": demo / "cosmos/agent"})
+                kept = json.loads(
+                    (demo / "cosmos/net/node/0/data/priv_validator_state.json").read_text()
+                )
+                self.goes_on(
+                    demo / "cosmos/net",
+                    COSMOS_PORT,
+                    int(kept["height"]),
+                    {demo / "cosmos/agent.conf": demo / "cosmos/agent"},
+                )
 
     def goes_on(self, net, port, height, agents):
-        """Starts a stored devnet and its agents, and checks that it passes `height`. `agents` maps configurations to folders."""
-        processes = [subprocess.Popen([STAGGER, "devnet", "--dir", str(net)], stdout=subprocess.DEVNULL)]
+        """Starts a stored devnet and its agents, and checks that it passes `height`. `agents` maps
+        configurations to folders."""
+        processes = [
+            subprocess.Popen([STAGGER, "devnet", "--dir", str(net)], stdout=subprocess.DEVNULL)
+        ]
         try:
-            processes += [subprocess.Popen([STAGGER, "run", "--config", str(conf)], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-                          for conf in agents]
-            poll(lambda: int(ask(f"http://127.0.0.1:{port}", "status")["sync_info"]["latest_block_height"]) > height,
-                 "the network goes on", 120)
+            processes += [
+                subprocess.Popen(
+                    [STAGGER, "run", "--config", str(conf)],
+                    stdout=subprocess.DEVNULL,
+                    stderr=subprocess.DEVNULL,
+                )
+                for conf in agents
+            ]
+            poll(
+                lambda: (
+                    int(
+                        ask(f"http://127.0.0.1:{port}", "status")["sync_info"][
+                            "latest_block_height"
+                        ]
+                    )
+                    > height
+                ),
+                "the network goes on",
+                120,
+            )
             for conf, folder in agents.items():
                 identity = json.loads((folder / "agent.json").read_text())
-                said = poll(lambda conf=conf: self.status(conf), f"the agent of {conf} works again", 120, 0.5)
+                said = poll(
+                    lambda conf=conf: self.status(conf),
+                    f"the agent of {conf} works again",
+                    120,
+                    0.5,
+                )
                 self.assertIn(said["chain_id"], identity.values())
         finally:
             for process in reversed(processes):
@@ -143,11 +239,24 @@ class Consumer(Case):
         commit = run_command("git", "-C", SOURCE, "rev-parse", "HEAD").stdout.strip()
         for release in RELEASES:
             build = self.folder / release.parent.name
-            for words in (["cmake", "-S", release.parent / "consumer", "-B", build, f"-DSTAGGER_URL=file://{SOURCE}",
-                           f"-DSTAGGER_COMMIT={commit}"], ["cmake", "--build", build, "--target", "consumer"]):
+            for words in (
+                [
+                    "cmake",
+                    "-S",
+                    release.parent / "consumer",
+                    "-B",
+                    build,
+                    f"-DSTAGGER_URL=file://{SOURCE}",
+                    f"-DSTAGGER_COMMIT={commit}",
+                ],
+                ["cmake", "--build", build, "--target", "consumer"],
+            ):
                 done = run_command(*words)
                 self.assertEqual(done.returncode, 0, done.stdout[-1500:])
-            self.assertEqual(run_command(build / "consumer").stdout, (release.parent / "consumer" / "expected.txt").read_text())
+            self.assertEqual(
+                run_command(build / "consumer").stdout,
+                (release.parent / "consumer" / "expected.txt").read_text(),
+            )
 
 
 def setUpModule():

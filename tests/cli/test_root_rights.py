@@ -1,8 +1,10 @@
-"""Checks the invariant `no-more-rights` for commands that root types, and that root's usual work still succeeds.
+"""Checks the invariant `no-more-rights` for commands that root types, and that root's usual work
+still succeeds.
 
-Everything happens in the test's folder: the node's home belongs to a user that the system does not list, and "root's files" are a folder next to it.
-The test needs root, and exits with 77 otherwise.
+Everything happens in the test's folder: the node's home belongs to a user that the system does not
+list, and "root's files" are a folder next to it. The test needs root, and exits with 77 otherwise.
 """
+
 import ctypes
 import hashlib
 import json
@@ -23,19 +25,55 @@ SECRET = "only root may know this"
 SECONDS_MAX = 120
 IN_ACCESS, IN_MODIFY, IN_ATTRIB, IN_OPEN, IN_MOVE, IN_CREATE, IN_DELETE = 1, 2, 4, 32, 192, 256, 512
 STATE = '{"height": "7", "round": 0, "step": 3}'
-GENESIS = json.dumps({"chain_id": "test-1", "initial_height": "1", "genesis_time": "2026-01-01T00:00:00Z", "app_state": {"bank": {}}})
+GENESIS = json.dumps(
+    {
+        "chain_id": "test-1",
+        "initial_height": "1",
+        "genesis_time": "2026-01-01T00:00:00Z",
+        "app_state": {"bank": {}},
+    }
+)
 libc = ctypes.CDLL(None, use_errno=True)
 
 # What the user replaces with links to root's files, one group at a time.
 LINKED = {
     "nothing": [],
-    "files": ["config/config.toml", "config/app.toml", "config/genesis.json", "config/priv_validator_key.json", "data/priv_validator_state.json",
-              "data/upgrade-info.json", "data/application.db/000001.ldb", "stagger.pid", "stagger.lock", ".stagger-reserve",
-              "cosmovisor/upgrades/v2/upgrade-info.json", "cosmovisor/upgrades/v2/bin/noded", "agent/agent.json", "agent/gossip.key", "agent/journal",
-              "agent/journal.lock", "agent/upgrades.json", "agent/node.log", "agent/notify.log", "agent/commands.log", "agent/control",
-              "keys/one.json", "out.json", "data-backup-2026-01-01T000000Z/application.db/000001.ldb"],
-    "inner folders": ["wasm", "data/application.db", "data/snapshots", "cosmovisor/upgrades", "data-backup-2026-01-01T000000Z", "data-rehearsal",
-                      "data-upgrade", "keys"],
+    "files": [
+        "config/config.toml",
+        "config/app.toml",
+        "config/genesis.json",
+        "config/priv_validator_key.json",
+        "data/priv_validator_state.json",
+        "data/upgrade-info.json",
+        "data/application.db/000001.ldb",
+        "stagger.pid",
+        "stagger.lock",
+        ".stagger-reserve",
+        "cosmovisor/upgrades/v2/upgrade-info.json",
+        "cosmovisor/upgrades/v2/bin/noded",
+        "agent/agent.json",
+        "agent/gossip.key",
+        "agent/journal",
+        "agent/journal.lock",
+        "agent/upgrades.json",
+        "agent/node.log",
+        "agent/notify.log",
+        "agent/commands.log",
+        "agent/control",
+        "keys/one.json",
+        "out.json",
+        "data-backup-2026-01-01T000000Z/application.db/000001.ldb",
+    ],
+    "inner folders": [
+        "wasm",
+        "data/application.db",
+        "data/snapshots",
+        "cosmovisor/upgrades",
+        "data-backup-2026-01-01T000000Z",
+        "data-rehearsal",
+        "data-upgrade",
+        "keys",
+    ],
     "outer folders": ["config", "data", "agent"],
     "the tree": ["cosmovisor"],
     "the home": [""],
@@ -43,9 +81,20 @@ LINKED = {
 BACKUP = "data-backup-2026-01-01T000000Z"
 PROGRAM = ["--program", "{home}/cosmovisor/genesis/bin/noded"]
 PASSPHRASE = ["--passphrase-file", "{folder}/passphrase"]
-# The words after each command. Those that are not listed get the configuration alone, so a new command is tested without a row.
+# The words after each command. Those that are not listed get the configuration alone, so a new
+# command is tested without a row.
 ARGUMENTS = {
-    "setup": ["--yes", "--root", "{folder}/image", "--config", "/etc/stagger/agent.conf", "--chain", "cosmos", "--process-home", "{home}"],
+    "setup": [
+        "--yes",
+        "--root",
+        "{folder}/image",
+        "--config",
+        "/etc/stagger/agent.conf",
+        "--chain",
+        "cosmos",
+        "--process-home",
+        "{home}",
+    ],
     "reboot": ["--to", "v2"],
     "host reboot": ["--reboot-command", "true"],
     "host pause": ["--reason", "a test"],
@@ -58,10 +107,24 @@ ARGUMENTS = {
     "backup restore": [BACKUP, "--settings", "--force"],
     "upgrade prepare": ["--name", "v3", "--file", "{folder}/noded"],
     "upgrade rehearse": ["--name", "v2"],
-    "upgrade step": ["make", "--plan=ab", "--chain=test-2", "--kind=1", "--last=7", "--program={home}/cosmovisor/genesis/bin/noded",
-                     "--next={home}/cosmovisor/upgrades/v2/bin/noded"],
+    "upgrade step": [
+        "make",
+        "--plan=ab",
+        "--chain=test-2",
+        "--kind=1",
+        "--last=7",
+        "--program={home}/cosmovisor/genesis/bin/noded",
+        "--next={home}/cosmovisor/upgrades/v2/bin/noded",
+    ],
     "genesis update": ["{folder}/export.json", *PROGRAM, "--out", "{home}/out.json"],
-    "genesis rollback": ["--announce", "{home}/config/genesis.json", "--upgrade-time", "1800000000", "--out", "{home}/out.json"],
+    "genesis rollback": [
+        "--announce",
+        "{home}/config/genesis.json",
+        "--upgrade-time",
+        "1800000000",
+        "--out",
+        "{home}/out.json",
+    ],
     "genesis check": ["{folder}/export.json", *PROGRAM],
     "genesis rehearse": ["{folder}/export.json", *PROGRAM],
     "genesis digest": ["{home}/config/genesis.json"],
@@ -72,16 +135,29 @@ ARGUMENTS = {
     "devnet": ["status", "--dir", "{folder}/no-devnet"],
     "demo": ["--help"],
 }
-ARGUMENTS["update-genesis"], ARGUMENTS["rollback-genesis"] = ARGUMENTS["genesis update"], ARGUMENTS["genesis rollback"]
+ARGUMENTS["update-genesis"], ARGUMENTS["rollback-genesis"] = (
+    ARGUMENTS["genesis update"],
+    ARGUMENTS["genesis rollback"],
+)
 STAYING = ("run", "upgrade run", "watch")  # until they are told to end
 FAMILIES = ("chain", "host", "signing-state", "keys", "backup", "upgrade", "genesis", "tx")
 
 
 def list_commands():
     def list_words(*words):
-        text = subprocess.run([os.environ["STAGGER"], *words, "--help", *([] if words else ["--all"])], capture_output=True, text=True, check=True).stdout
+        text = subprocess.run(
+            [os.environ["STAGGER"], *words, "--help", *([] if words else ["--all"])],
+            capture_output=True,
+            text=True,
+            check=True,
+        ).stdout
         return re.findall(r"(?m)^  ([a-z-]+) ", text)
-    commands = [f"{name} {word}".strip() for name in list_words() for word in (list_words(name) if name in FAMILIES else [""])]
+
+    commands = [
+        f"{name} {word}".strip()
+        for name in list_words()
+        for word in (list_words(name) if name in FAMILIES else [""])
+    ]
     return [*commands, "upgrade step"]
 
 
@@ -99,8 +175,14 @@ def give(path, user=USER):
 
 def describe(folder):
     """Returns owner, mode and contents of everything in a folder."""
-    return {str(path): (path.lstat().st_uid, path.lstat().st_mode, path.read_bytes() if path.is_file() else b"")
-            for path in [folder, *folder.rglob("*")]}
+    return {
+        str(path): (
+            path.lstat().st_uid,
+            path.lstat().st_mode,
+            path.read_bytes() if path.is_file() else b"",
+        )
+        for path in [folder, *folder.rglob("*")]
+    }
 
 
 def find_free_port():
@@ -116,7 +198,11 @@ class Watcher:
         self.fd = libc.inotify_init1(os.O_NONBLOCK)
         assert self.fd >= 0, os.strerror(ctypes.get_errno())
         for path in [folder, *(one for one in folder.rglob("*") if one.is_dir())]:
-            libc.inotify_add_watch(self.fd, bytes(path), IN_ACCESS | IN_MODIFY | IN_ATTRIB | IN_OPEN | IN_MOVE | IN_CREATE | IN_DELETE)
+            libc.inotify_add_watch(
+                self.fd,
+                bytes(path),
+                IN_ACCESS | IN_MODIFY | IN_ATTRIB | IN_OPEN | IN_MOVE | IN_CREATE | IN_DELETE,
+            )
         self.take_events()
 
     def take_events(self):
@@ -127,8 +213,8 @@ class Watcher:
         events = []
         while data:
             _, mask, _, size = struct.unpack_from("iIII", data)
-            events.append((data[16:16 + size].rstrip(b"\0").decode(), hex(mask)))
-            data = data[16 + size:]
+            events.append((data[16 : 16 + size].rstrip(b"\0").decode(), hex(mask)))
+            data = data[16 + size :]
         return events
 
 
@@ -137,10 +223,17 @@ class Case(unittest.TestCase):
         self.folder = Path(tempfile.mkdtemp(prefix="stagger-rights-"))
         self.addCleanup(shutil.rmtree, self.folder)
         self.folder.chmod(0o755)
-        self.home, self.private, self.port = self.folder / "user/home", self.folder / "private", find_free_port()
+        self.home, self.private, self.port = (
+            self.folder / "user/home",
+            self.folder / "private",
+            find_free_port(),
+        )
         self.private.mkdir(mode=0o700)
         self.ran = write(self.folder / "ran", "", 0o666)
-        self.program = f'#!/bin/sh\necho "$(id -u) $(id -G) $1" >>{self.ran}\n[ "$1" != version ] || echo 1.0\n'
+        self.program = (
+            f'#!/bin/sh\necho "$(id -u) $(id -G) $1" >>{self.ran}\n'
+            '[ "$1" != version ] || echo 1.0\n'
+        )
         write(self.folder / "noded", self.program, 0o755)
         write(self.folder / "export.json", GENESIS, 0o600)
         write(self.folder / "passphrase", "a long passphrase for the test\n", 0o600)
@@ -149,9 +242,14 @@ class Case(unittest.TestCase):
         self.write_config()
 
     def write_config(self, agent=None, more=""):
-        write(self.config, f"[chain]\nkind = cosmos\nnode = http://127.0.0.1:{find_free_port()}\ntimeout = 200ms\n"
-                           f"[account]\nkeys_dir = {self.home}/keys\n[agent]\ndir = {agent or self.home / 'agent'}\n[gossip]\noff = yes\n"
-                           f"[runtime]\ndriver = process\n[process]\nhome = {self.home}\nname = noded\n{more}")
+        write(
+            self.config,
+            f"[chain]\nkind = cosmos\nnode = http://127.0.0.1:{find_free_port()}\n"
+            "timeout = 200ms\n"
+            f"[account]\nkeys_dir = {self.home}/keys\n[agent]\n"
+            f"dir = {agent or self.home / 'agent'}\n[gossip]\noff = yes\n"
+            f"[runtime]\ndriver = process\n[process]\nhome = {self.home}\nname = noded\n{more}",
+        )
 
     def make_home(self, home):
         for version in ("genesis", "upgrades/v2"):
@@ -173,11 +271,25 @@ class Case(unittest.TestCase):
         give(self.home.parent)
 
     def start(self, words, launcher=()):
-        words = [str(word).format(home=self.home, folder=self.folder, port=self.port) for word in words]
-        environment = {"PATH": os.environ["PATH"], "HOME": str(self.private), "STAGGER_CONFIG": str(self.config),
-                       **{name: value for name, value in os.environ.items() if name.endswith("SAN_OPTIONS")}}
-        return subprocess.Popen([*launcher, os.environ["STAGGER"], *words], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                                stderr=subprocess.STDOUT, env=environment, cwd=self.folder, text=True, errors="replace")
+        words = [
+            str(word).format(home=self.home, folder=self.folder, port=self.port) for word in words
+        ]
+        environment = {
+            "PATH": os.environ["PATH"],
+            "HOME": str(self.private),
+            "STAGGER_CONFIG": str(self.config),
+            **{name: value for name, value in os.environ.items() if name.endswith("SAN_OPTIONS")},
+        }
+        return subprocess.Popen(
+            [*launcher, os.environ["STAGGER"], *words],
+            stdin=subprocess.DEVNULL,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            env=environment,
+            cwd=self.folder,
+            text=True,
+            errors="replace",
+        )
 
     def run_stagger(self, *words, launcher=()):
         process = self.start(words, launcher)
@@ -209,10 +321,14 @@ class Case(unittest.TestCase):
 
 class HostileHome(Case):
     def lay_out(self, links):
-        """Root has a copy of a home whose files hold a secret, and the user's links lead into that."""
+        """Root has a copy of a home whose files hold a secret, and the user's links lead into
+        that."""
         shutil.rmtree(self.home.parent, ignore_errors=True)
         shutil.rmtree(self.folder / "image", ignore_errors=True)
-        write(self.folder / "image/etc/passwd", f"root:x:0:0::/root:/bin/sh\nnode:x:{USER}:{USER}::{self.home}:/bin/sh\n")
+        write(
+            self.folder / "image/etc/passwd",
+            f"root:x:0:0::/root:/bin/sh\nnode:x:{USER}:{USER}::{self.home}:/bin/sh\n",
+        )
         self.make_home(self.home)
         for name in links:
             path = self.home / name
@@ -228,7 +344,11 @@ class HostileHome(Case):
         for name in LINKED["inner folders"]:
             write(copy / name / "secret", SECRET)
         for name in LINKED["files"]:
-            write(copy / name, (copy / name).read_text() + f"\n# {SECRET}\n" if (copy / name).exists() else SECRET, 0o755)
+            write(
+                copy / name,
+                (copy / name).read_text() + f"\n# {SECRET}\n" if (copy / name).exists() else SECRET,
+                0o755,
+            )
 
     def type_command(self, command):
         words = [*command.split(), *ARGUMENTS.get(command, [])]
@@ -239,11 +359,21 @@ class HostileHome(Case):
         return self.run_stagger(*words)
 
     def find_leaks(self):
-        files = [path for path in self.home.parent.rglob("*") if not path.is_symlink()] if not self.home.is_symlink() else []
-        return [str(path) for path in files if path.lstat().st_uid == 0 or (path.is_file() and SECRET.encode() in path.read_bytes())]
+        files = (
+            [path for path in self.home.parent.rglob("*") if not path.is_symlink()]
+            if not self.home.is_symlink()
+            else []
+        )
+        return [
+            str(path)
+            for path in files
+            if path.lstat().st_uid == 0 or (path.is_file() and SECRET.encode() in path.read_bytes())
+        ]
 
     def test_every_command_keeps_to_the_users_rights(self):
-        self.write_config(more=f"[notify]\ncommand = {self.home}/hook\n[hooks]\npre_start = {self.home}/hook\n")
+        self.write_config(
+            more=f"[notify]\ncommand = {self.home}/hook\n[hooks]\npre_start = {self.home}/hook\n"
+        )
         self.make_roots_copy()
         before, commands, has_run = describe(self.private), list_commands(), set()
         self.assertEqual(set(ARGUMENTS) - set(commands), set())
@@ -255,20 +385,34 @@ class HostileHome(Case):
                     self.lay_out(links)
                     self.ran.write_text("")
                     status, output = self.type_command(command)
-                    self.assertGreaterEqual(status, 0 if command not in STAYING else -signal.SIGTERM, output)
-                    self.assertNotRegex(output, "unknown option|no option|unexpected argument|too many arguments")
+                    self.assertGreaterEqual(
+                        status, 0 if command not in STAYING else -signal.SIGTERM, output
+                    )
+                    self.assertNotRegex(
+                        output, "unknown option|no option|unexpected argument|too many arguments"
+                    )
                     self.assertEqual(watcher.take_events(), [], output)
                     self.assertLessEqual(self.list_runs(), {f"{USER} {USER}"}, output)
                     self.assertNotIn(SECRET, output)
                     self.assertEqual(self.find_leaks(), [], output)
                     has_run |= {command} if self.list_runs() else set()
         self.assertEqual(describe(self.private), before)
-        self.assertLessEqual({"notify", "upgrade prepare", "upgrade rehearse", "genesis update", "genesis check"}, has_run)
+        self.assertLessEqual(
+            {"notify", "upgrade prepare", "upgrade rehearse", "genesis update", "genesis check"},
+            has_run,
+        )
 
     def test_a_command_refuses_if_it_cannot_become_the_user(self):
         self.make_users_home()
-        for words in (["backup", "make"], ["upgrade", "prepare", *ARGUMENTS["upgrade prepare"]], ["upgrade", "rehearse", "--name", "v2"], ["run"]):
-            status, output = self.run_stagger(*words, launcher=["setpriv", "--bounding-set=-setuid,-setgid"])
+        for words in (
+            ["backup", "make"],
+            ["upgrade", "prepare", *ARGUMENTS["upgrade prepare"]],
+            ["upgrade", "rehearse", "--name", "v2"],
+            ["run"],
+        ):
+            status, output = self.run_stagger(
+                *words, launcher=["setpriv", "--bounding-set=-setuid,-setgid"]
+            )
             self.assertEqual(status, 1, output)
             self.assertIn(f"cannot change from root to the user {USER}", output)
         self.assertEqual(self.list_runs(), set())
@@ -328,7 +472,10 @@ class RootsUsualWork(Case):
     def check_backup_and_restore(self, backups):
         table = self.home / "data/application.db/000001.ldb"
         owner = table.stat().st_uid
-        name = Path(re.search(r"(\S+) has been made", self.expect_success("backup", "make"))[1]).name  # progress can come first
+        # progress can come first
+        name = Path(
+            re.search(r"(\S+) has been made", self.expect_success("backup", "make"))[1]
+        ).name
         self.assertTrue((backups / name).is_dir())
         table.unlink()
         self.expect_success("backup", "restore", name)
@@ -347,7 +494,9 @@ class RootsUsualWork(Case):
         self.make_users_home()
         binary = write(self.home / "cosmovisor/upgrades/v3/bin/noded", self.program, 0o700)
         self.expect_success("upgrade", "prepare", "--name", "v3")
-        self.assertEqual({path.stat().st_uid for path in (binary, binary.parent, binary.parent.parent)}, {USER})
+        self.assertEqual(
+            {path.stat().st_uid for path in (binary, binary.parent, binary.parent.parent)}, {USER}
+        )
 
     def test_backups_go_to_a_folder_of_roots(self):
         self.make_users_home()
@@ -377,21 +526,43 @@ class RootsUsualWork(Case):
         self.make_home(self.home)
         write(self.private / "wasm/secret", SECRET)
         write(self.private / "secret.toml", SECRET, 0o600)
-        for name, target in (("wasm", "wasm"), ("config/more.toml", "secret.toml"), ("data/other.db", "wasm")):
+        for name, target in (
+            ("wasm", "wasm"),
+            ("config/more.toml", "secret.toml"),
+            ("data/other.db", "wasm"),
+        ):
             with self.subTest(name):
                 (self.home / name).symlink_to(self.private / target)
                 give(self.home)
                 self.home.parent.chmod(0o700)
                 self.run_stagger("backup", "make", f"data-backup-{Path(name).stem}")
                 (self.home / name).unlink()
-                copies = [path for path in self.home.rglob("*") if path.is_file() and not path.is_symlink()]
-                self.assertEqual([path for path in copies if SECRET.encode() in path.read_bytes()], [])
+                copies = [
+                    path
+                    for path in self.home.rglob("*")
+                    if path.is_file() and not path.is_symlink()
+                ]
+                self.assertEqual(
+                    [path for path in copies if SECRET.encode() in path.read_bytes()], []
+                )
 
     def test_genesis_update_reads_and_writes_roots_files_with_the_users_program(self):
         self.make_users_home()
         program = self.home / "cosmovisor/genesis/bin/noded"
-        program.write_text(f"{self.program}mkdir -p \"$6/config\"; echo '{GENESIS}' >\"$6/config/genesis.json\"\n")
-        self.expect_success("genesis", "update", self.folder / "export.json", "--program", program, "--chain-id", "test-2", "--out", self.private / "out")
+        program.write_text(
+            f'{self.program}mkdir -p "$6/config"; echo \'{GENESIS}\' >"$6/config/genesis.json"\n'
+        )
+        self.expect_success(
+            "genesis",
+            "update",
+            self.folder / "export.json",
+            "--program",
+            program,
+            "--chain-id",
+            "test-2",
+            "--out",
+            self.private / "out",
+        )
         self.assertEqual(json.loads((self.private / "out").read_text())["chain_id"], "test-2")
         self.assertEqual(self.list_runs(), {f"{USER} {USER}"})
 
@@ -399,12 +570,19 @@ class RootsUsualWork(Case):
         self.make_users_home()
         outside = write(self.home.parent / "hook", self.program, 0o755)
         give(outside)
-        for command, user in ((outside, 0), (self.home / "hook", USER), (f"sh {self.home}/hook", USER)):
+        for command, user in (
+            (outside, 0),
+            (self.home / "hook", USER),
+            (f"sh {self.home}/hook", USER),
+        ):
             self.ran.write_text("")
             self.write_config(agent=self.private / "agent", more=f"[notify]\ncommand = {command}\n")
             self.expect_success("notify", "--test")
             self.assertEqual({int(run.split()[0]) for run in self.list_runs()}, {user})
-            self.assertEqual("notify.command runs as root" in self.expect_success("run", "--check-config"), user == 0)
+            self.assertEqual(
+                "notify.command runs as root" in self.expect_success("run", "--check-config"),
+                user == 0,
+            )
 
     def test_an_agent_that_is_root_keeps_its_folder_and_runs_the_node_as_the_user(self):
         self.make_users_home()

@@ -1,7 +1,9 @@
-"""Checks what root believes about the node's user and options, and that the rights step refuses no more than it has to.
+"""Checks what root believes about the node's user and options, and that the rights step refuses no
+more than it has to.
 
 The folders are those of test_root_rights.py. The test needs root, and exits with 77 otherwise.
 """
+
 import fcntl
 import os
 import re
@@ -26,8 +28,21 @@ from tests.cli.test_root_rights import (
 
 OTHER, THIRD = USER + 1, USER + 2
 WITHOUT_SETUID = ["setpriv", "--bounding-set=-setuid,-setgid"]
-QUESTIONS = ["status", "status --check", "explain", "ok-to-stop", "chain status", "chain plan", "upgrade status", "upgrade history", "keys list",
-             "backup list", "run --print-config", "run --check-config", "turns"]
+QUESTIONS = [
+    "status",
+    "status --check",
+    "explain",
+    "ok-to-stop",
+    "chain status",
+    "chain plan",
+    "upgrade status",
+    "upgrade history",
+    "keys list",
+    "backup list",
+    "run --print-config",
+    "run --check-config",
+    "turns",
+]
 setUpModule = test_root_rights.setUpModule
 
 
@@ -44,16 +59,27 @@ class Host(Case):
         self.table = self.home / "data/application.db/000001.ldb"
 
     def start_process(self, user, *words, lock=None):
-        """Starts a shell of this user with the command line `noded WORDS`, which holds the lock of a file and stays."""
+        """Starts a shell of this user with the command line `noded WORDS`, which holds the lock of
+        a file and stays."""
+
         def take_lock():
             file = os.open(lock, os.O_RDONLY)
             os.set_inheritable(file, True)
             fcntl.flock(file, fcntl.LOCK_EX)
 
         write(self.folder / words[0], "echo; read -r line\n")
-        process = subprocess.Popen(["noded", *map(str, words)], executable="/bin/sh", user=user, group=user, extra_groups=[], cwd=self.folder,
-                                   preexec_fn=take_lock if lock else None,  # noqa: PLW1509 - the test has no threads
-                                   close_fds=False, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+        process = subprocess.Popen(
+            ["noded", *map(str, words)],
+            executable="/bin/sh",
+            user=user,
+            group=user,
+            extra_groups=[],
+            cwd=self.folder,
+            preexec_fn=take_lock if lock else None,  # noqa: PLW1509 - the test has no threads
+            close_fds=False,
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+        )
         self.addCleanup(self.end_process, process)
         self.assertEqual(process.stdout.readline(), b"\n")
         return process
@@ -66,13 +92,21 @@ class Host(Case):
         """Runs an agent until it has started the node, and returns as whom it did."""
         self.ran.write_text("")
         output = self.run_until("exited|ended with", "run")[1]
-        users = {int(line.split()[0]) for line in self.ran.read_text().splitlines() if line.endswith(" start")}
+        users = {
+            int(line.split()[0])
+            for line in self.ran.read_text().splitlines()
+            if line.endswith(" start")
+        }
         self.assertEqual(len(users), 1, output)
         return users.pop()
 
     def type_advice(self, output, pattern):
         words = shlex.split(re.search(f"`({pattern}.*)`", output)[1])
-        return self.expect_success(*words[2:]) if words[:2] == ["sudo", "stagger"] else subprocess.run(words, check=True)
+        return (
+            self.expect_success(*words[2:])
+            if words[:2] == ["sudo", "stagger"]
+            else subprocess.run(words, check=True)
+        )
 
 
 class NodeUser(Host):
@@ -91,7 +125,9 @@ class NodeUser(Host):
         self.assertEqual(self.find_node_user(), 0)
 
     def test_a_node_that_was_seen_as_root_stays_so_until_the_setting_ends_that(self):
-        node = self.start_process(0, "start", lock=write(self.home / "data/application.db/LOCK", ""))
+        node = self.start_process(
+            0, "start", lock=write(self.home / "data/application.db/LOCK", "")
+        )
         self.assertIn("the node runs as root", self.expect_success("run", "--check-config"))
         self.run_until(r"\w", "run")
         self.end_process(node)
@@ -135,7 +171,9 @@ class NodeUser(Host):
         agent = self.start(["run"])
         self.addCleanup(self.end_process, agent)
         deadline = time.monotonic() + SECONDS_MAX
-        while "process.user = root" not in (output := " ".join(self.run_stagger("status")[1].split())):
+        while "process.user = root" not in (
+            output := " ".join(self.run_stagger("status")[1].split())
+        ):
             self.assertLess(time.monotonic(), deadline, output)
             time.sleep(0.2)
         self.assertIn("data/application.db/LOG is root's", output)
@@ -144,7 +182,8 @@ class NodeUser(Host):
         self.write_config(more=f"[notify]\ncommand = {self.folder}/noded\n")
         lock = self.home / "agent/journal.lock"
         left = write(self.home / "left", "", 0o600)
-        while left.stat().st_ctime_ns == left.stat().st_mtime_ns:  # the kernel's clock has coarse ticks
+        # the kernel's clock has coarse ticks
+        while left.stat().st_ctime_ns == left.stat().st_mtime_ns:
             left = left.rename(self.home / ("moved" if left.name == "left" else "left"))
         left.rename(lock)
         self.expect_success("notify", "--test")
@@ -169,16 +208,26 @@ class NodeOptions(Host):
         words = "start", "--home", self.home, "--consensus.double_sign_check_height", "5"
         for user in (OTHER, 0, USER):
             self.start_process(user, *words, lock=self.table if user == OTHER else None)
-            self.assertEqual("set it to 0" in self.run_stagger("run", "--check-config")[1], user == USER, user)
+            self.assertEqual(
+                "set it to 0" in self.run_stagger("run", "--check-config")[1], user == USER, user
+            )
 
 
 class Questions(Host):
     def ask_all(self, launcher=()):
-        return {question: self.run_stagger(*question.split(), launcher=launcher)[0] for question in QUESTIONS}
+        return {
+            question: self.run_stagger(*question.split(), launcher=launcher)[0]
+            for question in QUESTIONS
+        }
 
     def test_they_are_answered_whoever_can_write_the_configuration(self):
         usual = self.ask_all()
-        for owner, mode, launcher in ((0, 0o666, ()), (OTHER, 0o600, ()), (0, 0o644, WITHOUT_SETUID), (OTHER, 0o600, WITHOUT_SETUID)):
+        for owner, mode, launcher in (
+            (0, 0o666, ()),
+            (OTHER, 0o600, ()),
+            (0, 0o644, WITHOUT_SETUID),
+            (OTHER, 0o600, WITHOUT_SETUID),
+        ):
             with self.subTest(owner=owner, mode=mode, launcher=launcher):
                 os.chown(self.config, owner, 0)
                 self.config.chmod(mode)
@@ -187,7 +236,9 @@ class Questions(Host):
                 self.assertEqual(self.list_runs(), set())
 
     def test_an_order_needs_no_change_to_the_homes_owner(self):
-        self.assertEqual(self.run_stagger("hold", launcher=WITHOUT_SETUID), self.run_stagger("hold"))
+        self.assertEqual(
+            self.run_stagger("hold", launcher=WITHOUT_SETUID), self.run_stagger("hold")
+        )
 
 
 class UsersConfiguration(Host):
@@ -200,8 +251,17 @@ class UsersConfiguration(Host):
         self.type_advice(output, "sudo stagger setup")
         self.expect_success("backup", "make")
         self.assertEqual((self.config.read_text(), self.config.stat().st_uid), (text, 0))
-        for user, test, is_allowed in ((OTHER, "-r", True), (OTHER, "-w", False), (USER, "-r", False)):
-            self.assertEqual(subprocess.run([*become(user), "test", test, self.config], check=False).returncode == 0, is_allowed, (user, test))
+        for user, test, is_allowed in (
+            (OTHER, "-r", True),
+            (OTHER, "-w", False),
+            (USER, "-r", False),
+        ):
+            self.assertEqual(
+                subprocess.run([*become(user), "test", test, self.config], check=False).returncode
+                == 0,
+                is_allowed,
+                (user, test),
+            )
 
     def test_so_it_does_with_files_of_two_users(self):
         fragment = write(self.folder / "conf.d/more.conf", "[process]\nbackups = 3\n", 0o600)
@@ -230,13 +290,17 @@ class StoredBackups(Host):
                 self.write_config(agent=self.agent, more=f"backup_dir = {backups}\n")
                 self.expect_success("backup", "make", "data-backup-one")
                 self.check_restore("data-backup-one")
-                self.assertEqual((backups.stat().st_uid, backups.stat().st_mode & 0o777), (owner, mode))
+                self.assertEqual(
+                    (backups.stat().st_uid, backups.stat().st_mode & 0o777), (owner, mode)
+                )
 
     def test_a_third_users_link_does_not_open_a_folder_of_roots(self):
         (self.folder / "backups").symlink_to(self.private)
         os.lchown(self.folder / "backups", OTHER, OTHER)
         self.write_config(agent=self.agent, more=f"backup_dir = {self.folder}/backups\n")
-        self.assertEqual((self.run_stagger("backup", "make")[0], list(self.private.iterdir())), (1, []))
+        self.assertEqual(
+            (self.run_stagger("backup", "make")[0], list(self.private.iterdir())), (1, [])
+        )
 
     def test_a_closed_copy_of_roots_is_restored_and_stays_as_it_is(self):
         copy = shutil.copytree(self.home / "data", self.home / "data-backup-mine")
@@ -252,33 +316,58 @@ class StoredBackups(Host):
         shutil.rmtree(self.home / BACKUP)
         (self.home / BACKUP).symlink_to(self.private / "data")
         give(self.home)
-        self.assertEqual((self.run_stagger("backup", "restore", BACKUP, "--force")[0], self.table.read_text()), (1, "a table"))
+        self.assertEqual(
+            (self.run_stagger("backup", "restore", BACKUP, "--force")[0], self.table.read_text()),
+            (1, "a table"),
+        )
 
     def test_a_renamed_folder_of_roots_without_databases_is_not_read(self):
         write(self.home / "data-backup-secrets/key", SECRET).parent.chmod(0o700)
-        self.assertEqual(self.run_stagger("backup", "restore", "data-backup-secrets", "--force")[0], 1)
+        self.assertEqual(
+            self.run_stagger("backup", "restore", "data-backup-secrets", "--force")[0], 1
+        )
         self.assertFalse((self.home / "data/key").exists())
 
 
 class Versions(Host):
     def test_only_versions_are_handed_over(self):
         upgrades = self.home / "cosmovisor/upgrades"
-        version = [write(upgrades / "v3/bin/noded", self.program, 0o700), write(upgrades / "v3/share/table", "", 0o600)]
-        secrets = [write(upgrades / "closed/inner/key", SECRET), write(upgrades / "open/key", SECRET, 0o600)]
+        version = [
+            write(upgrades / "v3/bin/noded", self.program, 0o700),
+            write(upgrades / "v3/share/table", "", 0o600),
+        ]
+        secrets = [
+            write(upgrades / "closed/inner/key", SECRET),
+            write(upgrades / "open/key", SECRET, 0o600),
+        ]
         for folder in ("v3", "v3/bin", "v3/share", "closed"):
             (upgrades / folder).chmod(0o700)
         self.expect_success("upgrade", "prepare", "--name", "v3")
         for path in (*version, *secrets):
-            self.assertEqual(subprocess.run([*become(USER), "test", "-r", path], check=False).returncode == 0, path in version, path)
+            self.assertEqual(
+                subprocess.run([*become(USER), "test", "-r", path], check=False).returncode == 0,
+                path in version,
+                path,
+            )
 
 
 class ClosedFolder(Host):
     def test_a_link_brings_only_what_the_user_could_read(self):
         """The note shows whether root has read the node's settings."""
-        settings, text = self.home / "config/config.toml", "[consensus]\ndouble_sign_check_height = 5\n"
+        settings, text = (
+            self.home / "config/config.toml",
+            "[consensus]\ndouble_sign_check_height = 5\n",
+        )
         self.home.parent.chmod(0)
-        for folder, mode, is_read in ((self.folder, 0o644, True), (self.home, 0o644, True), (self.folder, 0o600, False), (self.private, 0o644, False)):
+        for folder, mode, is_read in (
+            (self.folder, 0o644, True),
+            (self.home, 0o644, True),
+            (self.folder, 0o600, False),
+            (self.private, 0o644, False),
+        ):
             with self.subTest(folder=folder.name, mode=mode):
                 settings.unlink()
                 settings.symlink_to(write(folder / "linked.toml", text, mode))
-                self.assertEqual("set it to 0" in self.run_stagger("run", "--check-config")[1], is_read)
+                self.assertEqual(
+                    "set it to 0" in self.run_stagger("run", "--check-config")[1], is_read
+                )

@@ -1,8 +1,10 @@
-"""Tests `stagger setup` on hosts that are file trees: what it detects, asks, writes and keeps, and that the agent starts with the
-result.
+"""Tests `stagger setup` on hosts that are file trees: what it detects, asks, writes and keeps, and
+that the agent starts with the result.
 
-Only the class FirstTurn needs a network: a devnet's node is the RPC of four hosts, and the agent of each runs until it waits for its turn.
+Only the class FirstTurn needs a network: a devnet's node is the RPC of four hosts, and the agent of
+each runs until it waits for its turn.
 """
+
 import configparser
 import contextlib
 import json
@@ -36,13 +38,16 @@ CLOSED = "tcp://127.0.0.1:1"  # nobody listens there
 
 class Engine(ThreadingUnixStreamServer):
     """A mock Docker Engine that only answers queries about these containers."""
+
     daemon_threads = True
 
     def __init__(self, path, containers):
         class Answer(BaseHTTPRequestHandler):
             def do_GET(self):
                 found = answer_docker_query(self.path, containers)
-                body = json.dumps(found if found is not None else {"message": "No such container"}).encode()
+                body = json.dumps(
+                    found if found is not None else {"message": "No such container"}
+                ).encode()
                 self.send_response(200 if found is not None else 404)
                 self.send_header("Content-Type", "application/json")
                 self.send_header("Content-Length", str(len(body)))
@@ -54,6 +59,7 @@ class Engine(ThreadingUnixStreamServer):
 
             def log_message(self, *words):
                 pass
+
         super().__init__(str(path), Answer)
         Thread(target=self.serve_forever, args=(0.01,), daemon=True).start()
 
@@ -86,13 +92,36 @@ def describe_container(name, words, port, mounts=(), service=None, **more):
     """Returns the Engine's inspect output for a running container."""
     labels = {"com.docker.compose.service": service} if service else {}
     return {
-        "Id": name.encode().hex().ljust(64, "0"), "Name": "/" + name, "Path": words[0], "Args": words[1:], "Image": "sha256:" + "1" * 64,
-        "Created": "2026-01-01T00:00:00Z", "RestartCount": 0,
-        "State": {"Running": True, "Paused": False, "Restarting": False, "ExitCode": 0, "Error": "", "StartedAt": "2026-01-01T00:00:00Z"},
+        "Id": name.encode().hex().ljust(64, "0"),
+        "Name": "/" + name,
+        "Path": words[0],
+        "Args": words[1:],
+        "Image": "sha256:" + "1" * 64,
+        "Created": "2026-01-01T00:00:00Z",
+        "RestartCount": 0,
+        "State": {
+            "Running": True,
+            "Paused": False,
+            "Restarting": False,
+            "ExitCode": 0,
+            "Error": "",
+            "StartedAt": "2026-01-01T00:00:00Z",
+        },
         "Config": {"Env": [], "Labels": labels, "WorkingDir": "", "Image": "node:v1"},
-        "HostConfig": {"NetworkMode": "default", "AutoRemove": False, "RestartPolicy": {"Name": "always", "MaximumRetryCount": 0}},
-        "Mounts": [{"Type": "bind", "Source": source, "Destination": target} for source, target in mounts],
-        "NetworkSettings": {"Ports": {"26657/tcp": [{"HostIp": "127.0.0.1", "HostPort": str(port)}]}, "Networks": {}}, **more}
+        "HostConfig": {
+            "NetworkMode": "default",
+            "AutoRemove": False,
+            "RestartPolicy": {"Name": "always", "MaximumRetryCount": 0},
+        },
+        "Mounts": [
+            {"Type": "bind", "Source": source, "Destination": target} for source, target in mounts
+        ],
+        "NetworkSettings": {
+            "Ports": {"26657/tcp": [{"HostIp": "127.0.0.1", "HostPort": str(port)}]},
+            "Networks": {},
+        },
+        **more,
+    }
 
 
 class Host(Case):
@@ -100,7 +129,8 @@ class Host(Case):
 
     def setUp(self):
         super().setUp()
-        self.root = Path(tempfile.mkdtemp(prefix="sg-"))  # short: a socket's path may have 107 bytes
+        # short: a socket's path may have 107 bytes
+        self.root = Path(tempfile.mkdtemp(prefix="sg-"))
         self.root.chmod(0o755)
         self.addCleanup(shutil.rmtree, self.root)
         self.put("etc/passwd", PASSWD)
@@ -115,9 +145,16 @@ class Host(Case):
         return file
 
     def make_home(self, path, listens=CLOSED, chain="test-1", tree=None):
-        """Creates a node's home. If `tree` is given, it gets a cosmovisor folder with a binary of that name."""
-        self.put(f"{path}/config/config.toml", f'[p2p]\nladdr = "tcp://0.0.0.0:26656"\n\n[rpc]\nladdr = "{listens}"\n')
-        self.put(f"{path}/config/genesis.json", json.dumps({"chain_id": chain, "app_state": {"ibc": {"chain_id": "other-9"}}}))
+        """Creates a node's home. If `tree` is given, it gets a cosmovisor folder with a binary of
+        that name."""
+        self.put(
+            f"{path}/config/config.toml",
+            f'[p2p]\nladdr = "tcp://0.0.0.0:26656"\n\n[rpc]\nladdr = "{listens}"\n',
+        )
+        self.put(
+            f"{path}/config/genesis.json",
+            json.dumps({"chain_id": chain, "app_state": {"ibc": {"chain_id": "other-9"}}}),
+        )
         home = self.root / path.lstrip("/")
         (home / "data").mkdir()
         for folder in (home, home / "data", home / "config"):
@@ -146,7 +183,8 @@ class Host(Case):
         return ["setup", "--root", str(self.root), *words]
 
     def setup_host(self, *words, status=0):
-        """Runs `setup --json` and asserts its exit status. Returns the JSON on success, and the finished process otherwise."""
+        """Runs `setup --json` and asserts its exit status. Returns the JSON on success, and the
+        finished process otherwise."""
         done = self.run_command(self.words("--json", *words))
         self.assertEqual(done.status, status, done)
         return done.json if status == 0 else done
@@ -171,7 +209,9 @@ class Found(Host):
         self.make_home("/var/lib/kira/.sekaid", chain="kira-1")
         self.unit("sekai.service", "[Service]\nUser=kira\nExecStart=/usr/local/bin/sekaid start\n")
         said = self.setup_host()
-        self.assertEqual((said["chain"], said["chain_id"], said["runtime"]), ("kira", "kira-1", "systemd"))
+        self.assertEqual(
+            (said["chain"], said["chain_id"], said["runtime"]), ("kira", "kira-1", "systemd")
+        )
         self.assertEqual(self.conf()["systemd.unit"], "sekai.service")
         self.assertIn('action.lookup("unit") == "sekai.service"', (self.root / RULES).read_text())
         self.put("usr/share/polkit-1/rules.d/stagger.rules", "// asks the configuration")
@@ -182,8 +222,11 @@ class Found(Host):
 
     def test_a_template_behind_a_shell(self):
         self.make_home("/var/lib/kira/.dcl", chain="main-net", tree="dcld")
-        self.unit("cosmovisor@.service", "[Service]\nUser=kira\nExecStart=/bin/bash -c 'export DAEMON_NAME=dcld "
-                  "DAEMON_HOME=/var/lib/kira/.%i; exec cosmovisor run start --home $DAEMON_HOME'\n")
+        self.unit(
+            "cosmovisor@.service",
+            "[Service]\nUser=kira\nExecStart=/bin/bash -c 'export DAEMON_NAME=dcld "
+            "DAEMON_HOME=/var/lib/kira/.%i; exec cosmovisor run start --home $DAEMON_HOME'\n",
+        )
         wants = self.root / "etc/systemd/system/multi-user.target.wants"
         wants.mkdir()
         (wants / "cosmovisor@dcl.service").symlink_to("/etc/systemd/system/cosmovisor@.service")
@@ -199,29 +242,60 @@ class Found(Host):
         said = self.setup_host("--reboot-required", "/run/reboot-required")
         leave = configparser.ConfigParser()
         leave.read(self.root / "etc/polkit-1/localauthority/50-local.d/50-stagger.pkla")
-        self.assertEqual(dict(leave["stagger"]), {"identity": "unix-user:stagger", "resultany": "yes", "action":
-                                                  "org.freedesktop.systemd1.manage-units;org.freedesktop.login1.reboot*"})
+        self.assertEqual(
+            dict(leave["stagger"]),
+            {
+                "identity": "unix-user:stagger",
+                "resultany": "yes",
+                "action": "org.freedesktop.systemd1.manage-units;org.freedesktop.login1.reboot*",
+            },
+        )
         self.assertFalse((self.root / RULES).exists())
         self.assertTrue([note for note in said["notes"] if "all of them" in note], said["notes"])
 
     def test_cosmovisor(self):
         self.make_home("/var/lib/dcl/.dcl", chain="testnet-2.0", tree="dcld")
-        self.put("etc/dcl.env", "# of the node\nDAEMON_HOME='/var/lib/dcl/.dcl'\r\nDAEMON_SHUTDOWN_GRACE=30s\r\n")
-        self.unit("cosmovisor.service", "[Service]\nUser=dcl\nEnvironment=DAEMON_NAME=dcld DAEMON_POLL_INTERVAL=1s\n"
-                  "EnvironmentFile=/etc/dcl.env\nExecStart=/usr/bin/cosmovisor run start --log_level info\nLimitNOFILE=65535\n")
+        self.put(
+            "etc/dcl.env",
+            "# of the node\nDAEMON_HOME='/var/lib/dcl/.dcl'\r\nDAEMON_SHUTDOWN_GRACE=30s\r\n",
+        )
+        self.unit(
+            "cosmovisor.service",
+            "[Service]\nUser=dcl\nEnvironment=DAEMON_NAME=dcld DAEMON_POLL_INTERVAL=1s\n"
+            "EnvironmentFile=/etc/dcl.env\n"
+            "ExecStart=/usr/bin/cosmovisor run start --log_level info\nLimitNOFILE=65535\n",
+        )
         done = self.succeeds(self.words("--yes", "--import", "key"))
         conf = self.conf()
-        self.assertEqual([conf[f"process.{key}"] for key in ("home", "name")], ["/var/lib/dcl/.dcl", "dcld"])
+        self.assertEqual(
+            [conf[f"process.{key}"] for key in ("home", "name")], ["/var/lib/dcl/.dcl", "dcld"]
+        )
         self.assertIn("\nargs = start --log_level info ", self.text())
-        for part in ("# ExecStart=/usr/bin/cosmovisor run start", "# Environment=DAEMON_POLL_INTERVAL=1s", "no effect",
-                     "= EnvironmentFile=/etc/dcl.env", "= User=dcl", "systemctl disable --now cosmovisor.service",
-                     "systemctl enable --now cosmovisor.service", "The configuration is good.", "systemctl enable --now stagger\n"):
+        for part in (
+            "# ExecStart=/usr/bin/cosmovisor run start",
+            "# Environment=DAEMON_POLL_INTERVAL=1s",
+            "no effect",
+            "= EnvironmentFile=/etc/dcl.env",
+            "= User=dcl",
+            "systemctl disable --now cosmovisor.service",
+            "systemctl enable --now cosmovisor.service",
+            "The configuration is good.",
+            "systemctl enable --now stagger\n",
+        ):
             self.assertIn(part, done.out)
-        for line in ("User=dcl", "EnvironmentFile=/etc/dcl.env", "LimitNOFILE=65535", "ReadWritePaths=-/var/lib/dcl/.dcl"):
+        for line in (
+            "User=dcl",
+            "EnvironmentFile=/etc/dcl.env",
+            "LimitNOFILE=65535",
+            "ReadWritePaths=-/var/lib/dcl/.dcl",
+        ):
             self.assertIn(f"\n{line}\n", (self.root / DROPIN).read_text())
         (self.root / CONF).unlink()
         tried = self.succeeds(self.words("--yes", "--dry-run", "--import", "key"))
-        self.assertLess(tried.out.index("stagger setup "), tried.out.index("systemctl disable --now cosmovisor.service    #"))
+        self.assertLess(
+            tried.out.index("stagger setup "),
+            tried.out.index("systemctl disable --now cosmovisor.service    #"),
+        )
         self.succeeds(self.words("--yes", "--import", "key"))
         # cosmovisor may stay
         (self.root / CONF).unlink()
@@ -230,11 +304,21 @@ class Found(Host):
 
     def test_cosmovisor_with_its_settings_in_a_file(self):
         self.make_home("/data/gaia", chain="gaia-1", tree="gaiad")
-        self.put("data/cosmovisor.toml", "# made by cosmovisor init\r\ndaemon_home = '/data/gaia'\r\nDaemon_Name=\"gaiad\"\r\n"
-                 "daemon_shutdown_grace = 45000000000\r\nunsafe_skip_backup = true\r\ndaemon_data_backup_dir = '/data/50% here'\r\n")
-        for flag in ("--cosmovisor-config /data/cosmovisor.toml", "-Cosmovisor-Config=/data/cosmovisor.toml"):
-            self.unit("cosmovisor.service", "[Service]\nEnvironment=UNSAFE_SKIP_BACKUP=false\n"
-                      f"ExecStart=/usr/bin/cosmovisor run {flag} start --log_level info\n")
+        self.put(
+            "data/cosmovisor.toml",
+            "# made by cosmovisor init\r\ndaemon_home = '/data/gaia'\r\nDaemon_Name=\"gaiad\"\r\n"
+            "daemon_shutdown_grace = 45000000000\r\nunsafe_skip_backup = true\r\n"
+            "daemon_data_backup_dir = '/data/50% here'\r\n",
+        )
+        for flag in (
+            "--cosmovisor-config /data/cosmovisor.toml",
+            "-Cosmovisor-Config=/data/cosmovisor.toml",
+        ):
+            self.unit(
+                "cosmovisor.service",
+                "[Service]\nEnvironment=UNSAFE_SKIP_BACKUP=false\n"
+                f"ExecStart=/usr/bin/cosmovisor run {flag} start --log_level info\n",
+            )
             self.succeeds(self.words("--yes", "--runtime", "process"))
             conf = self.conf()
             self.assertEqual([conf["process.home"], conf["process.name"]], ["/data/gaia", "gaiad"])
@@ -247,54 +331,128 @@ class Found(Host):
             (self.root / CONF).unlink()
 
     def test_cosmovisor_in_a_script_of_dcls(self):
-        """The variables are systemd's defaults, and the script's first start command is for a failed upgrade."""
+        """The variables are systemd's defaults, and the script's first start command is for a
+        failed upgrade."""
         self.make_home("/var/lib/kira/.dcl", chain="main-net", tree="dcld")
-        self.put("etc/systemd/system.conf", "[Manager]\nDefaultEnvironment=DAEMON_HOME=/nowhere LANG=C\n")
-        self.put("etc/systemd/system.conf.d/cosmovisor.conf", "[Manager]\nDefaultEnvironment=DAEMON_HOME=/var/lib/kira/.dcl "
-                 "DAEMON_NAME=dcld COSMOVISOR_CUSTOM_PREUPGRADE=before.sh\n")
-        self.put("var/lib/kira/.dcl/cosmovisor/start.sh", "#!/bin/bash\nif grep -q RUNNING=1 $DAEMON_HOME/cosmovisor/upgrade.info; then\n"
-                 '    cosmovisor run start --unsafe-skip-upgrades "$(cat height)" || code=$?\nelse\n    cosmovisor run start || code=$?\nfi\n')
-        self.unit("cosmovisor.service", "[Service]\nUser=kira\nExecStart=/var/lib/kira/.dcl/cosmovisor/start.sh\n")
-        self.unit("apt-daily.service", "[Service]\nExecStart=/usr/lib/apt/apt.systemd.daily update\n")
+        self.put(
+            "etc/systemd/system.conf", "[Manager]\nDefaultEnvironment=DAEMON_HOME=/nowhere LANG=C\n"
+        )
+        self.put(
+            "etc/systemd/system.conf.d/cosmovisor.conf",
+            "[Manager]\nDefaultEnvironment=DAEMON_HOME=/var/lib/kira/.dcl "
+            "DAEMON_NAME=dcld COSMOVISOR_CUSTOM_PREUPGRADE=before.sh\n",
+        )
+        self.put(
+            "var/lib/kira/.dcl/cosmovisor/start.sh",
+            "#!/bin/bash\nif grep -q RUNNING=1 $DAEMON_HOME/cosmovisor/upgrade.info; then\n"
+            '    cosmovisor run start --unsafe-skip-upgrades "$(cat height)" || code=$?\nelse\n'
+            "    cosmovisor run start || code=$?\nfi\n",
+        )
+        self.unit(
+            "cosmovisor.service",
+            "[Service]\nUser=kira\nExecStart=/var/lib/kira/.dcl/cosmovisor/start.sh\n",
+        )
+        self.unit(
+            "apt-daily.service", "[Service]\nExecStart=/usr/lib/apt/apt.systemd.daily update\n"
+        )
         done = self.succeeds(self.words("--yes", "--import", "key"))
         conf = self.conf()
-        self.assertEqual([conf[key] for key in ("chain.kind", "runtime.driver", "process.home", "process.name", "process.args")],
-                         ["dcl", "process", "/var/lib/kira/.dcl", "dcld", "start"])
+        self.assertEqual(
+            [
+                conf[key]
+                for key in (
+                    "chain.kind",
+                    "runtime.driver",
+                    "process.home",
+                    "process.name",
+                    "process.args",
+                )
+            ],
+            ["dcl", "process", "/var/lib/kira/.dcl", "dcld", "start"],
+        )
         self.assertNotIn("DefaultEnvironment", done.out + (self.root / DROPIN).read_text())
         self.assertIn("systemctl enable --now cosmovisor.service", done.out)
 
     def test_a_container(self):
         self.make_home("/srv/my node/data", "tcp://0.0.0.0:26657", "kira-2")
-        self.engine(describe_container("db", ["postgres"], 5432),
-                    describe_container("sekai", ["sekaid", "start", "--home=/sekai"], 1, [("/srv/my node/data", "/sekai")], "validator"))
+        self.engine(
+            describe_container("db", ["postgres"], 5432),
+            describe_container(
+                "sekai",
+                ["sekaid", "start", "--home=/sekai"],
+                1,
+                [("/srv/my node/data", "/sekai")],
+                "validator",
+            ),
+        )
         said = self.setup_host()
-        self.assertEqual((said["chain"], said["chain_id"], said["runtime"]), ("kira", "kira-2", "docker"))
+        self.assertEqual(
+            (said["chain"], said["chain_id"], said["runtime"]), ("kira", "kira-2", "docker")
+        )
         self.assertEqual(said["node"]["home"], "/srv/my node/data")
-        self.assertEqual((self.conf()["docker.container"], self.conf()["chain.node"]), ("sekai", "http://127.0.0.1:1"))
+        self.assertEqual(
+            (self.conf()["docker.container"], self.conf()["chain.node"]),
+            ("sekai", "http://127.0.0.1:1"),
+        )
 
     def test_a_sidecar_with_the_same_home_is_not_the_node(self):
         self.make_home("/srv/gaia", chain="hub-4")
-        self.engine(describe_container("feeder", ["gaiad", "price-feeder", "--home=/gaia"], 2, [("/srv/gaia", "/gaia")]),
-                    describe_container("gaia", ["gaiad", "start", "--home=/gaia"], 1, [("/srv/gaia", "/gaia")]))
+        self.engine(
+            describe_container(
+                "feeder", ["gaiad", "price-feeder", "--home=/gaia"], 2, [("/srv/gaia", "/gaia")]
+            ),
+            describe_container(
+                "gaia", ["gaiad", "start", "--home=/gaia"], 1, [("/srv/gaia", "/gaia")]
+            ),
+        )
         self.assertEqual(self.setup_host()["node"]["container"], "gaia")
 
     def test_a_container_of_podman(self):
         self.make_home("/srv/my node/data", chain="hub-4")
-        self.engine(describe_container("gaia", ["gaiad", "start", "--home=/gaia"], 1, [("/srv/my node/data", "/gaia")]), socket="run/podman/podman.sock")
+        self.engine(
+            describe_container(
+                "gaia", ["gaiad", "start", "--home=/gaia"], 1, [("/srv/my node/data", "/gaia")]
+            ),
+            socket="run/podman/podman.sock",
+        )
         self.assertEqual(self.setup_host()["runtime"], "docker")
-        self.assertEqual((self.conf()["docker.container"], self.conf()["docker.socket"]), ("gaia", "/run/podman/podman.sock"))
+        self.assertEqual(
+            (self.conf()["docker.container"], self.conf()["docker.socket"]),
+            ("gaia", "/run/podman/podman.sock"),
+        )
 
     def test_a_container_whose_command_is_no_node(self):
-        self.engine(describe_container("sekin", ["/scaller", "wait"], 1, top=[["1", "/scaller wait"], ["8", "/scaller start --restart 5"],
-                                                                              ["9", "/sekaid start --home /sekai"]]))
+        self.engine(
+            describe_container(
+                "sekin",
+                ["/scaller", "wait"],
+                1,
+                top=[
+                    ["1", "/scaller wait"],
+                    ["8", "/scaller start --restart 5"],
+                    ["9", "/sekaid start --home /sekai"],
+                ],
+            )
+        )
         self.assertEqual(self.setup_host()["node"]["container"], "sekin")
 
     def test_a_container_that_waits_for_its_node(self):
         self.make_home("/home/km/sekin/sekai", "tcp://0.0.0.0:26657", "kira-2")
-        self.engine(describe_container("sekin", ["/scaller", "wait"], 1, [("/home/km/sekin/tmp", "/tmp"), ("/home/km/sekin/sekai", "/sekai")],
-                                       "sekai", top=[["1", "/scaller wait"]]))
+        self.engine(
+            describe_container(
+                "sekin",
+                ["/scaller", "wait"],
+                1,
+                [("/home/km/sekin/tmp", "/tmp"), ("/home/km/sekin/sekai", "/sekai")],
+                "sekai",
+                top=[["1", "/scaller wait"]],
+            )
+        )
         said = self.setup_host()
-        self.assertEqual((said["node"]["container"], said["node"]["home"], said["chain_id"]), ("sekin", "/home/km/sekin/sekai", "kira-2"))
+        self.assertEqual(
+            (said["node"]["container"], said["node"]["home"], said["chain_id"]),
+            ("sekin", "/home/km/sekin/sekai", "kira-2"),
+        )
 
     def test_a_process(self):
         self.make_home("/data/gaia", chain="hub-4")
@@ -304,13 +462,16 @@ class Found(Host):
         self.put("proc/77/status", "Name:\tgaiad\nUid:\t1002\t1002\t1002\t1002\n")
         self.put("proc/77/cgroup", "0::/user.slice/user-0.slice/session-3.scope\n")
         said = self.setup_host()
-        self.assertEqual((said["chain"], said["runtime"], said["node"]["user"]), ("cosmos", "process", "kira"))
+        self.assertEqual(
+            (said["chain"], said["runtime"], said["node"]["user"]), ("cosmos", "process", "kira")
+        )
         self.assertTrue(said["ready"], said)  # no key is needed there
         self.assertTrue(os.access(self.root / "data/gaia/cosmovisor/genesis/bin/gaiad", os.X_OK))
         self.assertRegex(said["next"][0], r"^kill 77 ")
 
     def test_where_a_process_has_its_home(self):
-        """The home is found from a flag, a variable or the working folder, or else from the open databases."""
+        """The home is found from a flag, a variable or the working folder, or else from the open
+        databases."""
         self.make_home("/data/x", chain="x-1")
         self.put("usr/bin/simd", "#!/bin/sh\n", 0o755)
         process = self.root / "proc/77"
@@ -318,11 +479,16 @@ class Found(Host):
         (process / "exe").symlink_to("/usr/bin/simd")
         (process / "fd/3").symlink_to("/data/x/data/blockstore.db/LOCK")
         for words, variables, folder, args in (
-                ("simd start --home=/data/x", "", "/", "start --home=/data/x"), ("simd --home /data/x start", "", "/", "--home /data/x start"),
-                ("simd start --home x", "", "/data", "start --home /data/x"), ("simd start --home=./x/", "", "/data", "start --home /data/x"),
-                ("simd start --home .", "", "/data/x", "start --home /data/x"), ("simd start", "SIMD_HOME=/data/x", "/", "start --home /data/x"),
-                ("simd start", "NODE_HOME=/data/x", "/", "start --home /data/x"), ("simd start", "", "/", "start --home /data/x"),
-                ("simd launch --fast", "DAEMON_HOME=/data/x", "/", "launch --fast --home /data/x")):
+            ("simd start --home=/data/x", "", "/", "start --home=/data/x"),
+            ("simd --home /data/x start", "", "/", "--home /data/x start"),
+            ("simd start --home x", "", "/data", "start --home /data/x"),
+            ("simd start --home=./x/", "", "/data", "start --home /data/x"),
+            ("simd start --home .", "", "/data/x", "start --home /data/x"),
+            ("simd start", "SIMD_HOME=/data/x", "/", "start --home /data/x"),
+            ("simd start", "NODE_HOME=/data/x", "/", "start --home /data/x"),
+            ("simd start", "", "/", "start --home /data/x"),
+            ("simd launch --fast", "DAEMON_HOME=/data/x", "/", "launch --fast --home /data/x"),
+        ):
             with self.subTest(words, variables=variables):
                 self.put("proc/77/cmdline", words.replace(" ", "\0").encode() + b"\0")
                 self.put("proc/77/environ", f"HOME=/root\0{variables}\0".encode())
@@ -334,11 +500,16 @@ class Found(Host):
                 (self.root / CONF).unlink()
 
     def test_below_a_terminal(self):
-        """The command lines of tmux, sudo and a shell also contain the node's; the node is the one with open databases."""
+        """The command lines of tmux, sudo and a shell also contain the node's; the node is the one
+        with open databases."""
         self.make_home("/data/x", chain="x-1")
         self.put("usr/bin/simd", "#!/bin/sh\n", 0o755)
         command = "/usr/bin/simd start --home /data/x"
-        others = ["tmux", "new", "-d", f"sudo -u kira {command}"], ["sudo", "-u", "kira", *command.split()], ["sh", "-c", f"{command} | tee log"]
+        others = (
+            ["tmux", "new", "-d", f"sudo -u kira {command}"],
+            ["sudo", "-u", "kira", *command.split()],
+            ["sh", "-c", f"{command} | tee log"],
+        )
         for node in range(71, 75):  # whichever is found first
             shutil.rmtree(self.root / "proc", ignore_errors=True)
             for pid, words in zip((pid for pid in range(71, 75) if pid != node), others):
@@ -351,7 +522,8 @@ class Found(Host):
             self.assertEqual(self.setup_host("--dry-run")["node"]["user"], "kira")
 
     def test_a_program_that_was_replaced(self):
-        """The new file might be for the next upgrade, so the running binary becomes the first version, with or without a unit."""
+        """The new file might be for the next upgrade, so the running binary becomes the first
+        version, with or without a unit."""
         self.put("usr/bin/simd", "#!new", 0o755)
         self.put("usr/bin/simd (deleted)", "#!old", 0o755)
         self.put("proc/77/cmdline", b"/usr/bin/simd\0start\0--home\0/data/x\0")
@@ -361,15 +533,20 @@ class Found(Host):
         for unit in (False, True):
             self.make_home("/data/x", chain="x-1")
             if unit:
-                self.unit("simd.service", "[Service]\nExecStart=/usr/bin/simd start --home /data/x\n")
+                self.unit(
+                    "simd.service", "[Service]\nExecStart=/usr/bin/simd start --home /data/x\n"
+                )
                 self.put("proc/77/cgroup", "0::/system.slice/simd.service\n")
             self.setup_host("--runtime", "process")
-            self.assertEqual((self.root / "data/x/cosmovisor/genesis/bin/simd").read_text(), "#!old")
+            self.assertEqual(
+                (self.root / "data/x/cosmovisor/genesis/bin/simd").read_text(), "#!old"
+            )
             shutil.rmtree(self.root / "data/x")
             (self.root / CONF).unlink()
 
     def test_who_keeps_a_process_alive(self):
-        """Killing a supervised node would not help, so the advice is to stop it through its supervisor."""
+        """Killing a supervised node would not help, so the advice is to stop it through its
+        supervisor."""
         self.make_home("/data/x", chain="x-1")
         self.put("proc/77/cmdline", b"/usr/bin/simd\0start\0--home\0/data/x\0")
         self.put("proc/77/stat", "77 (a) b) S 7 1 1")
@@ -378,10 +555,34 @@ class Found(Host):
             self.put(f"usr/bin/{tool}", "#!/bin/sh\n", 0o755)
         user = "0::/user.slice/user-1001.slice/user@1001.service/app.slice/simd.service\n"
         for variables, folder, cgroup, stop, health in (
-                ("SUPERVISOR_GROUP_NAME=x\0SUPERVISOR_PROCESS_NAME=simd\0SUPERVISOR_SERVER_URL=unix:///s", None, "0::/system.slice/supervisor.service\n",
-                 "supervisorctl -s unix:///s stop x:simd", "supervisorctl -s unix:///s status x:simd"),
-                ("A=1", "/etc/sv/simd", "0::/system.slice/runit.service\n", "sv -w 120 down /etc/sv/simd", None),
-                ("A=1", None, user, "runuser -u dcl -- env XDG_RUNTIME_DIR=/run/user/1001 systemctl --user stop simd.service", None)):
+            (
+                (
+                    "SUPERVISOR_GROUP_NAME=x\0SUPERVISOR_PROCESS_NAME=simd\0SUPERVISOR_S"
+                    "ERVER_URL=unix:///s"
+                ),
+                None,
+                "0::/system.slice/supervisor.service\n",
+                "supervisorctl -s unix:///s stop x:simd",
+                "supervisorctl -s unix:///s status x:simd",
+            ),
+            (
+                "A=1",
+                "/etc/sv/simd",
+                "0::/system.slice/runit.service\n",
+                "sv -w 120 down /etc/sv/simd",
+                None,
+            ),
+            (
+                "A=1",
+                None,
+                user,
+                (
+                    "runuser -u dcl -- env XDG_RUNTIME_DIR=/run/user/1001 systemctl "
+                    "--user stop simd.service"
+                ),
+                None,
+            ),
+        ):
             with self.subTest(stop):
                 self.put("proc/77/environ", variables.encode() + b"\0")
                 self.put("proc/77/cgroup", cgroup)
@@ -392,33 +593,51 @@ class Found(Host):
                 said = self.setup_host()
                 self.assertEqual(said["runtime"], "command")
                 self.assertRegex(self.text(), rf"(?m)^stop = {re.escape(stop)}( |$)")
-                self.assertEqual(re.findall(r"(?m)^health = (.*?)(?: *;.*)?$", self.text()), [health] * bool(health))
+                self.assertEqual(
+                    re.findall(r"(?m)^health = (.*?)(?: *;.*)?$", self.text()),
+                    [health] * bool(health),
+                )
                 self.assertEqual(said["next"], ["systemctl enable --now stagger"])
                 self.assertIn("User=root\n", (self.root / DROPIN).read_text())
                 (self.root / CONF).unlink()
 
     def test_what_a_shell_told_the_node(self):
-        """The node's variables are kept; without them it would not find its databases when the agent starts it."""
+        """The node's variables are kept; without them it would not find its databases when the
+        agent starts it."""
         self.make_home("/data/x", chain="x-1", tree="simd")
         self.put("proc/77/cmdline", b"/usr/bin/simd\0start\0--home\0/data/x\0")
         self.put("proc/77/environ", b"SIMD_DB_DIR=/fast disk\0SIMDX=1\0")
         self.setup_host("--user", "stagger")
-        self.assertEqual(re.findall("^Environment=.*", (self.root / DROPIN).read_text(), re.MULTILINE), ['Environment="SIMD_DB_DIR=/fast disk"'])
+        self.assertEqual(
+            re.findall("^Environment=.*", (self.root / DROPIN).read_text(), re.MULTILINE),
+            ['Environment="SIMD_DB_DIR=/fast disk"'],
+        )
         said = self.setup_host("--config", "/srv/a.conf")
-        self.assertRegex(said["next"][-1], "env SIMD_DB_DIR='/fast disk' stagger run --config /srv/a.conf$")
+        self.assertRegex(
+            said["next"][-1], "env SIMD_DB_DIR='/fast disk' stagger run --config /srv/a.conf$"
+        )
 
     def test_what_runs_and_not_what_is_written(self):
         for name in ("old", "new"):
             self.make_home(f"/data/{name}", chain=name)
-        self.unit("gaia.service", "[Service]\nExecStart=/usr/bin/gaiad start --home /data/old\nStandardOutput=append:/var/log/old.log\n")
-        self.assertEqual([self.setup_host()["chain_id"], self.conf()["process.log"]], ["old", "/var/log/old.log"])
+        self.unit(
+            "gaia.service",
+            "[Service]\nExecStart=/usr/bin/gaiad start --home /data/old\n"
+            "StandardOutput=append:/var/log/old.log\n",
+        )
+        self.assertEqual(
+            [self.setup_host()["chain_id"], self.conf()["process.log"]], ["old", "/var/log/old.log"]
+        )
         (self.root / CONF).unlink()
         self.put("proc/77/cmdline", b"/usr/bin/gaiad\0start\0--home\0/data/new\0")
         self.put("proc/77/cgroup", "0::/system.slice/gaia.service\n")
         (self.root / "proc/77/fd").mkdir()
         (self.root / "proc/77/fd/1").symlink_to("/var/log/new.log")
         said = self.setup_host()
-        self.assertEqual((said["chain_id"], said["runtime"], said["node"]["unit"]), ("new", "systemd", "gaia.service"))
+        self.assertEqual(
+            (said["chain_id"], said["runtime"], said["node"]["unit"]),
+            ("new", "systemd", "gaia.service"),
+        )
         self.assertEqual(self.conf()["process.log"], "/var/log/new.log")
 
     def test_nothing(self):
@@ -436,14 +655,23 @@ class Found(Host):
         self.root.chmod(0o755)
         program = shutil.copy(STAGGER, self.root / "stagger")
         for words in ((), ("--node-home", "/srv/node")):
-            done = subprocess.run([program, *self.words("--json", *words)], user=65534, capture_output=True, text=True, check=False, cwd="/")
+            done = subprocess.run(
+                [program, *self.words("--json", *words)],
+                user=65534,
+                capture_output=True,
+                text=True,
+                check=False,
+                cwd="/",
+            )
             self.assertEqual(done.returncode, 1, done)
             self.assertIn("`sudo stagger setup", done.stderr)
 
     def test_two(self):
         for port, name in enumerate(("one", "two"), 1):
             self.make_home(f"/srv/{name}", f"tcp://0.0.0.0:{port}", chain=name)
-            self.unit(f"{name}.service", f"[Service]\nExecStart=/bin/dcld start --home /srv/{name}\n")
+            self.unit(
+                f"{name}.service", f"[Service]\nExecStart=/bin/dcld start --home /srv/{name}\n"
+            )
         done = self.setup_host(status=1)
         for part in ("one.service", "two.service", "--node-home"):
             self.assertIn(part, done.err)
@@ -453,27 +681,47 @@ class Found(Host):
         self.setup_host("--node-home", "/srv/three", status=1)
 
     def test_an_agent_for_each(self):
-        """The second one gets files and a service of its own, and the first one's stay as they are."""
+        """The second one gets files and a service of its own, and the first one's stay as they
+        are."""
         for name in ("one", "two", "three"):
             self.make_home(f"/srv/{name}", chain=f"{name}-1", tree="dcld")
-            self.unit(f"{name}.service", f"[Service]\nUser=dcl\nEnvironment=DAEMON_NAME=dcld DAEMON_HOME=/srv/{name}\n"
-                      "ExecStart=/usr/bin/cosmovisor run start\n")
+            self.unit(
+                f"{name}.service",
+                f"[Service]\nUser=dcl\nEnvironment=DAEMON_NAME=dcld DAEMON_HOME=/srv/{name}\n"
+                "ExecStart=/usr/bin/cosmovisor run start\n",
+            )
         notes = " ".join(self.setup_host("--node-home", "/srv/one")["notes"])
         self.assertIn("`stagger setup --node-home /srv/two`", notes)
         before = {path: path.read_bytes() for path in self.root.rglob("etc/**/*") if path.is_file()}
         said = self.setup_host("--node-home", "/srv/two")
-        self.assertEqual((said["config"], said["next"][-1]), ("/etc/stagger/two-1.conf", "systemctl enable --now stagger@two-1"))
+        self.assertEqual(
+            (said["config"], said["next"][-1]),
+            ("/etc/stagger/two-1.conf", "systemctl enable --now stagger@two-1"),
+        )
         self.assertEqual({path: path.read_bytes() for path in before}, before)
         text = (self.root / "etc/stagger/two-1.conf").read_text()
-        for part in ("dir = /var/lib/stagger-two-1", "home = /srv/two", "passphrase_file = /etc/stagger/two-1.passphrase"):
+        for part in (
+            "dir = /var/lib/stagger-two-1",
+            "home = /srv/two",
+            "passphrase_file = /etc/stagger/two-1.passphrase",
+        ):
             self.assertIn(part, text)
-        self.assertIn("\nUser=dcl\n", (self.root / "etc/systemd/system/stagger@two-1.service.d/setup.conf").read_text())
+        self.assertIn(
+            "\nUser=dcl\n",
+            (self.root / "etc/systemd/system/stagger@two-1.service.d/setup.conf").read_text(),
+        )
         self.assertFalse(self.setup_host("--node-home", "/srv/two")["changed"])
         self.assertFalse(self.setup_host()["changed"])
         # a name of the operator's, for the only node that is left; and leave to stop its unit
         said = self.setup_host("--config", "/etc/stagger/third.conf", "--runtime", "systemd")
-        self.assertEqual((said["chain_id"], said["next"][-1]), ("three-1", "systemctl enable --now stagger@third"))
-        self.assertIn('"three.service"', (self.root / "etc/polkit-1/rules.d/50-stagger-third.rules").read_text())
+        self.assertEqual(
+            (said["chain_id"], said["next"][-1]),
+            ("three-1", "systemctl enable --now stagger@third"),
+        )
+        self.assertIn(
+            '"three.service"',
+            (self.root / "etc/polkit-1/rules.d/50-stagger-third.rules").read_text(),
+        )
         done = self.succeeds(self.words("--yes", "--node-home", "/srv/two", "--hours", "1-2"))
         self.assertNotRegex(done.out, r"(?m)(disable|restart).* stagger$")
 
@@ -481,13 +729,24 @@ class Found(Host):
         """Its unit can be stopped and started all the same."""
         self.unit("node.service", '[Service]\nExecStart=/bin/bash -lc "cosmovisor run start"\n')
         said = self.setup_host()
-        self.assertEqual((said["runtime"], self.conf()["systemd.unit"]), ("systemd", "node.service"))
+        self.assertEqual(
+            (said["runtime"], self.conf()["systemd.unit"]), ("systemd", "node.service")
+        )
         self.assertIn("+ chain.kind = kira", said["differences"])  # a guess that is seen
 
     def test_a_program_that_comes_later(self):
         self.make_home("/srv/node")
-        self.put("srv/node/config/genesis.json", '{"chain_id": "test-1", "app_state": {"customgov": {}}}')
-        words = ("--node-home", "/srv/node", "--runtime", "process", "--import", os.path.abspath("key"))
+        self.put(
+            "srv/node/config/genesis.json", '{"chain_id": "test-1", "app_state": {"customgov": {}}}'
+        )
+        words = (
+            "--node-home",
+            "/srv/node",
+            "--runtime",
+            "process",
+            "--import",
+            os.path.abspath("key"),
+        )
         self.assertIn("put it into cosmovisor/genesis/bin", self.setup_host(*words, status=1).err)
         self.put("srv/node/cosmovisor/genesis/bin/sekaid", Path("/bin/true").read_bytes(), 0o755)
         said = self.setup_host("--node-home", "/srv/node")
@@ -510,16 +769,23 @@ class Found(Host):
         """The node does not run, and has no program yet."""
         for kind, module in (("kira", "customgov"), ("dcl", "dclauth"), ("cosmos", "gov")):
             self.make_home("/mnt/node", chain="x-1", tree="noded")
-            self.put("mnt/node/config/genesis.json", json.dumps({"chain_id": "x-1", "app_state": {"auth": "a" * 3000000, module: {}}}))
+            self.put(
+                "mnt/node/config/genesis.json",
+                json.dumps({"chain_id": "x-1", "app_state": {"auth": "a" * 3000000, module: {}}}),
+            )
             self.assertEqual(self.setup_host("--node-home", "/mnt/node")["chain"], kind)
-            self.assertEqual(self.setup_host()["changed"], False, "found again by the configuration")
+            self.assertEqual(
+                self.setup_host()["changed"], False, "found again by the configuration"
+            )
             (self.root / CONF).unlink()
             shutil.rmtree(self.root / "mnt/node")
 
     def test_a_home_alone(self):
         self.make_home("/opt/dcl", tree="dcld")
         said = self.setup_host()
-        self.assertEqual((said["node"]["kind"], said["runtime"], said["chain"]), ("none", "process", "dcl"))
+        self.assertEqual(
+            (said["node"]["kind"], said["runtime"], said["chain"]), ("none", "process", "dcl")
+        )
 
 
 class Written(Host):
@@ -528,25 +794,47 @@ class Written(Host):
     def test_of_a_unit(self):
         self.make_home("/mnt/disk/gaia", chain="disk-1", tree="gaiad")
         self.make_home("/var/lib/kira/.gaia", chain="home-1", tree="gaiad")
-        self.put("var/lib/kira/start.sh", "#!/bin/bash\nsource ~/.profile\nexport DAEMON_NAME=gaiad DAEMON_HOME=$HOME/.gaia\n"
-                 "exec cosmovisor run start --home $DAEMON_HOME >>$HOME/log 2>&1\n", 0o755)
+        self.put(
+            "var/lib/kira/start.sh",
+            "#!/bin/bash\nsource ~/.profile\nexport DAEMON_NAME=gaiad DAEMON_HOME=$HOME/.gaia\n"
+            "exec cosmovisor run start --home $DAEMON_HOME >>$HOME/log 2>&1\n",
+            0o755,
+        )
         for lines, chain in (
-                ("ExecStart=/bin/gaiad start", "home-1"), ("ExecStart=/bin/bash -lc 'gaiad start --home $HOME/.gaia'", "home-1"),
-                ("ExecStart=/var/lib/kira/start.sh", "home-1"), ("ExecStart=/bin/bash -c 'cd /mnt/disk && gaiad start --home gaia'", "disk-1"),
-                ("WorkingDirectory=/mnt/disk\nExecStart=/bin/gaiad start --home=gaia", "disk-1"),
-                ("Environment=GAIAD_HOME=/mnt/disk/gaia\nExecStart=/bin/gaiad start", "disk-1"),
-                ("Type=forking\nExecStart=/bin/tmux new -d -s x '/bin/gaiad start --home /mnt/disk/gaia'", "disk-1"),
-                ("Type=forking\nExecStart=/bin/screen -dmS x /bin/gaiad start --home /mnt/disk/gaia", "disk-1")):
+            ("ExecStart=/bin/gaiad start", "home-1"),
+            ("ExecStart=/bin/bash -lc 'gaiad start --home $HOME/.gaia'", "home-1"),
+            ("ExecStart=/var/lib/kira/start.sh", "home-1"),
+            ("ExecStart=/bin/bash -c 'cd /mnt/disk && gaiad start --home gaia'", "disk-1"),
+            ("WorkingDirectory=/mnt/disk\nExecStart=/bin/gaiad start --home=gaia", "disk-1"),
+            ("Environment=GAIAD_HOME=/mnt/disk/gaia\nExecStart=/bin/gaiad start", "disk-1"),
+            (
+                (
+                    "Type=forking\nExecStart=/bin/tmux new -d -s x '/bin/gaiad start "
+                    "--home /mnt/disk/gaia'"
+                ),
+                "disk-1",
+            ),
+            (
+                "Type=forking\nExecStart=/bin/screen -dmS x /bin/gaiad start --home /mnt/disk/gaia",
+                "disk-1",
+            ),
+        ):
             with self.subTest(lines):
                 self.unit("gaia.service", f"[Service]\nUser=kira\n{lines}\n")
                 said = self.setup_host("--dry-run")
-                self.assertEqual((said["chain_id"], said["node"]["unit"], said["node"]["name"]), (chain, "gaia.service", "gaiad"))
+                self.assertEqual(
+                    (said["chain_id"], said["node"]["unit"], said["node"]["name"]),
+                    (chain, "gaia.service", "gaiad"),
+                )
 
     def test_a_tree_of_cosmovisors_that_lies_elsewhere(self):
         self.make_home("/srv/gaia", chain="gaia-1")
         self.put("opt/tree/cosmovisor/genesis/bin/gaiad", Path("/bin/true").read_bytes(), 0o755)
-        self.unit("gaia.service", "[Service]\nUser=kira\nEnvironment=DAEMON_HOME=/opt/tree DAEMON_NAME=gaiad\n"
-                  "ExecStart=/bin/cosmovisor run start --home /srv/gaia\n")
+        self.unit(
+            "gaia.service",
+            "[Service]\nUser=kira\nEnvironment=DAEMON_HOME=/opt/tree DAEMON_NAME=gaiad\n"
+            "ExecStart=/bin/cosmovisor run start --home /srv/gaia\n",
+        )
         self.assertTrue(self.setup_host()["ready"])
         self.assertEqual(os.readlink(self.root / "srv/gaia/cosmovisor"), "/opt/tree/cosmovisor")
 
@@ -555,67 +843,122 @@ class Odd(Host):
     """Units as people write them."""
 
     def finds(self, text, home="/srv/my node", name="dcld", **files):
-        """Asserts that setup detects this home and binary name from the unit `text`, and returns its JSON."""
+        """Asserts that setup detects this home and binary name from the unit `text`, and returns
+        its JSON."""
         self.make_home(home)
         for path, content in files.items():
             self.put(path, content)
         self.unit("node.service", text)
         said = self.setup_host("--dry-run")
-        self.assertEqual((said["node"]["unit"], said["node"]["home"], said["node"]["name"]), ("node.service", home, name))
+        self.assertEqual(
+            (said["node"]["unit"], said["node"]["home"], said["node"]["name"]),
+            ("node.service", home, name),
+        )
         shutil.rmtree(self.root / home.lstrip("/"))
         return said
 
     def test_spellings(self):
         for text in (
-                '[Service]\nExecStart=/bin/dcld start --home "/srv/my node"\n',
-                "[Service]\r\nExecStart = /bin/dcld start \\\r\n  # a comment\r\n  --home='/srv/my node'\r\n",
-                "\ufeff[Service]\nExecStart=-/bin/dcld start --home /srv/my\\x20node\n",
-                "[Service]\nExecStart=@/bin/dcld mine start --home '/srv/my node/'\n",
-                "[Service]\nEnvironment='HOMES=/srv/my node'\nExecStart=/bin/dcld start --home ${HOMES}\n",
-                "[Service]\nEnvironment='DCLD_HOME=/srv/my node'\nExecStart=/bin/dcld start\n",
-                "[Service]\nExecStart=/bin/false\nExecStart=\nExecStart=/usr/bin/env A=1 /bin/dcld start --home '/srv/my node'\n",
-                "[Service]\nExecStart=/bin/sh -c 'exec dcld start --home \"/srv/my node\" >> /var/log/dcl 2>&1'\n",
-                "[Service]\nWorkingDirectory=/srv\nExecStart=/bin/dcld start --home 'my node'\n"):
+            '[Service]\nExecStart=/bin/dcld start --home "/srv/my node"\n',
+            (
+                "[Service]\r\nExecStart = /bin/dcld start \\\r\n  # a comment\r\n"
+                "  --home='/srv/my node'\r\n"
+            ),
+            "\ufeff[Service]\nExecStart=-/bin/dcld start --home /srv/my\\x20node\n",
+            "[Service]\nExecStart=@/bin/dcld mine start --home '/srv/my node/'\n",
+            (
+                "[Service]\nEnvironment='HOMES=/srv/my node'\n"
+                "ExecStart=/bin/dcld start --home ${HOMES}\n"
+            ),
+            "[Service]\nEnvironment='DCLD_HOME=/srv/my node'\nExecStart=/bin/dcld start\n",
+            (
+                "[Service]\nExecStart=/bin/false\nExecStart=\n"
+                "ExecStart=/usr/bin/env A=1 /bin/dcld start --home '/srv/my node'\n"
+            ),
+            (
+                "[Service]\nExecStart=/bin/sh -c 'exec dcld start "
+                '--home "/srv/my node" >> /var/log/dcl 2>&1\'\n'
+            ),
+            "[Service]\nWorkingDirectory=/srv\nExecStart=/bin/dcld start --home 'my node'\n",
+        ):
             with self.subTest(text):
                 self.finds(text)
 
     def test_files_of_variables(self):
-        for text in ('WHERE="/srv/my node"\n', "# here\r\n\r\nWHERE=/srv/my node\r\n", "WHERE='/srv/my \\\nnode'\n".replace(" \\\n", " ")):
+        for text in (
+            'WHERE="/srv/my node"\n',
+            "# here\r\n\r\nWHERE=/srv/my node\r\n",
+            "WHERE='/srv/my \\\nnode'\n".replace(" \\\n", " "),
+        ):
             with self.subTest(text):
-                self.finds("[Service]\nEnvironmentFile=-/etc/missing\nEnvironmentFile=/etc/default/%N\n"
-                           "ExecStart=/bin/dcld start --home ${WHERE}\n", **{"etc/default/node": text})
+                self.finds(
+                    "[Service]\nEnvironmentFile=-/etc/missing\nEnvironmentFile=/etc/default/%N\n"
+                    "ExecStart=/bin/dcld start --home ${WHERE}\n",
+                    **{"etc/default/node": text},
+                )
 
     def test_other_subcommands_than_start(self):
         for home, name, lines in (
-                ("/var/lib/dcl/.story/story", "story", "ExecStart=/usr/bin/story run"),
-                ("/var/lib/dcl/.omni/halo", "halo", "ExecStart=/usr/bin/halo run"),
-                ("/srv/omni/halo", "halo", "WorkingDirectory=/srv/omni\nExecStart=/usr/bin/halo run"),
-                ("/srv/.story", "storyd", "WorkingDirectory=/srv/.story\nExecStart=/usr/bin/storyd run"),
-                ("/srv/chain", "appd", "ExecStart=/usr/bin/appd serve --home /srv/chain"),
-                ("/var/lib/dcl/.app", "appd", "ExecStart=/usr/bin/appd node")):
+            ("/var/lib/dcl/.story/story", "story", "ExecStart=/usr/bin/story run"),
+            ("/var/lib/dcl/.omni/halo", "halo", "ExecStart=/usr/bin/halo run"),
+            ("/srv/omni/halo", "halo", "WorkingDirectory=/srv/omni\nExecStart=/usr/bin/halo run"),
+            (
+                "/srv/.story",
+                "storyd",
+                "WorkingDirectory=/srv/.story\nExecStart=/usr/bin/storyd run",
+            ),
+            ("/srv/chain", "appd", "ExecStart=/usr/bin/appd serve --home /srv/chain"),
+            ("/var/lib/dcl/.app", "appd", "ExecStart=/usr/bin/appd node"),
+        ):
             with self.subTest(lines):
                 self.finds(f"[Service]\nUser=dcl\n{lines}\n", home, name)
 
     def test_a_tool_in_the_home_is_not_the_node(self):
-        self.unit("a-feeder.service", "[Service]\nWorkingDirectory=/srv/chain\nExecStart=/usr/bin/feeder start\n")
-        self.unit("an-exporter.service", "[Service]\nExecStart=/usr/bin/exporter serve --home /srv/chain\n")
+        self.unit(
+            "a-feeder.service",
+            "[Service]\nWorkingDirectory=/srv/chain\nExecStart=/usr/bin/feeder start\n",
+        )
+        self.unit(
+            "an-exporter.service",
+            "[Service]\nExecStart=/usr/bin/exporter serve --home /srv/chain\n",
+        )
         self.finds("[Service]\nExecStart=/usr/bin/dcld start --home /srv/chain\n", "/srv/chain")
 
     def test_home_of_the_user(self):
-        self.finds("[Service]\nUser=kira\nExecStart=%h/bin/sekaid start --home %h/.sekai\n", "/var/lib/kira/.sekai", "sekaid")
+        self.finds(
+            "[Service]\nUser=kira\nExecStart=%h/bin/sekaid start --home %h/.sekai\n",
+            "/var/lib/kira/.sekai",
+            "sekaid",
+        )
         self.finds("[Service]\nUser=dcl\nExecStart=dcld start\n", "/var/lib/dcl/.dcl")
         self.make_home("/var/lib/kira/.sekai")  # but systemd means root's
-        self.finds("[Service]\nUser=kira\nExecStart=%h/bin/sekaid start --home %h/.sekai\n", "/root/.sekai", "sekaid")
+        self.finds(
+            "[Service]\nUser=kira\nExecStart=%h/bin/sekaid start --home %h/.sekai\n",
+            "/root/.sekai",
+            "sekaid",
+        )
 
     def test_dropins(self):
-        self.put("etc/systemd/system/node.service.d/20.conf", "[Service]\nExecStart=\nExecStart=/bin/dcld start --home /srv/b\n")
-        self.put("etc/systemd/system/node.service.d/10.conf", "[Service]\nExecStart=\nExecStart=/bin/dcld start --home /srv/a\n")
+        self.put(
+            "etc/systemd/system/node.service.d/20.conf",
+            "[Service]\nExecStart=\nExecStart=/bin/dcld start --home /srv/b\n",
+        )
+        self.put(
+            "etc/systemd/system/node.service.d/10.conf",
+            "[Service]\nExecStart=\nExecStart=/bin/dcld start --home /srv/a\n",
+        )
         self.finds("[Service]\nExecStart=/bin/dcld start\n", "/srv/b")
 
     def test_a_script(self):
-        self.finds("[Service]\nExecStart=/usr/local/bin/run.sh\n", **{
-            "usr/local/bin/run.sh": '#!/bin/bash\nset -e\nexport WHERE="/srv/my node"\nif true; then\n'
-                                    '  exec /bin/dcld start --home "$WHERE" "$@"\nfi\n'})
+        self.finds(
+            "[Service]\nExecStart=/usr/local/bin/run.sh\n",
+            **{
+                "usr/local/bin/run.sh": (
+                    '#!/bin/bash\nset -e\nexport WHERE="/srv/my node"\nif true; then\n'
+                    '  exec /bin/dcld start --home "$WHERE" "$@"\nfi\n'
+                )
+            },
+        )
 
     def test_an_instance(self):
         self.make_home("/srv/n0")
@@ -626,9 +969,13 @@ class Odd(Host):
         self.assertEqual(self.setup_host("--dry-run")["node"]["unit"], "node@0.service")
 
     def test_where_the_rpc_listens(self):
-        for listens, url in {"tcp://0.0.0.0:1": "http://127.0.0.1:1", "tcp://127.0.0.1:1": "http://127.0.0.1:1",
-                             "tcp://[::]:1": "http://127.0.0.1:1", ":1": "http://127.0.0.1:1",
-                             "tcp://10.1.2.3:1": "http://10.1.2.3:1"}.items():
+        for listens, url in {
+            "tcp://0.0.0.0:1": "http://127.0.0.1:1",
+            "tcp://127.0.0.1:1": "http://127.0.0.1:1",
+            "tcp://[::]:1": "http://127.0.0.1:1",
+            ":1": "http://127.0.0.1:1",
+            "tcp://10.1.2.3:1": "http://10.1.2.3:1",
+        }.items():
             with self.subTest(listens):
                 self.make_home("/srv/node", listens)
                 self.unit("node.service", "[Service]\nExecStart=/bin/dcld start --home /srv/node\n")
@@ -645,7 +992,8 @@ class OneUnit(Host):
         self.unit("node.service", "[Service]\nExecStart=/bin/sekaid start --home /srv/node\n")
 
     def users(self):
-        """Returns the drop-in's last User= value as a list; an empty list means the default user, stagger."""
+        """Returns the drop-in's last User= value as a list; an empty list means the default user,
+        stagger."""
         text = (self.root / DROPIN).read_text() if (self.root / DROPIN).exists() else ""
         return re.findall(r"^User=(.*)$", text, re.MULTILINE)[-1:]
 
@@ -671,13 +1019,20 @@ class Kept(OneUnit):
         self.assertIn("Nothing has changed.", self.succeeds(self.words("--yes")).out)
         self.assertEqual((self.root / "etc/stagger/passphrase").stat().st_mode & 0o777, 0o600)
         if os.geteuid() == 0:
-            self.assertEqual({path.name: path.stat().st_uid for path in (self.root / "etc/stagger").iterdir()},
-                             {"agent.conf": 0, "passphrase": 990})
+            self.assertEqual(
+                {path.name: path.stat().st_uid for path in (self.root / "etc/stagger").iterdir()},
+                {"agent.conf": 0, "passphrase": 990},
+            )
         self.write("other", "11" * 32)
-        self.assertIn("a different key", self.setup_host("--import", os.path.abspath("other"), status=1).err)
+        self.assertIn(
+            "a different key", self.setup_host("--import", os.path.abspath("other"), status=1).err
+        )
 
     def test_what_the_operator_wrote_stays(self):
-        text = "; mine\n[chain]\nkind = kira\n[runtime]\ndriver = systemd\n[systemd]\nunit = node\n[limits]\nfloor = 7\n"
+        text = (
+            "; mine\n[chain]\nkind = kira\n[runtime]\ndriver = systemd\n[systemd]\nunit = node\n"
+            "[limits]\nfloor = 7\n"
+        )
         self.put(CONF, text)
         done = self.succeeds(self.words("--yes"))
         self.assertIn("+ account.key = validator", done.out)
@@ -692,18 +1047,31 @@ class Kept(OneUnit):
         first = self.setup_host("--others", two, "--expected", "300s", "--hours", "22-04")
         self.assertIn("    http://10.0.0.3:26657", first["differences"])  # a line each
         self.assertIn("hooks.example.org/hush", self.text())
-        again = self.setup_host("--others", two.replace(",", ", "), "--expected", "5m", "--hours", "22-04")
+        again = self.setup_host(
+            "--others", two.replace(",", ", "), "--expected", "5m", "--hours", "22-04"
+        )
         self.assertEqual((again["changes"], again["differences"]), ([], []))
 
     def test_as_whom_it_runs(self):
         source = Path(os.environ.get("STAGGER_SOURCE_DIR") or Path(__file__).resolve().parents[2])
-        self.put("lib/systemd/system/stagger.service", (source / "node/stagger.service").read_text().replace("=stagger run", "=/bin/stagger run"))
+        self.put(
+            "lib/systemd/system/stagger.service",
+            (source / "node/stagger.service")
+            .read_text()
+            .replace("=stagger run", "=/bin/stagger run"),
+        )
         self.setup_host()
         self.assertEqual(self.users(), [])
-        for words, user in {("--user", "kira"): ["kira"], (): ["kira"], ("--user", "stagger"): []}.items():
+        for words, user in {
+            ("--user", "kira"): ["kira"],
+            (): ["kira"],
+            ("--user", "stagger"): [],
+        }.items():
             self.setup_host(*words)
             self.assertEqual(self.users(), user, words)
-            self.assertIn(f'subject.user == "{"".join(user) or "stagger"}"', (self.root / RULES).read_text())
+            self.assertIn(
+                f'subject.user == "{"".join(user) or "stagger"}"', (self.root / RULES).read_text()
+            )
         if os.geteuid() == 0:  # an upgrade makes data as whose they are
             self.own(self.conf()["process.home"], "kira")
             (self.root / DROPIN).unlink(missing_ok=True)
@@ -714,7 +1082,8 @@ class Kept(OneUnit):
 
     @unittest.skipUnless(os.geteuid() == 0, "files belong to other users")
     def test_the_leave_is_the_agents(self):
-        """An earlier release ran the agent as a different user; that user and its permissions stay."""
+        """An earlier release ran the agent as a different user; that user and its permissions
+        stay."""
         self.own("/srv/node", "kira")
         self.setup_host("--user", "stagger")
         (self.root / DROPIN).unlink(missing_ok=True)
@@ -730,14 +1099,19 @@ class Kept(OneUnit):
 
     def test_a_journal_that_the_agent_cannot_read(self):
         """Setup names the command that allows it, only where that is needed."""
+
         def list_notes(*words):
-            return [note for note in self.setup_host("--dry-run", *words)["notes"] if "journal" in note]
+            return [
+                note for note in self.setup_host("--dry-run", *words)["notes"] if "journal" in note
+            ]
 
         self.assertIn("`usermod -aG systemd-journal stagger`", "".join(list_notes()))
         self.assertEqual(list_notes("--user", "root"), [])
         self.assertEqual(list_notes("--process-log", "/var/log/node.log"), [])
         self.assertIn("systemd-journal kira`", "".join(list_notes("--user", "kira")))
-        self.unit("node.service", "[Service]\nUser=kira\nExecStart=/bin/sekaid start --home /srv/node\n")
+        self.unit(
+            "node.service", "[Service]\nUser=kira\nExecStart=/bin/sekaid start --home /srv/node\n"
+        )
         self.assertEqual(list_notes("--user", "kira"), [])
         self.put("etc/group", "systemd-journal:x:999:dcl,stagger\n")
         self.assertEqual(list_notes(), [])
@@ -746,95 +1120,183 @@ class Kept(OneUnit):
         """A file in conf.d overrides the configuration, and setup points that out."""
         self.setup_host("--import", os.path.abspath("key"))
         self.assertNotIn("conf.d", " ".join(self.setup_host()["notes"]))
-        self.put("etc/stagger/conf.d/site.conf", "[chain]\nnode = http://127.0.0.9:26657\n[limits]\nhours = 22:00-04:00\n")
+        self.put(
+            "etc/stagger/conf.d/site.conf",
+            "[chain]\nnode = http://127.0.0.9:26657\n[limits]\nhours = 22:00-04:00\n",
+        )
         notes = [note for note in self.setup_host()["notes"] if "conf.d" in note]
-        self.assertEqual(notes, ["a file in conf.d next to the configuration overrules it: chain.node = http://127.0.0.9:26657"])
+        self.assertEqual(
+            notes,
+            [
+                (
+                    "a file in conf.d next to the configuration overrules it: "
+                    "chain.node = http://127.0.0.9:26657"
+                )
+            ],
+        )
 
     def test_what_takes_the_node_down_by_itself(self):
-        """Automatic reboots and restarts are reported, as they would hit all hosts of a network in the same night."""
-        self.put("etc/apt/apt.conf.d/50unattended-upgrades", '//Unattended-Upgrade::Automatic-Reboot "true";\n')
+        """Automatic reboots and restarts are reported, as they would hit all hosts of a network in
+        the same night."""
+        self.put(
+            "etc/apt/apt.conf.d/50unattended-upgrades",
+            '//Unattended-Upgrade::Automatic-Reboot "true";\n',
+        )
         self.put("usr/sbin/needrestart", "", 0o755)
         conf = self.put("etc/needrestart/conf.d/x.conf", "$nrconf{restart} = 'l';\n")
         self.assertNotRegex(" ".join(self.setup_host()["notes"]), "unattended|needrestart")
-        self.put("etc/apt/apt.conf.d/52mine", 'Unattended-Upgrade {\n  Automatic-Reboot "true";\n  Automatic-Reboot-Time "02:00";\n};\n')
+        self.put(
+            "etc/apt/apt.conf.d/52mine",
+            'Unattended-Upgrade {\n  Automatic-Reboot "true";\n  Automatic-Reboot-Time "02:00";\n'
+            "};\n",
+        )
         conf.unlink()
         notes = " ".join(self.setup_host()["notes"])
         self.assertRegex(notes, "unattended-upgrades.*needrestart")
         self.put("usr/lib/systemd/system/zincati.service", "")
-        self.put("etc/dnf/automatic.conf", "[commands]\n# when the host is rebooted: never, when-changed, when-needed\nreboot = when-needed\n")
+        self.put(
+            "etc/dnf/automatic.conf",
+            "[commands]\n# when the host is rebooted: never, when-changed, when-needed\n"
+            "reboot = when-needed\n",
+        )
         for who in ("unattended-upgrades", "needrestart", "zincati", "dnf-automatic"):
             with self.subTest(who):
                 note = next(note for note in self.setup_host()["notes"] if note.startswith(who))
-                line = note.split("`")[1].replace("sudo systemctl restart zincati", "true").replace("sudo ", "").replace("/etc/", f"{self.root}/etc/")
+                line = (
+                    note.split("`")[1]
+                    .replace("sudo systemctl restart zincati", "true")
+                    .replace("sudo ", "")
+                    .replace("/etc/", f"{self.root}/etc/")
+                )
                 subprocess.run(["sh", "-ec", line], stdout=subprocess.DEVNULL, check=True)
                 self.assertNotIn(who, " ".join(self.setup_host()["notes"]))
 
     def test_what_cron_restarts(self):
-        lines = ("@reboot root /usr/bin/true", "# 0 4 * * * root reboot", "0 4 * * * root stagger reboot", "0 4 * * * root systemctl restart nginx",
-                 "0 4 * * * root test -e /run/reboot-required && mail root")
+        lines = (
+            "@reboot root /usr/bin/true",
+            "# 0 4 * * * root reboot",
+            "0 4 * * * root stagger reboot",
+            "0 4 * * * root systemctl restart nginx",
+            "0 4 * * * root test -e /run/reboot-required && mail root",
+        )
         crontab = self.put("var/spool/cron/crontabs/root", "\n".join(lines))
         self.assertNotIn("cron ", " ".join(self.setup_host()["notes"]))
-        for line in ("0 4 * * * /sbin/reboot", "0 4 * * 0 sh -c 'systemctl restart node'", "0 4 * * * shutdown -r now", "0 4 * * * service node restart"):
+        for line in (
+            "0 4 * * * /sbin/reboot",
+            "0 4 * * 0 sh -c 'systemctl restart node'",
+            "0 4 * * * shutdown -r now",
+            "0 4 * * * service node restart",
+        ):
             with self.subTest(line):
                 crontab.write_text("\n".join([*lines, line, ""]))
                 note = next(note for note in self.setup_host()["notes"] if note.startswith("cron "))
                 command = note.split("`")[1]
                 self.assertIn("6s", command)
-                subprocess.run(["sh", "-ec", command.replace("sudo ", "").replace("'/var/", f"'{self.root}/var/")], check=True)
+                subprocess.run(
+                    [
+                        "sh",
+                        "-ec",
+                        command.replace("sudo ", "").replace("'/var/", f"'{self.root}/var/"),
+                    ],
+                    check=True,
+                )
                 self.assertNotIn("cron ", " ".join(self.setup_host()["notes"]))
 
     def test_what_systemd_restarts(self):
         """Restarts by a timer, or by a time limit in the node's unit, are reported."""
         timers = "etc/systemd/system/timers.target.wants"
         self.put(f"{timers}/logs.timer", "[Timer]\nOnCalendar=daily\n")
-        self.put("usr/lib/systemd/system/logs.service", "[Service]\nExecStart=/usr/bin/journalctl --vacuum-time=3d\n")
+        self.put(
+            "usr/lib/systemd/system/logs.service",
+            "[Service]\nExecStart=/usr/bin/journalctl --vacuum-time=3d\n",
+        )
         self.put(f"{timers}/weekly.timer", "[Timer]\nUnit=maintenance.service\n")
         self.put("etc/systemd/system/weekly.timer", "[Timer]\nUnit=maintenance.service\n")
-        self.put("etc/systemd/system/maintenance.service", "# reboot\n[Service]\nExecStart=/usr/bin/true\n")
+        self.put(
+            "etc/systemd/system/maintenance.service",
+            "# reboot\n[Service]\nExecStart=/usr/bin/true\n",
+        )
         self.assertNotIn("timer", " ".join(self.setup_host()["notes"]))
-        self.put("etc/systemd/system/maintenance.service", "[Service]\nType=oneshot\nExecStart=/usr/bin/systemctl reboot\n")
-        note = next(note for note in self.setup_host()["notes"] if note.startswith("weekly.timer reboots"))
+        self.put(
+            "etc/systemd/system/maintenance.service",
+            "[Service]\nType=oneshot\nExecStart=/usr/bin/systemctl reboot\n",
+        )
+        note = next(
+            note for note in self.setup_host()["notes"] if note.startswith("weekly.timer reboots")
+        )
         self.assertIn("`sudo systemctl disable --now weekly.timer`", note)
         self.put("etc/systemd/system/node.service.d/limit.conf", "[Service]\nRuntimeMaxSec=1d\n")
         note = next(note for note in self.setup_host()["notes"] if "after 1d" in note)
-        line = note.split("`")[1].replace("sudo systemctl daemon-reload", "true").replace("sudo ", "").replace("/etc/", f"{self.root}/etc/")
+        line = (
+            note.split("`")[1]
+            .replace("sudo systemctl daemon-reload", "true")
+            .replace("sudo ", "")
+            .replace("/etc/", f"{self.root}/etc/")
+        )
         subprocess.run(["sh", "-ec", line], stdout=subprocess.DEVNULL, check=True)
         self.assertNotIn("after 1d", " ".join(self.setup_host()["notes"]))
 
     def test_behind_a_proxy(self):
-        """Proxy variables are copied from /etc/environment, which only login sessions get, through PAM."""
-        self.put("etc/environment", "# don't touch\nPATH=/bin\nexport https_proxy='http://proxy.example.org:3128/%7E'\nNO_PROXY=\"localhost,10.0.0.0/8\"\n")
+        """Proxy variables are copied from /etc/environment, which only login sessions get, through
+        PAM."""
+        self.put(
+            "etc/environment",
+            "# don't touch\nPATH=/bin\nexport https_proxy='http://proxy.example.org:3128/%7E'\n"
+            'NO_PROXY="localhost,10.0.0.0/8"\n',
+        )
         self.setup_host()
-        self.assertEqual((self.root / DROPIN).with_name("proxy.conf").read_text().splitlines()[2:],
-                         ['Environment="https_proxy=http://proxy.example.org:3128/%%7E"', 'Environment="NO_PROXY=localhost,10.0.0.0/8"'])
+        self.assertEqual(
+            (self.root / DROPIN).with_name("proxy.conf").read_text().splitlines()[2:],
+            [
+                'Environment="https_proxy=http://proxy.example.org:3128/%%7E"',
+                'Environment="NO_PROXY=localhost,10.0.0.0/8"',
+            ],
+        )
 
     def test_what_hooks_install(self):
-        """Packages need all of the system, /usr/lib/modules among it: without them update-initramfs makes an initrd that boots nothing."""
+        """Packages need all of the system, /usr/lib/modules among it: without them update-initramfs
+        makes an initrd that boots nothing."""
         self.setup_host("--user", "root")
         self.assertNotIn("Protect", (self.root / DROPIN).read_text())
         self.put("bin/apt-get", "#!/bin/sh\n", 0o755)
         with open(self.root / CONF, "a") as conf:
             conf.write("[hooks]\npre_reinit = /bin/apt-get -y upgrade\n")
         self.setup_host()
-        unit = Path(os.environ.get("STAGGER_SOURCE_DIR") or Path(__file__).resolve().parents[2]) / "node/stagger.service"
-        settings = dict(re.findall(r"^(\w+)=(.*)$", unit.read_text() + (self.root / DROPIN).read_text(), re.MULTILINE))
+        unit = (
+            Path(os.environ.get("STAGGER_SOURCE_DIR") or Path(__file__).resolve().parents[2])
+            / "node/stagger.service"
+        )
+        settings = dict(
+            re.findall(
+                r"^(\w+)=(.*)$", unit.read_text() + (self.root / DROPIN).read_text(), re.MULTILINE
+            )
+        )
         for name in ("ProtectSystem", "ProtectKernelModules", "ProtectKernelTunables"):
             self.assertEqual(settings.get(name, "no"), "no", name)
 
     def test_another_node(self):
-        self.put(CONF, "[chain]\nkind = dcl\nid = gone-1\n[runtime]\ndriver = docker\n[docker]\ncontainer = gone\n[limits]\nfloor = 7\n")
+        self.put(
+            CONF,
+            "[chain]\nkind = dcl\nid = gone-1\n[runtime]\ndriver = docker\n[docker]\n"
+            "container = gone\n[limits]\nfloor = 7\n",
+        )
         self.assertIn("- chain.id = gone-1", self.setup_host()["differences"])
         conf = self.conf()
-        self.assertEqual([conf[key] for key in ("chain.kind", "chain.id", "runtime.driver", "limits.floor")],
-                         ["kira", "test-1", "systemd", "7"])
+        self.assertEqual(
+            [conf[key] for key in ("chain.kind", "chain.id", "runtime.driver", "limits.floor")],
+            ["kira", "test-1", "systemd", "7"],
+        )
         self.assertNotIn("docker.container", conf)
 
     def test_secrets(self):
         self.setup_host()
-        self.assertEqual((self.root / CONF).stat().st_mode & 0o777, 0o644)  # the rules of polkit look into it
+        # the rules of polkit look into it
+        self.assertEqual((self.root / CONF).stat().st_mode & 0o777, 0o644)
         done = self.succeeds(self.words("--yes", "--others", "https://anna:hush@rpc.example.net"))
         about = (self.root / CONF).stat()
-        self.assertEqual((about.st_uid, about.st_mode & 0o777), (os.geteuid(), 0o600 if os.geteuid() else 0o640))
+        self.assertEqual(
+            (about.st_uid, about.st_mode & 0o777), (os.geteuid(), 0o600 if os.geteuid() else 0o640)
+        )
         self.assertIn("anna:hush@", self.text())
         self.assertNotIn("hush", done.out + done.err)
 
@@ -871,8 +1333,12 @@ class Kept(OneUnit):
         self.assertIn("not checked: ", " ".join(said["notes"]))
 
     def test_a_dry_run_names_secrets_that_are_still_to_be_written(self):
-        said = self.setup_host("--dry-run", "--web-listen=127.0.0.1:26680",
-                               "--web-token-file=/etc/stagger/a", "--notify-slack=/etc/stagger/b")
+        said = self.setup_host(
+            "--dry-run",
+            "--web-listen=127.0.0.1:26680",
+            "--web-token-file=/etc/stagger/a",
+            "--notify-slack=/etc/stagger/b",
+        )
         self.assertRegex("\n".join(said["notes"]), "web.token_file does not exist yet\n.*slack")
 
     def test_a_dry_run_refuses_the_same_key(self):
@@ -881,7 +1347,10 @@ class Kept(OneUnit):
 
     def test_a_dry_run_finds_the_same_missing_program(self):
         for words in (("--dry-run",), ()):
-            self.assertIn("/opt/no-such-hook", self.setup_host("--pre-stop", "/opt/no-such-hook", *words, status=1).out)
+            self.assertIn(
+                "/opt/no-such-hook",
+                self.setup_host("--pre-stop", "/opt/no-such-hook", *words, status=1).out,
+            )
             self.assertEqual((self.root / CONF).exists(), not words)
 
     def test_wrong_answers(self):
@@ -895,7 +1364,8 @@ class Asked(OneUnit):
     """Setup run interactively at a terminal."""
 
     def talk(self, *answers, words=()):
-        """Runs setup on a pseudo-terminal with one answer for each question, and returns its output and exit status."""
+        """Runs setup on a pseudo-terminal with one answer for each question, and returns its output
+        and exit status."""
         child, terminal = pty.fork()
         if child == 0:
             os.execv(STAGGER, [STAGGER, *self.words(*words)])
@@ -906,7 +1376,9 @@ class Asked(OneUnit):
                 if answers and said.endswith(b"]: "):
                     os.write(terminal, answers.pop(0).encode() + b"\n")
         os.close(terminal)
-        return said.decode().replace("\r\n", "\n"), os.waitstatus_to_exitcode(os.waitpid(child, 0)[1])
+        return said.decode().replace("\r\n", "\n"), os.waitstatus_to_exitcode(
+            os.waitpid(child, 0)[1]
+        )
 
     def test_defaults(self):
         said, status = self.talk("", "", "", "")
@@ -915,11 +1387,15 @@ class Asked(OneUnit):
         self.assertNotIn("limits.hours", self.conf())
 
     def test_answers(self):
-        said, status = self.talk("http://10.0.0.9:26657", "late", "22:00-04:00", os.path.abspath("key"), "yes")
+        said, status = self.talk(
+            "http://10.0.0.9:26657", "late", "22:00-04:00", os.path.abspath("key"), "yes"
+        )
         self.assertEqual(status, 0, said)
         self.assertIn("The configuration is good.", said)
         conf = self.conf()
-        self.assertEqual((conf["chain.others"], conf["limits.hours"]), ("http://10.0.0.9:26657", "22:00-04:00"))
+        self.assertEqual(
+            (conf["chain.others"], conf["limits.hours"]), ("http://10.0.0.9:26657", "22:00-04:00")
+        )
 
     def test_no(self):
         said, status = self.talk("", "", "", "no")
@@ -927,14 +1403,21 @@ class Asked(OneUnit):
         self.assertFalse((self.root / CONF).exists())
 
     def test_without_a_terminal(self):
-        done = subprocess.run([STAGGER, *self.words()], stdin=subprocess.DEVNULL, capture_output=True, text=True,
-                              start_new_session=True, check=False)
+        done = subprocess.run(
+            [STAGGER, *self.words()],
+            stdin=subprocess.DEVNULL,
+            capture_output=True,
+            text=True,
+            start_new_session=True,
+            check=False,
+        )
         self.assertEqual(done.returncode, 1)
         self.assertIn("--yes", done.stderr)
 
 
 class FirstTurn(Host):
-    """One command, one file, one service: hosts whose node is one of a devnet's, and an agent started with what was written."""
+    """One command, one file, one service: hosts whose node is one of a devnet's, and an agent
+    started with what was written."""
 
     @classmethod
     def setUpClass(cls):
@@ -955,24 +1438,46 @@ class FirstTurn(Host):
         super().tearDown()
 
     def begin(self, number, *words, **settings):
-        """Runs setup, starts the agent and waits until it is idle. Variables point it to the files in the tree."""
+        """Runs setup, starts the agent and waits until it is idle. Variables point it to the files
+        in the tree."""
         began = time.monotonic()
-        said = self.setup_host("--import", str(self.net.dir / "node" / str(number) / "account.key"), *words)
+        said = self.setup_host(
+            "--import", str(self.net.dir / "node" / str(number) / "account.key"), *words
+        )
         self.assertTrue(said["ready"], said)
         self.assertEqual((said["chain"], said["chain_id"]), ("kira", self.net.public["chain_id"]))
-        places = {"AGENT_DIR": "var/lib/stagger", "ACCOUNT_KEYS_DIR": "var/lib/stagger/keys",
-                  "ACCOUNT_PASSPHRASE_FILE": "etc/stagger/passphrase"}
-        env = {**{name: str(self.root / path) for name, path in places.items()}, "GOSSIP_OFF": "yes", **settings}
+        places = {
+            "AGENT_DIR": "var/lib/stagger",
+            "ACCOUNT_KEYS_DIR": "var/lib/stagger/keys",
+            "ACCOUNT_PASSPHRASE_FILE": "etc/stagger/passphrase",
+        }
+        env = {
+            **{name: str(self.root / path) for name, path in places.items()},
+            "GOSSIP_OFF": "yes",
+            **settings,
+        }
         env = {**os.environ, **{f"STAGGER_{name}": str(value) for name, value in env.items()}}
         with open("log", "wb") as log:
-            self.agent = subprocess.Popen([STAGGER, "run", "--config", str(self.root / CONF)], env=env, stdout=log, stderr=log)
+            self.agent = subprocess.Popen(
+                [STAGGER, "run", "--config", str(self.root / CONF)], env=env, stdout=log, stderr=log
+            )
 
         def is_agent_idle():
             self.assertIsNone(self.agent.poll(), Path("log").read_text(encoding="utf-8"))
-            done = subprocess.run([STAGGER, "status", "--json", "--config", str(self.root / CONF)], env=env, stdout=subprocess.PIPE,
-                                  stderr=subprocess.DEVNULL, check=False)
+            done = subprocess.run(
+                [STAGGER, "status", "--json", "--config", str(self.root / CONF)],
+                env=env,
+                stdout=subprocess.PIPE,
+                stderr=subprocess.DEVNULL,
+                check=False,
+            )
             status = json.loads(done.stdout) if done.returncode == 0 else {}
-            return status.get("stage") == "running" and status["state"] == "IDLE" and not status["waiting_for"]
+            return (
+                status.get("stage") == "running"
+                and status["state"] == "IDLE"
+                and not status["waiting_for"]
+            )
+
         poll(is_agent_idle, "the agent waits for its turn")
         self.assertLess(time.monotonic() - began, 120)
         return said
@@ -983,29 +1488,40 @@ class FirstTurn(Host):
     def test_cosmovisor(self):
         self.make_home("/srv/node", f"tcp://0.0.0.0:{self.port(0)}", self.net.public["chain_id"])
         self.put("srv/node/cosmovisor/genesis/bin/noded", "#!/bin/sh\nexec sleep 100000\n", 0o755)
-        self.unit("cosmovisor.service", "[Service]\nEnvironment=DAEMON_HOME=/srv/node DAEMON_NAME=noded\n"
-                  "ExecStart=/usr/bin/cosmovisor run start\n")
+        self.unit(
+            "cosmovisor.service",
+            "[Service]\nEnvironment=DAEMON_HOME=/srv/node DAEMON_NAME=noded\n"
+            "ExecStart=/usr/bin/cosmovisor run start\n",
+        )
         self.begin(0, PROCESS_HOME=self.root / "srv/node", PROCESS_ON_STOP="stop")
         self.assertIn("pid ", (self.root / "srv/node/stagger.pid").read_text())
 
     def test_compose(self):
-        self.engine(describe_container("sekai", ["sekaid", "start"], self.port(1), service="validator"))
+        self.engine(
+            describe_container("sekai", ["sekaid", "start"], self.port(1), service="validator")
+        )
         said = self.begin(1, DOCKER_SOCKET=self.root / "var/run/docker.sock")
         self.assertEqual(said["runtime"], "docker")
 
     def test_another_validators_key(self):
-        """The chain shows which validator the node signs for, so a wrong key is reported before the configuration is called
-        good."""
+        """The chain shows which validator the node signs for, so a wrong key is reported before the
+        configuration is called good."""
         self.make_home("/srv/node", f"tcp://127.0.0.1:{self.port(3)}", self.net.public["chain_id"])
         self.unit("node.service", "[Service]\nExecStart=/usr/bin/sekaid start --home /srv/node\n")
         keys = [str(self.net.dir / "node" / str(number) / "account.key") for number in (1, 3)]
         done = self.run_command(self.words("--yes", "--import", keys[0]))
         self.assertEqual(done.status, 1, done)
         owners = [self.net.public["validators"][number]["account"] for number in (1, 3)]
-        self.assertIn(f"the key is that of account {owners[0]}, but this node's validator belongs to {owners[1]}", done.out)
+        self.assertIn(
+            f"the key is that of account {owners[0]}, "
+            f"but this node's validator belongs to {owners[1]}",
+            done.out,
+        )
         self.assertNotIn("good", done.out)
         self.assertEqual(done.err, "")  # that there was no configuration before is no fault
-        self.assertLess(done.out.index("run --check-config"), done.out.index("enable --now stagger"))
+        self.assertLess(
+            done.out.index("run --check-config"), done.out.index("enable --now stagger")
+        )
         self.assertTrue(self.setup_host("--import", keys[1], "--key", "mine")["ready"])
 
     @unittest.skipUnless(shutil.which("dbus-daemon"), "dbus-daemon is not installed")
@@ -1013,6 +1529,8 @@ class FirstTurn(Host):
         bus = Bus(str(self.root))
         bus.start()
         self.addCleanup(bus.stop)
-        self.make_home("/var/lib/kira/.sekaid", f"tcp://127.0.0.1:{self.port(2)}", self.net.public["chain_id"])
+        self.make_home(
+            "/var/lib/kira/.sekaid", f"tcp://127.0.0.1:{self.port(2)}", self.net.public["chain_id"]
+        )
         self.unit("node.service", "[Service]\nUser=kira\nExecStart=/usr/bin/sekaid start\n")
         self.assertEqual(self.begin(2, SYSTEMD_BUS=bus.address)["runtime"], "systemd")

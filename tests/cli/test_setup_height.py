@@ -1,4 +1,5 @@
 """Tests on which hosts `stagger setup` lets the agent install upgrades at their height."""
+
 import re
 
 from tests.cli import test_setup
@@ -16,10 +17,16 @@ class Proposal(test_setup.Host):
         self.put(INSTALL, "#!/bin/sh\n", 0o755)
 
     def run_container(self, *words):
-        self.engine(describe_container("node", [*words, "start", "--home=/dcl"], 1, [(HOME, "/dcl")]))
+        self.engine(
+            describe_container("node", [*words, "start", "--home=/dcl"], 1, [(HOME, "/dcl")])
+        )
 
     def run_unit(self, program):
-        self.unit("dcld.service", f"[Service]\nUser=dcl\nEnvironment=DAEMON_NAME=dcld DAEMON_HOME={HOME}\nExecStart={program} start --home {HOME}\n")
+        self.unit(
+            "dcld.service",
+            f"[Service]\nUser=dcl\nEnvironment=DAEMON_NAME=dcld DAEMON_HOME={HOME}\n"
+            f"ExecStart={program} start --home {HOME}\n",
+        )
 
     def propose(self, *options, chain="dcl"):
         """Returns what setup writes for upgrade.at_height, and its notes on that."""
@@ -32,7 +39,9 @@ class Proposal(test_setup.Host):
         written, notes = self.propose()
         self.assertEqual(written, "yes")
         self.assertFalse(self.setup_host()["changed"])
-        self.assertEqual(self.propose(*re.search(r"`stagger setup (.*?)`", notes)[1].split()), ("no", ""))
+        self.assertEqual(
+            self.propose(*re.search(r"`stagger setup (.*?)`", notes)[1].split()), ("no", "")
+        )
         self.assertEqual(self.propose(), ("no", ""))
 
     def test_a_host_that_has_an_agent_already(self):
@@ -41,7 +50,9 @@ class Proposal(test_setup.Host):
         self.put(CONF, re.sub(r"(?m)^at_height.*\n", "", self.text()))
         written, notes = self.propose()
         self.assertIsNone(written)
-        self.assertEqual(self.propose(*re.search(r"`stagger setup (.*?)`", notes)[1].split())[0], "yes")
+        self.assertEqual(
+            self.propose(*re.search(r"`stagger setup (.*?)`", notes)[1].split())[0], "yes"
+        )
 
     def test_cosmovisor_in_a_container(self):
         self.run_container("env", "DAEMON_NAME=dcld", "cosmovisor", "run")
@@ -50,7 +61,9 @@ class Proposal(test_setup.Host):
 
     def test_cosmovisor_in_a_unit(self):
         self.run_unit("/usr/bin/cosmovisor run")
-        self.assertEqual(self.propose("--runtime", "systemd", "--systemd-reinit", INSTALL), (None, ""))
+        self.assertEqual(
+            self.propose("--runtime", "systemd", "--systemd-reinit", INSTALL), (None, "")
+        )
 
     def test_a_unit_that_nothing_installs_into(self):
         self.run_unit("/usr/local/bin/dcld")

@@ -1,7 +1,9 @@
-"""What strangers cannot do: a plan's binary before it is accepted, other users of the host, and whoever reads our messages or runs a proxy.
+"""What strangers cannot do: a plan's binary before it is accepted, other users of the host, and
+whoever reads our messages or runs a proxy.
 
-    pytest tests/cli/test_untrusted.py
+pytest tests/cli/test_untrusted.py
 """
+
 import contextlib
 import ctypes
 import fcntl
@@ -28,7 +30,14 @@ LIBC = ctypes.CDLL(None, use_errno=True)
 LANDLOCK = LIBC.syscall(CREATE_RULESET, None, 0, 1)
 needs_landlock = unittest.skipUnless(LANDLOCK > 0, "needs Landlock")
 needs_root = unittest.skipUnless(os.geteuid() == 0, "as root")
-EXPORT = json.dumps({"chain_id": "a-1", "genesis_time": "2026-01-02T03:04:05Z", "initial_height": "5", "app_state": {"bank": {}}})
+EXPORT = json.dumps(
+    {
+        "chain_id": "a-1",
+        "genesis_time": "2026-01-02T03:04:05Z",
+        "initial_height": "5",
+        "app_state": {"bank": {}},
+    }
+)
 # A node that fails if it can read the key, and otherwise does what a rehearsal needs.
 NODE = """#!/usr/bin/python3 -IS
 import os, socket, sys
@@ -53,7 +62,25 @@ if sys.argv[1] == "start":
 
 def remove_landlock():
     """The process and its children see a kernel without it."""
-    code = struct.pack("HBBI" * 4, 0x20, 0, 0, 0, 0x15, 0, 1, CREATE_RULESET, 6, 0, 0, 0x50000 | 38, 6, 0, 0, 0x7FFF0000)
+    code = struct.pack(
+        "HBBI" * 4,
+        0x20,
+        0,
+        0,
+        0,
+        0x15,
+        0,
+        1,
+        CREATE_RULESET,
+        6,
+        0,
+        0,
+        0x50000 | 38,
+        6,
+        0,
+        0,
+        0x7FFF0000,
+    )
     room = ctypes.create_string_buffer(code)
     zero = ctypes.c_ulong(0)
     assert LIBC.prctl(38, ctypes.c_ulong(1), zero, zero, zero) == 0
@@ -80,7 +107,9 @@ def as_user(user, work):
             os.setuid(user)
             kept = work()
             theirs.send(b"!")
-            while not select.select([theirs] + [kept] * isinstance(kept, socket.socket), [], [])[0].count(theirs):
+            while not select.select([theirs] + [kept] * isinstance(kept, socket.socket), [], [])[
+                0
+            ].count(theirs):
                 with contextlib.suppress(OSError), kept.accept()[0] as asking:
                     asking.recv(4096)
                     asking.sendall(b'{"ok":true,"text":"marker"}\n')
@@ -109,8 +138,16 @@ class Home(unittest.TestCase):
         self.server = self.enterContext(Server(self.files))
 
     def ask(self, *words, env=None, **how):
-        done = subprocess.run([STAGGER, *map(str, words)], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                              text=True, env={**QUIET, **(env or {})}, check=False, **how)
+        done = subprocess.run(
+            [STAGGER, *map(str, words)],
+            stdin=subprocess.DEVNULL,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            text=True,
+            env={**QUIET, **(env or {})},
+            check=False,
+            **how,
+        )
         return done.returncode, done.stdout
 
     def publish(self, content):
@@ -120,7 +157,19 @@ class Home(unittest.TestCase):
 
     def prepare(self, content, *more, name="v2", way="--url", **how):
         url, checksum = self.publish(content)
-        return self.ask("upgrade", "prepare", *self.words, "--name", name, way, url, "--checksum", checksum, *more, **how)
+        return self.ask(
+            "upgrade",
+            "prepare",
+            *self.words,
+            "--name",
+            name,
+            way,
+            url,
+            "--checksum",
+            checksum,
+            *more,
+            **how,
+        )
 
 
 @needs_landlock
@@ -130,7 +179,9 @@ class Sandbox(Home):
         self.assertEqual(status, 0, said)
         self.assertIn("it is not tried yet: in the sandbox", said)
         self.assertNotIn("marker-key", said)
-        self.assertIn("it runs here: marker-key", self.prepare(f"cat {self.key}", "--upgrade-mode", "auto")[1])
+        self.assertIn(
+            "it runs here: marker-key", self.prepare(f"cat {self.key}", "--upgrade-mode", "auto")[1]
+        )
         self.assertIn("it runs here: marker-key", self.prepare(f"cat {self.key}", way="--file")[1])
 
     def test_it_has_its_own_files_and_none_of_our_variables(self):
@@ -139,25 +190,47 @@ class Sandbox(Home):
         self.assertIn("it runs here: 'v2'\n", self.prepare(archive, env={"OURS": "secret"})[1])
 
     def test_an_archive_cannot_say_that_it_is_accepted(self):
-        archive = tar({"bin/noded": f"#!/bin/sh\ncat {self.key}\n".encode(), "bin/.plan": b"by the operator\n"})
+        archive = tar(
+            {
+                "bin/noded": f"#!/bin/sh\ncat {self.key}\n".encode(),
+                "bin/.plan": b"by the operator\n",
+            }
+        )
         self.assertIn("it is not tried yet", self.prepare(archive)[1])
 
     def test_nothing_of_it_is_left(self):
-        said = self.prepare("(trap '' TERM HUP; setsid sleep 1000 || exec sleep 1000) >/dev/null 2>&1 &\necho $!")[1]
+        said = self.prepare(
+            "(trap '' TERM HUP; setsid sleep 1000 || exec sleep 1000) >/dev/null 2>&1 &\necho $!"
+        )[1]
         self.assertFalse(Path("/proc", said.split("it runs here: ")[1].split()[0]).exists(), said)
 
     def test_its_memory_is_limited(self):
         head = "#!/usr/bin/python3 -IS\nimport mmap, os, signal\n"
-        self.assertIn("it runs here: 100", self.prepare(f"{head}print(len(bytearray(100 << 20)) >> 20)".encode())[1])
-        self.assertIn("it runs here: reserved", self.prepare(f"{head}mmap.mmap(-1, 8 << 30, mmap.MAP_PRIVATE, 0)\nprint('reserved')".encode())[1])
-        self.assertIn("it is not tried yet: in the sandbox", self.prepare(f"{head}bytearray(800 << 20)".encode())[1])
+        self.assertIn(
+            "it runs here: 100",
+            self.prepare(f"{head}print(len(bytearray(100 << 20)) >> 20)".encode())[1],
+        )
+        self.assertIn(
+            "it runs here: reserved",
+            self.prepare(
+                f"{head}mmap.mmap(-1, 8 << 30, mmap.MAP_PRIVATE, 0)\nprint('reserved')".encode()
+            )[1],
+        )
+        self.assertIn(
+            "it is not tried yet: in the sandbox",
+            self.prepare(f"{head}bytearray(800 << 20)".encode())[1],
+        )
         children = "os.fork()\nos.fork()\nheld = b'x' * (200 << 20)\nsignal.pause()"
-        shared = "held = mmap.mmap(-1, 800 << 20, mmap.MAP_SHARED | mmap.MAP_POPULATE)\nsignal.pause()"
+        shared = (
+            "held = mmap.mmap(-1, 800 << 20, mmap.MAP_SHARED | mmap.MAP_POPULATE)\nsignal.pause()"
+        )
         for work in (children, shared):
-            self.assertIn("more than the sandbox's 768 MB of memory", self.prepare((head + work).encode())[1])
+            self.assertIn(
+                "more than the sandbox's 768 MB of memory", self.prepare((head + work).encode())[1]
+            )
 
     def test_a_failure_that_is_not_the_sandboxs(self):
-        status, said = self.prepare("echo \"libc.so.6: version \\`GLIBC_9.9' not found\"; exit 1")
+        status, said = self.prepare('echo "libc.so.6: version \\`GLIBC_9.9\' not found"; exit 1')
         self.assertEqual(status, 4, said)
         self.assertIn("does not run here", said)
 
@@ -165,7 +238,9 @@ class Sandbox(Home):
         status, said = self.prepare(f"echo >{self.place}/ran", preexec_fn=remove_landlock)
         self.assertEqual((status, (self.place / "ran").exists()), (0, False), said)
         self.assertIn("this host has no sandbox", said)
-        status, said = self.ask("upgrade", "rehearse", *self.words, "--name", "v2", preexec_fn=remove_landlock)
+        status, said = self.ask(
+            "upgrade", "rehearse", *self.words, "--name", "v2", preexec_fn=remove_landlock
+        )
         self.assertEqual((status, (self.place / "ran").exists()), (4, False), said)
         self.assertIn("stagger upgrade go", said)
 
@@ -175,7 +250,12 @@ class Sandbox(Home):
         self.prepare(NODE.replace("KEY_PATH", str(self.key)).replace("EXPORT", EXPORT).encode())
         status, said = self.ask("upgrade", "rehearse", *self.words, "--name", "v2")
         self.assertEqual(status, 0, said)
-        self.assertIn("has read marker-key", self.ask("upgrade", "rehearse", *self.words, "--name", "v2", "--upgrade-mode", "auto")[1])
+        self.assertIn(
+            "has read marker-key",
+            self.ask("upgrade", "rehearse", *self.words, "--name", "v2", "--upgrade-mode", "auto")[
+                1
+            ],
+        )
 
     def test_it_does_not_become_the_version_that_runs(self):
         (self.tree / "genesis/bin/noded").unlink()
@@ -196,7 +276,12 @@ class OtherUsers(Home):
         return self.ask("backup", "make", f"data-backup-{name}", *self.words)
 
     def test_their_locks_keep_nobody_waiting(self):
-        readable = (self.home, self.tree, self.home / "data/application.db", self.home / "data/application.db/LOCK")
+        readable = (
+            self.home,
+            self.tree,
+            self.home / "data/application.db",
+            self.home / "data/application.db/LOCK",
+        )
 
         def lock_and_end():
             """The kernel names a process that is gone."""
@@ -207,8 +292,14 @@ class OtherUsers(Home):
         def lock_for_reading():
             fcntl.lockf(os.open(readable[-1], os.O_RDONLY), fcntl.LOCK_SH)
 
-        for number, work in enumerate((lambda: self.lock(*readable), lambda: self.lock(*readable, kind=fcntl.LOCK_SH), lock_and_end,
-                                       lock_for_reading)):
+        for number, work in enumerate(
+            (
+                lambda: self.lock(*readable),
+                lambda: self.lock(*readable, kind=fcntl.LOCK_SH),
+                lock_and_end,
+                lock_for_reading,
+            )
+        ):
             with self.subTest(number), as_user(OTHER, work):
                 for status, said in self.backup(number), self.prepare("echo v2", way="--file"):
                     self.assertEqual(status, 0, said)
@@ -223,18 +314,42 @@ class OtherUsers(Home):
                 self.assertIn(f"has to finish first (pid {holder})", self.backup("x")[1])
 
     def test_a_download_is_closed_to_strangers_and_keeps_no_one_waiting(self):
-        with as_user(OTHER, lambda: self.lock(self.tree)), socket.create_server(("127.0.0.1", 0)) as silent:
+        with (
+            as_user(OTHER, lambda: self.lock(self.tree)),
+            socket.create_server(("127.0.0.1", 0)) as silent,
+        ):
             url = f"http://127.0.0.1:{silent.getsockname()[1]}/noded"
-            with subprocess.Popen([STAGGER, "upgrade", "prepare", *self.words, "--name", "v3", "--url", url, "--checksum", "0" * 64],
-                                  env=QUIET) as first, silent.accept()[0]:
+            with (
+                subprocess.Popen(
+                    [
+                        STAGGER,
+                        "upgrade",
+                        "prepare",
+                        *self.words,
+                        "--name",
+                        "v3",
+                        "--url",
+                        url,
+                        "--checksum",
+                        "0" * 64,
+                    ],
+                    env=QUIET,
+                ) as first,
+                silent.accept()[0],
+            ):
                 status = self.prepare("echo v2")[0]
                 modes = [draft.stat().st_mode & 0o777 for draft in self.tree.glob(".*")]
                 first.send_signal(signal.SIGKILL)
         self.assertEqual((status, modes), (0, [0o700]))
-        self.assertEqual((self.prepare("echo v2")[0], list(self.tree.glob(".*"))), (0, []), "the next command removes its draft")
+        self.assertEqual(
+            (self.prepare("echo v2")[0], list(self.tree.glob(".*"))),
+            (0, []),
+            "the next command removes its draft",
+        )
 
     def answers(self, user, path, *words, cwd=None):
         """Whether root believes this user's socket."""
+
         def listen():
             path.parent.mkdir(exist_ok=True)
             door = socket.socket(socket.AF_UNIX)
@@ -259,35 +374,79 @@ class OtherUsers(Home):
         self.assertTrue(self.answers(AGENT, own / "stagger/control", cwd=own))
         for user in OTHER, AGENT:
             with self.subTest(user):
-                conf = put(self.place / "a.conf", f"[agent]\ndir = {own}\ncontrol = {common}/socket\n", 0o644)
-                self.assertEqual(self.answers(user, common / "socket", "--config", conf), user == AGENT)
+                conf = put(
+                    self.place / "a.conf",
+                    f"[agent]\ndir = {own}\ncontrol = {common}/socket\n",
+                    0o644,
+                )
+                self.assertEqual(
+                    self.answers(user, common / "socket", "--config", conf), user == AGENT
+                )
                 put(conf, f"[agent]\ndir = {common}/{user}\n[process]\nhome = {self.home}\n", 0o644)
-                self.assertEqual(self.answers(user, common / f"{user}/control", "--config", conf), user == AGENT)
+                self.assertEqual(
+                    self.answers(user, common / f"{user}/control", "--config", conf), user == AGENT
+                )
 
 
 class Urls(Home):
     def test_no_secret_is_shown(self):
         self.files["/page?t=marker"] = b"<html>"
         login = self.server.url.replace("//", "//me:marker@")
-        for url in (f"{login}/gone", f"{login}/page?t=marker", f"{login}/a b", login.replace("http", "ftp"),
-                    login.replace("marker", "marker" * 50), login.replace("marker", "marker/marker")):
-            for words in (["--file", url, "--checksum", sha256(b"<html>")], ["--info", url], ["--url", url, "--version", "main"]):
+        for url in (
+            f"{login}/gone",
+            f"{login}/page?t=marker",
+            f"{login}/a b",
+            login.replace("http", "ftp"),
+            login.replace("marker", "marker" * 50),
+            login.replace("marker", "marker/marker"),
+        ):
+            for words in (
+                ["--file", url, "--checksum", sha256(b"<html>")],
+                ["--info", url],
+                ["--url", url, "--version", "main"],
+            ):
                 with self.subTest(words):
-                    status, said = self.ask("upgrade", "prepare", *self.words, "--name", "v2", *words)
+                    status, said = self.ask(
+                        "upgrade", "prepare", *self.words, "--name", "v2", *words
+                    )
                     self.assertEqual((status, "marker" in said), (4, False), said)
-        for node in (login, f"{self.server.url}/?x=marker", f"{self.server.url}/marker0123456789abcdef"):
+        for node in (
+            login,
+            f"{self.server.url}/?x=marker",
+            f"{self.server.url}/marker0123456789abcdef",
+        ):
             self.assertNotIn("marker", self.ask("chain", "status", "--node", node)[1])
 
     def test_a_weak_checksum_is_enough_if_the_operator_gives_it(self):
         url, _ = self.publish(PROGRAM)
-        said = self.ask("upgrade", "prepare", *self.words, "--name", "v2", "--file", url, "--checksum", "md5:" + "0" * 32)[1]
+        said = self.ask(
+            "upgrade",
+            "prepare",
+            *self.words,
+            "--name",
+            "v2",
+            "--file",
+            url,
+            "--checksum",
+            "md5:" + "0" * 32,
+        )[1]
         self.assertNotIn("only https:// is trusted", said)
         self.assertEqual(len(self.server.asked), 1)
 
     def test_a_weak_checksum_of_a_plan_needs_https(self):
         url, _ = self.publish(PROGRAM)
         for checksum in "md5:" + "0" * 32, "sha1:" + "0" * 40:
-            said = self.ask("upgrade", "prepare", *self.words, "--name", "v2", "--url", url, "--checksum", checksum)[1]
+            said = self.ask(
+                "upgrade",
+                "prepare",
+                *self.words,
+                "--name",
+                "v2",
+                "--url",
+                url,
+                "--checksum",
+                checksum,
+            )[1]
             self.assertIn("only https:// is trusted", said)
         self.assertEqual(self.server.asked, [])
 
@@ -295,7 +454,14 @@ class Urls(Home):
         """The proxy answers nothing, and a request to it says which host it is for."""
         with socket.create_server(("127.0.0.1", 0)) as proxy:
             address = f"http://127.0.0.1:{proxy.getsockname()[1]}"
-            self.ask("chain", "status", *options, "--timeout", "1s", env={"http_proxy": address, "https_proxy": address})
+            self.ask(
+                "chain",
+                "status",
+                *options,
+                "--timeout",
+                "1s",
+                env={"http_proxy": address, "https_proxy": address},
+            )
             requests = b""
             while select.select([proxy], [], [], 0)[0]:
                 with proxy.accept()[0] as one:
@@ -304,18 +470,34 @@ class Urls(Home):
 
     def test_only_other_nodes_go_through_the_proxy(self):
         port = self.server.server.server_port
-        requests = self.read_proxy_requests("--node", f"http://own.localhost:{port}", "--others", f"http://other.localhost:{port}")
-        self.assertEqual((b"other.localhost" in requests, b"own.localhost" in requests), (True, False))
+        requests = self.read_proxy_requests(
+            "--node", f"http://own.localhost:{port}", "--others", f"http://other.localhost:{port}"
+        )
+        self.assertEqual(
+            (b"other.localhost" in requests, b"own.localhost" in requests), (True, False)
+        )
 
     def test_the_own_node_goes_through_the_proxy_if_nothing_else_reaches_it(self):
-        self.assertIn(b"own.localhost", self.read_proxy_requests("--node", "http://own.localhost:1"))
+        self.assertIn(
+            b"own.localhost", self.read_proxy_requests("--node", "http://own.localhost:1")
+        )
 
     def test_a_public_node_is_reached_through_the_proxy_without_its_password(self):
-        requests = self.read_proxy_requests("--node", f"https://me:word@public.localhost:{self.server.server.server_port}")
-        self.assertEqual((b"CONNECT public.localhost" in requests, b"uthorization" in requests), (True, False))
+        requests = self.read_proxy_requests(
+            "--node", f"https://me:word@public.localhost:{self.server.server.server_port}"
+        )
+        self.assertEqual(
+            (b"CONNECT public.localhost" in requests, b"uthorization" in requests), (True, False)
+        )
 
     def test_a_plan_is_shown_without_secrets_and_commands(self):
-        plan = kira_plan(sekai=("https://me:marker@example.org/x?token=marker", "$(reboot) `reboot`\033[2J", "0" * 64))
+        plan = kira_plan(
+            sekai=(
+                "https://me:marker@example.org/x?token=marker",
+                "$(reboot) `reboot`\033[2J",
+                "0" * 64,
+            )
+        )
         ledger = Ledger("kira", 1)
         ledger.plans["next"] = plan
         for _ in range(4):
@@ -323,21 +505,48 @@ class Urls(Home):
         with Node(ledger, 0).server as node:
             for more in [], ["--json"]:
                 status, said = self.ask("chain", "plan", "--node", node.url, *more)
-                self.assertEqual((status, "marker" in said), (0, bool(more)), "only a program gets the address as it is on the chain: " + said)
+                self.assertEqual(
+                    (status, "marker" in said),
+                    (0, bool(more)),
+                    "only a program gets the address as it is on the chain: " + said,
+                )
                 self.assertIn("%24(reboot) 'reboot'?[2J", said)
 
 
 @needs_landlock
 class Plans(Home):
-    """An agent with the default upgrade.mode, and a plan whose binary works only if it can read the key."""
+    """An agent with the default upgrade.mode, and a plan whose binary works only if it can read the
+    key."""
 
     def setUp(self):
         super().setUp()
-        self.net = self.enterContext(Devnet("kira", 1, "--block-time", "200ms", "--proposal-time", "2s", "--enactment-time", "1s"))
+        self.net = self.enterContext(
+            Devnet(
+                "kira",
+                1,
+                "--block-time",
+                "200ms",
+                "--proposal-time",
+                "2s",
+                "--enactment-time",
+                "1s",
+            )
+        )
         put(self.tree / "genesis/bin/noded", '#!/bin/sh\n[ "$1" != start ] || exec sleep 1000\n')
-        self.agent = self.enterContext(Agent(self.net, 0, {
-            "runtime.driver": "process", "process.home": self.home, "process.name": "noded", "process.args": "start",
-            "process.on_stop": "stop"}, env={"no_proxy": "127.0.0.1"}))
+        self.agent = self.enterContext(
+            Agent(
+                self.net,
+                0,
+                {
+                    "runtime.driver": "process",
+                    "process.home": self.home,
+                    "process.name": "noded",
+                    "process.args": "start",
+                    "process.on_stop": "stop",
+                },
+                env={"no_proxy": "127.0.0.1"},
+            )
+        )
         self.agent.start()
         self.addCleanup(self.agent.stop)
         self.agent.runs()
@@ -346,24 +555,46 @@ class Plans(Home):
     def pass_plan(self, name, version, *kind):
         url, checksum = self.publish(f"cat {self.key} >{self.place}/{version} && echo {version}")
         self.proposals += 1
-        for words in (["submit-upgrade", f"--name={name}", "--upgrade-time", str(self.time), "--instate", *kind, "--resource",
-                       f"sekai,{url.replace('//', '//me:marker@')},{version},{checksum}"],
-                      ["vote", "--proposal", str(self.proposals), "--option", "yes"]):
+        for words in (
+            [
+                "submit-upgrade",
+                f"--name={name}",
+                "--upgrade-time",
+                str(self.time),
+                "--instate",
+                *kind,
+                "--resource",
+                f"sekai,{url.replace('//', '//me:marker@')},{version},{checksum}",
+            ],
+            ["vote", "--proposal", str(self.proposals), "--option", "yes"],
+        ):
             status, said = self.agent.command("tx", *words, "--wait")
             self.assertEqual(status, 0, said)
 
     def wait_for_binary(self, state, version):
         def has_come(status):
             plan = status["upgrade"] or {}
-            return plan.get("program") == state and any(f"echo {version}" in one.read_text() for one in self.tree.glob("upgrades/*/bin/noded"))
+            return plan.get("program") == state and any(
+                f"echo {version}" in one.read_text()
+                for one in self.tree.glob("upgrades/*/bin/noded")
+            )
+
         return self.agent.until(has_come, f"the binary {version} is {state}")
 
     def test_it_is_tried_again_after_go_and_go_is_for_one_binary(self):
         self.pass_plan("../`x`;y", "first")
         self.wait_for_binary("untried", "first")
-        status = self.agent.until(lambda s: any(one["kind"] == "unready" for one in s["concerns"]), "it needs the operator")
-        self.assertEqual([one["remedy"] for one in status["concerns"] if one["kind"] == "unready"], ["stagger upgrade go"])
-        self.assertEqual((status["upgrade"]["name"], (self.place / "first").exists()), ("%2E./'x'%3By", False))
+        status = self.agent.until(
+            lambda s: any(one["kind"] == "unready" for one in s["concerns"]),
+            "it needs the operator",
+        )
+        self.assertEqual(
+            [one["remedy"] for one in status["concerns"] if one["kind"] == "unready"],
+            ["stagger upgrade go"],
+        )
+        self.assertEqual(
+            (status["upgrade"]["name"], (self.place / "first").exists()), ("%2E./'x'%3By", False)
+        )
         self.assertNotIn("marker", json.dumps(status) + self.agent.log())
         self.assertEqual(self.agent.command("upgrade", "go")[0], 0)
         self.wait_for_binary("ready", "first")
@@ -374,7 +605,9 @@ class Plans(Home):
 
     def test_a_plan_in_turns(self):
         self.pass_plan("v2", "first", "--skip-handler")
-        self.assertIn("stagger upgrade go", self.wait_for_binary("untried", "first")["upgrade"]["needs"])
+        self.assertIn(
+            "stagger upgrade go", self.wait_for_binary("untried", "first")["upgrade"]["needs"]
+        )
         self.assertFalse((self.place / "first").exists())
         self.assertEqual(self.agent.command("upgrade", "go")[0], 0)
         poll((self.place / "first").exists, "the binary is tried")

@@ -1,7 +1,9 @@
-"""Tests that a command that fails, or that the agent refuses, changes no version (`placed-whole`), and that none waits for a download.
+"""Tests that a command that fails, or that the agent refuses, changes no version (`placed-whole`),
+and that none waits for a download.
 
-    pytest tests/cli/test_upgrade_placing.py
+pytest tests/cli/test_upgrade_placing.py
 """
+
 import contextlib
 import json
 import os
@@ -19,7 +21,7 @@ from tests.cli.test_upgrade_fetch import PROGRAM, QUIET, STAGGER, Server, sha256
 from tests.cli.test_upgrade_files import Host
 from tests.cli.test_upgrade_whole import FIXED, NEEDS_LIBRARY
 
-BROKEN = b"#!/bin/sh\necho \"libc.so.6: version \\`GLIBC_9.9' not found\"; exit 1\n"
+BROKEN = b'#!/bin/sh\necho "libc.so.6: version \\`GLIBC_9.9\' not found"; exit 1\n'
 RELEASE = tar({"bin/noded": PROGRAM, "lib/libvm.so": b"the library"})
 SAME = "the same as the one that runs now"
 
@@ -31,7 +33,11 @@ def make_host(tmp_path_factory):
 
 def read_tree(host):
     """Returns the content and identity of each file, drafts included."""
-    return {path: (path.read_bytes(), path.stat().st_ino, path.stat().st_mtime_ns) for path in host.tree.rglob("*") if path.is_file()}
+    return {
+        path: (path.read_bytes(), path.stat().st_ino, path.stat().st_mtime_ns)
+        for path in host.tree.rglob("*")
+        if path.is_file()
+    }
 
 
 def offer(host, content, *words):
@@ -41,16 +47,22 @@ def offer(host, content, *words):
 
 @contextlib.contextmanager
 def serve_agent(host, answer):
-    """Plays an agent that passes all checks, and gives the request itself the answer of answer(); None hangs up."""
+    """Plays an agent that passes all checks, and gives the request itself the answer of answer();
+    None hangs up."""
+
     class Handler(StreamRequestHandler):
         def handle(self):
             request = json.loads(self.rfile.readline())
-            is_question = request["command"] == "status" or request.get("dry_run") or request.get("check")
+            is_question = (
+                request["command"] == "status" or request.get("dry_run") or request.get("check")
+            )
             if reply := {"ok": True} if is_question else answer():
                 self.wfile.write(json.dumps(reply).encode() + b"\n")
 
     (host.place / "agent").mkdir(0o700)
-    (host.place / "agent.conf").write_text(f"[agent]\ndir = {host.place}/agent\n[process]\nhome = {host.tree.parent}\nname = noded\n")
+    (host.place / "agent.conf").write_text(
+        f"[agent]\ndir = {host.place}/agent\n[process]\nhome = {host.tree.parent}\nname = noded\n"
+    )
     with ThreadingUnixStreamServer(str(host.place / "agent/control"), Handler) as server:
         Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
         try:
@@ -61,8 +73,15 @@ def serve_agent(host, answer):
 
 def request(host, words, content):
     host.file.write_bytes(content)
-    done = subprocess.run([STAGGER, *words.split(), "--file", host.file, "--config", host.place / "agent.conf"], stdin=subprocess.DEVNULL,
-                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, env=QUIET, check=False)
+    done = subprocess.run(
+        [STAGGER, *words.split(), "--file", host.file, "--config", host.place / "agent.conf"],
+        stdin=subprocess.DEVNULL,
+        stdout=subprocess.PIPE,
+        stderr=subprocess.STDOUT,
+        text=True,
+        env=QUIET,
+        check=False,
+    )
     return done.returncode, done.stdout
 
 
@@ -70,7 +89,11 @@ def list_children(*parents):
     children = []
     for stat in Path("/proc").glob("[0-9]*/stat"):
         with contextlib.suppress(OSError):
-            children += [int(stat.parent.name)] if int(stat.read_text().rpartition(")")[2].split()[1]) in parents else []
+            children += (
+                [int(stat.parent.name)]
+                if int(stat.read_text().rpartition(")")[2].split()[1]) in parents
+                else []
+            )
     return children
 
 
@@ -79,12 +102,21 @@ REFUSAL = {"ok": False, "status": 2, "text": "not now"}
 
 
 @pytest.mark.parametrize("words", REQUESTS)
-@pytest.mark.parametrize(("before", "content"), [(None, FIXED), (RELEASE, FIXED), (RELEASE, tar({"bin/noded": FIXED, "lib/other.so": b"other"}))],
-                         ids=("new", "binary", "archive"))
+@pytest.mark.parametrize(
+    ("before", "content"),
+    [
+        (None, FIXED),
+        (RELEASE, FIXED),
+        (RELEASE, tar({"bin/noded": FIXED, "lib/other.so": b"other"})),
+    ],
+    ids=("new", "binary", "archive"),
+)
 def test_a_refused_request_takes_its_file_back(host, words, before, content):
     if before:
         with Server({"/release": before}) as server:
-            assert host.prepare("--url", f"{server.url}/release", "--checksum", sha256(before))[0] == 0
+            assert (
+                host.prepare("--url", f"{server.url}/release", "--checksum", sha256(before))[0] == 0
+            )
     files, seen = read_tree(host), []
     with serve_agent(host, lambda: seen.append(host.binary.read_bytes()) or REFUSAL):
         status, said = request(host, words, content)
@@ -93,7 +125,9 @@ def test_a_refused_request_takes_its_file_back(host, words, before, content):
 
 
 @pytest.mark.parametrize("words", REQUESTS)
-@pytest.mark.parametrize(("answer", "status"), [({"ok": True}, 0), (None, 3)], ids=("accepted", "unanswered"))
+@pytest.mark.parametrize(
+    ("answer", "status"), [({"ok": True}, 0), (None, 3)], ids=("accepted", "unanswered")
+)
 def test_a_request_that_might_be_accepted_keeps_its_file(host, words, answer, status):
     with serve_agent(host, lambda: answer):
         assert request(host, words, FIXED)[0] == status
@@ -104,6 +138,7 @@ def test_a_request_that_might_be_accepted_keeps_its_file(host, words, answer, st
 @pytest.mark.parametrize("answer", [{"ok": True}, REFUSAL], ids=("accepted", "refused"))
 def test_a_kill_of_the_child_after_the_rename_ends_the_command_as_killed(host, words, answer):
     """An exit status would say that nothing has changed."""
+
     def kill_child():
         for child in list_children(*list_children(os.getpid())):
             os.kill(child, signal.SIGKILL)
@@ -111,7 +146,11 @@ def test_a_kill_of_the_child_after_the_rename_ends_the_command_as_killed(host, w
 
     with serve_agent(host, kill_child):
         status, said = request(host, words, FIXED)
-    assert (status, "the file can be in place" in said, host.binary.read_bytes()) == (-signal.SIGKILL, True, FIXED), said
+    assert (status, "the file can be in place" in said, host.binary.read_bytes()) == (
+        -signal.SIGKILL,
+        True,
+        FIXED,
+    ), said
 
 
 @pytest.mark.parametrize("words", REQUESTS)
@@ -120,12 +159,18 @@ def test_only_force_places_a_file_that_fails(host, words):
         status, said = request(host, words, BROKEN)
         assert (status, "does not run here" in said, read_tree(host)) == (4, True, {}), said
         status, said = request(host, f"{words} --force", BROKEN)
-        assert (status, "warning: it has failed its try" in said, host.binary.read_bytes()) == (0, True, BROKEN), said
+        assert (status, "warning: it has failed its try" in said, host.binary.read_bytes()) == (
+            0,
+            True,
+            BROKEN,
+        ), said
 
 
 def test_a_download_that_fails_is_not_placed(host):
     with Server({"/noded": BROKEN}) as server:
-        status, said = host.prepare("--url", f"{server.url}/noded", "--checksum", sha256(BROKEN), "--upgrade-mode", "auto")
+        status, said = host.prepare(
+            "--url", f"{server.url}/noded", "--checksum", sha256(BROKEN), "--upgrade-mode", "auto"
+        )
     assert (status, read_tree(host)) == (4, {}), said
 
 
@@ -142,14 +187,20 @@ def test_a_file_overtakes_a_download(host, option, status):
         server.settimeout(60)
         ends = []
         url = f"http://127.0.0.1:{server.getsockname()[1]}/noded"
-        download = Thread(target=lambda: ends.append(host.prepare(option, url, "--checksum", sha256(PROGRAM))))
+        download = Thread(
+            target=lambda: ends.append(host.prepare(option, url, "--checksum", sha256(PROGRAM)))
+        )
         download.start()
         with server.accept()[0] as slow:
             slow.recv(4096)
             assert offer(host, FIXED)[0] == 0
             slow.sendall(b"HTTP/1.0 200 OK\r\nContent-Length: %d\r\n\r\n" % len(PROGRAM) + PROGRAM)
         download.join()
-    assert (ends[0][0], host.binary.read_bytes(), list(host.tree.glob(".*"))) == (status, FIXED, []), ends
+    assert (ends[0][0], host.binary.read_bytes(), list(host.tree.glob(".*"))) == (
+        status,
+        FIXED,
+        [],
+    ), ends
 
 
 @pytest.mark.parametrize("copy", ["running", "on-trial"])
@@ -184,7 +235,17 @@ def test_the_running_image_gets_a_warning(host, monkeypatch):
     (host.place / "docker").write_text("#!/bin/sh\n")
     (host.place / "docker").chmod(0o755)
     monkeypatch.setitem(QUIET, "PATH", f"{host.place}:{os.environ['PATH']}")
-    with contextlib.closing(Engine(host.place / "engine", [describe_container("node", ["noded", "start"], 1)])):
+    with contextlib.closing(
+        Engine(host.place / "engine", [describe_container("node", ["noded", "start"], 1)])
+    ):
         for more in ["--dry-run"], []:
-            status, said = host.prepare("--image", f"node@sha256:{'2' * 64}", "--docker-socket", host.place / "engine", "--docker-container", "node", *more)
+            status, said = host.prepare(
+                "--image",
+                f"node@sha256:{'2' * 64}",
+                "--docker-socket",
+                host.place / "engine",
+                "--docker-container",
+                "node",
+                *more,
+            )
             assert (status, SAME in said) == (0, True), said

@@ -1,8 +1,9 @@
-"""Tests how `stagger upgrade status` presents an agent's answer: what the node lacks, which validators are not ready, and whether
-the agents could roll the network back.
+"""Tests how `stagger upgrade status` presents an agent's answer: what the node lacks, which
+validators are not ready, and whether the agents could roll the network back.
 
     pytest tests/cli/test_upgrade_status.py
 """
+
 import json
 import os
 import socket
@@ -16,18 +17,40 @@ STAGGER = os.environ.get("STAGGER", "")
 
 
 def make_upgrade_status(agents: int, ready: int, total: int = 7, **more: Any) -> dict[str, Any]:
-    """Returns an agent's `upgrade` object for `total` validators, of which `agents` have an agent and `ready` are ready."""
-    missing = [{"moniker": f"v{i}\x1b[2J", "address": "AB" * 20, "agent": i < agents} for i in range(ready, total)]
-    return {"name": "v2", "height": None, "program": "ready", "stands": False, "text": "all in one line", "state": "READY",
-            "time": "2026-12-24T18:00:00.000Z", "left_ms": 7200000, "asks": False, "needs": None, "sha256": "ab" * 32,
-            "verified": True, "services": None, "missing": missing,
-            "power": {"total": total, "needed": 2 * total // 3 + 1, "agents": agents, "ready": ready}, **more}
+    """Returns an agent's `upgrade` object for `total` validators, of which `agents` have an agent
+    and `ready` are ready."""
+    missing = [
+        {"moniker": f"v{i}\x1b[2J", "address": "AB" * 20, "agent": i < agents}
+        for i in range(ready, total)
+    ]
+    return {
+        "name": "v2",
+        "height": None,
+        "program": "ready",
+        "stands": False,
+        "text": "all in one line",
+        "state": "READY",
+        "time": "2026-12-24T18:00:00.000Z",
+        "left_ms": 7200000,
+        "asks": False,
+        "needs": None,
+        "sha256": "ab" * 32,
+        "verified": True,
+        "services": None,
+        "missing": missing,
+        "power": {"total": total, "needed": 2 * total // 3 + 1, "agents": agents, "ready": ready},
+        **more,
+    }
 
 
 class Status(unittest.TestCase):
     def say(self, upgrade: Any, plan: Any = None) -> list[str]:
-        """Returns the lines of `upgrade status` for a mock agent that answers with this upgrade and plan."""
-        with tempfile.TemporaryDirectory(prefix="stagger-status-") as folder, socket.socket(socket.AF_UNIX) as door:
+        """Returns the lines of `upgrade status` for a mock agent that answers with this upgrade and
+        plan."""
+        with (
+            tempfile.TemporaryDirectory(prefix="stagger-status-") as folder,
+            socket.socket(socket.AF_UNIX) as door,
+        ):
             door.bind(f"{folder}/control")
             door.listen()
 
@@ -36,11 +59,20 @@ class Status(unittest.TestCase):
                     line, _ = door.accept()
                     with line, line.makefile("rw") as words:
                         words.readline()
-                        words.write(json.dumps({"ok": True, "upgrade": upgrade, "plan": plan}) + "\n")
+                        words.write(
+                            json.dumps({"ok": True, "upgrade": upgrade, "plan": plan}) + "\n"
+                        )
+
             agent = threading.Thread(target=serve_answers, daemon=True)
             agent.start()
-            done = subprocess.run([STAGGER, "upgrade", "status", "--control", f"{folder}/control"], stdout=subprocess.PIPE,
-                                  stderr=subprocess.STDOUT, text=True, timeout=30, check=False)
+            done = subprocess.run(
+                [STAGGER, "upgrade", "status", "--control", f"{folder}/control"],
+                stdout=subprocess.PIPE,
+                stderr=subprocess.STDOUT,
+                text=True,
+                timeout=30,
+                check=False,
+            )
             agent.join()
         self.assertEqual(done.returncode, 0, done.stdout)
         self.assertNotIn("\x1b", done.stdout)
@@ -56,69 +88,183 @@ class Status(unittest.TestCase):
         self.assertEqual(lines[-1], "  and 73 more")
 
     def test_the_way_back(self) -> None:
-        for agents, words in {4: "agents with 1 more voting power are needed", 5: "only if every agent is running",
-                              7: "agents with 2 voting power are down"}.items():
-            (line,) = (line for line in self.say(make_upgrade_status(agents, 4)) if "fallback" in line)
+        for agents, words in {
+            4: "agents with 1 more voting power are needed",
+            5: "only if every agent is running",
+            7: "agents with 2 voting power are down",
+        }.items():
+            (line,) = (
+                line for line in self.say(make_upgrade_status(agents, 4)) if "fallback" in line
+            )
             self.assertIn(words, line)
 
     def test_what_is_missing(self) -> None:
-        lines = self.say(make_upgrade_status(7, 6, state="PREPARING", needs="no program: do this", sha256=None, asks=True,
-                                             services="interx, frontend"), {"voted_yes": False})
-        for line in ("  this node  no program: do this", "  yours      interx, frontend", "  waits      for your confirmation: `stagger upgrade go`"):
+        lines = self.say(
+            make_upgrade_status(
+                7,
+                6,
+                state="PREPARING",
+                needs="no program: do this",
+                sha256=None,
+                asks=True,
+                services="interx, frontend",
+            ),
+            {"voted_yes": False},
+        )
+        for line in (
+            "  this node  no program: do this",
+            "  yours      interx, frontend",
+            "  waits      for your confirmation: `stagger upgrade go`",
+        ):
             self.assertIn(line, lines)
         self.assertTrue(any("not YES" in line for line in lines), lines)
-        self.assertTrue(any("confirms it" in line for line in self.say(make_upgrade_status(7, 7, verified=False))))
+        self.assertTrue(
+            any(
+                "confirms it" in line
+                for line in self.say(make_upgrade_status(7, 7, verified=False))
+            )
+        )
 
     def test_what_is_beside(self) -> None:
         def make_service_entry(state: str, text: str | None) -> dict[str, Any]:
-            return {"id": "interx", "version": "v2\x1b", "way": "container x", "state": state, "text": text}
-        lines = self.say(make_upgrade_status(7, 7, beside=[make_service_entry("waits", None), make_service_entry("waits", "No such container: x"), make_service_entry("installed", None)]))
-        for line in ("  beside     interx v2?, by container x: is installed with the node, or in a turn before",
-                     "             interx v2?, by container x: No such container: x", "             interx v2?, by container x: installed"):
+            return {
+                "id": "interx",
+                "version": "v2\x1b",
+                "way": "container x",
+                "state": state,
+                "text": text,
+            }
+
+        lines = self.say(
+            make_upgrade_status(
+                7,
+                7,
+                beside=[
+                    make_service_entry("waits", None),
+                    make_service_entry("waits", "No such container: x"),
+                    make_service_entry("installed", None),
+                ],
+            )
+        )
+        for line in (
+            (
+                "  beside     interx v2?, by container x: is installed with the node, "
+                "or in a turn before"
+            ),
+            "             interx v2?, by container x: No such container: x",
+            "             interx v2?, by container x: installed",
+        ):
             self.assertIn(line, lines)
 
     def test_who_has_another_program(self) -> None:
         def make_binary_entry(digest: str, ours: bool, *names: str) -> dict[str, Any]:
-            return {"sha256": digest * 16, "power": len(names), "count": len(names), "ours": ours,
-                    "validators": [{"moniker": name, "address": "AB" * 20} for name in names]}
-        most, few = make_binary_entry("AA", True, "v1", "v2", "v3"), make_binary_entry("BB", False, "v4\x1b[2J", "")
+            return {
+                "sha256": digest * 16,
+                "power": len(names),
+                "count": len(names),
+                "ours": ours,
+                "validators": [{"moniker": name, "address": "AB" * 20} for name in names],
+            }
+
+        most, few = (
+            make_binary_entry("AA", True, "v1", "v2", "v3"),
+            make_binary_entry("BB", False, "v4\x1b[2J", ""),
+        )
         for stands in (False, True):
             lines = self.say(make_upgrade_status(7, 7, stands=stands, programs=[most, few]))
             (line,) = (line for line in lines if "a different binary" in line)
-            self.assertIn(f"2 have a different binary, sha256 {'BB' * 16}...: v4?[2J, {'AB' * 20}", line)
-        lines = self.say(make_upgrade_status(7, 7, programs=[{**most, "ours": False}, {**few, "ours": True}]))
+            self.assertIn(
+                f"2 have a different binary, sha256 {'BB' * 16}...: v4?[2J, {'AB' * 20}", line
+            )
+        lines = self.say(
+            make_upgrade_status(7, 7, programs=[{**most, "ours": False}, {**few, "ours": True}])
+        )
         self.assertTrue(any("most others have a different one" in line for line in lines), lines)
-        self.assertFalse(any("a different binary" in line for line in self.say(make_upgrade_status(7, 7, programs=[most]))))
+        self.assertFalse(
+            any(
+                "a different binary" in line
+                for line in self.say(make_upgrade_status(7, 7, programs=[most]))
+            )
+        )
 
     def test_the_trial(self) -> None:
-        trial = make_upgrade_status(7, 7, state="ENROLLED", stands=True, proof=161, waits_ms=1740000, waits_until="2026-12-24T18:30:00Z")
-        self.assertEqual(self.say(trial), [
-            "all in one line",
-            "  waits      for blocks until 2026-12-24T18:30:00Z (about 29 min); after that, this attempt can be abandoned"])
+        trial = make_upgrade_status(
+            7,
+            7,
+            state="ENROLLED",
+            stands=True,
+            proof=161,
+            waits_ms=1740000,
+            waits_until="2026-12-24T18:30:00Z",
+        )
+        self.assertEqual(
+            self.say(trial),
+            [
+                "all in one line",
+                (
+                    "  waits      for blocks until 2026-12-24T18:30:00Z (about 29 min); "
+                    "after that, this attempt can be abandoned"
+                ),
+            ],
+        )
         self.assertEqual(len(self.say({**trial, "waits_ms": None, "waits_until": None})), 1)
 
     def test_other_kinds(self) -> None:
         self.assertEqual(self.say(None), ["no upgrade is scheduled"])
-        self.assertEqual(self.say({"name": "v2", "text": "upgrade v2 comes at height 9"}), ["upgrade v2 comes at height 9"])
-        self.assertEqual(self.say({**make_upgrade_status(7, 7), "stands": True}), ["all in one line"])
-        self.assertEqual(self.say({**make_upgrade_status(7, 7), "stands": True, "transactions": "refused until block 61"}),
-                         ["all in one line", "  transfers  refused until block 61"])
+        self.assertEqual(
+            self.say({"name": "v2", "text": "upgrade v2 comes at height 9"}),
+            ["upgrade v2 comes at height 9"],
+        )
+        self.assertEqual(
+            self.say({**make_upgrade_status(7, 7), "stands": True}), ["all in one line"]
+        )
+        self.assertEqual(
+            self.say(
+                {
+                    **make_upgrade_status(7, 7),
+                    "stands": True,
+                    "transactions": "refused until block 61",
+                }
+            ),
+            ["all in one line", "  transfers  refused until block 61"],
+        )
 
     @unittest.skipIf(os.geteuid(), "only root can work in the folder of another")
     def test_run_leaves_the_folder_of_the_service(self) -> None:
-        """It becomes the folder's user, so it writes nothing that the service could not read. The signer prints as whom it runs."""
+        """It becomes the folder's user, so it writes nothing that the service could not read. The
+        signer prints as whom it runs."""
         with tempfile.TemporaryDirectory(prefix="stagger-status-") as folder:
             os.chown(folder, 65534, -1)
-            done = subprocess.run([STAGGER, "upgrade", "run", "--dir", folder, "--runtime", "process", "--signer", "sh -c 'id -u >&2; false'"],
-                                  stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=30, check=False)
+            done = subprocess.run(
+                [
+                    STAGGER,
+                    "upgrade",
+                    "run",
+                    "--dir",
+                    folder,
+                    "--runtime",
+                    "process",
+                    "--signer",
+                    "sh -c 'id -u >&2; false'",
+                ],
+                stdin=subprocess.DEVNULL,
+                capture_output=True,
+                text=True,
+                timeout=30,
+                check=False,
+            )
             self.assertEqual((done.returncode, os.listdir(folder)), (1, []))
             self.assertEqual(done.stderr.splitlines()[0], "65534", done.stderr)
 
 
 class Check(unittest.TestCase):
     def check(self, answer_is: dict[str, Any]) -> tuple[int, str]:
-        """Returns the exit status and output of `stagger status --check` for a mock agent that gives this answer."""
-        with tempfile.TemporaryDirectory(prefix="stagger-status-") as folder, socket.socket(socket.AF_UNIX) as door:
+        """Returns the exit status and output of `stagger status --check` for a mock agent that
+        gives this answer."""
+        with (
+            tempfile.TemporaryDirectory(prefix="stagger-status-") as folder,
+            socket.socket(socket.AF_UNIX) as door,
+        ):
             door.bind(f"{folder}/control")
             door.listen()
 
@@ -126,37 +272,99 @@ class Check(unittest.TestCase):
                 line, _ = door.accept()
                 with line:
                     line.sendall(json.dumps(answer_is).encode() + b"\n")
+
             agent = threading.Thread(target=serve_answer, daemon=True)
             agent.start()
-            done = subprocess.run([STAGGER, "status", "--check", "--control", f"{folder}/control"], capture_output=True, text=True,
-                                  timeout=30, check=False)
+            done = subprocess.run(
+                [STAGGER, "status", "--check", "--control", f"{folder}/control"],
+                capture_output=True,
+                text=True,
+                timeout=30,
+                check=False,
+            )
             agent.join()
         return done.returncode, done.stdout
 
     def test_who_is_refused_knows_nothing(self) -> None:
-        """The result is UNKNOWN if the agent refuses the request because too many commands are waiting."""
-        refusal = {"ok": False, "status": 1, "code": "too-many", "text": "32 commands are already waiting for the agent; end some of them"}
+        """The result is UNKNOWN if the agent refuses the request because too many commands are
+        waiting."""
+        refusal = {
+            "ok": False,
+            "status": 1,
+            "code": "too-many",
+            "text": "32 commands are already waiting for the agent; end some of them",
+        }
         self.assertEqual(self.check(refusal), (3, f"UNKNOWN: {refusal['text']}\n"))
 
     def test_counts_and_power_are_not_mixed(self) -> None:
-        status = {"ok": True, "concerns": [], "headline": "well", "head": 8, "members": 4, "live": 3,
-                  "draw": {"by_power": True, "members": 1000, "live": 900, "floor": 667}}
-        self.assertEqual(self.check(status), (0, "OK: well; 3 of 4 live | live=3;;0:;0;4 live_power=900;;667:;0;1000 height=8\n"))
+        status = {
+            "ok": True,
+            "concerns": [],
+            "headline": "well",
+            "head": 8,
+            "members": 4,
+            "live": 3,
+            "draw": {"by_power": True, "members": 1000, "live": 900, "floor": 667},
+        }
+        self.assertEqual(
+            self.check(status),
+            (0, "OK: well; 3 of 4 live | live=3;;0:;0;4 live_power=900;;667:;0;1000 height=8\n"),
+        )
 
     def test_an_agent_without_concerns(self) -> None:
-        """An agent of an earlier release reports no concerns, and keeps running until it is restarted."""
-        well = {"ok": True, "stage": "running", "state": "IDLE", "state_sentence": "no turn is under way", "errand": "none", "head": 8000,
-                "block_ms": 6000, "expected_ms": 300000, "members": 100, "live": 99, "in_set": True, "signing": True, "still": False,
-                "draw": {"floor": 67, "by_power": False}, "down": [], "warnings": [], "funded": True, "plan": None, "upgrade": None}
+        """An agent of an earlier release reports no concerns, and keeps running until it is
+        restarted."""
+        well = {
+            "ok": True,
+            "stage": "running",
+            "state": "IDLE",
+            "state_sentence": "no turn is under way",
+            "errand": "none",
+            "head": 8000,
+            "block_ms": 6000,
+            "expected_ms": 300000,
+            "members": 100,
+            "live": 99,
+            "in_set": True,
+            "signing": True,
+            "still": False,
+            "draw": {"floor": 67, "by_power": False},
+            "down": [],
+            "warnings": [],
+            "funded": True,
+            "plan": None,
+            "upgrade": None,
+        }
         away = {"state": "OFFLINE", "errand": "reboot", "in_set": False, "signing": False}
         numbers = "; 99 of 100 live | live=99;;67:;0;100 height=8000\n"
         for more, status, line in (
-                ({}, 0, "OK: no turn is under way"),
-                ({"in_set": False, "signing": False}, 2, "CRITICAL: out of the set, and no turn is in progress"),
-                ({"signing": False}, 2, "CRITICAL: in the set, but not signing"),
-                ({**away, "down": [{"me": True, "since": 7950}]}, 0, "OK: no turn is under way"),
-                ({**away, "down": [{"me": True, "since": 7800}]}, 2, "CRITICAL: out of the set for much longer than the work should take"),
-                ({"journal": {"trouble": "no room"}, "funded": False}, 2, "CRITICAL: the journal cannot be written"),
-                ({"gave_up": True, "warnings": ["gossip | is off"]}, 1, "WARNING: the last work was abandoned; gossip / is off"),
-                ({"plan": {"voted_yes": False}}, 1, "WARNING: an upgrade comes, and this validator has not voted YES")):
+            ({}, 0, "OK: no turn is under way"),
+            (
+                {"in_set": False, "signing": False},
+                2,
+                "CRITICAL: out of the set, and no turn is in progress",
+            ),
+            ({"signing": False}, 2, "CRITICAL: in the set, but not signing"),
+            ({**away, "down": [{"me": True, "since": 7950}]}, 0, "OK: no turn is under way"),
+            (
+                {**away, "down": [{"me": True, "since": 7800}]},
+                2,
+                "CRITICAL: out of the set for much longer than the work should take",
+            ),
+            (
+                {"journal": {"trouble": "no room"}, "funded": False},
+                2,
+                "CRITICAL: the journal cannot be written",
+            ),
+            (
+                {"gave_up": True, "warnings": ["gossip | is off"]},
+                1,
+                "WARNING: the last work was abandoned; gossip / is off",
+            ),
+            (
+                {"plan": {"voted_yes": False}},
+                1,
+                "WARNING: an upgrade comes, and this validator has not voted YES",
+            ),
+        ):
             self.assertEqual(self.check({**well, **more}), (status, line + numbers))

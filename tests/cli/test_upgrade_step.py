@@ -1,8 +1,9 @@
-"""Tests what `stagger upgrade step` does to a node's home: the data and genesis of each attempt, and that nothing is signed
-twice.
+"""Tests what `stagger upgrade step` does to a node's home: the data and genesis of each attempt,
+and that nothing is signed twice.
 
     pytest tests/cli/test_upgrade_step.py
 """
+
 from __future__ import annotations
 
 import base64
@@ -22,10 +23,15 @@ FORK, FORK_ID = 2, 3  # enum ladder_kind
 SWITCH = 0
 LAST, TRIAL = 40, 60
 STATE, HELD = "priv_validator_state.json", ".stagger-signed"
-OLD = {"genesis_time": "2026-12-20T00:00:00Z", "chain_id": "old-1", "initial_height": "1",
-       "app_state": {"upgrade": {"version": "v1", "next_plan": None}}}
+OLD = {
+    "genesis_time": "2026-12-20T00:00:00Z",
+    "chain_id": "old-1",
+    "initial_height": "1",
+    "app_state": {"upgrade": {"version": "v1", "next_plan": None}},
+}
 
-# A mock node binary: it exports the contents of data/state, and its default genesis depends on its version.
+# A mock node binary: it exports the contents of data/state, and its default genesis depends on its
+# version.
 PROGRAM = """#!/bin/sh
 version=$(basename "$(dirname "$(dirname "$(readlink -f "$0")")")")
 case "$1" in
@@ -49,14 +55,23 @@ class Node:
 
     def __init__(self, genesis: dict[str, Any]) -> None:
         text = json.dumps(genesis, indent=1).encode()
-        parts = [text[i:i + self.PART] for i in range(0, len(text), self.PART)]
+        parts = [text[i : i + self.PART] for i in range(0, len(text), self.PART)]
 
         class Answers(http.server.BaseHTTPRequestHandler):
             def do_POST(self) -> None:
                 asked = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
                 part = int(asked["params"]["chunk"])
-                body = json.dumps({"jsonrpc": "2.0", "id": asked["id"], "result": {
-                    "chunk": str(part), "total": str(len(parts)), "data": base64.b64encode(parts[part]).decode()}}).encode()
+                body = json.dumps(
+                    {
+                        "jsonrpc": "2.0",
+                        "id": asked["id"],
+                        "result": {
+                            "chunk": str(part),
+                            "total": str(len(parts)),
+                            "data": base64.b64encode(parts[part]).decode(),
+                        },
+                    }
+                ).encode()
                 self.send_response(200)
                 self.send_header("Content-Length", str(len(body)))
                 self.end_headers()
@@ -89,22 +104,54 @@ class Step(unittest.TestCase):
             binary.parent.mkdir(parents=True)
             binary.write_text(PROGRAM)
             binary.chmod(0o755)
-        for name, text in {"config/genesis.json": json.dumps(OLD), "config/config.toml": "", "data/state": "17",
-                           f"data/{STATE}": json.dumps({"height": str(LAST), "round": 0, "step": 3})}.items():
+        for name, text in {
+            "config/genesis.json": json.dumps(OLD),
+            "config/config.toml": "",
+            "data/state": "17",
+            f"data/{STATE}": json.dumps({"height": str(LAST), "round": 0, "step": 3}),
+        }.items():
             (self.home / name).parent.mkdir(exist_ok=True)
             (self.home / name).write_text(text)
 
     def binary(self, version: str) -> Path:
         return self.home / "cosmovisor" / version / "bin" / "node"
 
-    def step(self, what: str, kind: int, attempt: int, signed: str, chain: str = "old-1",
-             others: str = "") -> subprocess.CompletedProcess[str]:
-        """Runs `upgrade step WHAT` for this kind of upgrade and attempt. `signed` is "height/round/step"."""
-        words = [STAGGER, "upgrade", "step", *what.split(), f"--process-home={self.home}", "--before=genesis", "--plan=ab12",
-                 f"--program='{self.binary('genesis')}'", f"--next='{self.binary('upgrades/v2')}'", f"--kind={kind}", f"--last={LAST}", f"--attempt={attempt}", f"--chain={chain}",
-                 f"--signed={signed}", "--time=1797784284"]
-        return subprocess.run(words, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False,
-                              env={**os.environ, "STAGGER_CHAIN_OTHERS": others})
+    def step(
+        self,
+        what: str,
+        kind: int,
+        attempt: int,
+        signed: str,
+        chain: str = "old-1",
+        others: str = "",
+    ) -> subprocess.CompletedProcess[str]:
+        """Runs `upgrade step WHAT` for this kind of upgrade and attempt. `signed` is
+        "height/round/step"."""
+        words = [
+            STAGGER,
+            "upgrade",
+            "step",
+            *what.split(),
+            f"--process-home={self.home}",
+            "--before=genesis",
+            "--plan=ab12",
+            f"--program='{self.binary('genesis')}'",
+            f"--next='{self.binary('upgrades/v2')}'",
+            f"--kind={kind}",
+            f"--last={LAST}",
+            f"--attempt={attempt}",
+            f"--chain={chain}",
+            f"--signed={signed}",
+            "--time=1797784284",
+        ]
+        return subprocess.run(
+            words,
+            stdin=subprocess.DEVNULL,
+            capture_output=True,
+            text=True,
+            check=False,
+            env={**os.environ, "STAGGER_CHAIN_OTHERS": others},
+        )
 
     def done(self, what: str, kind: int, attempt: int, signed: str, chain: str = "old-1") -> str:
         """Runs a step, asserts that it succeeds, and returns its output."""
@@ -113,7 +160,8 @@ class Step(unittest.TestCase):
         return done.stdout
 
     def signed(self, data: str = "data") -> tuple[int, int, int]:
-        """Returns (height, round, step) of the signing state in this data folder, preferring the copy that stagger holds back."""
+        """Returns (height, round, step) of the signing state in this data folder, preferring the
+        copy that stagger holds back."""
         held = self.home / data / HELD
         state = json.loads((held if held.exists() else self.home / data / STATE).read_text())
         return int(state["height"]), state["round"], state["step"]
@@ -124,7 +172,11 @@ class Step(unittest.TestCase):
 
     def test_fork_and_back(self) -> None:
         first = self.done("make", FORK_ID, 0, "0/0/0", "new-1")
-        self.assertEqual(first, self.done("make", FORK_ID, 0, "0/0/0", "new-1"), "the same state, another genesis")
+        self.assertEqual(
+            first,
+            self.done("make", FORK_ID, 0, "0/0/0", "new-1"),
+            "the same state, another genesis",
+        )
         self.assertEqual(self.signed(), (LAST, 0, 3), "nothing is installed yet")
         for _ in range(2):
             self.done("install", FORK_ID, 0, "0/0/0", "new-1")
@@ -134,8 +186,14 @@ class Step(unittest.TestCase):
         self.assertEqual(genesis["app_state"]["bank"], {"coins": "17"})
         self.assertEqual((self.home / "data-upgrade/halt/state").read_text(), "17")
         for name in (STATE, HELD):
-            self.assertFalse((self.home / "data-upgrade/halt" / name).exists(), "somebody could sign with it again")
-        self.assertFalse((self.home / "data" / STATE).exists(), "a node could be started before its program is there")
+            self.assertFalse(
+                (self.home / "data-upgrade/halt" / name).exists(),
+                "somebody could sign with it again",
+            )
+        self.assertFalse(
+            (self.home / "data" / STATE).exists(),
+            "a node could be started before its program is there",
+        )
         (self.home / "data" / HELD).unlink()  # the node was started, and has signed
         (self.home / "data" / STATE).write_text(json.dumps({"height": "9", "round": 0, "step": 3}))
         self.done("install", FORK_ID, 0, "0/0/0", "new-1")
@@ -163,32 +221,48 @@ class Step(unittest.TestCase):
         self.done("make", SWITCH, 0, f"{LAST}/0/3")
         self.done("install", SWITCH, 0, f"{LAST}/0/3")
         (self.home / "data/state").write_text("spoilt")
-        (self.home / "data" / HELD).write_text(json.dumps({"height": str(LAST + 2), "round": 1, "step": 2}))
+        (self.home / "data" / HELD).write_text(
+            json.dumps({"height": str(LAST + 2), "round": 1, "step": 2})
+        )
         self.done("install --fresh", SWITCH, 0, f"{LAST}/0/3")
-        self.assertEqual(((self.home / "data/state").read_text(), self.signed()), ("17", (LAST + 2, 1, 2)))
+        self.assertEqual(
+            ((self.home / "data/state").read_text(), self.signed()), ("17", (LAST + 2, 1, 2))
+        )
         for entry in (self.home / "data").iterdir():  # as unsafe-reset-all does
             entry.unlink()
         self.done("install", SWITCH, 0, f"{LAST}/0/3")
-        self.assertEqual([(self.home / data / "state").read_text() for data in ("data", "data-upgrade/halt")], ["17", "17"])
+        self.assertEqual(
+            [(self.home / data / "state").read_text() for data in ("data", "data-upgrade/halt")],
+            ["17", "17"],
+        )
 
     def test_a_genesis_that_links_to_a_different_disk(self) -> None:
-        original = Path(self.enterContext(tempfile.TemporaryDirectory(dir="/dev/shm"))) / "kira.json"
+        original = (
+            Path(self.enterContext(tempfile.TemporaryDirectory(dir="/dev/shm"))) / "kira.json"
+        )
         original.write_text(json.dumps(OLD))
         (self.home / "config/genesis.json").unlink()
         (self.home / "config/genesis.json").symlink_to(original)
         self.done("make", FORK_ID, 0, "0/0/0", "new-1")
         self.done("install", FORK_ID, 0, "0/0/0", "new-1")
-        self.assertEqual((self.genesis()["chain_id"], json.loads(original.read_text())), ("new-1", OLD))
+        self.assertEqual(
+            (self.genesis()["chain_id"], json.loads(original.read_text())), ("new-1", OLD)
+        )
 
     def launch_fork(self) -> str:
-        """Builds and installs a fork that keeps the id, and returns the step that adapts its genesis. The old version cannot export again."""
+        """Builds and installs a fork that keeps the id, and returns the step that adapts its
+        genesis. The old version cannot export again."""
         agreed = self.done("make", FORK, 0, f"{LAST}/0/3").split()[1]
         self.done("install", FORK, 0, f"{LAST}/0/3")
         self.binary("genesis").write_text("#!/bin/sh\nexit 9\n")
         return f"install --fresh --adapt={agreed}"
 
     def bring_fix(self, version: str) -> None:
-        self.binary("upgrades/v2").write_text(PROGRAM.replace("\ncase", f"\nversion={version}\ncase").replace('"coins":"0"', '"coins":"0","new":1'))
+        self.binary("upgrades/v2").write_text(
+            PROGRAM.replace("\ncase", f"\nversion={version}\ncase").replace(
+                '"coins":"0"', '"coins":"0","new":1'
+            )
+        )
 
     def test_a_fix_changes_only_the_version(self) -> None:
         adapt, path = self.launch_fork(), self.home / "config/genesis.json"
@@ -200,8 +274,12 @@ class Step(unittest.TestCase):
             (self.home / "data/state.db").write_text("the genesis of the previous start")
             self.done(adapt, FORK, 0, f"{LAST}/0/3")
             self.done("install", FORK, 0, f"{LAST}/0/3")  # as before each further start
-            self.assertEqual(path.read_text(), agreed.replace('"version":"v2"', f'"version":"{version}"'))
-            self.assertEqual((self.signed(), (self.home / "data/state.db").exists()), ((LAST, 2, 3), False))
+            self.assertEqual(
+                path.read_text(), agreed.replace('"version":"v2"', f'"version":"{version}"')
+            )
+            self.assertEqual(
+                (self.signed(), (self.home / "data/state.db").exists()), ((LAST, 2, 3), False)
+            )
 
     def test_the_genesis_stays_without_a_new_version(self) -> None:
         adapt = self.launch_fork()
@@ -211,11 +289,18 @@ class Step(unittest.TestCase):
         for program in (PROGRAM + "# the same version\n", "#!/bin/sh\nexit 1\n"):
             self.binary("upgrades/v2").write_text(program)
             self.done(adapt, FORK, 0, f"{LAST}/0/3")
-        self.assertEqual((self.genesis(), (self.home / "data-upgrade/0/fix").exists()), (agreed, False))
+        self.assertEqual(
+            (self.genesis(), (self.home / "data-upgrade/0/fix").exists()), (agreed, False)
+        )
 
     def test_a_fix_after_an_earlier_release_and_before_a_return(self) -> None:
-        """0.3.0 wrote no digests for this genesis. The file to which the operator's link points is not written."""
-        adapt, digests, path = self.launch_fork(), self.home / "data-upgrade/0/digests", self.home / "config/genesis.json"
+        """0.3.0 wrote no digests for this genesis. The file to which the operator's link points is
+        not written."""
+        adapt, digests, path = (
+            self.launch_fork(),
+            self.home / "data-upgrade/0/digests",
+            self.home / "config/genesis.json",
+        )
         known, agreed, linked = digests.read_text(), path.read_text(), self.home / "linked.json"
         digests.unlink()
         path.unlink()
@@ -223,7 +308,14 @@ class Step(unittest.TestCase):
         path.symlink_to(linked)
         self.bring_fix("v2.1")
         self.done(adapt, FORK, 0, f"{LAST}/0/3")
-        self.assertEqual((self.genesis()["app_state"]["upgrade"]["version"], digests.read_text(), linked.read_text()), ("v2.1", known, agreed))
+        self.assertEqual(
+            (
+                self.genesis()["app_state"]["upgrade"]["version"],
+                digests.read_text(),
+                linked.read_text(),
+            ),
+            ("v2.1", known, agreed),
+        )
         self.binary("genesis").write_text(PROGRAM)
         for what in ("make", "install"):
             self.done(what, FORK, 1, f"{LAST}/0/3")
@@ -231,8 +323,13 @@ class Step(unittest.TestCase):
         self.assertEqual((state["upgrade"]["version"], state["bank"]), ("genesis", {"coins": "17"}))
 
     def test_data_that_end_early(self) -> None:
-        """The genesis then comes from a node that runs it, and has the same digest however that node formats it."""
-        for kind, attempt, chain in ((FORK_ID, 0, "new-1"), (FORK, 0, "old-1"), (FORK_ID, 1, "old-1")):
+        """The genesis then comes from a node that runs it, and has the same digest however that
+        node formats it."""
+        for kind, attempt, chain in (
+            (FORK_ID, 0, "new-1"),
+            (FORK, 0, "old-1"),
+            (FORK_ID, 1, "old-1"),
+        ):
             made = self.done("make", kind, attempt, "0/0/0", chain)
             path = self.home / f"data-upgrade/{attempt}/genesis.json"
             theirs = json.loads(path.read_text())
@@ -260,7 +357,8 @@ class Step(unittest.TestCase):
         self.assertFalse((self.home / "data-upgrade/halt" / STATE).exists())
 
     def test_signing_state_elsewhere(self) -> None:
-        """A signing state outside the data would keep a different chain's height, so the validator could sign twice."""
+        """A signing state outside the data would keep a different chain's height, so the validator
+        could sign twice."""
         config = self.home / "config/config.toml"
         (self.home / "signed.json").write_text((self.home / "data" / STATE).read_text())
         for place in ("signed.json", "config/" + STATE, "data/other.json"):
@@ -276,14 +374,31 @@ class Step(unittest.TestCase):
 
     def test_a_backup_that_is_put_back_meanwhile(self) -> None:
         """A restore keeps the latest signing state, under its current file name."""
+
         def run_backup(what: str) -> None:
-            subprocess.run([STAGGER, "backup", what, "data-backup-x", f"--process-home={self.home}", "--process-name=node"],
-                           check=True, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL)
+            subprocess.run(
+                [
+                    STAGGER,
+                    "backup",
+                    what,
+                    "data-backup-x",
+                    f"--process-home={self.home}",
+                    "--process-name=node",
+                ],
+                check=True,
+                stdin=subprocess.DEVNULL,
+                stdout=subprocess.DEVNULL,
+            )
+
         run_backup("make")
         (self.home / "data" / STATE).rename(self.home / "data" / HELD)
         run_backup("restore")
-        self.assertEqual((self.signed(), (self.home / "data" / STATE).exists()), ((LAST, 0, 3), False))
-        self.assertFalse([path for path in self.home.glob("data-*/*") if path.name in (STATE, HELD)])
+        self.assertEqual(
+            (self.signed(), (self.home / "data" / STATE).exists()), ((LAST, 0, 3), False)
+        )
+        self.assertFalse(
+            [path for path in self.home.glob("data-*/*") if path.name in (STATE, HELD)]
+        )
 
     def test_what_the_home_lacks(self) -> None:
         """The obstacles that status reports before the halt also make the step fail at the halt."""
@@ -313,12 +428,26 @@ class Rehearsals(unittest.TestCase):
         """A rehearsal whose agent has exited gets SIGTERM, and the one that waits begins."""
         with tempfile.TemporaryDirectory(prefix="stagger-rehearsal-") as place:
             home, tree = Path(place), Path(place) / "cosmovisor"
-            for folder in ("config", "data", "cosmovisor/genesis/bin", "cosmovisor/upgrades/v2/bin"):
+            for folder in (
+                "config",
+                "data",
+                "cosmovisor/genesis/bin",
+                "cosmovisor/upgrades/v2/bin",
+            ):
                 (home / folder).mkdir(parents=True)
             for program in (tree / "genesis/bin/noded", tree / "upgrades/v2/bin/noded"):
-                program.write_text(f'#!/bin/sh\n[ -e {home}/broken ] && exit 9\n>{home}/exports; exec sleep 1000\n')
+                program.write_text(
+                    f"#!/bin/sh\n[ -e {home}/broken ] && exit 9\n>{home}/exports; exec sleep 1000\n"
+                )
                 program.chmod(0o700)
-            words = [STAGGER, "upgrade", "rehearse", f"--process-home={home}", "--process-name=noded", "--name=v2"]
+            words = [
+                STAGGER,
+                "upgrade",
+                "rehearse",
+                f"--process-home={home}",
+                "--process-name=noded",
+                "--name=v2",
+            ]
             with subprocess.Popen(words) as first:
                 while not (home / "exports").exists():
                     self.assertIsNone(first.poll())

@@ -1,8 +1,11 @@
-"""Tests the live page that `stagger watch` serves for a made-up network of $PAGE_VALIDATORS: its size, its handling of hostile
-monikers, and how it looks in a browser. Screenshots are saved in $PAGE_PICTURES, if that is set.
+"""Tests the live page that `stagger watch` serves for a made-up network of $PAGE_VALIDATORS: its
+size, its handling of hostile monikers, and how it looks in a browser. Screenshots are saved in
+$PAGE_PICTURES, if that is set.
 
-MAKE_HISTORY names the program that makes the network up. Without a Chromium the tests that need one are skipped.
+MAKE_HISTORY names the program that makes the network up. Without a Chromium the tests that need one
+are skipped.
 """
+
 from __future__ import annotations
 
 import argparse
@@ -23,22 +26,41 @@ from tests.support.net import PATIENCE_S, STAGGER, claim_ports, poll
 
 VALIDATORS = int(os.environ.get("PAGE_VALIDATORS", "64"))
 FIRST_MAX, BLOCK_MAX = 100_000, 2_000
-NAMES = ['<img src=x onerror="document.title=1">', "</script><script>alert(1)</script>", "\u202egnol\u202c &amp; \"'`", "${1+1}{{2}}",
-         "\u0007\u001b[31mred", "e\u0301\u4e16\u754c \U0001f6f0", "   "]
+NAMES = [
+    '<img src=x onerror="document.title=1">',
+    "</script><script>alert(1)</script>",
+    "\u202egnol\u202c &amp; \"'`",
+    "${1+1}{{2}}",
+    "\u0007\u001b[31mred",
+    "e\u0301\u4e16\u754c \U0001f6f0",
+    "   ",
+]
 CLEAN = {name: value for name, value in os.environ.items() if not name.startswith("STAGGER_")}
 PORT = claim_ports()
 
 
 class Server:
-    """Runs `stagger watch` against a mock node that produces a block every three seconds, for longer than the tests take."""
+    """Runs `stagger watch` against a mock node that produces a block every three seconds, for
+    longer than the tests take."""
 
     def __init__(self) -> None:
         self.folder = tempfile.TemporaryDirectory(prefix="stagger-page-")
         options = argparse.Namespace(validators=VALIDATORS, blocks=30, seconds=900, block_s=3)
         self.stage = Stage(self.folder.name, options, NAMES)
         self.stage.server.__enter__()
-        words = [STAGGER, "watch", "--chain", "kira", "--node", self.stage.server.url, "--web-listen", f"127.0.0.1:{PORT}"]
-        self.process = subprocess.Popen(words, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True, env=CLEAN)
+        words = [
+            STAGGER,
+            "watch",
+            "--chain",
+            "kira",
+            "--node",
+            self.stage.server.url,
+            "--web-listen",
+            f"127.0.0.1:{PORT}",
+        ]
+        self.process = subprocess.Popen(
+            words, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True, env=CLEAN
+        )
         assert self.process.stdout
         self.url = self.process.stdout.readline().strip()
 
@@ -105,7 +127,8 @@ class Weight(unittest.TestCase):
         self.assertNotIn("unsafe", answer.headers["Content-Security-Policy"])
         self.assertIn("default-src 'none'", answer.headers["Content-Security-Policy"])
         self.assertNotRegex(page.decode(), r"""(src|href)=["']?(https?:)?//""")
-        self.assertIn('EventSource("events")', page.decode())  # nginx may show it below a path of its own
+        # nginx may show it below a path of its own
+        self.assertIn('EventSource("events")', page.decode())
         events = Events()
         self.assertEqual(events.answer.headers["X-Accel-Buffering"], "no")
         first, state = events.next()
@@ -140,7 +163,9 @@ class InBrowser(unittest.TestCase):
         self.browser = Browser()
         self.addCleanup(self.browser.__exit__)
         self.browser.open(server.url)
-        self.browser.until(f"document.querySelectorAll('#all [role=option]').length == {VALIDATORS}")
+        self.browser.until(
+            f"document.querySelectorAll('#all [role=option]').length == {VALIDATORS}"
+        )
 
     def picture(self, name: str, width: int, *, dark: bool = False) -> None:
         folder = os.environ.get("PAGE_PICTURES")
@@ -148,11 +173,16 @@ class InBrowser(unittest.TestCase):
             self.browser.picture(Path(folder) / name, width, dark=dark)
 
     def test_names_stay_text(self) -> None:
-        shown = self.browser.evaluate("[...document.querySelectorAll('#all [role=option]')].map(cell => cell.title).join('\\n')")
+        shown = self.browser.evaluate(
+            "[...document.querySelectorAll('#all [role=option]')].map(cell => "
+            "cell.title).join('\\n')"
+        )
         for name in (NAMES[0], NAMES[1], NAMES[3]):
             self.assertIn(name + ": ", shown)
         self.assertIsNone(re.search("[\u0000-\u0008\u000b-\u001f\u202a-\u202e]", shown))
-        self.assertEqual(self.browser.evaluate("document.querySelectorAll('img, iframe, main script').length"), 0)
+        self.assertEqual(
+            self.browser.evaluate("document.querySelectorAll('img, iframe, main script').length"), 0
+        )
         self.assertIn("stagger", self.browser.evaluate("document.title"))
         self.assertEqual(self.browser.complaints, [])
 
@@ -165,7 +195,9 @@ class InBrowser(unittest.TestCase):
         light = self.browser.evaluate("getComputedStyle(document.body).backgroundColor")
         self.picture("light.png", 1200)
         self.browser.shape(1200, dark=True)
-        self.assertNotEqual(self.browser.evaluate("getComputedStyle(document.body).backgroundColor"), light)
+        self.assertNotEqual(
+            self.browser.evaluate("getComputedStyle(document.body).backgroundColor"), light
+        )
         self.picture("dark.png", 1200, dark=True)
         self.browser.shape(390)
         self.assertLessEqual(self.browser.until("document.documentElement.scrollWidth"), 390)
@@ -180,15 +212,32 @@ class InBrowser(unittest.TestCase):
         first = self.browser.evaluate("document.querySelector('#one').textContent")
         self.browser.press("ArrowRight")
         self.browser.press("ArrowDown")
-        self.assertNotEqual(self.browser.evaluate("document.querySelector('#one').textContent"), first)
-        self.assertEqual(self.browser.evaluate("document.querySelectorAll('#all [aria-selected=true]').length"), 1)
+        self.assertNotEqual(
+            self.browser.evaluate("document.querySelector('#one').textContent"), first
+        )
+        self.assertEqual(
+            self.browser.evaluate("document.querySelectorAll('#all [aria-selected=true]').length"),
+            1,
+        )
 
     def test_for_a_screen_reader(self) -> None:
         tree = self.browser.call("Accessibility.getFullAXTree")["nodes"]
-        said = [(node["role"]["value"], node.get("name", {}).get("value", "")) for node in tree if not node["ignored"]]
+        said = [
+            (node["role"]["value"], node.get("name", {}).get("value", ""))
+            for node in tree
+            if not node["ignored"]
+        ]
         names = {role: [name for each, name in said if each == role] for role, _ in said}
         self.assertIn("All validators", names["listbox"])
         self.assertEqual(len(names["option"]), VALIDATORS)
-        self.assertTrue(all(re.search(": (live|paused|out of the set|not signing|leaving the set)", name) for name in names["option"]), names["option"][:9])
-        self.assertTrue(any("floor" in name for name in names.get("image", names.get("img", []))), names.keys())
+        self.assertTrue(
+            all(
+                re.search(": (live|paused|out of the set|not signing|leaving the set)", name)
+                for name in names["option"]
+            ),
+            names["option"][:9],
+        )
+        self.assertTrue(
+            any("floor" in name for name in names.get("image", names.get("img", []))), names.keys()
+        )
         self.assertGreater(len(names["heading"]), 3)

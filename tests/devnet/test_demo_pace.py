@@ -1,7 +1,9 @@
-"""Tests that each demo begins soon and keeps telling what happens. It needs the virtual clock, on which a busy machine delays nothing.
+"""Tests that each demo begins soon and keeps telling what happens. It needs the virtual clock, on
+which a busy machine delays nothing.
 
-    python3 -m tests.support.on_clock /usr/bin/python3 -m pytest tests/devnet/test_demo_pace.py
+python3 -m tests.support.on_clock /usr/bin/python3 -m pytest tests/devnet/test_demo_pace.py
 """
+
 import re
 import subprocess
 from itertools import pairwise
@@ -13,11 +15,22 @@ LIMIT_S = 10
 
 
 def run_demo(folder: Path, *words: str) -> list[tuple[int, str]]:
-    """Runs a demo, asserts that it ends well and is never silent for long, and returns its lines with their seconds."""
-    done = subprocess.run([Path(STAGGER).resolve(), "demo", *words], cwd=folder, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
+    """Runs a demo, asserts that it ends well and is never silent for long, and returns its lines
+    with their seconds."""
+    done = subprocess.run(
+        [Path(STAGGER).resolve(), "demo", *words],
+        cwd=folder,
+        stdin=subprocess.DEVNULL,
+        capture_output=True,
+        text=True,
+        check=False,
+    )
     print(done.stdout)
     assert (done.returncode, done.stderr) == (0, "")
-    lines = [(60 * int(minutes) + int(seconds), text) for minutes, seconds, text in re.findall(r"(?m)^ *(\d+):(\d\d)  (.*)", done.stdout)]
+    lines = [
+        (60 * int(minutes) + int(seconds), text)
+        for minutes, seconds, text in re.findall(r"(?m)^ *(\d+):(\d\d)  (.*)", done.stdout)
+    ]
     assert max(after - before for (before, _), (after, _) in pairwise(lines)) < LIMIT_S
     return lines
 
@@ -28,13 +41,19 @@ def find_time(lines: list[tuple[int, str]], words: str) -> int:
 
 def test_the_first_turn_comes_soon(tmp_path: Path) -> None:
     lines = run_demo(tmp_path)
-    assert find_time(lines, "paused in block") - find_time(lines, "the agents are starting") <= LIMIT_S
+    assert (
+        find_time(lines, "paused in block") - find_time(lines, "the agents are starting") <= LIMIT_S
+    )
 
 
 def test_a_validator_refuses_until_the_crashed_one_is_back(tmp_path: Path) -> None:
     lines = run_demo(tmp_path, "--crash")
-    story = ("validator 4: has crashed", "min_validators is 4; fewer active ones are KIP_54's",
-             "validator 4: is back", "validator 0: paused in block")
+    story = (
+        "validator 4: has crashed",
+        "min_validators is 4; fewer active ones are KIP_54's",
+        "validator 4: is back",
+        "validator 0: paused in block",
+    )
     times = [find_time(lines, words) for words in story]
     assert times == sorted(times)
     assert sum("stopping its node" in text for _, text in lines) <= 5
@@ -46,8 +65,12 @@ def test_a_long_restart_is_not_silent(tmp_path: Path) -> None:
 
 def test_an_upgrade_says_when_its_version_fails(tmp_path: Path) -> None:
     lines = run_demo(tmp_path, "--upgrade", "--validators", "4")
-    assert {text.split()[3] for _, text in lines if "fails to start" in text} == {"v0.4.15-no-start"}
-    assert find_time(lines, "fails to start on 4 of 4 nodes") < find_time(lines, "back on the previous version")
+    assert {text.split()[3] for _, text in lines if "fails to start" in text} == {
+        "v0.4.15-no-start"
+    }
+    assert find_time(lines, "fails to start on 4 of 4 nodes") < find_time(
+        lines, "back on the previous version"
+    )
 
 
 def test_an_emergency_is_not_silent(tmp_path: Path) -> None:

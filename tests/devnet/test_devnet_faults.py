@@ -1,7 +1,9 @@
-"""Checks on a running devnet what agents rely on when a node is in trouble: peers' heights, broken versions, and jail.
+"""Checks on a running devnet what agents rely on when a node is in trouble: peers' heights, broken
+versions, and jail.
 
-    pytest tests/devnet/test_devnet_faults.py
+pytest tests/devnet/test_devnet_faults.py
 """
+
 import base64
 import json
 import unittest
@@ -15,9 +17,16 @@ GOOD = "1.5.2"
 def read_heights(net: Homes, node: int) -> tuple[int, dict[str, int]]:
     """Returns the height that the node works on, and that of each peer by its id."""
     dump = net.call(node, "dump_consensus_state")
-    heights = {peer["node_address"].split("@")[0]: peer["peer_state"]["round_state"]["height"] for peer in dump["peers"]}
-    assert all(isinstance(height, str) for height in [dump["round_state"]["height"], *heights.values()])
-    return int(dump["round_state"]["height"]), {peer: int(height) for peer, height in heights.items()}
+    heights = {
+        peer["node_address"].split("@")[0]: peer["peer_state"]["round_state"]["height"]
+        for peer in dump["peers"]
+    }
+    assert all(
+        isinstance(height, str) for height in [dump["round_state"]["height"], *heights.values()]
+    )
+    return int(dump["round_state"]["height"]), {
+        peer: int(height) for peer, height in heights.items()
+    }
 
 
 def read_node_id(net: Homes, node: int) -> str:
@@ -44,12 +53,17 @@ class Faults(unittest.TestCase):
             net.wait_for_blocks()
             for version in (f"{GOOD}-other-hash", GOOD):  # the data stay ruined
                 restart_with(net, 3, version)
-                poll(lambda: "wrong Block.Header.AppHash" in net.read_log(3), "the node says why it is stuck")
+                poll(
+                    lambda: "wrong Block.Header.AppHash" in net.read_log(3),
+                    "the node says why it is stuck",
+                )
                 stuck = net.height(3)
                 net.next_blocks(4)
                 self.assertEqual(net.height(3), stuck)
                 self.assertFalse(net.call(3, "status")["sync_info"]["catching_up"])
-                shown = base64.b64decode(net.call(3, "abci_info")["response"]["last_block_app_hash"])
+                shown = base64.b64decode(
+                    net.call(3, "abci_info")["response"]["last_block_app_hash"]
+                )
                 self.assertNotEqual(shown.hex().upper(), net.header(stuck + 1)["app_hash"])
                 own, peers = read_heights(net, 3)
                 self.assertEqual(own, stuck + 1)
@@ -65,7 +79,10 @@ class Faults(unittest.TestCase):
             net.wait_for_blocks()
             peer = read_node_id(net, 1)
             net.stop_nodes(2, 3)
-            poll(lambda: read_heights(net, 0) == (net.height() + 1, {peer: net.height() + 1}), "one peer is left")
+            poll(
+                lambda: read_heights(net, 0) == (net.height() + 1, {peer: net.height() + 1}),
+                "one peer is left",
+            )
 
     def test_a_version_signs_a_third_and_stays_in_sync(self) -> None:
         with Homes("cosmos") as net:
@@ -73,10 +90,15 @@ class Faults(unittest.TestCase):
             net.wait_for_blocks()
             restart_with(net, 3, f"{GOOD}-signs-a-third")
             first = net.height() + 1
-            poll(lambda: net.height() > first and has_signed(net, 3, net.height() - 1), "it signs a block")
+            poll(
+                lambda: net.height() > first and has_signed(net, 3, net.height() - 1),
+                "it signs a block",
+            )
             last = net.next_blocks(7, 3)
             net.wait_height(last)
-            self.assertEqual({height % 3 for height in range(first, last) if has_signed(net, 3, height)}, {0})
+            self.assertEqual(
+                {height % 3 for height in range(first, last) if has_signed(net, 3, height)}, {0}
+            )
             self.assertFalse(net.call(3, "status")["sync_info"]["catching_up"])
 
     def test_a_validator_is_jailed_and_returns(self) -> None:
@@ -85,7 +107,10 @@ class Faults(unittest.TestCase):
             net.wait_for_blocks()
             self.assertIn("not jailed", net.command("node", "unjail", "3")[1])
             net.stop_nodes(3)
-            poll(lambda: net.address(3) not in net.members(net.height()), "the chain jails the validator")
+            poll(
+                lambda: net.address(3) not in net.members(net.height()),
+                "the chain jails the validator",
+            )
             self.assertIn("jailed already", net.command("node", "jail", "3")[1])
             net.start_node(3, GOOD)
             net.wait_for_blocks(3, blocks=6)
@@ -101,6 +126,8 @@ class Faults(unittest.TestCase):
 
     def test_no_one_is_jailed_without_the_option(self) -> None:
         with Homes("cosmos") as net:
-            self.assertEqual(json.loads((net.dir / "genesis.json").read_text())["app_state"]["slashing"], {})
+            self.assertEqual(
+                json.loads((net.dir / "genesis.json").read_text())["app_state"]["slashing"], {}
+            )
             self.assertIn("jails no one", net.command("node", "jail", "1")[1])
             self.assertIn("is for --chain cosmos", net.command("--signed-blocks-window", "50")[1])

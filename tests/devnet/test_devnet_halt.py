@@ -1,7 +1,9 @@
-"""Checks that a devnet's nodes stop at `halt-height` as the versions of Cosmos SDK do (sim/devnet/node/halt.h).
+"""Checks that a devnet's nodes stop at `halt-height` as the versions of Cosmos SDK do
+(sim/devnet/node/halt.h).
 
-    pytest tests/devnet/test_devnet_halt.py
+pytest tests/devnet/test_devnet_halt.py
 """
+
 import base64
 import json
 import unittest
@@ -48,7 +50,9 @@ class HaltHeight(unittest.TestCase):
                 self.assertIn(REPORTED, read_config(net))
                 poll(lambda net=net: "halt per configuration" in net.read_log(0), "the node halts")
                 self.assertEqual(net.height(0), executed + 1)
-                self.assertEqual(int(net.call(0, "abci_info")["response"]["last_block_height"]), executed)
+                self.assertEqual(
+                    int(net.call(0, "abci_info")["response"]["last_block_height"]), executed
+                )
                 net.stop_nodes()
                 net.start_node(0, version)
                 self.assertEqual(net.nodes[0].wait(PATIENCE_S), 1)

@@ -1,7 +1,9 @@
-"""Checks that the file `peers` in a home decides whom a devnet's node reaches (sim/devnet/peers.h), and that the chain notes its sets.
+"""Checks that the file `peers` in a home decides whom a devnet's node reaches (sim/devnet/peers.h),
+and that the chain notes its sets.
 
-    pytest tests/devnet/test_devnet_peers.py
+pytest tests/devnet/test_devnet_peers.py
 """
+
 import unittest
 
 from tests.devnet.upgrade import Homes
@@ -22,7 +24,11 @@ def list_peers(net: Homes, node: int) -> list[str]:
 
 
 def list_voted_heights(net: Homes, node: int) -> list[int]:
-    return [int(line.split()[2]) for line in (net.dir / "chain/signed").read_text().splitlines() if line.startswith(net.address(node))]
+    return [
+        int(line.split()[2])
+        for line in (net.dir / "chain/signed").read_text().splitlines()
+        if line.startswith(net.address(node))
+    ]
 
 
 def count_votes(net: Homes, node: int) -> int:
@@ -32,7 +38,9 @@ def count_votes(net: Homes, node: int) -> int:
 class Peers(unittest.TestCase):
     def test_a_node_that_is_cut_off_does_not_silence_a_spare(self) -> None:
         def has_signed_without_a_gap() -> bool:
-            latest = [height for height in list_voted_heights(net, 0) if height > cut_at][-RUN_BLOCKS:]
+            latest = [height for height in list_voted_heights(net, 0) if height > cut_at][
+                -RUN_BLOCKS:
+            ]
             return bool(latest) and latest == list(range(latest[0], latest[0] + RUN_BLOCKS))
 
         with Homes() as net, Spare(net) as spare:
@@ -64,4 +72,6 @@ class Peers(unittest.TestCase):
             write_peers(net, 0, "all", other)
             poll(lambda: count_votes(net, 0) > votes, "it signs again")
             name, first, *members = (net.dir / "chain/sets").read_text().split()
-            self.assertEqual((name, first, sorted(members)), ("0" * 64, "1", sorted(map(net.address, range(4)))))
+            self.assertEqual(
+                (name, first, sorted(members)), ("0" * 64, "1", sorted(map(net.address, range(4))))
+            )

@@ -1,8 +1,10 @@
-"""Checks that a devnet's nodes behave like real ones around an upgrade: which chain a home is on, which nodes form a chain
-together, and what a broken version does. Each node runs the devnet's imitated binary in a separate home.
+"""Checks that a devnet's nodes behave like real ones around an upgrade: which chain a home is on,
+which nodes form a chain together, and what a broken version does. Each node runs the devnet's
+imitated binary in a separate home.
 
     STAGGER=build/dev/stagger python3 -m tests.devnet.upgrade [GROUP]
 """
+
 import contextlib
 import json
 import shutil
@@ -29,7 +31,8 @@ OLD, NEW = "v0.4.13", "v0.4.14"
 
 
 class Homes(Devnet):  # type: ignore[misc]
-    """A devnet of four validators whose nodes the test runs from their binaries, as an operator or an agent does."""
+    """A devnet of four validators whose nodes the test runs from their binaries, as an operator or
+    an agent does."""
 
     def __init__(self, chain: str = "kira", *options: str) -> None:
         super().__init__(chain, 4, *QUICK, *options)
@@ -42,7 +45,8 @@ class Homes(Devnet):  # type: ignore[misc]
         super().__exit__()
 
     def install_binary(self, version: str) -> Path:
-        """Returns the path of the imitated binary of this version, and writes it if it is missing."""
+        """Returns the path of the imitated binary of this version, and writes it if it is
+        missing."""
         path = self.home / f"program-{version}"
         if not path.exists():
             self.hand("program", str(path), "--software", version)
@@ -59,8 +63,18 @@ class Homes(Devnet):  # type: ignore[misc]
         """Starts the node in the background with the binary of this version."""
         with (self.home / f"said-{node}").open("wb") as log:
             self.nodes[node] = subprocess.Popen(
-                [self.install_binary(version), "start", "--home", self.dir / "node" / str(node), *options], stdout=log, stderr=log,
-                stdin=subprocess.DEVNULL, preexec_fn=dies_with_me)  # noqa: PLW1509
+                [
+                    self.install_binary(version),
+                    "start",
+                    "--home",
+                    self.dir / "node" / str(node),
+                    *options,
+                ],
+                stdout=log,
+                stderr=log,
+                stdin=subprocess.DEVNULL,
+                preexec_fn=dies_with_me,  # noqa: PLW1509
+            )
 
     def start_all_nodes(self, version: str = OLD, *options: str) -> None:
         for node in range(self.count):
@@ -73,18 +87,25 @@ class Homes(Devnet):  # type: ignore[misc]
             self.nodes[node].wait()
 
     def run_binary(self, version: str, *words: object) -> str:
-        """Runs the binary of this version with these arguments, asserts that it succeeds, and returns its output."""
-        done = subprocess.run([self.install_binary(version), *map(str, words)], capture_output=True, text=True, check=False)
+        """Runs the binary of this version with these arguments, asserts that it succeeds, and
+        returns its output."""
+        done = subprocess.run(
+            [self.install_binary(version), *map(str, words)],
+            capture_output=True,
+            text=True,
+            check=False,
+        )
         assert done.returncode == 0, f"{words}: {done.returncode}: {done.stderr}"
         return done.stdout
 
     def export_state(self, node: int = 0, version: str = OLD) -> dict[str, Any]:
         """Returns the genesis that `export` prints for the home of this stopped node."""
         output = self.run_binary(version, "export", "--home", self.dir / "node" / str(node))
-        return json.loads(output[output.index("{"):])
+        return json.loads(output[output.index("{") :])
 
     def reset_to_genesis(self, node: int, genesis: dict[str, Any], version: str = NEW) -> None:
-        """Empties the node's data and installs this genesis. The signing state is kept if the chain id is the original one."""
+        """Empties the node's data and installs this genesis. The signing state is kept if the chain
+        id is the original one."""
         home = self.dir / "node" / str(node)
         signed = (home / "data/priv_validator_state.json").read_text()
         self.run_binary(version, "tendermint", "unsafe-reset-all", "--home", home)
@@ -93,9 +114,13 @@ class Homes(Devnet):  # type: ignore[misc]
         (home / "config/genesis.json").write_text(json.dumps(genesis))
 
     def wait_for_blocks(self, *nodes: int, blocks: int = 2) -> None:
-        """Waits until these nodes, or all, answer, and then until the first of them has so many further blocks."""
+        """Waits until these nodes, or all, answer, and then until the first of them has so many
+        further blocks."""
         for node in nodes or range(self.count):
-            poll(lambda node=node: self.answers(node), f"node {node} answers: {self.read_log(node)[-300:]}")
+            poll(
+                lambda node=node: self.answers(node),
+                f"node {node} answers: {self.read_log(node)[-300:]}",
+            )
         self.next_blocks(blocks, (nodes or (0,))[0])
 
     def assert_no_blocks(self, *nodes: int) -> None:
@@ -106,8 +131,11 @@ class Homes(Devnet):  # type: ignore[misc]
             raise RuntimeError(f"nodes {nodes} made a block behind {heights}")
 
 
-def make_next_genesis(exported: dict[str, Any], first: int = 1, chain: str = "next-1", version: str = NEW) -> dict[str, Any]:
-    """Returns a copy of an exported state as the genesis of a next chain: with this first height, id and version, and no plan."""
+def make_next_genesis(
+    exported: dict[str, Any], first: int = 1, chain: str = "next-1", version: str = NEW
+) -> dict[str, Any]:
+    """Returns a copy of an exported state as the genesis of a next chain: with this first height,
+    id and version, and no plan."""
     genesis = json.loads(json.dumps(exported))
     genesis["app_state"]["upgrade"] |= {"version": version, "next_plan": None}
     return {**genesis, "chain_id": chain, "initial_height": str(first)}
@@ -125,14 +153,18 @@ def forks(say: Lines) -> None:
             before = [account.state() for account in accounts]
             net.stop_nodes()
             exported = net.export_state()
-            assert all(net.export_state(node) == exported for node in range(1, 4)), "every node exports the same"
+            assert all(net.export_state(node) == exported for node in range(1, 4)), (
+                "every node exports the same"
+            )
             for node in range(4):
                 net.reset_to_genesis(node, make_next_genesis(exported))
             net.start_all_nodes(NEW)
             net.wait_for_blocks()
             assert net.call(0, "status")["node_info"]["network"] == "next-1"
             assert [account.state() for account in accounts] == before
-            assert [record_of(net, account)["status"] for account in accounts] == ["ACTIVE"] * 3 + ["PAUSED"]
+            assert [record_of(net, account)["status"] for account in accounts] == ["ACTIVE"] * 3 + [
+                "PAUSED"
+            ]
         with say("who has another genesis is alone, and counts with nobody"):
             net.stop_nodes(0)
             net.reset_to_genesis(0, make_next_genesis(exported, chain="other-1"))
@@ -141,7 +173,9 @@ def forks(say: Lines) -> None:
             net.assert_no_blocks(0, 1)  # 2 of 3 in the set are no more than two thirds
         with say("data of before stay on their chain, whatever genesis.json says"):
             net.stop_nodes(1)
-            (net.dir / "node/1/config/genesis.json").write_text(json.dumps(make_next_genesis(exported, chain="other-1")))
+            (net.dir / "node/1/config/genesis.json").write_text(
+                json.dumps(make_next_genesis(exported, chain="other-1"))
+            )
             net.start_node(1, NEW)
             poll(lambda: net.answers(1), "it answers")
             assert net.call(1, "status")["node_info"]["network"] == "next-1"
@@ -158,7 +192,8 @@ def forks(say: Lines) -> None:
 
 
 def signed_before(say: Lines) -> None:
-    """A chain that begins where its validators have signed stands still for ever; one above goes on"""
+    """A chain that begins where its validators have signed stands still for ever; one above goes
+    on"""
     with Homes() as net:
         net.start_all_nodes()
         net.wait_for_blocks(blocks=4)
@@ -167,7 +202,9 @@ def signed_before(say: Lines) -> None:
         stored = int(exported["initial_height"]) - 1
         with say("at the height that all have signed: stuck"):
             for node in range(4):
-                net.reset_to_genesis(node, make_next_genesis(exported, stored, "kira-devnet-1", OLD))
+                net.reset_to_genesis(
+                    node, make_next_genesis(exported, stored, "kira-devnet-1", OLD)
+                )
             net.start_all_nodes()
             for node in range(4):
                 poll(lambda node=node: net.answers(node), f"node {node} answers")
@@ -206,8 +243,11 @@ def broken_programs(say: Lines) -> None:
         def start_new_chain(version: str) -> None:
             """Starts all nodes with this version, on a new chain that is named after it."""
             for node in range(4):
-                net.reset_to_genesis(node, make_next_genesis(exported, chain=version, version=version), version)
+                net.reset_to_genesis(
+                    node, make_next_genesis(exported, chain=version, version=version), version
+                )
             net.start_all_nodes(version)
+
         with say("no-start: it ends with status 2"):
             start_new_chain(f"{NEW}-no-start")
             assert [net.nodes[node].wait() for node in range(4)] == [2] * 4
@@ -241,14 +281,20 @@ def dcl_skips(say: Lines) -> None:
         height = net.height() + 16
         accounts[0].run(upgrade(accounts[0], "submit", "v1.6.0", height))
         accounts[1].run(upgrade(accounts[1], "approve", "v1.6.0"))
-        poll(lambda: all(f"NEEDED at height: {height}" in net.read_log(node) for node in range(4)), "the height comes")
+        poll(
+            lambda: all(f"NEEDED at height: {height}" in net.read_log(node) for node in range(4)),
+            "the height comes",
+        )
         net.stop_nodes()
         for home in net.list_homes():
             shutil.copytree(home / "data", home / "halted")
         with say("the old program ends with status 2, each time"):
             net.start_node(0, old)
             assert net.nodes[0].wait() == 2
-        with say("one with the new program alone: nothing; the old chain goes on with the others on the data of the halt"):
+        with say(
+            "one with the new program alone: nothing; "
+            "the old chain goes on with the others on the data of the halt"
+        ):
             net.start_node(0, new)
             poll(lambda: net.answers(0), "it answers")
             net.stop_nodes(0)
@@ -276,7 +322,10 @@ def dcl_idles(say: Lines) -> None:
         accounts[0].run(upgrade(accounts[0], "submit", "v1.6.0", height))
         net.wait_height(4)
         accounts[1].run(upgrade(accounts[1], "approve", "v1.6.0"))
-        poll(lambda: all(f"NEEDED at height: {height}" in net.read_log(node) for node in nodes), "the height comes")
+        poll(
+            lambda: all(f"NEEDED at height: {height}" in net.read_log(node) for node in nodes),
+            "the height comes",
+        )
         net.stop_nodes(*nodes)
         with say("a further block follows, so the restarted nodes take transactions"):
             for node in nodes:
@@ -299,19 +348,32 @@ def dcl_rehearsed(say: Lines) -> None:
         state.write_text(json.dumps(net.export_state(version=old)))
 
         def run_genesis_command(*words: object, status: int = 0) -> str:
-            """Runs `stagger genesis` with the new binary, asserts its exit status, and returns all its output."""
-            done = subprocess.run([STAGGER, "genesis", *map(str, words), "--program", net.install_binary(new)], capture_output=True,
-                                  text=True, check=False, timeout=PATIENCE_S)
+            """Runs `stagger genesis` with the new binary, asserts its exit status, and returns all
+            its output."""
+            done = subprocess.run(
+                [STAGGER, "genesis", *map(str, words), "--program", net.install_binary(new)],
+                capture_output=True,
+                text=True,
+                check=False,
+                timeout=PATIENCE_S,
+            )
             assert done.returncode == status, f"{words}: {done}"
             return done.stdout + done.stderr
+
         with say("an exported state as it is begins no chain: its validators all had power before"):
             assert "validator set is empty" in run_genesis_command("check", state, status=4)
         with say("updated, it does"):
             run_genesis_command("update", state, "--chain-id", "next-1", "--out", genesis)
             assert "was made" in run_genesis_command("check", genesis)
-        with say("a rehearsal has as many validators as were in the set"), subprocess.Popen(
-                [STAGGER, "genesis", "rehearse", state, "--program", net.install_binary(new)], stdout=subprocess.PIPE, text=True,
-                preexec_fn=dies_with_me) as rehearsal:  # noqa: PLW1509
+        with (
+            say("a rehearsal has as many validators as were in the set"),
+            subprocess.Popen(
+                [STAGGER, "genesis", "rehearse", state, "--program", net.install_binary(new)],
+                stdout=subprocess.PIPE,
+                text=True,
+                preexec_fn=dies_with_me,  # noqa: PLW1509
+            ) as rehearsal,
+        ):
             assert rehearsal.stdout
             assert "3 validators make blocks" in rehearsal.stdout.readline()
             rehearsal.terminate()
@@ -324,7 +386,13 @@ def main() -> None:
     """Runs the groups of checks that the arguments name, or all of them."""
     need_stagger()
     wanted = sys.argv[1:]
-    sys.exit(1 if run_groups([group for group in GROUPS if not wanted or group.__name__ in wanted], len(GROUPS)) else 0)
+    sys.exit(
+        1
+        if run_groups(
+            [group for group in GROUPS if not wanted or group.__name__ in wanted], len(GROUPS)
+        )
+        else 0
+    )
 
 
 if __name__ == "__main__":

@@ -1,8 +1,10 @@
-"""Tests hosts whose unit starts a copy of a version's binary, which `systemd.reinit` makes. A turn does not move cosmovisor's link there, and a
-network that returns from a fork must still come back to the version that the turn has installed.
+"""Tests hosts whose unit starts a copy of a version's binary, which `systemd.reinit` makes. A turn
+does not move cosmovisor's link there, and a network that returns from a fork must still come back
+to the version that the turn has installed.
 
     STAGGER=build/dev/stagger SYSTEMD_STANDIN=build/dev/tests/systemd_standin python3 -m tests.fleet.copied_binary
 """
+
 import shutil
 from pathlib import Path
 
@@ -47,8 +49,16 @@ def main() -> None:
     need_stagger()
     own_world()
     try:
-        with Place(4, cables=False) as place, CopyingFleet(place, "500ms", [GOOD, BAD], limits={"window_margin": "10s"},
-                                                           net=["--proposal-time", "25s", "--chain-id", "fork-1"]) as fleet:
+        with (
+            Place(4, cables=False) as place,
+            CopyingFleet(
+                place,
+                "500ms",
+                [GOOD, BAD],
+                limits={"window_margin": "10s"},
+                net=["--proposal-time", "25s", "--chain-id", "fork-1"],
+            ) as fleet,
+        ):
             play_patch_and_return(fleet)
     except Missing as why:
         skip(why)

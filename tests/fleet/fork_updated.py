@@ -1,8 +1,10 @@
-"""Tests that this agent continues what the last release has stored in each phase of a halt. All agents of a network begin as that release. The
-first that is seen in a phase is killed there, and returns as this tree's program.
+"""Tests that this agent continues what the last release has stored in each phase of a halt. All
+agents of a network begin as that release. The first that is seen in a phase is killed there, and
+returns as this tree's program.
 
     STAGGER=build/dev/stagger python3 -m tests.fleet.fork_updated
 """
+
 from __future__ import annotations
 
 from typing import Any
@@ -19,19 +21,38 @@ from tests.fleet.fork_mixed import BAD, run_with_release
 from tests.fleet.place import Place, own_world
 from tests.support.net import STAGGER, poll
 
-LINGER_S = 300  # for which agents wait for one that was killed before it could tell them of the final block
+# for which agents wait for one that was killed before it could tell them of the final block
+LINGER_S = 300
 Phase = tuple[str, int]  # the ladder's state, and the attempt
-FORK = {(state, 0) for state in ("READY", "HALTED", "STOPPING", "BUILDING", "AGREEING", "LAUNCHED", "ENROLLED", "PROVEN")}
-RETURN = {("LAUNCHED", 0), ("FAILED", 0)} | {(state, 1) for state in ("BUILDING", "AGREEING", "LAUNCHED", "ENROLLED", "PROVEN")}
+FORK = {
+    (state, 0)
+    for state in (
+        "READY",
+        "HALTED",
+        "STOPPING",
+        "BUILDING",
+        "AGREEING",
+        "LAUNCHED",
+        "ENROLLED",
+        "PROVEN",
+    )
+}
+RETURN = {("LAUNCHED", 0), ("FAILED", 0)} | {
+    (state, 1) for state in ("BUILDING", "AGREEING", "LAUNCHED", "ENROLLED", "PROVEN")
+}
 
 
 class ReleasedHost(ForkHost):
     def configure(self, settings: dict[str, Any]) -> None:
-        """Each host works at a different pace, so that the quicker ones have to wait in each phase."""
+        """Each host works at a different pace, so that the quicker ones have to wait in each
+        phase."""
         super().configure(settings)
         self.program = settings["released"]
         with self.conf.open("a") as conf:
-            conf.writelines(f"{hook} = sleep {1 + self.number}\n" for hook in ("pre_stop", "pre_export", "pre_start"))
+            conf.writelines(
+                f"{hook} = sleep {1 + self.number}\n"
+                for hook in ("pre_stop", "pre_export", "pre_start")
+            )
 
     def read_phase(self) -> Phase:
         upgrade = self.talk({"command": "status"}).get("upgrade") or {}
@@ -54,12 +75,26 @@ def update_agents(fleet: ForkFleet, phases: set[Phase]) -> None:
                 left.remove(phase)
                 print(f"agent {host.number} is updated in {phase}", flush=True)
         return not left
-    poll(update_first_comers, f"an agent is seen in each of {sorted(phases)}", fleet.patience_s, 0.1)
+
+    poll(
+        update_first_comers, f"an agent is seen in each of {sorted(phases)}", fleet.patience_s, 0.1
+    )
 
 
-def play_halt(released: str, version: str, phases: set[Phase], chain_id: str, last_version: str) -> None:
-    with Place(len(phases), cables=False) as place, ReleasedFleet(place, "500ms", [version], released=released, limits={"window_margin": "10s"},
-                                                                  net=["--proposal-time", "25s", "--chain-id", "fork-1"]) as fleet:
+def play_halt(
+    released: str, version: str, phases: set[Phase], chain_id: str, last_version: str
+) -> None:
+    with (
+        Place(len(phases), cables=False) as place,
+        ReleasedFleet(
+            place,
+            "500ms",
+            [version],
+            released=released,
+            limits={"window_margin": "10s"},
+            net=["--proposal-time", "25s", "--chain-id", "fork-1"],
+        ) as fleet,
+    ):
         fleet.wait_all_sign()
         fleet.plan(version, 1, "fork-2")
         update_agents(fleet, phases)
@@ -69,7 +104,9 @@ def play_halt(released: str, version: str, phases: set[Phase], chain_id: str, la
         fleet.wait_all_sign()
         for host in fleet.hosts:
             assert host.version() == last_version, f"node {host.number} runs {host.version()}"
-            assert len(host.endings) == 1, f"agent {host.number} has exited by itself: {host.endings}"
+            assert len(host.endings) == 1, (
+                f"agent {host.number} has exited by itself: {host.endings}"
+            )
 
 
 def play_halts(released: str) -> None:

@@ -1,11 +1,12 @@
-"""Tests that agents take a DCL pool through an upgrade at a height with no operator present. Each agent backs up, switches
-binaries and starts its node, while agents and nodes are killed.
+"""Tests that agents take a DCL pool through an upgrade at a height with no operator present. Each
+agent backs up, switches binaries and starts its node, while agents and nodes are killed.
 
     STAGGER=build/dev/stagger python3 -m tests.fleet.height [--seed S] [--validators N] [--kills N]
 
-In the end every node runs the new program, all of them sign, and each home holds a backup of before that belongs to the
-old one.
+In the end every node runs the new program, all of them sign, and each home holds a backup of before
+that belongs to the old one.
 """
+
 import argparse
 import json
 import os
@@ -33,8 +34,8 @@ class HeightHost(Host):
         (self.tree / "data/application.db/000001.ldb").write_text(BEFORE)
 
     def is_deaf(self):
-        """Returns whether this is the host whose binary starts a node for any command, and keeps its data and upgrade-info.json
-        outside the home."""
+        """Returns whether this is the host whose binary starts a node for any command, and keeps
+        its data and upgrade-info.json outside the home."""
         return self.number == 1
 
     def make_binary(self, folder, version):
@@ -43,29 +44,38 @@ class HeightHost(Host):
             return
         folder.mkdir(parents=True)
         path = folder / "node"
-        path.write_text(f'#!/bin/sh\ncase "$1" in\nversion) echo {version}; exit ;;\n'
-                        f'pre-upgrade) echo "{version}" >>"{self.dir}/pre-upgrade"; exit ;;\nesac\n'
-                        f'exec "{STAGGER}" devnet node run {self.number} --dir "{self.fleet.net.dir}" '
-                        f'--software {version} --home "{self.tree}"\n')
+        path.write_text(
+            f'#!/bin/sh\ncase "$1" in\nversion) echo {version}; exit ;;\n'
+            f'pre-upgrade) echo "{version}" >>"{self.dir}/pre-upgrade"; exit ;;\nesac\n'
+            f'exec "{STAGGER}" devnet node run {self.number} --dir "{self.fleet.net.dir}" '
+            f'--software {version} --home "{self.tree}"\n'
+        )
         path.chmod(0o700)
 
     def is_watcher(self):
-        """Returns whether this is the last host, whose agent treats the chain as a plain Cosmos SDK one, without an account."""
+        """Returns whether this is the last host, whose agent treats the chain as a plain Cosmos SDK
+        one, without an account."""
         return self.number == self.fleet.count - 1
 
     def configure(self, settings):
         super().configure(settings)
         if self.is_watcher():
             text = self.conf.read_text().replace("kind = dcl", "kind = cosmos")
-            self.conf.write_text("".join(line for line in text.splitlines(True) if not line.startswith("key_file")))
+            self.conf.write_text(
+                "".join(line for line in text.splitlines(True) if not line.startswith("key_file"))
+            )
 
     def upgrade(self):
         return self.talk({"command": "status"}).get("upgrade")
 
     def backup(self):
-        """Asserts that there is a complete backup from before the height, and returns it. Kills can have left partial ones
-        too."""
-        whole = [path for path in self.tree.glob("data-backup-*Z") if (path / "application.db/000001.ldb").exists()]
+        """Asserts that there is a complete backup from before the height, and returns it. Kills can
+        have left partial ones too."""
+        whole = [
+            path
+            for path in self.tree.glob("data-backup-*Z")
+            if (path / "application.db/000001.ldb").exists()
+        ]
         assert whole, f"host {self.number} has no backup: {list(self.tree.iterdir())}"
         assert all((path / "application.db/000001.ldb").read_text() == BEFORE for path in whole)
         return whole[0]
@@ -76,20 +86,38 @@ class HeightFleet(Fleet):
 
     @staticmethod
     def net_class(_, count, *options):
-        kept = [word for i, word in enumerate(options) if "--min-validators" not in options[max(0, i - 1):i + 1]]
+        kept = [
+            word
+            for i, word in enumerate(options)
+            if "--min-validators" not in options[max(0, i - 1) : i + 1]
+        ]
         return Devnet("dcl", count, *kept, "--empty-blocks", "500ms", "--timeout-propose", "1s")
 
     def tx(self, number, *words):
-        done = subprocess.run([STAGGER, "tx", *words, "--wait", "--config", str(self.hosts[number].conf)],
-                              stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
-                              check=False)
+        done = subprocess.run(
+            [STAGGER, "tx", *words, "--wait", "--config", str(self.hosts[number].conf)],
+            stdin=subprocess.DEVNULL,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            text=True,
+            check=False,
+        )
         assert done.returncode == 0, f"tx {words}: {done.returncode}: {done.stdout}"
 
 
 def schedule_upgrade(fleet, version):
     """Submits and approves an upgrade AHEAD blocks from now, and returns its height."""
     height = fleet.net.height() + AHEAD
-    fleet.tx(0, "submit-upgrade", "--name", version, "--height", str(height), "--info", json.dumps({"binaries": {}}))
+    fleet.tx(
+        0,
+        "submit-upgrade",
+        "--name",
+        version,
+        "--height",
+        str(height),
+        "--info",
+        json.dumps({"binaries": {}}),
+    )
     fleet.tx(1, "approve-upgrade", "--name", version)
     return height
 
@@ -105,26 +133,40 @@ def assert_reboot_refused(host, words):
 
 
 def assert_upgrade_announced(fleet, height):
-    """Checks the state before the height: each agent reports whether the binary runs, and no turn may install it yet."""
+    """Checks the state before the height: each agent reports whether the binary runs, and no turn
+    may install it yet."""
     for host in fleet.hosts:
         state = "unfit" if host.is_deaf() else "ready"
-        found = poll(lambda host=host, state=state: (u := host.upgrade()) and u["program"] == state and u,
-                     f"agent {host.number} has looked at the program", fleet.patience_s, 0.2)
+        found = poll(
+            lambda host=host, state=state: (u := host.upgrade()) and u["program"] == state and u,
+            f"agent {host.number} has looked at the program",
+            fleet.patience_s,
+            0.2,
+        )
         assert (found["name"], found["height"], found["stands"]) == ("v2", height, False), found
-        assert ("its command version ended" if host.is_deaf() else "in place and runs here: v2") in found["text"], found
+        assert (
+            "its command version ended" if host.is_deaf() else "in place and runs here: v2"
+        ) in found["text"], found
     assert_reboot_refused(fleet.hosts[0], f"scheduled for height {height}")
     stop = fleet.hosts[-1].talk({"command": "ok-to-stop"})
     assert stop["ok_to_stop"] == ("no turns are drawn yet" in stop["text"]), stop
     assert stop["ok_to_stop"] or f"block {height} comes at block" in stop["text"], stop
-    told = subprocess.run([STAGGER, "chain", "plan", "--config", str(fleet.hosts[0].conf)], stdout=subprocess.PIPE,
-                          text=True, check=True).stdout
+    told = subprocess.run(
+        [STAGGER, "chain", "plan", "--config", str(fleet.hosts[0].conf)],
+        stdout=subprocess.PIPE,
+        text=True,
+        check=True,
+    ).stdout
     assert "cosmovisor/upgrades/v2/bin/node" in told, told
 
 
 def kill_around_height(fleet, rng, kills, height):
-    """Makes agents die after single steps of the upgrade, and sends SIGKILL to random agents and nodes."""
+    """Makes agents die after single steps of the upgrade, and sends SIGKILL to random agents and
+    nodes."""
     for host in fleet.hosts:
-        host.restart(*({"STAGGER_TEST_DIE_AT": str(rng.randrange(20, 90))} for _ in range(rng.randrange(3))))
+        host.restart(
+            *({"STAGGER_TEST_DIE_AT": str(rng.randrange(20, 90))} for _ in range(rng.randrange(3)))
+        )
     poll(lambda: fleet.net.height() >= height - 2, "the height comes", fleet.patience_s)
     for _ in range(kills):
         host = rng.choice(fleet.hosts)
@@ -136,17 +178,26 @@ def kill_around_height(fleet, rng, kills, height):
 
 
 def crash_hosts_before_height(fleet, height):
-    """One agent stops some blocks before the height, and its node dies at it. A different node crashes a few blocks before, after
-    its agent has recorded the plan."""
+    """One agent stops some blocks before the height, and its node dies at it. A different node
+    crashes a few blocks before, after its agent has recorded the plan."""
     deaf, host = fleet.hosts[1:3]
     poll(lambda: fleet.net.height() >= height - 12, "the height comes", fleet.patience_s)
     host.wanted = False
     host.signal(signal.SIGTERM)  # its journal holds the blocks so far
     host.keeper.join()
     host.endings.clear()
-    poll(lambda: fleet.net.height(host.number) >= height - 4, "some blocks before", fleet.patience_s, 0.01)
-    poll(lambda: deaf.node_signal(signal.SIGKILL) and fleet.net.height(host.number) >= height, f"node {host.number} stands",
-         fleet.patience_s, 0.05)
+    poll(
+        lambda: fleet.net.height(host.number) >= height - 4,
+        "some blocks before",
+        fleet.patience_s,
+        0.01,
+    )
+    poll(
+        lambda: deaf.node_signal(signal.SIGKILL) and fleet.net.height(host.number) >= height,
+        f"node {host.number} stands",
+        fleet.patience_s,
+        0.05,
+    )
     host.node_signal(signal.SIGKILL)
     poll(lambda: not host.node_pid(), f"node {host.number} is down", fleet.patience_s)
     host.start()
@@ -154,14 +205,19 @@ def crash_hosts_before_height(fleet, height):
 
 def main():
     parser = argparse.ArgumentParser()
-    parser.add_argument("--seed", type=int, default=int(os.environ.get("FLEET_SEED") or random.randrange(10**6)))
+    parser.add_argument(
+        "--seed", type=int, default=int(os.environ.get("FLEET_SEED") or random.randrange(10**6))
+    )
     parser.add_argument("--validators", type=int, default=7)
     parser.add_argument("--kills", type=int, default=20)
     options = parser.parse_args()
     need_stagger()
     own_world()
     print(f"seed {options.seed}", flush=True)
-    with Place(options.validators, cables=False) as place, HeightFleet(place, "500ms", ["v2"]) as fleet:
+    with (
+        Place(options.validators, cables=False) as place,
+        HeightFleet(place, "500ms", ["v2"]) as fleet,
+    ):
         fleet.wait_all_sign()
         height = schedule_upgrade(fleet, "v2")
         assert_upgrade_announced(fleet, height)
@@ -170,7 +226,12 @@ def main():
         else:
             kill_around_height(fleet, random.Random(options.seed), options.kills, height)
         for host in fleet.hosts:
-            poll(lambda host=host: host.version() == "v2", f"node {host.number} runs v2", fleet.patience_s, 0.2)
+            poll(
+                lambda host=host: host.version() == "v2",
+                f"node {host.number} runs v2",
+                fleet.patience_s,
+                0.2,
+            )
         poll(lambda: fleet.net.height() > height + 3, "the chain goes on", fleet.patience_s, 0.2)
         fleet.wait_all_sign()
         for host in fleet.hosts:
@@ -178,13 +239,21 @@ def main():
             poll(noted.exists, f"host {host.number} has changed its program", fleet.patience_s, 0.2)
             note = json.loads(noted.read_text())
             assert (note["name"], note["height"]) == ("v2", height), note
-            assert host.is_deaf() or (host.dir / "pre-upgrade").read_text().startswith("v2"), "no `pre-upgrade` was run"
+            assert host.is_deaf() or (host.dir / "pre-upgrade").read_text().startswith("v2"), (
+                "no `pre-upgrade` was run"
+            )
             host.is_deaf() or host.backup()
-            poll(lambda host=host: host.upgrade() is None, f"agent {host.number} has nothing more to say of it",
-                 fleet.patience_s, 0.5)
+            poll(
+                lambda host=host: host.upgrade() is None,
+                f"agent {host.number} has nothing more to say of it",
+                fleet.patience_s,
+                0.5,
+            )
         # a node that was killed may be started anew just when it needs the new program
         fleet.quiet(*["broken: step failed: start"] if options.kills else [])
-    print(f"height {height}: {options.validators} nodes with the new program, {options.kills} kills")
+    print(
+        f"height {height}: {options.validators} nodes with the new program, {options.kills} kills"
+    )
 
 
 if __name__ == "__main__":

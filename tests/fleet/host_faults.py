@@ -1,12 +1,16 @@
-"""Tests upgrades of a KIRA network under every fault of a host: agents, nodes and whole hosts are killed, disks fill up,
-downloads break off, gossip splits in two, one host builds a different genesis, and one agent lies.
+"""Tests upgrades of a KIRA network under every fault of a host: agents, nodes and whole hosts are
+killed, disks fill up, downloads break off, gossip splits in two, one host builds a different
+genesis, and one agent lies.
 
     STAGGER=build/dev/stagger LIAR=build/dev/tests/liar python3 -m tests.fleet.host_faults [--seed S] [--upgrades N] [--validators N]
 
-One upgrade after the other in one network: forks and switches, to versions that work and to some that do not start. Every fault ends
-after a while, but for the liar. Then all nodes have to be on one and the same chain, each validator signs, nobody has signed twice, and
-who went to a sound version, or came back from a bad one, has what it had. Judged from the nodes and from all votes ever given.
+One upgrade after the other in one network: forks and switches, to versions that work and to some
+that do not start. Every fault ends after a while, but for the liar. Then all nodes have to be on
+one and the same chain, each validator signs, nobody has signed twice, and who went to a sound
+version, or came back from a bad one, has what it had. Judged from the nodes and from all votes ever
+given.
 """
+
 from __future__ import annotations
 
 import argparse
@@ -65,7 +69,9 @@ class StormHost(ForkHost):
     def make(self, versions: list[str]) -> None:
         self.disk, home = self.dir / "disk", self.fleet.net.dir / "node" / str(self.number)
         self.disk.mkdir(parents=True)
-        subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={DISK}", "tmpfs", self.disk], check=True)
+        subprocess.run(
+            ["mount", "-t", "tmpfs", "-o", f"size={DISK}", "tmpfs", self.disk], check=True
+        )
         shutil.copytree(home, self.disk / "home")
         subprocess.run(["mount", "--bind", self.disk / "home", home], check=True)
         self.agent_dir = self.disk / "agent"
@@ -98,9 +104,11 @@ class Storm:
 
     def later(self, delay_s: float, what: Callable[[], object]) -> None:
         """Runs `what` in a thread after this delay, or earlier if the fleet ends."""
+
         def run() -> None:
             self.fleet.ending.wait(max(delay_s, 0))
             what()
+
         self.begun.append(self.pool.submit(run))
 
     def end(self) -> None:
@@ -162,46 +170,68 @@ class Storm:
     # --- a host that builds a different genesis ---
 
     def alter(self, host: StormHost) -> Callable[[], None]:
-        """Makes this host's binary export a different state. Returns a function that fixes it and retries the upgrade."""
+        """Makes this host's binary export a different state. Returns a function that fixes it and
+        retries the upgrade."""
         path = host.old_program().resolve()
         text = path.read_text()
         start, run = text.rsplit("exec ", 1)
-        path.write_text(f'{start}if [ "$1" = export ]; then {run.strip()} | sed \'s/"min_tx_fee": *"[0-9]*"/"min_tx_fee":"77"/\'; exit; fi\n'
-                        f"exec {run}")
+        path.write_text(
+            f'{start}if [ "$1" = export ]; then {run.strip()} | sed \'s/"min_tx_fee": '
+            '*"[0-9]*"/"min_tx_fee":"77"/\'; exit; fi\n'
+            f"exec {run}"
+        )
         self.done["another genesis"] += 1
 
         def mend() -> None:
             path.write_text(text)
-            subprocess.run([STAGGER, "upgrade", "retry", "--config", host.conf], stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL,
-                           stderr=subprocess.DEVNULL, check=False)
+            subprocess.run(
+                [STAGGER, "upgrade", "retry", "--config", host.conf],
+                stdin=subprocess.DEVNULL,
+                stdout=subprocess.DEVNULL,
+                stderr=subprocess.DEVNULL,
+                check=False,
+            )
+
         return mend
 
 
 def assert_no_double_signing(fleet: StormFleet) -> int:
-    """Asserts that no validator has signed two blocks in one round of one chain, and returns the number of votes."""
+    """Asserts that no validator has signed two blocks in one round of one chain, and returns the
+    number of votes."""
     given: dict[tuple[str, ...], str] = {}
     lines = (fleet.net.dir / "chain" / "signed").read_text().splitlines()
     for line in lines:
         *what, block = line.split()
         before = given.setdefault(tuple(what), block)
-        assert before == block, f"validator {what[0]} has signed twice: chain, height, round {what[1:]}: {before} and {block}"
+        assert before == block, (
+            f"validator {what[0]} has signed twice: chain, height, round {what[1:]}: "
+            f"{before} and {block}"
+        )
     return len(lines)
 
 
 def is_over(host: StormHost) -> bool:
-    """Returns whether the agent has no upgrade and no turn in progress. One whose disk was full at the halt needs a turn
-    first."""
+    """Returns whether the agent has no upgrade and no turn in progress. One whose disk was full at
+    the halt needs a turn first."""
     status = host.talk({"command": "status"})
     return status.get("state") in ("IDLE", "DONE") and status["upgrade"] is None
 
 
 def wait_for_common_chain(fleet: StormFleet) -> tuple[str, int]:
-    """Waits until all nodes continue on one chain, and returns its id and a height. An agent that a liar tells it is behind waits
-    five minutes."""
+    """Waits until all nodes continue on one chain, and returns its id and a height. An agent that a
+    liar tells it is behind waits five minutes."""
     for host in fleet.hosts:
-        poll(lambda host=host: is_over(host), f"agent {host.number} is through the upgrade", fleet.patience_s + 300, 0.5)
+        poll(
+            lambda host=host: is_over(host),
+            f"agent {host.number} is through the upgrade",
+            fleet.patience_s + 300,
+            0.5,
+        )
     # A node that is restarted once more after the trial names no chain for a moment.
-    chains = {f"node {host.number}": poll(lambda host=host: host.seen()[0], f"node {host.number} answers") for host in fleet.hosts}
+    chains = {
+        f"node {host.number}": poll(lambda host=host: host.seen()[0], f"node {host.number} answers")
+        for host in fleet.hosts
+    }
     assert len(set(chains.values())) == 1, f"they are on different chains: {chains}"
     head = max(host.seen()[1] for host in fleet.hosts)
     fleet.wait_on(chain := chains["node 0"], head + 2)
@@ -224,10 +254,20 @@ def upgrade(fleet: StormFleet, number: int, rng: random.Random) -> str:
     when = fleet.propose(version, number, f"storm-{number}" if fork else chain, *words)
     mend = storm.alter(odd) if other else None
     storm.strike(when)
-    poll(lambda: time.time() > when + LATE_S, "its time has come, and the faults", AHEAD_S + LATE_S + 5, 1)
+    poll(
+        lambda: time.time() > when + LATE_S,
+        "its time has come, and the faults",
+        AHEAD_S + LATE_S + 5,
+        1,
+    )
     storm.end()
     if mend:
-        poll(lambda: odd.was_told("digest"), f"the operator of agent {odd.number} hears of another genesis", fleet.patience_s, 0.5)
+        poll(
+            lambda: odd.was_told("digest"),
+            f"the operator of agent {odd.number} hears of another genesis",
+            fleet.patience_s,
+            0.5,
+        )
         mend()
     try:
         now, height = wait_for_common_chain(fleet)
@@ -249,7 +289,9 @@ def upgrade(fleet: StormFleet, number: int, rng: random.Random) -> str:
 def main() -> None:
     parser = argparse.ArgumentParser(description=(__doc__ or "").split("\n\n")[0])
     parser.add_argument("--validators", type=int, default=7)
-    parser.add_argument("--upgrades", type=int, default=3, help="one after the other, in one network")
+    parser.add_argument(
+        "--upgrades", type=int, default=3, help="one after the other, in one network"
+    )
     parser.add_argument("--block-time", default="500ms")
     parser.add_argument("--seed", type=int, default=random.randrange(10**6))
     options = parser.parse_args()
@@ -260,13 +302,23 @@ def main() -> None:
     rng = random.Random(options.seed)
     print(f"repeat with --seed {options.seed}", flush=True)
     os.environ["STAGGER_LIES"] = str(options.seed)
-    with Place(options.validators, cables=True) as place, StormFleet(
-            place, options.block_time, [], limits={"window_margin": "10s"},
-            net=["--proposal-time", "25s", "--chain-id", "storm-0"]) as fleet:
+    with (
+        Place(options.validators, cables=True) as place,
+        StormFleet(
+            place,
+            options.block_time,
+            [],
+            limits={"window_margin": "10s"},
+            net=["--proposal-time", "25s", "--chain-id", "storm-0"],
+        ) as fleet,
+    ):
         fleet.wait_all_sign()
         for number in range(1, options.upgrades + 1):
             began = time.monotonic()
-            print(f"{number}: {upgrade(fleet, number, rng)}; {time.monotonic() - began:.0f} s", flush=True)
+            print(
+                f"{number}: {upgrade(fleet, number, rng)}; {time.monotonic() - began:.0f} s",
+                flush=True,
+            )
 
 
 if __name__ == "__main__":

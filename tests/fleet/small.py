@@ -1,8 +1,10 @@
-"""Tests four validators, the fewest that can take turns: every node is upgraded once, under its own permit, and all return. It
-checks only what holds on a machine of any speed; reboot.py also checks signatures and the floor.
+"""Tests four validators, the fewest that can take turns: every node is upgraded once, under its own
+permit, and all return. It checks only what holds on a machine of any speed; reboot.py also checks
+signatures and the floor.
 
     STAGGER=build/dev/stagger python3 -m tests.fleet.small
 """
+
 import collections
 
 from tests.fleet.fleet import Fleet

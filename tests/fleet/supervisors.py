@@ -1,8 +1,9 @@
-"""Mixins that run the nodes of fork.py's network under other runtime drivers: containers of the test's own dockerd, units of a
-mock systemd, or an operator's commands.
+"""Mixins that run the nodes of fork.py's network under other runtime drivers: containers of the
+test's own dockerd, units of a mock systemd, or an operator's commands.
 
     class DockerHost(DockerDriverMixin, ForkHost): ...
 """
+
 from __future__ import annotations
 
 import os
@@ -17,9 +18,16 @@ from typing import Any
 from tests.runtime.test_runtime_systemd import STANDIN, Bus
 from tests.support.docker_engine import Engine, Missing
 
-__all__ = ["CommandDriverMixin", "DockerDriverMixin", "EngineFleet", "Missing", "SystemdDriverMixin"]
+__all__ = [
+    "CommandDriverMixin",
+    "DockerDriverMixin",
+    "EngineFleet",
+    "Missing",
+    "SystemdDriverMixin",
+]
 
-# One script for all of an operator's commands. The files `now` and `before` hold the installed and the previous version.
+# One script for all of an operator's commands. The files `now` and `before` hold the installed and
+# the previous version.
 COMMANDS = """here={here}; tree={tree}; now=$(cat $here/now)
 case "$1" in
 stop) kill $(cat $here/pid) 2>/dev/null; while kill -0 $(cat $here/pid) 2>/dev/null; do sleep 0.05; done ;;
@@ -37,11 +45,20 @@ class CommandDriverMixin:
 
     def runtime(self: Any) -> list[str]:
         script = self.dir / "node.sh"
-        script.write_text(COMMANDS.format(here=self.dir, tree=f"{self.tree}/cosmovisor", home=self.tree))
+        script.write_text(
+            COMMANDS.format(here=self.dir, tree=f"{self.tree}/cosmovisor", home=self.tree)
+        )
         (self.dir / "now").write_text("genesis\n")
         words = ("stop", "start", "reinit", "restore", "health", "program")
-        return ["driver = command", "[command]", *(f"{word} = sh {script} {word}" for word in words),
-                "[process]", f"home = {self.tree}", "[upgrade]", "mode = auto"]
+        return [
+            "driver = command",
+            "[command]",
+            *(f"{word} = sh {script} {word}" for word in words),
+            "[process]",
+            f"home = {self.tree}",
+            "[upgrade]",
+            "mode = auto",
+        ]
 
     def start(self: Any) -> None:
         subprocess.run(["sh", self.dir / "node.sh", "start"], check=True, stdin=subprocess.DEVNULL)
@@ -68,7 +85,9 @@ class MockUnit:
 
     def begin(self) -> None:
         with open(self.log, "ab") as log:
-            self.process = subprocess.Popen(self.words, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+            self.process = subprocess.Popen(
+                self.words, stdin=subprocess.DEVNULL, stdout=log, stderr=log
+            )
 
     def serve(self) -> None:
         """Starts and stops the node when the mock systemd reports StartUnit or StopUnit."""
@@ -115,8 +134,18 @@ class SystemdDriverMixin:
         current.symlink_to(self.tree / "cosmovisor" / "genesis")
         binary, settings = self.place_binary(current / "bin" / "node")
         self.unit = MockUnit(self.dir, [str(binary), "start", "--home", str(self.tree)])
-        return ["driver = systemd", "[systemd]", "unit = node", f"bus = {self.unit.bus.address}", *settings,
-                "[process]", f"home = {self.tree}", "name = node", "[upgrade]", "mode = auto"]
+        return [
+            "driver = systemd",
+            "[systemd]",
+            "unit = node",
+            f"bus = {self.unit.bus.address}",
+            *settings,
+            "[process]",
+            f"home = {self.tree}",
+            "name = node",
+            "[upgrade]",
+            "mode = auto",
+        ]
 
     def place_binary(self, current: Path) -> tuple[Path, list[str]]:
         """Returns the file that the unit starts, and the settings of [systemd] for it."""
@@ -124,9 +153,22 @@ class SystemdDriverMixin:
 
     def start(self: Any) -> None:
         super().start()  # type: ignore[misc]
-        subprocess.run(["busctl", f"--address={self.unit.bus.address}", "call", "org.freedesktop.systemd1",
-                        "/org/freedesktop/systemd1", "org.freedesktop.systemd1.Manager", "StartUnit", "ss", "node.service",
-                        "replace"], check=True, stdout=subprocess.DEVNULL)
+        subprocess.run(
+            [
+                "busctl",
+                f"--address={self.unit.bus.address}",
+                "call",
+                "org.freedesktop.systemd1",
+                "/org/freedesktop/systemd1",
+                "org.freedesktop.systemd1.Manager",
+                "StartUnit",
+                "ss",
+                "node.service",
+                "replace",
+            ],
+            check=True,
+            stdout=subprocess.DEVNULL,
+        )
 
     def end(self: Any) -> None:
         super().end()  # type: ignore[misc]
@@ -134,8 +176,8 @@ class SystemdDriverMixin:
 
 
 class DockerDriverMixin:
-    """Runs a host's node with the driver `docker`. The images hold only the binary; its libraries are mounted from this
-    machine."""
+    """Runs a host's node with the driver `docker`. The images hold only the binary; its libraries
+    are mounted from this machine."""
 
     def make_binary(self: Any, folder: Path, version: str) -> None:
         if self.number > 0:
@@ -143,21 +185,50 @@ class DockerDriverMixin:
         with tempfile.TemporaryDirectory() as place:
             super().make_binary(Path(place) / "bin", version)  # type: ignore[misc]
             script = (Path(place) / "bin" / "node").read_bytes()
-        self.fleet.engine.build("node:v1" if version == "v1" else f"upgrade:{version}",
-                                'FROM scratch\nCOPY node /node\nENTRYPOINT ["/node"]\n', {"node": script})
+        self.fleet.engine.build(
+            "node:v1" if version == "v1" else f"upgrade:{version}",
+            'FROM scratch\nCOPY node /node\nENTRYPOINT ["/node"]\n',
+            {"node": script},
+        )
 
     def container(self: Any) -> str:
         return f"node{self.number}"
 
     def runtime(self: Any) -> list[str]:
-        return ["driver = docker", "[docker]", f"container = {self.container()}", f"socket = {self.fleet.engine.path}",
-                "[process]", f"home = {self.tree}", "[upgrade]", "mode = auto"]
+        return [
+            "driver = docker",
+            "[docker]",
+            f"container = {self.container()}",
+            f"socket = {self.fleet.engine.path}",
+            "[process]",
+            f"home = {self.tree}",
+            "[upgrade]",
+            "mode = auto",
+        ]
 
     def start(self: Any) -> None:
-        binds = [f"{place}:{place}:ro" for place in ("/usr", "/lib", "/lib64", "/bin", "/etc", os.path.dirname(os.environ["STAGGER"]))]
-        self.fleet.engine.create(self.container(), "node:v1", Cmd=["start", "--home", str(self.tree)], HostConfig={
-            "NetworkMode": "host", "PidMode": "host", "Binds": [*binds, f"{self.fleet.net.dir}:{self.fleet.net.dir}"],
-            "RestartPolicy": {"Name": "always"}})
+        binds = [
+            f"{place}:{place}:ro"
+            for place in (
+                "/usr",
+                "/lib",
+                "/lib64",
+                "/bin",
+                "/etc",
+                os.path.dirname(os.environ["STAGGER"]),
+            )
+        ]
+        self.fleet.engine.create(
+            self.container(),
+            "node:v1",
+            Cmd=["start", "--home", str(self.tree)],
+            HostConfig={
+                "NetworkMode": "host",
+                "PidMode": "host",
+                "Binds": [*binds, f"{self.fleet.net.dir}:{self.fleet.net.dir}"],
+                "RestartPolicy": {"Name": "always"},
+            },
+        )
         self.fleet.engine.run(self.container())
         super().start()  # type: ignore[misc]
 

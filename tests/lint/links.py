@@ -1,9 +1,12 @@
-"""Link lint: every relative link in a page (*.md) leads to a file that exists, and to a heading that stands there.
+"""Link lint: every relative link in a page (*.md) leads to a file that exists, and to a heading
+that stands there.
 
-With a build folder the pages are installed into a temporary folder as well, and their links are followed there.
+With a build folder the pages are installed into a temporary folder as well, and their links are
+followed there.
 
 usage: python3 -m tests.lint.links ROOT [CMAKE BUILD]
 """
+
 import os
 import posixpath
 import re
@@ -30,7 +33,9 @@ def list_anchors(text: str) -> set[str]:
     return set(found)
 
 
-def find_link_fault(page: str, target: str, text_of: Callable[[str], str], exists: Callable[[str], bool]) -> str | None:
+def find_link_fault(
+    page: str, target: str, text_of: Callable[[str], str], exists: Callable[[str], bool]
+) -> str | None:
     """Returns what is wrong with a link on this page, or None. Absolute URLs are not checked."""
     if re.match(r"[a-z]+:", target):
         return None
@@ -43,7 +48,9 @@ def find_link_fault(page: str, target: str, text_of: Callable[[str], str], exist
     return None
 
 
-def check(paths: Iterable[str], text_of: Callable[[str], str], exists: Callable[[str], bool]) -> list[str]:
+def check(
+    paths: Iterable[str], text_of: Callable[[str], str], exists: Callable[[str], bool]
+) -> list[str]:
     """Returns one complaint for each broken link in the Markdown pages among `paths`."""
     complaints = []
     for page in (path for path in paths if path.endswith(".md")):
@@ -51,20 +58,29 @@ def check(paths: Iterable[str], text_of: Callable[[str], str], exists: Callable[
         for link in LINK.finditer(text):
             fault = find_link_fault(page, link[1], text_of, exists)
             if fault:
-                complaints.append(f"{page}:{text.count(chr(10), 0, link.start()) + 1}: ({link[1]}): {fault}")
+                complaints.append(
+                    f"{page}:{text.count(chr(10), 0, link.start()) + 1}: ({link[1]}): {fault}"
+                )
     return complaints
 
 
 def check_folder(root: str, paths: Iterable[str]) -> list[str]:
-    return check(paths, lambda path: csource.read(root, path),
-                 lambda path: os.path.exists(os.path.join(root, path)))
+    return check(
+        paths,
+        lambda path: csource.read(root, path),
+        lambda path: os.path.exists(os.path.join(root, path)),
+    )
 
 
 def check_installed(cmake: str, build: str) -> list[str]:
-    """Installs the pages into a temporary folder, and returns complaints about their links there."""
+    """Installs the pages into a temporary folder, and returns complaints about their links
+    there."""
     with tempfile.TemporaryDirectory(prefix="stagger-pages-") as prefix:
-        subprocess.run([cmake, "--install", build, "--component", "doc", "--prefix", prefix],
-                       check=True, stdout=subprocess.DEVNULL)
+        subprocess.run(
+            [cmake, "--install", build, "--component", "doc", "--prefix", prefix],
+            check=True,
+            stdout=subprocess.DEVNULL,
+        )
         paths = list(csource.walk(prefix))
         if not any(path.endswith("/README.md") for path in paths):
             return ["no page was installed"]

@@ -1,13 +1,15 @@
-"""Runs the linters on every file that older.txt does not list: clang-tidy on C, ruff on Python, and mypy on Python that is not a
-test. The files in older.txt predate the linters and are not changed for their sake; a file that moves stays in that list under
-its new name.
+"""Runs the linters on every file that older.txt does not list: clang-tidy on C, ruff on Python, and
+mypy on Python that is not a test. The files in older.txt predate the linters and are not changed
+for their sake; a file that moves stays in that list under its new name.
 
-Versions of clang-tidy differ in what they find, so only version 14 counts, that of Debian 12; ruff and mypy are those of
-linters.txt, in an environment of their own in BUILD/lint-tools. clang-tidy skips what it has passed before (verdicts.py).
+Versions of clang-tidy differ in what they find, so only version 14 counts, that of Debian 12; ruff
+and mypy are those of linters.txt, in an environment of their own in BUILD/lint-tools. clang-tidy
+skips what it has passed before (verdicts.py).
 
 usage: python3 -m tests.lint.newer ROOT BUILD          BUILD: a configured build, for its compile_commands.json
 exit status: 77 where a linter can't be had, and the others have no complaint
 """
+
 import concurrent.futures
 import os
 import re
@@ -22,11 +24,16 @@ from tests.lint import csource, verdicts
 HERE = Path(__file__).resolve().parent
 SKIP = 77
 TIDY = "14"
-# How far the analyzer follows one function; by default ten times as far, which takes five times as long.
-DEPTH = [f"--extra-arg={word}" for word in ("-Xclang", "-analyzer-config", "-Xclang", "max-nodes=20000")]
+# How far the analyzer follows one function; by default ten times as far, which takes five times as
+# long.
+DEPTH = [
+    f"--extra-arg={word}" for word in ("-Xclang", "-analyzer-config", "-Xclang", "max-nodes=20000")
+]
 # Tests, and what only they import; everything else in Python is a tool that must have its types.
-TESTS = re.compile(r"tests/(?:agent|bench|cli|devnet|fleet|package|real|reference|runbook|runtime)/|tests/conftest.py|"
-                   r"tests/support/driver_faults.py|tests/\w+/test_")
+TESTS = re.compile(
+    r"tests/(?:agent|bench|cli|devnet|fleet|package|real|reference|runbook|runtime)/|"
+    r"tests/conftest.py|tests/support/driver_faults.py|tests/\w+/test_"
+)
 
 
 def newer(tracked: list[str], older: set[str], ending: str) -> list[str]:
@@ -40,36 +47,53 @@ def gone(tracked: list[str], older: set[str]) -> list[str]:
 
 
 def install_python_tools(build: Path) -> Path:
-    """Returns the folder of ruff and mypy, after installing them if they are missing or linters.txt has changed."""
+    """Returns the folder of ruff and mypy, after installing them if they are missing or linters.txt
+    has changed."""
     folder, wanted = build / "lint-tools", HERE / "linters.txt"
     stamp = folder / wanted.name
     if not stamp.exists() or stamp.read_bytes() != wanted.read_bytes():
         venv.create(folder, clear=True, with_pip=True)
-        subprocess.run([folder / "bin/pip", "install", "--quiet", "--disable-pip-version-check", "-r", wanted],
-                       check=True)
+        subprocess.run(
+            [folder / "bin/pip", "install", "--quiet", "--disable-pip-version-check", "-r", wanted],
+            check=True,
+        )
         shutil.copy(wanted, stamp)
     return folder / "bin"
 
 
 def run_linter(root: str, *words: str | Path) -> str:
     """Returns a linter's output, or "" if it has no complaint."""
-    done = subprocess.run(words, cwd=root, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
+    done = subprocess.run(
+        words, cwd=root, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False
+    )
     return (done.stdout or f"{words[0]}: status {done.returncode}") if done.returncode else ""
 
 
 def find_tidy() -> str | None:
     for name in (f"clang-tidy-{TIDY}", "clang-tidy"):
         path = shutil.which(name)
-        if path and re.search(rf"version {TIDY}\.", subprocess.run([path, "--version"], capture_output=True, text=True, check=False).stdout):
+        if path and re.search(
+            rf"version {TIDY}\.",
+            subprocess.run([path, "--version"], capture_output=True, text=True, check=False).stdout,
+        ):
             return path
     return None
 
 
 def lint_c(root: str, build: Path, tidy: str, files: list[str]) -> list[str]:
     options = ["--quiet", "--warnings-as-errors=*", *DEPTH]
-    settings = [Path(root, path).read_text() for path in csource.tracked(root) if Path(path).name == ".clang-tidy"]
+    settings = [
+        Path(root, path).read_text()
+        for path in csource.tracked(root)
+        if Path(path).name == ".clang-tidy"
+    ]
     program = Path(tidy).stat()  # Debian's revisions of it all print the same version
-    passed = verdicts.Verdicts(Path(root), build, repr([program.st_size, program.st_mtime, options, settings]), verdicts.find_folder())
+    passed = verdicts.Verdicts(
+        Path(root),
+        build,
+        repr([program.st_size, program.st_mtime, options, settings]),
+        verdicts.find_folder(),
+    )
     passed.forget_unused()
 
     def run_tidy(file: str) -> str:
@@ -84,8 +108,20 @@ def lint_python(root: str, build: Path, files: list[str]) -> list[str]:
         return []
     tools = install_python_tools(build)
     source = [file for file in files if not TESTS.match(file)]
-    return [run_linter(root, tools / "ruff", "check", "--no-cache", *files),
-            run_linter(root, tools / "mypy", "--disallow-untyped-defs", "--follow-imports=silent", "--cache-dir", os.devnull, *source) if source else ""]
+    return [
+        run_linter(root, tools / "ruff", "check", "--no-cache", *files),
+        run_linter(
+            root,
+            tools / "mypy",
+            "--disallow-untyped-defs",
+            "--follow-imports=silent",
+            "--cache-dir",
+            os.devnull,
+            *source,
+        )
+        if source
+        else "",
+    ]
 
 
 def main() -> None:
@@ -103,7 +139,10 @@ def main() -> None:
         skipped = str(error)
     complaints = [text for text in complaints if text]
     print("\n".join(complaints))
-    print(f"{len(c_files)} C files and {len(python_files)} of Python are newer than older.txt, {len(complaints)} complaints")
+    print(
+        f"{len(c_files)} C files and {len(python_files)} of Python are newer than older.txt, "
+        f"{len(complaints)} complaints"
+    )
     if skipped:
         print(f"skipped: {skipped}")
     sys.exit(1 if complaints else SKIP if skipped else 0)

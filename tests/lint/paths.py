@@ -1,9 +1,12 @@
-"""Fails when a path or a pattern of paths in a lint matches no file: after a move, such a lint would check nothing and pass.
+"""Fails when a path or a pattern of paths in a lint matches no file: after a move, such a lint
+would check nothing and pass.
 
-It reads the string literals of the lints, and the modules of modules.txt. Each alternative of a pattern must match by itself.
+It reads the string literals of the lints, and the modules of modules.txt. Each alternative of a
+pattern must match by itself.
 
 usage: python3 -m tests.lint.paths ROOT
 """
+
 import ast
 import re
 import sys
@@ -17,19 +20,27 @@ INNERMOST_GROUP = re.compile(r"\((\?[:!])?([^()]*)\)")
 
 
 def find_path_patterns(source: str) -> list[str]:
-    """Returns the string literals of a Python file that begin with a folder of the tree. Parts of f-strings do not count."""
+    """Returns the string literals of a Python file that begin with a folder of the tree. Parts of
+    f-strings do not count."""
     nodes = list(ast.walk(ast.parse(source)))
     formatted = {part for node in nodes if isinstance(node, ast.JoinedStr) for part in node.values}
-    return [node.value for node in nodes if isinstance(node, ast.Constant) and isinstance(node.value, str)
-            and node not in formatted and LOOKS_LIKE_PATH.fullmatch(node.value)]
+    return [
+        node.value
+        for node in nodes
+        if isinstance(node, ast.Constant)
+        and isinstance(node.value, str)
+        and node not in formatted
+        and LOOKS_LIKE_PATH.fullmatch(node.value)
+    ]
 
 
 def expand_alternatives(pattern: str) -> set[str]:
-    """Returns one pattern for each alternative. What `(?!...)` leaves out must exist too, so it is among them."""
+    """Returns one pattern for each alternative. What `(?!...)` leaves out must exist too, so it is
+    among them."""
     group = INNERMOST_GROUP.search(pattern)
     if not group:
         return set(pattern.split("|"))
-    before, after, choices = pattern[:group.start()], pattern[group.end():], group[2].split("|")
+    before, after, choices = pattern[: group.start()], pattern[group.end() :], group[2].split("|")
     if group[1] == "?!":
         start = re.split(r"[(|]", before)[-1]
         return expand_alternatives(before + after) | {start + choice for choice in choices}
@@ -47,10 +58,22 @@ def main() -> None:
         sys.exit("usage: python3 -m tests.lint.paths ROOT")
     root = sys.argv[1]
     files = csource.tracked(root)
-    patterns = {path: find_path_patterns(csource.read(root, path)) for path in files if LINT.match(path)}
-    patterns[includes.ROOMS_FILE] = [f"{module}/" for module in includes.read_rooms(csource.read(root, includes.ROOMS_FILE))]
-    complaints = [complaint for place, own in patterns.items() for complaint in check_patterns(place, own, files)]
-    print(*complaints, f"{sum(map(len, patterns.values()))} patterns, {len(complaints)} complaints", sep="\n")
+    patterns = {
+        path: find_path_patterns(csource.read(root, path)) for path in files if LINT.match(path)
+    }
+    patterns[includes.ROOMS_FILE] = [
+        f"{module}/" for module in includes.read_rooms(csource.read(root, includes.ROOMS_FILE))
+    ]
+    complaints = [
+        complaint
+        for place, own in patterns.items()
+        for complaint in check_patterns(place, own, files)
+    ]
+    print(
+        *complaints,
+        f"{sum(map(len, patterns.values()))} patterns, {len(complaints)} complaints",
+        sep="\n",
+    )
     sys.exit(1 if complaints else 0)
 
 

@@ -1,8 +1,10 @@
-"""Checks tests/lint/requirements.tsv, which maps the requirements of KIP_65 and of DCL's page on pool upgrades to tests. Each requirement
-needs an existing test, or a reason. If the two documents are available, each of their sentences, fields and rules needs a row.
+"""Checks tests/lint/requirements.tsv, which maps the requirements of KIP_65 and of DCL's page on
+pool upgrades to tests. Each requirement needs an existing test, or a reason. If the two documents
+are available, each of their sentences, fields and rules needs a row.
 
 usage: python3 -m tests.lint.requirements ROOT
 """
+
 import os
 import posixpath
 import re
@@ -18,7 +20,9 @@ WORDS_MAX = 5
 
 
 class Piece(NamedTuple):
-    """One row of requirements.tsv: a requirement, and the test that covers it or the reason why none does."""
+    """One row of requirements.tsv: a requirement, and the test that covers it or the reason why
+    none does."""
+
     quote: str  # a part of the document
     words: str
     test: str  # "sim/test_chain.c:test_fees", or a file alone
@@ -42,7 +46,9 @@ def sentences(document: str) -> list[str]:
     parts = re.split(r"^```.*\n", document, flags=re.MULTILINE)
     for number, part in enumerate(parts):
         lines = re.sub(r"^[#>].*$", "", part, flags=re.MULTILINE)
-        for block in lines.split("\n") if number % 2 else re.split(r"\n\s*\n|\n(?=\s*[*-] )", lines):
+        for block in (
+            lines.split("\n") if number % 2 else re.split(r"\n\s*\n|\n(?=\s*[*-] )", lines)
+        ):
             plain = " ".join(block.split())
             found += [plain] if number % 2 else re.split(r"(?<=[.:;]) (?=[A-Z`])", plain)
     return [one for one in found if re.search(r"\w", one)]
@@ -52,11 +58,19 @@ def is_existing_test(test: str, text_of: Callable[[str], str | None]) -> bool:
     """Returns whether the file of `path:name` exists and, if a name is given, defines it."""
     path, _, name = test.partition(":")
     text = text_of(posixpath.normpath(f"tests/{path}"))
-    return text is not None and (not name or re.search(rf"^(?:\s*(?:def|class) |static \w+ ){name}\b", text, re.MULTILINE) is not None)
+    return text is not None and (
+        not name
+        or re.search(rf"^(?:\s*(?:def|class) |static \w+ ){name}\b", text, re.MULTILINE) is not None
+    )
 
 
-def check(pieces: dict[str, list[Piece]], text_of: Callable[[str], str | None], document_of: Callable[[str], str | None]) -> Iterator[str]:
-    """Yields complaints about malformed rows, missing tests, and quotes or sentences that have no counterpart."""
+def check(
+    pieces: dict[str, list[Piece]],
+    text_of: Callable[[str], str | None],
+    document_of: Callable[[str], str | None],
+) -> Iterator[str]:
+    """Yields complaints about malformed rows, missing tests, and quotes or sentences that have no
+    counterpart."""
     for name, own in pieces.items():
         for piece in own:
             if not piece.words or len(piece.words.split()) > WORDS_MAX:
@@ -69,8 +83,16 @@ def check(pieces: dict[str, list[Piece]], text_of: Callable[[str], str | None], 
         if document is None:
             continue
         said = sentences(document)
-        yield from (f"{name} does not say: {piece.quote}" for piece in own if not any(piece.quote in one for one in said))
-        yield from (f"{name}: nothing shows: {one}" for one in said if not any(piece.quote in one for piece in own))
+        yield from (
+            f"{name} does not say: {piece.quote}"
+            for piece in own
+            if not any(piece.quote in one for one in said)
+        )
+        yield from (
+            f"{name}: nothing shows: {one}"
+            for one in said
+            if not any(piece.quote in one for piece in own)
+        )
 
 
 def main() -> None:
@@ -82,8 +104,14 @@ def main() -> None:
         return csource.read(root, path) if os.path.isfile(os.path.join(root, path)) else None
 
     pieces = read(text_of(LIST) or "")
-    complaints = list(check(pieces, text_of, lambda name: text_of(os.path.join(SEEDS, "seeds", name))))
-    print(*complaints, f"{sum(map(len, pieces.values()))} pieces, {len(complaints)} complaints", sep="\n")
+    complaints = list(
+        check(pieces, text_of, lambda name: text_of(os.path.join(SEEDS, "seeds", name)))
+    )
+    print(
+        *complaints,
+        f"{sum(map(len, pieces.values()))} pieces, {len(complaints)} complaints",
+        sep="\n",
+    )
     sys.exit(1 if complaints else 0)
 
 

@@ -1,4 +1,5 @@
-"""Fails when a test is in no suite of tests/run.sh, when an entry of ctest selects no test, or when no suite builds a preset.
+"""Fails when a test is in no suite of tests/run.sh, when an entry of ctest selects no test, or when
+no suite builds a preset.
 
     pytest's tests      an entry of ctest selects each of them
     Python files        pytest finds one that has test cases; a test_scripts.py runs one that is a script
@@ -6,6 +7,7 @@
 
 usage: python3 -m tests.lint.suites ROOT CTEST BUILD
 """
+
 import json
 import os
 import re
@@ -18,8 +20,16 @@ from typing import Any, NamedTuple
 from tests.lint import csource
 
 # Scripts that are not tests by themselves: people run them, or other tests do.
-NOT_TESTS = ("tests/bench/", "tests/data/", "tests/support/", "tests/tools/", "tests/real/forecast.py", "tests/real/network.py",
-             "tests/real/other_validators.py", "tests/scenarios/judge_")
+NOT_TESTS = (
+    "tests/bench/",
+    "tests/data/",
+    "tests/support/",
+    "tests/tools/",
+    "tests/real/forecast.py",
+    "tests/real/network.py",
+    "tests/real/other_validators.py",
+    "tests/scenarios/judge_",
+)
 COMPILED_BY_ITS_TEST = "tests/node/runtime_docker_node.c"
 HAS_CASES = re.compile(r"^ *def test_\w*\(", re.MULTILINE)
 IS_SCRIPT = re.compile(r"^if __name__ == .__main__.:", re.MULTILINE)
@@ -27,6 +37,7 @@ IS_SCRIPT = re.compile(r"^if __name__ == .__main__.:", re.MULTILINE)
 
 class Entry(NamedTuple):
     """A test of ctest. The paths in its command are relative to the root."""
+
     name: str
     label: str
     command: list[str]
@@ -35,20 +46,40 @@ class Entry(NamedTuple):
 def read_entries(listing: dict[str, Any], root: str) -> list[Entry]:
     entries = []
     for test in listing["tests"]:
-        labels = next((one["value"] for one in test.get("properties", []) if one["name"] == "LABELS"), [""])
-        entries.append(Entry(test["name"], labels[0], [word.removeprefix(root + "/") for word in test.get("command", [])]))
+        labels = next(
+            (one["value"] for one in test.get("properties", []) if one["name"] == "LABELS"), [""]
+        )
+        entries.append(
+            Entry(
+                test["name"],
+                labels[0],
+                [word.removeprefix(root + "/") for word in test.get("command", [])],
+            )
+        )
     return entries
 
 
 def find_suite_labels(run_script: str, presets: dict[str, Any]) -> list[str]:
-    """Returns the patterns of the labels that run.sh runs, through the presets that it names and the target `sweeps`."""
-    names = " ".join(quoted or bare for quoted, bare in re.findall(r'\bruns=(?:"([^"]*)"|(\w+))', run_script)).split()
+    """Returns the patterns of the labels that run.sh runs, through the presets that it names and
+    the target `sweeps`."""
+    names = " ".join(
+        quoted or bare for quoted, bare in re.findall(r'\bruns=(?:"([^"]*)"|(\w+))', run_script)
+    ).split()
     names += ["sweep"] * ("--target sweeps" in run_script)
-    return [preset["filter"]["include"]["label"] for preset in presets["testPresets"] if preset["name"] in names]
+    return [
+        preset["filter"]["include"]["label"]
+        for preset in presets["testPresets"]
+        if preset["name"] in names
+    ]
 
 
 def check_presets(run_script: str, presets: dict[str, Any]) -> Iterator[str]:
-    built = " ".join(map("".join, re.findall(r'\bbuilds=(?:"([^"]*)"|([\w-]+))|--workflow --preset ([\w-]+)', run_script))).split()
+    built = " ".join(
+        map(
+            "".join,
+            re.findall(r'\bbuilds=(?:"([^"]*)"|([\w-]+))|--workflow --preset ([\w-]+)', run_script),
+        )
+    ).split()
     for preset in presets["configurePresets"]:
         if not preset.get("hidden") and preset["name"] not in built:
             yield f"CMakePresets.json: no suite of tests/run.sh builds the preset {preset['name']}"
@@ -59,8 +90,14 @@ def select_tests(entry: Entry, node_ids: list[str]) -> set[str]:
     if "pytest" not in entry.command:
         return set()
     wanted = tuple(word + "::" for word in entry.command if word.startswith("tests/"))
-    unwanted = tuple(word.removeprefix("--deselect=") for word in entry.command if word.startswith("--deselect="))
-    return {node_id for node_id in node_ids if (node_id + "::").startswith(wanted) and not node_id.startswith(unwanted)}
+    unwanted = tuple(
+        word.removeprefix("--deselect=") for word in entry.command if word.startswith("--deselect=")
+    )
+    return {
+        node_id
+        for node_id in node_ids
+        if (node_id + "::").startswith(wanted) and not node_id.startswith(unwanted)
+    }
 
 
 def check_labels(entries: list[Entry], labels: list[str]) -> Iterator[str]:
@@ -76,13 +113,20 @@ def check_selections(entries: list[Entry], node_ids: list[str]) -> Iterator[str]
         left -= selected
         if not selected:
             yield f"{entry.name}: selects no test"
-    yield from (f"{node_id}: in no suite; see the CMakeLists.txt of its folder" for node_id in sorted(left))
+    yield from (
+        f"{node_id}: in no suite; see the CMakeLists.txt of its folder" for node_id in sorted(left)
+    )
 
 
-def check_python_files(files: list[str], text_of: Callable[[str], str], entries: list[Entry], node_ids: list[str]) -> Iterator[str]:
+def check_python_files(
+    files: list[str], text_of: Callable[[str], str], entries: list[Entry], node_ids: list[str]
+) -> Iterator[str]:
     collected = {node_id.partition("::")[0] for node_id in node_ids}
     tables = " ".join(text_of(path) for path in collected if path.endswith("/test_scripts.py"))
-    started = {*re.findall(r'"(tests\.[\w.]+)', tables), *(word for entry in entries for word in entry.command)}
+    started = {
+        *re.findall(r'"(tests\.[\w.]+)', tables),
+        *(word for entry in entries for word in entry.command),
+    }
     for path in (path for path in files if path.endswith(".py") and path not in collected):
         if path.removesuffix(".py").removesuffix("/__main__").replace("/", ".") in started:
             continue
@@ -93,17 +137,28 @@ def check_python_files(files: list[str], text_of: Callable[[str], str], entries:
 
 
 def check_c_files(files: list[str], compiled: set[str], entries: list[Entry]) -> Iterator[str]:
-    names = {entry.name.removeprefix("replay_") if entry.name.startswith("replay_fuzz_") else entry.name for entry in entries}
+    names = {
+        entry.name.removeprefix("replay_") if entry.name.startswith("replay_fuzz_") else entry.name
+        for entry in entries
+    }
     for path in (path for path in files if path.endswith(".c") and path != COMPILED_BY_ITS_TEST):
         name = Path(path).stem
-        is_test = name.startswith("test_") or (name.startswith("fuzz_") and name not in ("fuzz_checks", "fuzz_replay"))
+        is_test = name.startswith("test_") or (
+            name.startswith("fuzz_") and name not in ("fuzz_checks", "fuzz_replay")
+        )
         if path not in compiled or (is_test and name not in names):
             yield f"{path}: in no suite; see the CMakeLists.txt of its folder"
 
 
 def collect_node_ids(root: str) -> list[str]:
-    done = subprocess.run([sys.executable, "-B", "-m", "pytest", "--collect-only", "-q"], cwd=root, stdout=subprocess.PIPE, text=True,
-                          env={**os.environ, "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"}, check=False)
+    done = subprocess.run(
+        [sys.executable, "-B", "-m", "pytest", "--collect-only", "-q"],
+        cwd=root,
+        stdout=subprocess.PIPE,
+        text=True,
+        env={**os.environ, "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"},
+        check=False,
+    )
     if done.returncode:
         sys.exit(done.stdout)
     return [line for line in done.stdout.splitlines() if "::" in line]
@@ -118,15 +173,31 @@ def main() -> None:
         return str(csource.read(root, path))
 
     # In BUILD itself, ctest would replace the log of the run that has started this lint.
-    listing = subprocess.run([ctest, "--test-dir", build / "tests", "--show-only=json-v1"], stdout=subprocess.PIPE, check=True).stdout
+    listing = subprocess.run(
+        [ctest, "--test-dir", build / "tests", "--show-only=json-v1"],
+        stdout=subprocess.PIPE,
+        check=True,
+    ).stdout
     entries, node_ids = read_entries(json.loads(listing), root), collect_node_ids(root)
-    compiled = {os.path.relpath(one["file"], root) for one in json.loads((build / "compile_commands.json").read_text())}
+    compiled = {
+        os.path.relpath(one["file"], root)
+        for one in json.loads((build / "compile_commands.json").read_text())
+    }
     files = [path for path in csource.tracked(root) if path.startswith("tests/")]
     run_script, presets = text_of("tests/run.sh"), json.loads(text_of("CMakePresets.json"))
-    complaints = [*check_labels(entries, find_suite_labels(run_script, presets)), *check_presets(run_script, presets),
-                  *check_selections(entries, node_ids), *check_python_files(files, text_of, entries, node_ids),
-                  *check_c_files(files, compiled, entries)]
-    print(*complaints, f"{len(entries)} entries of ctest, {len(node_ids)} tests of pytest, {len(complaints)} complaints", sep="\n")
+    complaints = [
+        *check_labels(entries, find_suite_labels(run_script, presets)),
+        *check_presets(run_script, presets),
+        *check_selections(entries, node_ids),
+        *check_python_files(files, text_of, entries, node_ids),
+        *check_c_files(files, compiled, entries),
+    ]
+    print(
+        *complaints,
+        f"{len(entries)} entries of ctest, {len(node_ids)} tests of pytest, "
+        f"{len(complaints)} complaints",
+        sep="\n",
+    )
     sys.exit(1 if complaints else 0)
 
 

@@ -1,4 +1,5 @@
 """Checks that clang-tidy is spared a file only while nothing that it would see has changed."""
+
 import json
 import os
 import shlex
@@ -19,7 +20,11 @@ class Clone:
 
     def read_verdicts(self):
         source = str(self.root / "a.c")
-        entry = {"directory": str(self.root), "file": source, "command": shlex.join(["cc", self.flag, "-o", "a.o", "-c", source])}
+        entry = {
+            "directory": str(self.root),
+            "file": source,
+            "command": shlex.join(["cc", self.flag, "-o", "a.o", "-c", source]),
+        }
         (self.root / "compile_commands.json").write_text(json.dumps([entry]))
         return Verdicts(self.root, self.root, self.linter, self.root.parent / "verdicts")
 
@@ -42,13 +47,17 @@ def test_a_complaint_is_repeated(clone):
     assert clone.lint("wrong") == clone.lint("wrong") == "wrong"
 
 
-@pytest.mark.parametrize("change", [
-    lambda clone: (clone.root / "a.c").write_text('#include "a.h"\nint b;\n'),
-    lambda clone: (clone.root / "a.h").write_text("int a;\n"),
-    lambda clone: (clone.root / "a.h").unlink(),
-    lambda clone: setattr(clone, "flag", "-DMORE"),
-    lambda clone: setattr(clone, "linter", "15"),
-], ids=["source", "comment in a header", "header gone", "option", "linter"])
+@pytest.mark.parametrize(
+    "change",
+    [
+        lambda clone: (clone.root / "a.c").write_text('#include "a.h"\nint b;\n'),
+        lambda clone: (clone.root / "a.h").write_text("int a;\n"),
+        lambda clone: (clone.root / "a.h").unlink(),
+        lambda clone: setattr(clone, "flag", "-DMORE"),
+        lambda clone: setattr(clone, "linter", "15"),
+    ],
+    ids=["source", "comment in a header", "header gone", "option", "linter"],
+)
 def test_a_change_is_linted(clone, change):
     clone.lint("")
     change(clone)

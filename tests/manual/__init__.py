@@ -1,1 +1,2 @@
-"""Keeps the manual true: its transcripts and screenshots, its generated pages and its list of problems."""
+"""Keeps the manual true: its transcripts and screenshots, its generated pages and its list of
+problems."""

@@ -4,6 +4,7 @@
 
 Exit status 0: all match; 1: one does not; 77: the others match, and some cannot be made here.
 """
+
 import argparse
 import sys
 from pathlib import Path
@@ -14,8 +15,12 @@ from tests.manual.transcripts import PAGES, check_pages
 
 
 def main() -> int:
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--update", action="store_true", help="rewrite the pages and pictures that differ")
+    parser = argparse.ArgumentParser(
+        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
+    )
+    parser.add_argument(
+        "--update", action="store_true", help="rewrite the pages and pictures that differ"
+    )
     parser.add_argument("--pictures", action="store_true", help="only the screenshots")
     parser.add_argument("--build", type=Path, default=SOURCE / "build/dev")
     options = parser.parse_args()

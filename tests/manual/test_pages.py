@@ -1,4 +1,5 @@
 """The pages that the program names exist, and no page shows how the tests have made it."""
+
 import re
 
 from tests import SOURCE
@@ -12,8 +13,10 @@ COMMIT = re.compile(r"\b(?=\d*[a-f])(?=[a-f]*\d)[0-9a-f]{7,8}\b")
 def test_each_page_and_heading_that_the_program_names_exists() -> None:
     sources = [file.read_text() for file in (SOURCE / "node").rglob("*.c")]
     texts = [extract_string_literals(text) for text in sources if ".md" in text]
-    texts += [(SOURCE / "node" / name).read_text() for name in (
-        "agent.conf", "monitoring/alerts.yml", "package/archive/compose.yaml")]
+    texts += [
+        (SOURCE / "node" / name).read_text()
+        for name in ("agent.conf", "monitoring/alerts.yml", "package/archive/compose.yaml")
+    ]
     references = REFERENCE.findall("\n".join(texts))
     assert references
     for page, heading in references:

@@ -1,4 +1,5 @@
 """What makes a screenshot differ from the program, and what does not."""
+
 import struct
 
 from tests.manual.pictures import GUIDE, WIDTHS, add_text, list_differences, read_text
@@ -11,12 +12,19 @@ def make_picture(text: str, width: int = 900, height: int = 800) -> bytes:
 
 
 def test_times_heights_and_paths_can_differ() -> None:
-    other = "block 9\nback in about 2 h 5 min, about Wed 12 Feb, 01:02 UTC\n/tmp/net-x_y/simd is missing"
+    other = (
+        "block 9\nback in about 2 h 5 min, about Wed 12 Feb, 01:02 UTC\n"
+        "/tmp/net-x_y/simd is missing"
+    )
     assert list_differences(make_picture(TEXT), make_picture(other, height=830)) == []
 
 
 def test_words_and_size_cannot() -> None:
-    for taken in make_picture(TEXT.replace("missing", "there")), make_picture(TEXT, width=901), make_picture(TEXT, height=1000):
+    for taken in (
+        make_picture(TEXT.replace("missing", "there")),
+        make_picture(TEXT, width=901),
+        make_picture(TEXT, height=1000),
+    ):
         assert list_differences(make_picture(TEXT), taken)
 
 

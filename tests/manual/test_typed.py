@@ -2,12 +2,14 @@
 
 A command counts as typed if it is word for word, apart from `sudo` and its comment,
 
-- in a transcript: a block of the type `console` in the manual, or in without_output.md if the page is better without the output; or
+- in a transcript: a block of the type `console` in the manual, or in without_output.md if the page
+  is better without the output; or
 - in a section of a page that one of TYPISTS reads and types.
 
 Any other command has to begin as an entry of NOT_TYPED does.
 A block that has no commands needs one of FILE_TYPES.
 """
+
 import re
 import shlex
 import textwrap
@@ -19,32 +21,67 @@ from tests.cli.test_docs import read_section
 from tests.manual.transcripts import GUIDE, PAGES, list_commands
 
 INDEX = (GUIDE / "README.md").read_text()
-TASK_PAGES = ["README.md", "CONTRIBUTING.md", "node/guide/README.md", "node/guide/OPERATOR.md",
-              *(f"node/guide/{name}" for name in re.findall(r"\((\w+\.md)\)", INDEX[INDEX.index("## Tasks"):INDEX.index("## Problems")]))]
+TASK_PAGES = [
+    "README.md",
+    "CONTRIBUTING.md",
+    "node/guide/README.md",
+    "node/guide/OPERATOR.md",
+    *(
+        f"node/guide/{name}"
+        for name in re.findall(
+            r"\((\w+\.md)\)", INDEX[INDEX.index("## Tasks") : INDEX.index("## Problems")]
+        )
+    ),
+]
 TYPISTS = {
     "tests/agent/test_six_tasks.py": ("node/guide/INSTALL.md", ["## Try it without a node"]),
-    "tests/agent/test_validator_move.py": ("node/guide/MOVE.md", [
-        "## 1. New host: a node without the key", "## 2. Old host: stop it for good", "## 3. New host: see that the network does without it",
-        "## 4. New host: start"]),
+    "tests/agent/test_validator_move.py": (
+        "node/guide/MOVE.md",
+        [
+            "## 1. New host: a node without the key",
+            "## 2. Old host: stop it for good",
+            "## 3. New host: see that the network does without it",
+            "## 4. New host: start",
+        ],
+    ),
     "tests/cli/test_docs.py": ("node/guide/OPERATOR.md", ["## Maintenance"]),
-    "tests/real/kira_guide.py": ("node/guide/KIRA.md", [
-        "## 1. Give the agent the account's key", "## 3. Propose the upgrade",
-        "## 4. Vote, and confirm", "## 6. Rehearse a fork"]),
-    "tests/real/fleet_guide.py": ("node/guide/FLEET.md", [
-        "## 1. Install", "## 2. Hand over the nodes", "## 3. See all of them", "## 4. Patch", "## 5. Be ready for an upgrade that halts the chain",
-        "## The same with Ansible"]),
+    "tests/real/kira_guide.py": (
+        "node/guide/KIRA.md",
+        [
+            "## 1. Give the agent the account's key",
+            "## 3. Propose the upgrade",
+            "## 4. Vote, and confirm",
+            "## 6. Rehearse a fork",
+        ],
+    ),
+    "tests/real/fleet_guide.py": (
+        "node/guide/FLEET.md",
+        [
+            "## 1. Install",
+            "## 2. Hand over the nodes",
+            "## 3. See all of them",
+            "## 4. Patch",
+            "## 5. Be ready for an upgrade that halts the chain",
+            "## The same with Ansible",
+        ],
+    ),
 }
 NOT_TYPED = {
     "it builds, or runs the tests": ["sh sim/", "sh tests/", "sh node/package/", "cmake", "ctest"],
-    "it changes the packages or services of the machine": [
-        "apt ", "systemctl restart stagger"],
+    "it changes the packages or services of the machine": ["apt ", "systemctl restart stagger"],
     "it reboots the machine": ["stagger pause --until-boot", "stagger host reboot"],
     "it needs systemd's journal": ["journalctl"],
     "it needs the operator's own node, keys or addresses": [
-        "stagger setup", "stagger gossip-key", "BINARY tx slashing unjail"],
+        "stagger setup",
+        "stagger gossip-key",
+        "BINARY tx slashing unjail",
+    ],
     "it needs a proposal or a plan on the operator's network": [
-        "stagger tx submit-upgrade", "stagger tx approve-upgrade"],
-    "it needs the operator's own program": ["printf %s $body"],}
+        "stagger tx submit-upgrade",
+        "stagger tx approve-upgrade",
+    ],
+    "it needs the operator's own program": ["printf %s $body"],
+}
 EXCUSED = tuple(start for starts in NOT_TYPED.values() for start in starts)
 FILE_TYPES = {"ini", "json", "nginx", "toml", "yaml"}
 BLOCK = re.compile(r"^ *```(\w*)\n((?s:.*?))^ *```$|(?<=\n\n)((?: {4}.*\n)+)", re.MULTILINE)
@@ -66,10 +103,22 @@ def list_shown_commands(text: str) -> list[tuple[str, ...]]:
 
 
 def collect_typed_commands() -> set[tuple[str, ...]]:
-    transcripts = [fenced for page in PAGES for kind, fenced, _ in BLOCK.findall(page.read_text()) if kind == "console"]
-    sections = ["\n" + read_section(page, heading) for page, headings in TYPISTS.values() for heading in headings]
-    return ({split_command(line.removeprefix("$ ")) for transcript in transcripts for line in list_commands(transcript)}
-            | {words for section in sections for words in list_shown_commands(section)})
+    transcripts = [
+        fenced
+        for page in PAGES
+        for kind, fenced, _ in BLOCK.findall(page.read_text())
+        if kind == "console"
+    ]
+    sections = [
+        "\n" + read_section(page, heading)
+        for page, headings in TYPISTS.values()
+        for heading in headings
+    ]
+    return {
+        split_command(line.removeprefix("$ "))
+        for transcript in transcripts
+        for line in list_commands(transcript)
+    } | {words for section in sections for words in list_shown_commands(section)}
 
 
 def list_untyped_commands(page: str) -> list[str]:
@@ -93,10 +142,16 @@ def test_each_listed_command_is_on_a_page() -> None:
 def test_each_typist_reads_its_sections(test: str) -> None:
     page, headings = TYPISTS[test]
     source = (SOURCE / test).read_text()
-    assert [name for name in (page, *(heading.lstrip("# ") for heading in headings)) if f'{name}"' not in source] == []
+    assert [
+        name
+        for name in (page, *(heading.lstrip("# ") for heading in headings))
+        if f'{name}"' not in source
+    ] == []
 
 
 def test_commands_are_found_in_each_kind_of_block() -> None:
-    page = ("Text\n\n    sudo a  # b\n    # c\n    d\n\n"
-            "```ini\ne = f\n```\n\n```sh\ng \\\n    h\n```\n\n```console\n$ i\nj\n```\n")
+    page = (
+        "Text\n\n    sudo a  # b\n    # c\n    d\n\n"
+        "```ini\ne = f\n```\n\n```sh\ng \\\n    h\n```\n\n```console\n$ i\nj\n```\n"
+    )
     assert list_shown_commands(page) == [("a",), ("d",), ("g", "h"), ("i",)]

@@ -1,10 +1,11 @@
 """Checks that each broken variant of variants.txt is caught by the tests that it names.
 
-    python3 -m tests.mutations.catch simulator build/dev/tests/broken_simulator          the same for search, worlds, open, host, group, owner and life
-    python3 -m tests.mutations.catch units build/dev/tests/broken_unit_                  every variant of turns, by the unit tests that begin so
-    python3 -m tests.mutations.catch worlds build/dev/tests/broken_worlds HALF_IS_ENOUGH     one of them, with how to repeat it
-    python3 -m tests.mutations.catch chaos build/dev/tests/broken_stagger                the real program, by the chaos test; 77 if that cannot run here
+python3 -m tests.mutations.catch simulator build/dev/tests/broken_simulator          the same for search, worlds, open, host, group, owner and life
+python3 -m tests.mutations.catch units build/dev/tests/broken_unit_                  every variant of turns, by the unit tests that begin so
+python3 -m tests.mutations.catch worlds build/dev/tests/broken_worlds HALF_IS_ENOUGH     one of them, with how to repeat it
+python3 -m tests.mutations.catch chaos build/dev/tests/broken_stagger                the real program, by the chaos test; 77 if that cannot run here
 """
+
 import glob
 import json
 import os
@@ -24,7 +25,13 @@ Found = str | None  # the violation that was found, or None
 
 def run_with_variant(number: int, *words: str) -> subprocess.CompletedProcess[str]:
     """Runs a command with this broken variant active; 0 is the correct program."""
-    return subprocess.run(words, env={**os.environ, "STAGGER_VARIANT": str(number)}, capture_output=True, text=True, check=False)
+    return subprocess.run(
+        words,
+        env={**os.environ, "STAGGER_VARIANT": str(number)},
+        capture_output=True,
+        text=True,
+        check=False,
+    )
 
 
 def run_simulator(program: str, number: int, options: str) -> Found:
@@ -34,19 +41,30 @@ def run_simulator(program: str, number: int, options: str) -> Found:
     end = begin + (SEEDS if number else SOUND_SEEDS)
     while next_seed < end:
         last = min(2 * next_seed - begin, end - 1)
-        done = run_with_variant(number, program, *options.split(), "--seeds", f"{next_seed}..{last}", "--json", "-", "--quiet")
+        done = run_with_variant(
+            number,
+            program,
+            *options.split(),
+            "--seeds",
+            f"{next_seed}..{last}",
+            "--json",
+            "-",
+            "--quiet",
+        )
         if done.returncode not in (0, 3, 4, 5):
             return None if number else done.stderr
         for row in map(json.loads, done.stdout.splitlines()):
             if row.get("violations"):
-                return f"seed {row['seed']:<3} " + ",".join(dict.fromkeys(v["invariant"] for v in row["violations"]))
+                return f"seed {row['seed']:<3} " + ",".join(
+                    dict.fromkeys(v["invariant"] for v in row["violations"])
+                )
         next_seed = last + 1
     return None
 
 
 def run_search(program: str, number: int, world: str) -> Found:
-    """Runs the exhaustive search twice: checking the draws themselves, and (--blind) only their effects. Both must find a
-    violation."""
+    """Runs the exhaustive search twice: checking the draws themselves, and (--blind) only their
+    effects. Both must find a violation."""
     rules = []
     for blind in ([], ["--blind"]):
         done = run_with_variant(number, program, world, *blind)
@@ -76,32 +94,55 @@ def run_open_worlds(program: str, number: int, _: str) -> Found:
 
 
 def run_host_model(program: str, number: int, options: str) -> Found:
-    """Runs the search of a host, of its owner, of a version's life or of small groups, and returns the invariant that is violated."""
+    """Runs the search of a host, of its owner, of a version's life or of small groups, and returns
+    the invariant that is violated."""
     done = run_with_variant(number, program, *options.split())
     found = re.match(r"VIOLATION of ([a-z-]+):", done.stdout)
     return found[1] if done.returncode == 1 and found else None
 
 
 def deepen_host_model(program: str, number: int, _: str) -> Found:
-    """Runs ever deeper searches of a host or of small groups, since a shallow one catches most variants in a fraction of the time."""
-    return next((found for depth in DEPTHS if (found := run_host_model(program, number, depth))), None)
+    """Runs ever deeper searches of a host or of small groups, since a shallow one catches most
+    variants in a fraction of the time."""
+    return next(
+        (found for depth in DEPTHS if (found := run_host_model(program, number, depth))), None
+    )
 
 
 def run_chaos(program: str, number: int, options: str) -> Found:
-    """Plays the seed in the built tree that has the program. Only a violation of the named invariant counts, or any if nothing is broken."""
+    """Plays the seed in the built tree that has the program. Only a violation of the named
+    invariant counts, or any if nothing is broken."""
     invariant, seed = options.split()
     path = os.path.abspath(program)
-    done = run_with_variant(number, "env", "-C", str(variants.ROOT), sys.executable, "-B", "-m", "tests.chaos", "--build", os.path.dirname(os.path.dirname(path)),
-                            "--program", path, "--seeds", seed, "--no-shrink")
+    done = run_with_variant(
+        number,
+        "env",
+        "-C",
+        str(variants.ROOT),
+        sys.executable,
+        "-B",
+        "-m",
+        "tests.chaos",
+        "--build",
+        os.path.dirname(os.path.dirname(path)),
+        "--program",
+        path,
+        "--seeds",
+        seed,
+        "--no-shrink",
+    )
     if done.returncode not in (0, 1) or "violated: " not in done.stdout:
         print(done.stdout + done.stderr)
         sys.exit(done.returncode)
-    found = re.search(rf"^{seed}: (?:{invariant}: {'' if number else '|'})(.*?), at ", done.stdout, re.MULTILINE)
+    found = re.search(
+        rf"^{seed}: (?:{invariant}: {'' if number else '|'})(.*?), at ", done.stdout, re.MULTILINE
+    )
     return found[1] if found else None
 
 
 def units(programs: str, number: int, _: str) -> Found:
-    """Runs the unit test programs whose paths start with `programs`, and returns the first failure."""
+    """Runs the unit test programs whose paths start with `programs`, and returns the first
+    failure."""
     for program in sorted(glob.glob(programs + "*")):
         done = run_with_variant(number, program)
         if done.returncode != 0:
@@ -110,29 +151,48 @@ def units(programs: str, number: int, _: str) -> Found:
     return None
 
 
-CATCHERS = {"simulator": run_simulator, "search": run_search, "worlds": run_worlds, "open": run_open_worlds, "host": deepen_host_model,
-            "group": deepen_host_model, "owner": run_host_model, "life": run_host_model, "chaos": run_chaos, "units": units}
+CATCHERS = {
+    "simulator": run_simulator,
+    "search": run_search,
+    "worlds": run_worlds,
+    "open": run_open_worlds,
+    "host": deepen_host_model,
+    "group": deepen_host_model,
+    "owner": run_host_model,
+    "life": run_host_model,
+    "chaos": run_chaos,
+    "units": units,
+}
 
 
 def is_of_turns(variant: variants.Variant) -> bool:
-    """Returns whether the variant breaks the rules of turns, that is, names none of the catchers worlds, host, group, owner, life and chaos."""
-    return variant.number > 0 and not {"worlds", "host", "group", "owner", "life", "chaos"} & {line.split()[0] for line in variant.catchers}
+    """Returns whether the variant breaks the rules of turns, that is, names none of the catchers
+    worlds, host, group, owner, life and chaos."""
+    return variant.number > 0 and not {"worlds", "host", "group", "owner", "life", "chaos"} & {
+        line.split()[0] for line in variant.catchers
+    }
 
 
 def catchers_of(variant: variants.Variant) -> list[str]:
-    """Returns the catchers that the variant names. A variant of turns must also be caught by a unit test."""
+    """Returns the catchers that the variant names. A variant of turns must also be caught by a unit
+    test."""
     return [*variant.catchers, *([] if not is_of_turns(variant) else ["units"])]
 
 
 def format_command(catcher: str, program: str, options: str) -> str:
     if catcher == "chaos":
-        return f"python3 -m tests.chaos --program {program} --seeds {options.split()[1]} --log --no-shrink"
+        return (
+            f"python3 -m tests.chaos --program {program} --seeds {options.split()[1]} --log "
+            "--no-shrink"
+        )
     return f"{program} {options}"
 
 
 def main(catcher: str, program: str, names: list[str]) -> int:
     tried = missed = 0
-    sound = set()  # options that must find nothing without a variant; the other catchers have their own tests for that
+    # options that must find nothing without a variant; the other catchers have their own tests for
+    # that
+    sound = set()
     for variant in variants.read((variants.ROOT / variants.LIST).read_text(encoding="utf-8")):
         for word, _, options in (line.partition(" ") for line in catchers_of(variant)):
             if word != catcher or (names and variant.name not in names):
@@ -140,11 +200,24 @@ def main(catcher: str, program: str, names: list[str]) -> int:
             found = CATCHERS[catcher](program, variant.number, options)
             tried += 1
             missed += found is None
-            print(f"{'SURVIVED' if found is None else 'caught  '} {variant.name:<21} {found or ''}{options and ': ' + options}", flush=True)
+            print(
+                f"{'SURVIVED' if found is None else 'caught  '} {variant.name:<21} "
+                f"{found or ''}{options and ': ' + options}",
+                flush=True,
+            )
             if names:
-                print(f"repeat: STAGGER_VARIANT={variant.number} {format_command(catcher, program, options)}")
-            sound |= {options} if catcher in ("simulator", "units", "host", "group", "chaos") else set()
-    alarms = [f"FALSE ALARM {found}: {options}" for options in sorted(sound) if (found := CATCHERS[catcher](program, 0, options))]
+                print(
+                    f"repeat: STAGGER_VARIANT={variant.number} "
+                    f"{format_command(catcher, program, options)}"
+                )
+            sound |= (
+                {options} if catcher in ("simulator", "units", "host", "group", "chaos") else set()
+            )
+    alarms = [
+        f"FALSE ALARM {found}: {options}"
+        for options in sorted(sound)
+        if (found := CATCHERS[catcher](program, 0, options))
+    ]
     print("\n".join([*alarms, f"{tried} variants, {missed + len(alarms)} failures"]))
     return 1 if missed or alarms or not tried else 0
 

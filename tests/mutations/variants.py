@@ -1,9 +1,11 @@
 #!/usr/bin/env python3
-"""Reads the broken variants of variants.txt, and writes copies of sources in which each can be selected at run time.
+"""Reads the broken variants of variants.txt, and writes copies of sources in which each can be
+selected at run time.
 
-    variants.py FILE COPY     writes this source, named from the root, with all its variants in it
-    variants.py ROOT          the lint: every old text is found exactly once, and no two are in each other's way
+variants.py FILE COPY     writes this source, named from the root, with all its variants in it
+variants.py ROOT          the lint: every old text is found exactly once, and no two are in each other's way
 """
+
 import re
 import sys
 from collections.abc import Callable
@@ -20,6 +22,7 @@ NAME = re.compile(r"([A-Z_]+)  \S")
 @dataclass
 class Change:
     """One replacement of text in a source file."""
+
     file: str
     old: list[str] = field(default_factory=list)
     new: list[str] = field(default_factory=list)
@@ -64,13 +67,19 @@ def read(text: str) -> list[Variant]:
 
 
 def find_old_text(text: str, change: Change) -> list[tuple[int, int]]:
-    """Returns the spans at which the change's old text occurs, ignoring differences in white space."""
+    """Returns the spans at which the change's old text occurs, ignoring differences in white
+    space."""
     words = " ".join(change.old).split()
-    return [match.span() for match in re.finditer(r"\s+".join(map(re.escape, words)), text)] if words else []
+    return (
+        [match.span() for match in re.finditer(r"\s+".join(map(re.escape, words)), text)]
+        if words
+        else []
+    )
 
 
 def format_variant_switch(number: int, old: str, new: str) -> str:
-    """Returns a C statement or expression that runs `new` if this variant is active, and `old` otherwise."""
+    """Returns a C statement or expression that runs `new` if this variant is active, and `old`
+    otherwise."""
     if number == 0:
         return new
     if old.endswith((";", "}")):
@@ -79,13 +88,14 @@ def format_variant_switch(number: int, old: str, new: str) -> str:
 
 
 def apply(variants: list[Variant], path: str, text: str) -> str:
-    """Returns the source with all its variants built in. Variants with the same old text are nested."""
+    """Returns the source with all its variants built in. Variants with the same old text are
+    nested."""
     found: dict[tuple[int, int], str] = {}
     for variant in variants:
         for change in variant.changes:
             if change.file == path:
                 place = find_old_text(text, change)[0]
-                old = found.get(place, text[place[0]:place[1]])
+                old = found.get(place, text[place[0] : place[1]])
                 found[place] = format_variant_switch(variant.number, old, "\n".join(change.new))
     for (begin, end), new in sorted(found.items(), reverse=True):
         text = text[:begin] + new + text[end:]
@@ -93,7 +103,8 @@ def apply(variants: list[Variant], path: str, text: str) -> str:
 
 
 def check(variants: list[Variant], text_of: Callable[[str], str]) -> list[str]:
-    """Returns complaints about variants that have no catcher, do not match exactly once, or overlap."""
+    """Returns complaints about variants that have no catcher, do not match exactly once, or
+    overlap."""
     complaints, taken = [], dict[str, dict[tuple[int, int], str]]()
     for variant in variants:
         if variant.number and not variant.catchers:
@@ -101,12 +112,17 @@ def check(variants: list[Variant], text_of: Callable[[str], str]) -> list[str]:
         for change in variant.changes:
             found = find_old_text(text_of(change.file), change)
             if len(found) != 1:
-                complaints.append(f"{LIST}: {variant.name}: in {change.file} {len(found)} times, not once: {' '.join(change.old)}")
+                complaints.append(
+                    f"{LIST}: {variant.name}: in {change.file} {len(found)} times, not once: "
+                    f"{' '.join(change.old)}"
+                )
                 continue
             others = taken.setdefault(change.file, {})
-            complaints += [f"{LIST}: {variant.name}: its old text in {change.file} overlaps that of {name}"
-                           for place, name in others.items()
-                           if place != found[0] and place[0] < found[0][1] and found[0][0] < place[1]]
+            complaints += [
+                f"{LIST}: {variant.name}: its old text in {change.file} overlaps that of {name}"
+                for place, name in others.items()
+                if place != found[0] and place[0] < found[0][1] and found[0][0] < place[1]
+            ]
             others[found[0]] = variant.name
     return complaints
 
@@ -120,7 +136,9 @@ def main(words: list[str]) -> int:
     if len(words) == 2:
         variants = read((ROOT / LIST).read_text(encoding="utf-8"))
         Path(words[1]).parent.mkdir(parents=True, exist_ok=True)
-        Path(words[1]).write_text(apply(variants, words[0], make_file_reader(ROOT)(words[0])), encoding="utf-8")
+        Path(words[1]).write_text(
+            apply(variants, words[0], make_file_reader(ROOT)(words[0])), encoding="utf-8"
+        )
         return 0
     root = Path(words[0])
     complaints = check(read((root / LIST).read_text(encoding="utf-8")), make_file_reader(root))

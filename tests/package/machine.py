@@ -1,5 +1,5 @@
-"""A minimal Debian for tests, with only its required packages and the given ones. Once booted, it runs systemd as its first
-process.
+"""A minimal Debian for tests, with only its required packages and the given ones. Once booted, it
+runs systemd as its first process.
 
     with Machine("systemd-sysv", "polkitd") as machine:     # release="trixie", architecture="arm64"
         machine.run("apt-get", "install", ...)  # as root, in its files; the status must be 0
@@ -8,10 +8,12 @@ process.
         machine.run("systemctl", "status")
         machine.halt()                          # and whatever has changed since boot() is forgotten; boot(folder) keeps it there
 
-It takes root, mmdebstrap and a mirror of Debian's packages; without them the test is skipped. Of this machine systemd sees nothing that
-it could change: /sys and /proc/sys are read-only, and it lacks the capabilities for clock, modules and devices. Its cgroups lie in
-one of their own, which goes with it.
+It takes root, mmdebstrap and a mirror of Debian's packages; without them the test is skipped. Of
+this machine systemd sees nothing that it could change: /sys and /proc/sys are read-only, and it
+lacks the capabilities for clock, modules and devices. Its cgroups lie in one of their own, which
+goes with it.
 """
+
 import os
 import shutil
 import signal
@@ -22,11 +24,22 @@ from unittest import SkipTest
 
 from tests.support.net import poll
 
-SOURCES = [path for path in map(Path, ("/etc/apt/sources.list.d/debian.sources", "/etc/apt/sources.list"))
-           if path.exists() and path.read_text().strip()]
+SOURCES = [
+    path
+    for path in map(Path, ("/etc/apt/sources.list.d/debian.sources", "/etc/apt/sources.list"))
+    if path.exists() and path.read_text().strip()
+]
 DEBIAN = "http://deb.debian.org/debian"
-VARIABLES = ("env", "-i", "PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "DEBIAN_FRONTEND=noninteractive", "STAGGER_CONFIG=/etc/stagger/agent.conf")
-CHROOT = 'mount -t proc proc "$0/proc" && mount --rbind /dev "$0/dev" && cd "$0" && exec chroot . "$@"'
+VARIABLES = (
+    "env",
+    "-i",
+    "PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
+    "DEBIAN_FRONTEND=noninteractive",
+    "STAGGER_CONFIG=/etc/stagger/agent.conf",
+)
+CHROOT = (
+    'mount -t proc proc "$0/proc" && mount --rbind /dev "$0/dev" && cd "$0" && exec chroot . "$@"'
+)
 # $1 is the name of its cgroup, which becomes the root of those that it sees.
 BOOT = """mount -t cgroup2 cgroup2 mnt
 mkdir "mnt/$1"
@@ -67,7 +80,10 @@ done
 exec env -i container=test PATH=/usr/sbin:/usr/bin:/sbin:/bin setpriv --bounding-set $caps /lib/systemd/systemd --log-target=journal
 """
 # Removes the machine's cgroups, which works only after its processes have exited.
-FORGET = 'mount -t cgroup2 cgroup2 mnt && [ ! -e "mnt/$1" ] || find "mnt/$1" -depth -type d -exec rmdir {} +'
+FORGET = (
+    'mount -t cgroup2 cgroup2 mnt && [ ! -e "mnt/$1" ] || '
+    'find "mnt/$1" -depth -type d -exec rmdir {} +'
+)
 
 
 def wrap_in_mount_namespace(*words):
@@ -86,12 +102,25 @@ class Machine:
         self.folder = tempfile.TemporaryDirectory(prefix="stagger-clean-")
         self.tree, self.group = Path(self.folder.name) / "root", Path(self.folder.name).name
         self.root = self.tree
-        words = ["mmdebstrap", "--variant=minbase", f"--include={','.join(['apt', *self.packages])}", self.release, self.tree]
+        words = [
+            "mmdebstrap",
+            "--variant=minbase",
+            f"--include={','.join(['apt', *self.packages])}",
+            self.release,
+            self.tree,
+        ]
         words += SOURCES[:1] if self.release == "bookworm" else [DEBIAN]
         words += [f"--architectures={self.architecture}"] if self.architecture else []
-        # merge /usr as Debian's installer does, because the upgrade to the next release cannot do it on an overlay
-        words += ["--setup-hook=/usr/share/mmdebstrap/hooks/merged-usr/setup00.sh \"$1\""] if self.release == "bullseye" else []
-        done = subprocess.run(words, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
+        # merge /usr as Debian's installer does, because the upgrade to the next release cannot do
+        # it on an overlay
+        words += (
+            ['--setup-hook=/usr/share/mmdebstrap/hooks/merged-usr/setup00.sh "$1"']
+            if self.release == "bullseye"
+            else []
+        )
+        done = subprocess.run(
+            words, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False
+        )
         if done.returncode:
             self.folder.cleanup()
             raise SkipTest(f"no Debian can be made here: {done.stdout[-500:]}")
@@ -102,12 +131,22 @@ class Machine:
         self.folder.cleanup()
 
     def boot(self, changes="", shared=""):
-        """Boots systemd. Changes persist in the folder `changes`, if given. With `shared`, that folder becomes /srv/net and the
-        machine uses the caller's network."""
-        self.holder = subprocess.Popen(wrap_in_mount_namespace("sh", "-ec", BOOT, "sh", self.group, FIRST), cwd=self.tree, stdin=subprocess.DEVNULL,
-                                       stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True,
-                                       env={**os.environ, "CHANGES": str(changes), "SHARED": str(shared),
-                                            "NETWORK": "" if shared else "--net"})
+        """Boots systemd. Changes persist in the folder `changes`, if given. With `shared`, that
+        folder becomes /srv/net and the machine uses the caller's network."""
+        self.holder = subprocess.Popen(
+            wrap_in_mount_namespace("sh", "-ec", BOOT, "sh", self.group, FIRST),
+            cwd=self.tree,
+            stdin=subprocess.DEVNULL,
+            stdout=subprocess.DEVNULL,
+            stderr=subprocess.PIPE,
+            text=True,
+            env={
+                **os.environ,
+                "CHANGES": str(changes),
+                "SHARED": str(shared),
+                "NETWORK": "" if shared else "--net",
+            },
+        )
         poll(self.is_up, "systemd is up", 300, 0.5)
 
     def halt(self):
@@ -118,15 +157,25 @@ class Machine:
             self.holder.kill()
             self.holder.communicate()
             forget = wrap_in_mount_namespace("sh", "-ec", FORGET, "sh", self.group)
-            poll(lambda: subprocess.run(forget, cwd=self.tree, stderr=subprocess.DEVNULL, check=False).returncode == 0,
-                 "its cgroups are gone", again_s=0.2)
+            poll(
+                lambda: (
+                    subprocess.run(
+                        forget, cwd=self.tree, stderr=subprocess.DEVNULL, check=False
+                    ).returncode
+                    == 0
+                ),
+                "its cgroups are gone",
+                again_s=0.2,
+            )
         self.root, self.holder, self.first = self.tree, None, 0
 
     def is_up(self):
         """Returns whether systemd has finished booting. Skips the test if it cannot boot here."""
         if self.holder.poll() is not None:
             raise SkipTest(f"systemd cannot be booted here: {self.holder.stderr.read()}")
-        children = Path(f"/proc/{self.holder.pid}/task/{self.holder.pid}/children").read_text().split()
+        children = (
+            Path(f"/proc/{self.holder.pid}/task/{self.holder.pid}/children").read_text().split()
+        )
         if not children or Path(f"/proc/{children[0]}/comm").read_text() != "systemd\n":
             return False
         self.first = int(children[0])
@@ -134,14 +183,33 @@ class Machine:
         return self.ask("systemctl", "is-system-running").stdout in ("running\n", "degraded\n")
 
     def ask(self, *words, network=""):
-        """Runs a command as root in the machine, and returns the finished process. `network` is the file of a different network
-        namespace to use."""
-        inside = wrap_in_mount_namespace("--pid", "--fork", "--kill-child", "sh", "-ec", CHROOT, self.root)
+        """Runs a command as root in the machine, and returns the finished process. `network` is the
+        file of a different network namespace to use."""
+        inside = wrap_in_mount_namespace(
+            "--pid", "--fork", "--kill-child", "sh", "-ec", CHROOT, self.root
+        )
         if self.first:
-            inside = ["nsenter", "--target", self.first, "--mount", "--pid", f"--net={network}" if network else "--net", "--uts", "--ipc", "--cgroup",
-                      "--root", "--wd"]
-        return subprocess.run([str(word) for word in [*inside, *VARIABLES, *words]], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                              stderr=subprocess.STDOUT, text=True, check=False)
+            inside = [
+                "nsenter",
+                "--target",
+                self.first,
+                "--mount",
+                "--pid",
+                f"--net={network}" if network else "--net",
+                "--uts",
+                "--ipc",
+                "--cgroup",
+                "--root",
+                "--wd",
+            ]
+        return subprocess.run(
+            [str(word) for word in [*inside, *VARIABLES, *words]],
+            stdin=subprocess.DEVNULL,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            text=True,
+            check=False,
+        )
 
     def run(self, *words, network=""):
         """Runs a command like ask(), fails unless it succeeds, and returns its output."""

@@ -1,4 +1,5 @@
 """Tests which lines of a comparison with a release count as faults."""
+
 import pytest
 
 from tests.package.compared import Comparison, drop_passing_differences, find_faults
@@ -11,30 +12,62 @@ def is_fault(line, commit):
     return find_faults(Comparison("live.py"), commit, line) == [line]
 
 
-@pytest.mark.parametrize("line", ["DIFFER status pause again: ['2'] -> ['0']", "DIFFER status status --check (a plan): ['0'] -> ['2']",
-                                  "ORDER struct ladder: ['beyond'] stands between the fields of before"])
+@pytest.mark.parametrize(
+    "line",
+    [
+        "DIFFER status pause again: ['2'] -> ['0']",
+        "DIFFER status status --check (a plan): ['0'] -> ['2']",
+        "ORDER struct ladder: ['beyond'] stands between the fields of before",
+    ],
+)
 def test_a_contradiction_between_releases_excuses_no_change_since_the_last(line):
     assert (is_fault(line, FIRST), is_fault(line, LAST_RELEASE)) == (False, True)
 
 
-@pytest.mark.parametrize("line", [
-    "GONE   json upgrade status --json (a plan) .name ['str']", "GONE   json reboot --wait --json .state ['str']",
-    "DIFFER status tx vote --json: ['0'] -> ['2']", "DIFFER status status --check (a plan): ['0'] -> ['4']",
-    "DIFFER streams turns --json: ['out -'] -> ['- err']", "VALUE enum WANT_SWITCH 6 -> 5", "every.c:675:43: error: 'WANT_RESTART' undeclared",
-    "every.c:3:10: fatal error: coord/view.h: No such file or directory",
-    "every.c:9:1: error: initialization of 'int *' from incompatible pointer type 'long *' [-Werror]",
-    "ORDER struct ladder: ['beyond', 'more'] stands between the fields of before"])
+@pytest.mark.parametrize(
+    "line",
+    [
+        "GONE   json upgrade status --json (a plan) .name ['str']",
+        "GONE   json reboot --wait --json .state ['str']",
+        "DIFFER status tx vote --json: ['0'] -> ['2']",
+        "DIFFER status status --check (a plan): ['0'] -> ['4']",
+        "DIFFER streams turns --json: ['out -'] -> ['- err']",
+        "VALUE enum WANT_SWITCH 6 -> 5",
+        "every.c:675:43: error: 'WANT_RESTART' undeclared",
+        "every.c:3:10: fatal error: coord/view.h: No such file or directory",
+        (
+            "every.c:9:1: error: initialization of 'int *' from incompatible pointer type "
+            "'long *' [-Werror]"
+        ),
+        "ORDER struct ladder: ['beyond', 'more'] stands between the fields of before",
+    ],
+)
 def test_any_other_difference_is_a_fault(line):
     assert is_fault(line, FIRST)
 
 
-@pytest.mark.parametrize("line", ["VALUE enum REASON_COUNT 35 -> 37", "DIFFER streams turns --json: ['out -'] -> ['out err']"])
+@pytest.mark.parametrize(
+    "line",
+    ["VALUE enum REASON_COUNT 35 -> 37", "DIFFER streams turns --json: ['out -'] -> ['out err']"],
+)
 def test_more_values_and_more_notes_are_no_fault(line):
     assert not is_fault(line, LAST_RELEASE)
 
 
 def test_only_a_difference_that_shows_twice_stays():
-    lasting = "DIFFER agent new, `status`: its own program ends with 0 '', the other with 1 '' 'block {}'"
-    first = [lasting.format(12), "DIFFER agent new, `ok-to-stop`: its own program ends with 1 '', the other with 0 '' ''"]
-    second = [lasting.format(15), "GONE   json status --json .why ['str']", "Traceback (most recent call last):"]
-    assert drop_passing_differences(first, second) == [lasting.format(15), "Traceback (most recent call last):"]
+    lasting = (
+        "DIFFER agent new, `status`: its own program ends with 0 '', the other with 1 '' 'block {}'"
+    )
+    first = [
+        lasting.format(12),
+        "DIFFER agent new, `ok-to-stop`: its own program ends with 1 '', the other with 0 '' ''",
+    ]
+    second = [
+        lasting.format(15),
+        "GONE   json status --json .why ['str']",
+        "Traceback (most recent call last):",
+    ]
+    assert drop_passing_differences(first, second) == [
+        lasting.format(15),
+        "Traceback (most recent call last):",
+    ]

@@ -1,4 +1,6 @@
-"""Checks that the manual pages and shell completions cover every command, option, setting and scenario of the program."""
+"""Checks that the manual pages and shell completions cover every command, option, setting and
+scenario of the program."""
+
 import os
 import re
 import shutil
@@ -14,7 +16,9 @@ MANUAL = Path(STAGGER).resolve().parent / "manual"
 
 def run_stagger(*words):
     """Returns the command's standard output."""
-    done = subprocess.run([STAGGER, *words], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True, check=False)
+    done = subprocess.run(
+        [STAGGER, *words], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True, check=False
+    )
     return done.stdout
 
 
@@ -27,9 +31,22 @@ def collect_help_texts():
     """Returns the --help text of every command and subcommand, keyed by the tuple of its words."""
     with ThreadPoolExecutor() as pool:
         first = list_subcommands(run_stagger("--help", "--all"))
-        found = {(name,): text for name, text in zip(first, pool.map(lambda name: run_stagger(name, "--help", "--all"), first))}
-        second = [(*words, name) for words, text in found.items() for name in list_subcommands(text)]
-        return {(): run_stagger("--help", "--all"), **found, **dict(zip(second, pool.map(lambda words: run_stagger(*words, "--help", "--all"), second)))}
+        found = {
+            (name,): text
+            for name, text in zip(
+                first, pool.map(lambda name: run_stagger(name, "--help", "--all"), first)
+            )
+        }
+        second = [
+            (*words, name) for words, text in found.items() for name in list_subcommands(text)
+        ]
+        return {
+            (): run_stagger("--help", "--all"),
+            **found,
+            **dict(
+                zip(second, pool.map(lambda words: run_stagger(*words, "--help", "--all"), second))
+            ),
+        }
 
 
 def list_options(text):
@@ -52,16 +69,30 @@ class Manual(unittest.TestCase):
         pages = {path.name for path in (MANUAL / "man1").iterdir()}
         self.assertEqual(pages, {"-".join(["stagger", *words]) + ".1" for words in self.helps})
         for words, text in self.helps.items():
-            entries = set(re.findall(r"^\.TP\n(--[a-z-]+)", read_manual_page(f"man1/{'-'.join(['stagger', *words])}.1"), re.MULTILINE))
+            entries = set(
+                re.findall(
+                    r"^\.TP\n(--[a-z-]+)",
+                    read_manual_page(f"man1/{'-'.join(['stagger', *words])}.1"),
+                    re.MULTILINE,
+                )
+            )
             self.assertEqual(entries, list_options(text), words)
 
     def test_every_setting(self):
         printed = run_stagger("run", "--print-config")
-        wanted = {(section, key) for section, lines in re.findall(r"^\[(\w+)\]\n((?:.+\n)+)", printed, re.MULTILINE)
-                  for key in re.findall(r"^(?:; )?([a-z_]+)(?: = |: not set)", lines, re.MULTILINE)}
+        wanted = {
+            (section, key)
+            for section, lines in re.findall(r"^\[(\w+)\]\n((?:.+\n)+)", printed, re.MULTILINE)
+            for key in re.findall(r"^(?:; )?([a-z_]+)(?: = |: not set)", lines, re.MULTILINE)
+        }
         text = read_manual_page("man5/agent.conf.5").partition(".SH SETTINGS")[2]
-        found = {(section, key) for section, lines in re.findall(r"^\.SS \[(\w+)\]\n(.*?)(?=^\.S)", text, re.MULTILINE | re.DOTALL)
-                 for key in re.findall(r"^\.TP\n([a-z_]+) ", lines, re.MULTILINE)}
+        found = {
+            (section, key)
+            for section, lines in re.findall(
+                r"^\.SS \[(\w+)\]\n(.*?)(?=^\.S)", text, re.MULTILINE | re.DOTALL
+            )
+            for key in re.findall(r"^\.TP\n([a-z_]+) ", lines, re.MULTILINE)
+        }
         self.assertGreater(len(wanted), 70)
         self.assertEqual(found, wanted)
 
@@ -77,8 +108,14 @@ class Manual(unittest.TestCase):
         if not shutil.which("man"):
             self.skipTest("there is no man")
         for path in sorted(MANUAL.glob("man?/*")):
-            done = subprocess.run(["man", "--warnings", "-E", "UTF-8", "-l", "-Tutf8", "-Z", path], stdout=subprocess.DEVNULL,
-                                  stderr=subprocess.PIPE, text=True, check=False, env={**os.environ, "MANROFFSEQ": "", "MANWIDTH": "80"})
+            done = subprocess.run(
+                ["man", "--warnings", "-E", "UTF-8", "-l", "-Tutf8", "-Z", path],
+                stdout=subprocess.DEVNULL,
+                stderr=subprocess.PIPE,
+                text=True,
+                check=False,
+                env={**os.environ, "MANROFFSEQ": "", "MANWIDTH": "80"},
+            )
             self.assertEqual(done.stderr, "", path)
 
 
@@ -98,20 +135,38 @@ class Completion(unittest.TestCase):
     def test_bash_offers_every_option(self):
         for words, text in collect_help_texts().items():
             if len(words) != 1 or list_options(text):
-                self.assertEqual(set(complete_in_bash(" ".join([*words, "--"]))), list_options(text), words)
+                self.assertEqual(
+                    set(complete_in_bash(" ".join([*words, "--"]))), list_options(text), words
+                )
 
     def test_bash_offers_values(self):
-        for line, offered in {"unp": ["unpause"], "tx unp": ["unpause"], "wait --for b": ["back"], "run --process-on-stop = l": ["leave"],
-                              "sim --strategy one": ["one-lock"], "sim --scenario canary": ["canary"], "devnet sta": ["start", "status"],
-                              "run --runtime d": ["docker"], "pause --reason x --wa": ["--wait"],
-                              f"run --config {MANUAL}/man5/ag": [f"{MANUAL}/man5/agent.conf.5"]}.items():
+        for line, offered in {
+            "unp": ["unpause"],
+            "tx unp": ["unpause"],
+            "wait --for b": ["back"],
+            "run --process-on-stop = l": ["leave"],
+            "sim --strategy one": ["one-lock"],
+            "sim --scenario canary": ["canary"],
+            "devnet sta": ["start", "status"],
+            "run --runtime d": ["docker"],
+            "pause --reason x --wa": ["--wait"],
+            f"run --config {MANUAL}/man5/ag": [f"{MANUAL}/man5/agent.conf.5"],
+        }.items():
             self.assertEqual(complete_in_bash(line), offered, line)
 
     def test_zsh_knows_the_same(self):
         text = (MANUAL / "zsh" / "_stagger").read_text()
         for words, said in collect_help_texts().items():
-            function = re.search(rf"^{'_'.join(['_stagger', *words]).replace('-', '_')}\(\) \{{\n(.*?)^\}}$", text, re.MULTILINE | re.DOTALL)
-            self.assertEqual(set(re.findall(r"^ +'(--[a-z-]+)", function[1], re.MULTILINE)), list_options(said), words)
+            function = re.search(
+                rf"^{'_'.join(['_stagger', *words]).replace('-', '_')}\(\) \{{\n(.*?)^\}}$",
+                text,
+                re.MULTILINE | re.DOTALL,
+            )
+            self.assertEqual(
+                set(re.findall(r"^ +'(--[a-z-]+)", function[1], re.MULTILINE)),
+                list_options(said),
+                words,
+            )
         if shutil.which("zsh"):
             subprocess.run(["zsh", "-n", MANUAL / "zsh" / "_stagger"], check=True)
 

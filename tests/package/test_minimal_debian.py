@@ -1,6 +1,8 @@
-"""Tests the packages on minimal Debian 11, 12 and 13, and on a different architecture: `stagger demo` runs as an ordinary user,
-`stagger setup` writes a configuration, and a purge leaves nothing. Debian 11 has the glibc of Ubuntu 20.04.
+"""Tests the packages on minimal Debian 11, 12 and 13, and on a different architecture:
+`stagger demo` runs as an ordinary user, `stagger setup` writes a configuration, and a purge leaves
+nothing. Debian 11 has the glibc of Ubuntu 20.04.
 """
+
 import platform
 import shutil
 import subprocess
@@ -14,9 +16,17 @@ LIMIT = 15 << 20  # bytes of a package
 FOREIGN = Path("/usr/lib/binfmt.d/qemu-aarch64.conf")
 BINFMT = Path("/proc/sys/fs/binfmt_misc")
 WAYS = {
-    "package": ("apt-get install -y --no-install-recommends /srv/stagger_*.deb", "apt-get purge -y stagger"),
-    "archive": ("tar -C /srv -xzf /srv/stagger_*.tar.gz && sh /srv/stagger_*/install.sh && rm -r /srv/stagger_*/",
-                "sh /usr/local/lib/stagger/install.sh purge"),
+    "package": (
+        "apt-get install -y --no-install-recommends /srv/stagger_*.deb",
+        "apt-get purge -y stagger",
+    ),
+    "archive": (
+        (
+            "tar -C /srv -xzf /srv/stagger_*.tar.gz && sh /srv/stagger_*/install.sh && "
+            "rm -r /srv/stagger_*/"
+        ),
+        "sh /usr/local/lib/stagger/install.sh purge",
+    ),
 }
 DEMO = "cd ~ && stagger demo && test -s stagger-demo.html && rm stagger-demo.html"
 SETUP = """stagger devnet --validators 4 --dir /srv/net --detach
@@ -27,12 +37,16 @@ stagger run --config /etc/stagger/agent.conf --check-config
 stagger devnet stop --dir /srv/net
 rm -r /srv/net /srv/key
 """
-FILES = "find / -xdev ! -path '/tmp/*' ! -path '/var/cache/*' ! -path '/var/log/*' ! -path '/var/lib/apt/*' ! -path '/var/lib/dpkg/*' | sort"
+FILES = (
+    "find / -xdev ! -path '/tmp/*' ! -path '/var/cache/*' ! -path '/var/log/*' ! "
+    "-path '/var/lib/apt/*' ! -path '/var/lib/dpkg/*' | sort"
+)
 
 
 class Clean(unittest.TestCase):
     def check(self, release, architecture=""):
-        """Installs, uses and purges both the package and the archive on a fresh Debian of this release."""
+        """Installs, uses and purges both the package and the archive on a fresh Debian of this
+        release."""
         machine = self.enterContext(Machine(release=release, architecture=architecture))
         for package in packages(architecture or "amd64"):
             self.assertLess(package.stat().st_size, LIMIT)
@@ -42,7 +56,9 @@ class Clean(unittest.TestCase):
             with self.subTest(release, way=way):
                 before = machine.run("sh", "-c", FILES)
                 machine.run("sh", "-ec", install)
-                self.assertIn("upgraded", machine.run("runuser", "-u", "visitor", "--", "sh", "-ec", DEMO))
+                self.assertIn(
+                    "upgraded", machine.run("runuser", "-u", "visitor", "--", "sh", "-ec", DEMO)
+                )
                 self.assertIn("The configuration is good.", machine.run("sh", "-ec", SETUP))
                 machine.run("sh", "-ec", purge)
                 self.assertEqual(machine.run("sh", "-c", FILES), before)

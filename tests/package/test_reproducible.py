@@ -1,4 +1,6 @@
-"""Two builds of one commit give the same bytes: in different folders, by different users, with other locales, time zones and clocks."""
+"""Two builds of one commit give the same bytes: in different folders, by different users, with
+other locales, time zones and clocks."""
+
 import hashlib
 import os
 import shutil
@@ -13,8 +15,8 @@ USER = 12345
 
 
 def build_and_hash_packages(folder, *words, **environment):
-    """Builds the packages in a fresh clone, and returns their SHA-256 by name. `words` is a prefix for each command that switches
-    to USER."""
+    """Builds the packages in a fresh clone, and returns their SHA-256 by name. `words` is a prefix
+    for each command that switches to USER."""
     tree, home = folder / "stagger", folder.with_name(folder.name.replace(" ", "-") + "-home")
     subprocess.run(["git", "clone", "-q", "--no-hardlinks", SOURCE, tree], check=True)
     home.mkdir()
@@ -23,13 +25,25 @@ def build_and_hash_packages(folder, *words, **environment):
     plain = {name: value for name, value in os.environ.items() if name in ("PATH", "MIRROR")}
 
     def run_in_clone(*command):
-        done = subprocess.run(["nice", *words, *command], cwd=tree, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
-                              env={**plain, "HOME": str(home), **environment}, check=False)
+        done = subprocess.run(
+            ["nice", *words, *command],
+            cwd=tree,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            text=True,
+            env={**plain, "HOME": str(home), **environment},
+            check=False,
+        )
         assert done.returncode == 0, done.stdout[-3000:]
+
     later = ["faketime", "-f", "+37d"] if words and shutil.which("faketime") else []
-    run_in_clone("cmake", "--preset", "package")  # the libraries, since dpkg-source fails with a clock that is set forward
+    # the libraries, since dpkg-source fails with a clock that is set forward
+    run_in_clone("cmake", "--preset", "package")
     run_in_clone(*later, "sh", "node/package/build.sh")
-    return {path.name: hashlib.sha256(path.read_bytes()).hexdigest() for path in (tree / "build").glob("stagger_*")}
+    return {
+        path.name: hashlib.sha256(path.read_bytes()).hexdigest()
+        for path in (tree / "build").glob("stagger_*")
+    }
 
 
 class Same(unittest.TestCase):
@@ -40,8 +54,15 @@ class Same(unittest.TestCase):
             one.mkdir()
             other.mkdir()
             first = build_and_hash_packages(one)
-            second = build_and_hash_packages(other, "setpriv", f"--reuid={USER}", f"--regid={USER}", "--clear-groups",
-                                             LC_ALL="tr_TR.UTF-8", TZ="Pacific/Kiritimati")
+            second = build_and_hash_packages(
+                other,
+                "setpriv",
+                f"--reuid={USER}",
+                f"--regid={USER}",
+                "--clear-groups",
+                LC_ALL="tr_TR.UTF-8",
+                TZ="Pacific/Kiritimati",
+            )
         self.assertEqual(len(first), 2)
         self.assertEqual(first, second)
 

@@ -1,4 +1,5 @@
 """The tests of this folder that are scripts, each with its arguments."""
+
 import pytest
 
 from tests.support.scripts import run_script

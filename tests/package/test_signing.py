@@ -1,4 +1,6 @@
-"""release.sh tries its key before it builds, and signs all that it has made. git and gpg are the real ones; build and downloads are not."""
+"""release.sh tries its key before it builds, and signs all that it has made. git and gpg are the
+real ones; build and downloads are not."""
+
 import os
 import shutil
 import subprocess
@@ -26,28 +28,64 @@ class Signing(unittest.TestCase):
         folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="stagger-sign-")))
         self.tree, self.out = folder / "tree", folder / "tree/build/release/1.2.3"
         shutil.copytree(SOURCE / "node/package", self.tree / "node/package")
-        files = {"tree/node/package/build.sh": BUILD, "tree/node/package/fetch.sh": FETCH, "tree/.gitignore": "/build/\n",
-                 "tree/CHANGELOG.md": "## [1.2.3]\n\nNews.\n", "bin/docker": "#!/bin/sh\nexit 1\n", ".gnupg/gpg-agent.conf": "s2k-count 65536\n"}
+        files = {
+            "tree/node/package/build.sh": BUILD,
+            "tree/node/package/fetch.sh": FETCH,
+            "tree/.gitignore": "/build/\n",
+            "tree/CHANGELOG.md": "## [1.2.3]\n\nNews.\n",
+            "bin/docker": "#!/bin/sh\nexit 1\n",
+            ".gnupg/gpg-agent.conf": "s2k-count 65536\n",
+        }
         for name, text in files.items():
             (folder / name).parent.mkdir(mode=0o700, exist_ok=True)
             (folder / name).write_text(text)
         (folder / "bin/docker").chmod(0o755)
-        self.variables = {"HOME": str(folder), "GNUPGHOME": str(folder / ".gnupg"), "PATH": f"{folder}/bin:{os.environ['PATH']}"}
+        self.variables = {
+            "HOME": str(folder),
+            "GNUPGHOME": str(folder / ".gnupg"),
+            "PATH": f"{folder}/bin:{os.environ['PATH']}",
+        }
         self.addCleanup(self.must, "gpgconf", "--kill", "gpg-agent")
-        self.must("sh", "-ec", "git init -q; git add .; git -c user.name=a -c user.email=a@stagger.invalid commit -qm all; git tag v1.2.3")
+        self.must(
+            "sh",
+            "-ec",
+            "git init -q; git add .; git -c user.name=a -c user.email=a@stagger.invalid commit "
+            "-qm all; git tag v1.2.3",
+        )
 
     def ask(self, *words, **variables):
         """Runs without a terminal, as a workflow does."""
-        return subprocess.run(words, cwd=self.tree, env=self.variables | variables, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                              stderr=subprocess.STDOUT, text=True, start_new_session=True, check=False)
+        return subprocess.run(
+            words,
+            cwd=self.tree,
+            env=self.variables | variables,
+            stdin=subprocess.DEVNULL,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            text=True,
+            start_new_session=True,
+            check=False,
+        )
 
     def must(self, *words, **variables):
         done = self.ask(*words, **variables)
         self.assertEqual(done.returncode, 0, done.stdout)
 
     def make_key(self, passphrase, *options):
-        self.must("gpg", "--batch", "--pinentry-mode", "loopback", "--passphrase", passphrase, *options,
-                  "--quick-generate-key", "release@stagger.invalid", "ed25519", "sign", "1y")
+        self.must(
+            "gpg",
+            "--batch",
+            "--pinentry-mode",
+            "loopback",
+            "--passphrase",
+            passphrase,
+            *options,
+            "--quick-generate-key",
+            "release@stagger.invalid",
+            "ed25519",
+            "sign",
+            "1y",
+        )
         self.must("gpgconf", "--reload", "gpg-agent")
 
     def check_refused(self, why, *options, **variables):
@@ -57,7 +95,12 @@ class Signing(unittest.TestCase):
         self.assertFalse((self.tree / "build").exists())
 
     def check_signed(self):
-        self.must("sh", "-ec", 'cd "$0"; sha256sum -c SHA256SUMS; gpg --verify SHA256SUMS.asc SHA256SUMS', self.out)
+        self.must(
+            "sh",
+            "-ec",
+            'cd "$0"; sha256sum -c SHA256SUMS; gpg --verify SHA256SUMS.asc SHA256SUMS',
+            self.out,
+        )
         listed = (self.out / "SHA256SUMS").read_text().split()[1::2]
         self.assertCountEqual([*listed, "SHA256SUMS", "SHA256SUMS.asc"], os.listdir(self.out))
 
@@ -67,7 +110,10 @@ class Signing(unittest.TestCase):
         self.check_signed()
         with tarfile.open(self.out / "stagger_1.2.3_sources.tar") as sources:
             names = {name.removeprefix("stagger_1.2.3_sources/") for name in sources.getnames()}
-        self.assertLess({"czmq=4.dsc", "glibc=2-8.dsc", "glibc=2-9.dsc", "stagger/node/package/RELEASE.md"}, names)
+        self.assertLess(
+            {"czmq=4.dsc", "glibc=2-8.dsc", "glibc=2-9.dsc", "stagger/node/package/RELEASE.md"},
+            names,
+        )
 
     def test_no_release_without_a_source(self):
         self.make_key("")
@@ -77,13 +123,21 @@ class Signing(unittest.TestCase):
         self.assertFalse((self.out / "SHA256SUMS").exists())
         self.must("sh", "node/package/release.sh", "--differs", GONE="glibc=2-8")
         with tarfile.open(self.out / "stagger_1.2.3_sources.tar") as sources:
-            self.assertEqual(sources.extractfile("stagger_1.2.3_sources/MISSING").read(), b"glibc=2-8\n")
+            self.assertEqual(
+                sources.extractfile("stagger_1.2.3_sources/MISSING").read(), b"glibc=2-8\n"
+            )
 
     def test_a_key_with_a_passphrase(self):
         self.make_key(PASSPHRASE)
         self.check_refused("SIGNING_PASSPHRASE")
         self.check_refused("SIGNING_PASSPHRASE", SIGNING_PASSPHRASE="wrong")
-        self.must("sh", "node/package/release.sh", "--key", "release@stagger.invalid", SIGNING_PASSPHRASE=PASSPHRASE)
+        self.must(
+            "sh",
+            "node/package/release.sh",
+            "--key",
+            "release@stagger.invalid",
+            SIGNING_PASSPHRASE=PASSPHRASE,
+        )
         self.check_signed()
         self.assertNotIn("horse", (self.tree / "build/environment").read_text())
 

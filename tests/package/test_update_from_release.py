@@ -1,7 +1,9 @@
-"""Installs the package over an agent of an earlier release that is in the middle of a turn. That agent was installed by hand, as
-its release's pages describe, or from its package. The turn must continue, and none of the agent's files may be lost. Each release
-in $STAGGER_SHARED/released is built from its commit.
+"""Installs the package over an agent of an earlier release that is in the middle of a turn. That
+agent was installed by hand, as its release's pages describe, or from its package. The turn must
+continue, and none of the agent's files may be lost. Each release in $STAGGER_SHARED/released is
+built from its commit.
 """
+
 import shutil
 import signal
 import subprocess
@@ -29,20 +31,31 @@ printf '%s' "$2" > /etc/stagger/agent.conf
 echo correct horse > /etc/stagger/passphrase
 stagger keys import validator --file "$3" --keys-dir /var/lib/stagger/keys --passphrase-file /etc/stagger/passphrase
 """
-KEPT = "cd /var/lib/stagger && sha256sum agent.json gossip.key keys/* /etc/stagger/agent.conf /etc/stagger/passphrase"
+KEPT = (
+    "cd /var/lib/stagger && sha256sum agent.json gossip.key keys/* /etc/stagger/agent.conf "
+    "/etc/stagger/passphrase"
+)
 
 
 class Before(test_update_in_turn.Agent):
-    """Base class for an agent of an earlier release; load_tests() derives a class for each release."""
+    """Base class for an agent of an earlier release; load_tests() derives a class for each
+    release."""
+
     __test__ = not RELEASES  # without releases it stands for their classes, and is skipped
     commit, packaged = "", False  # of the release
-    account = "key = validator\nkeys_dir = /var/lib/stagger/keys\npassphrase_file = /etc/stagger/passphrase"
+    account = (
+        "key = validator\nkeys_dir = /var/lib/stagger/keys\n"
+        "passphrase_file = /etc/stagger/passphrase"
+    )
 
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
-        folder = cls.enterClassContext(tempfile.TemporaryDirectory(prefix="stagger-released-"))  # the scratch machine sees no other disks
-        cls.program = shutil.copy(build_release(Path(STAGGER).parent, cls.commit, cls.packaged), folder)
+        # the scratch machine sees no other disks
+        folder = cls.enterClassContext(tempfile.TemporaryDirectory(prefix="stagger-released-"))
+        cls.program = shutil.copy(
+            build_release(Path(STAGGER).parent, cls.commit, cls.packaged), folder
+        )
 
     def install(self, settings, key):
         self.root.run("sh", "-ec", INSTALL, "sh", self.program, settings, key)
@@ -61,17 +74,31 @@ class Before(test_update_in_turn.Agent):
         self.assertEqual(self.active(), 4)
         self.assertTrue(self.net.answers(0))
         self.assertEqual(self.root.run("sh", "-ec", KEPT), before)
-        self.assertIn("the same effects in every one", self.root.run("stagger", "replay", "/var/lib/stagger/journal"))
+        self.assertIn(
+            "the same effects in every one",
+            self.root.run("stagger", "replay", "/var/lib/stagger/journal"),
+        )
 
 
 def make_release_cases():
-    """Returns a class for each release, by name: installed by hand, and from its package if it has one."""
+    """Returns a class for each release, by name: installed by hand, and from its package if it has
+    one."""
     cases = {}
     for commit in RELEASES:
-        has_package = subprocess.run(["git", "-C", SOURCE, "cat-file", "-e", f"{commit}:node/package"], stderr=subprocess.DEVNULL,
-                                     check=False).returncode == 0
-        for way, packaged in [("ByHand", False), ("Packaged", True)][:1 + has_package]:
-            cases[f"{way}_{commit}"] = type(f"{way}_{commit}", (Before,), {"commit": commit, "packaged": packaged, "__test__": True})
+        has_package = (
+            subprocess.run(
+                ["git", "-C", SOURCE, "cat-file", "-e", f"{commit}:node/package"],
+                stderr=subprocess.DEVNULL,
+                check=False,
+            ).returncode
+            == 0
+        )
+        for way, packaged in [("ByHand", False), ("Packaged", True)][: 1 + has_package]:
+            cases[f"{way}_{commit}"] = type(
+                f"{way}_{commit}",
+                (Before,),
+                {"commit": commit, "packaged": packaged, "__test__": True},
+            )
     return cases
 
 

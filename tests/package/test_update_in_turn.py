@@ -1,8 +1,11 @@
-"""Updates and removes the package in the middle of turns on a devnet: no validator may stay paused, and no node down.
+"""Updates and removes the package in the middle of turns on a devnet: no validator may stay paused,
+and no node down.
 
-The agent is that of the package, in a scratch copy of this machine without systemd: what the unit would do, the test does. The work
-of a turn lasts until a file appears, so nothing depends on the pace.
+The agent is that of the package, in a scratch copy of this machine without systemd: what the unit
+would do, the test does. The work of a turn lasts until a file appears, so nothing depends on the
+pace.
 """
+
 import json
 import os
 import signal
@@ -32,6 +35,7 @@ start = {stagger} devnet node start 0 --dir {net}
 
 class Agent(unittest.TestCase):
     """Base class: the packaged agent, next to the first of four validators."""
+
     account = "key_file = /etc/stagger/key"
 
     @classmethod
@@ -42,8 +46,14 @@ class Agent(unittest.TestCase):
     def setUp(self):
         self.net = self.enterContext(Devnet("kira", 4, "--block-time", "300ms"))
         self.root = self.enterContext(Scratch())
-        settings = SETTINGS.format(node=self.net.urls[0], others=", ".join(self.net.urls[1:]), stagger=STAGGER, net=self.net.dir,
-                                   gate=self.gate, account=self.account)
+        settings = SETTINGS.format(
+            node=self.net.urls[0],
+            others=", ".join(self.net.urls[1:]),
+            stagger=STAGGER,
+            net=self.net.dir,
+            gate=self.gate,
+            account=self.account,
+        )
         self.install(settings, self.net.dir / "node/0/account.key")
         self.agent = None
         self.start_agent()
@@ -51,17 +61,31 @@ class Agent(unittest.TestCase):
 
     def install(self, settings, key):
         self.root.run("dpkg", "-i", self.deb)
-        self.root.run("sh", "-ec", f'printf "%s" "$1" > {CONFIG}; install -m 0600 "$2" /etc/stagger/key', "sh", settings, key)
-        self.root.run("chown", "root:", "/var/lib/stagger")  # the agent works as this folder's owner, and the devnet is root's
+        self.root.run(
+            "sh",
+            "-ec",
+            f'printf "%s" "$1" > {CONFIG}; install -m 0600 "$2" /etc/stagger/key',
+            "sh",
+            settings,
+            key,
+        )
+        # the agent works as this folder's owner, and the devnet is root's
+        self.root.run("chown", "root:", "/var/lib/stagger")
 
     def start_agent(self):
         """Starts the agent as the unit's ExecStart would, and waits until it runs."""
         self.agent = self.root.start("stagger", "run", "--config", CONFIG)
-        poll(lambda: self.agent.poll() is not None or self.status().get("stage") == "running", "the agent runs", 300, 0.2)
+        poll(
+            lambda: self.agent.poll() is not None or self.status().get("stage") == "running",
+            "the agent runs",
+            300,
+            0.2,
+        )
         self.assertIsNone(self.agent.poll(), "the agent has exited")
 
     def end_agent(self, number):
-        """Sends the agent this signal and waits for its exit. The pid is the agent's own, as nsenter execs its command."""
+        """Sends the agent this signal and waits for its exit. The pid is the agent's own, as
+        nsenter execs its command."""
         if self.agent and self.agent.poll() is None:
             os.kill(self.agent.pid, number)
             self.agent.wait()
@@ -80,10 +104,16 @@ class Agent(unittest.TestCase):
         return len(self.net.call(1, "validators")["validators"])
 
     def reboot_until_work(self):
-        """Requests a turn, and waits until it blocks in the reinit step with the validator out of the set."""
+        """Requests a turn, and waits until it blocks in the reinit step with the validator out of
+        the set."""
         self.gate.unlink(missing_ok=True)
         self.stagger("reboot", "--to", "v2")
-        poll(lambda: (self.status().get("runtime") or {}).get("step") == "reinitialise", "the node is being worked on", 300, 0.2)
+        poll(
+            lambda: (self.status().get("runtime") or {}).get("step") == "reinitialise",
+            "the node is being worked on",
+            300,
+            0.2,
+        )
         self.assertEqual(self.active(), 3)
 
 

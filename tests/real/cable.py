@@ -1,4 +1,5 @@
 """A TCP relay that a test can unplug."""
+
 import contextlib
 import socket
 import threading

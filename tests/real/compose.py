@@ -1,10 +1,12 @@
-"""Tests that `docker compose up -d` changes nothing after a failed patch, a good one, a rollback and an upgrade at a height, with the hook of DOCKER.md as it is printed.
+"""Tests that `docker compose up -d` changes nothing after a failed patch, a good one, a rollback
+and an upgrade at a height, with the hook of DOCKER.md as it is printed.
 
     STAGGER=build/dev/stagger python3 -m tests.real.compose      as root, with Compose 2 or later
 
-The Engine, Compose and the nodes (Cosmos SDK 0.50) are real. A second validator has most of the voting power and no agent. So few get no permit of the
-open draw, so `runtime.signs_on` gives them.
+The Engine, Compose and the nodes (Cosmos SDK 0.50) are real. A second validator has most of the
+voting power and no agent. So few get no permit of the open draw, so `runtime.signs_on` gives them.
 """
+
 import json
 import os
 import re
@@ -26,7 +28,12 @@ from tests.real.height_drivers import vote_for_upgrade
 from tests.real.rollback import await_trial_end, show
 from tests.support.net import need_stagger, poll, skip
 
-GUIDE = (SOURCE / "node/guide/DOCKER.md").read_text().partition("\n## Docker Compose\n")[2].partition("\n## ")[0]
+GUIDE = (
+    (SOURCE / "node/guide/DOCKER.md")
+    .read_text()
+    .partition("\n## Docker Compose\n")[2]
+    .partition("\n## ")[0]
+)
 OTHER_VARIABLES = "# the operator's\nSECRET=a b\n"
 PATCH = "simd:patch"
 
@@ -44,8 +51,17 @@ def find_in_guide(pattern: str) -> str:
 
 def read_warning(host: ComposeHost) -> str:
     """Returns what `check` says about Compose."""
-    done = subprocess.run([*host.enter(), *host.format_command("check", "--json")], stdout=subprocess.PIPE, text=True, check=False)
-    return "".join(f"{line['result']} {line['text']}" for line in json.loads(done.stdout)["checks"] if re.search(r"(?i)compose\b[^/]", line["text"]))
+    done = subprocess.run(
+        [*host.enter(), *host.format_command("check", "--json")],
+        stdout=subprocess.PIPE,
+        text=True,
+        check=False,
+    )
+    return "".join(
+        f"{line['result']} {line['text']}"
+        for line in json.loads(done.stdout)["checks"]
+        if re.search(r"(?i)compose\b[^/]", line["text"])
+    )
 
 
 def follow_guide(host: ComposeHost) -> None:
@@ -54,19 +70,39 @@ def follow_guide(host: ComposeHost) -> None:
     (host.folder / ".env").write_text(OTHER_VARIABLES)
     script = shutil.copy(SOURCE / "node/package/keep-image", host.folder)
     setup = host.format_command("setup", "--node-home", str(host.home), *host.list_setup_options())
-    host.run("env", f"PATH={os.path.dirname(setup[0])}:{os.environ['PATH']}", script, "--enable",
-             host.container, *setup[2:])
+    host.run(
+        "env",
+        f"PATH={os.path.dirname(setup[0])}:{os.environ['PATH']}",
+        script,
+        "--enable",
+        host.container,
+        *setup[2:],
+    )
 
 
 def check_hook_as_service(host: ComposeHost) -> None:
-    """Runs the hook with the user, groups, umask and read-only folders that the agent has in its unit."""
+    """Runs the hook with the user, groups, umask and read-only folders that the agent has in its
+    unit."""
     variables, engine = host.folder / ".env", host.supervisors.engine
     expected, before = variables.read_text(), variables.stat()
     variables.write_text(f"NODE_IMAGE=old\n{OTHER_VARIABLES}")
     host.run("chmod", "o+x", engine.folder, str(host.net.home), str(host.net.dir), str(host.folder))
-    host.run("unshare", "--mount", "sh", "-ec", 'for d in /usr /etc; do mount --bind -o ro $d $d; done; umask 077; exec "$@"', "sh",
-             "setpriv", "--reuid=nobody", "--regid=nogroup", "--groups=docker", "--no-new-privs", str(host.folder / "keep-image"), host.container,
-             str(variables))
+    host.run(
+        "unshare",
+        "--mount",
+        "sh",
+        "-ec",
+        'for d in /usr /etc; do mount --bind -o ro $d $d; done; umask 077; exec "$@"',
+        "sh",
+        "setpriv",
+        "--reuid=nobody",
+        "--regid=nogroup",
+        "--groups=docker",
+        "--no-new-privs",
+        str(host.folder / "keep-image"),
+        host.container,
+        str(variables),
+    )
     assert variables.read_text() == expected
     assert (variables.stat().st_uid, variables.stat().st_mode) == (before.st_uid, before.st_mode)
 
@@ -75,19 +111,31 @@ def check_up_changes_nothing(host: ComposeHost, image_id: str, after: str) -> No
     engine = host.supervisors.engine
     before = engine.container(host.container)
     assert before["Image"] == image_id, before["Config"]["Image"]
-    assert (host.folder / ".env").read_text() == f"{OTHER_VARIABLES}NODE_IMAGE={before['Config']['Image']}\n"
+    assert (
+        host.folder / ".env"
+    ).read_text() == f"{OTHER_VARIABLES}NODE_IMAGE={before['Config']['Image']}\n"
     assert not read_warning(host), read_warning(host)
     host.compose("up", "-d")
     now = engine.container(host.container)
-    assert (now["Id"], now["State"]["StartedAt"]) == (before["Id"], before["State"]["StartedAt"]), f"Compose has replaced the container after {after}"
-    assert [name for name in engine.running() if name.startswith(host.container)] == [host.container]
+    assert (now["Id"], now["State"]["StartedAt"]) == (before["Id"], before["State"]["StartedAt"]), (
+        f"Compose has replaced the container after {after}"
+    )
+    assert [name for name in engine.running() if name.startswith(host.container)] == [
+        host.container
+    ]
     print(f"after {after}: {before['Config']['Image']} stays", flush=True)
 
 
 def fail_patch(host: ComposeHost) -> None:
-    """The agent undoes it by the step `restore`, and only the hook after that puts the previous image back into .env."""
-    host.supervisors.engine.build("simd:broken", f"FROM simd:{FIRST}\nENV SIMD_MINIMUM_GAS_PRICES=broken\n", {})
-    done = subprocess.run([*host.enter(), *host.format_command("reboot", "--to", "simd:broken", "--wait")], check=False)
+    """The agent undoes it by the step `restore`, and only the hook after that puts the previous
+    image back into .env."""
+    host.supervisors.engine.build(
+        "simd:broken", f"FROM simd:{FIRST}\nENV SIMD_MINIMUM_GAS_PRICES=broken\n", {}
+    )
+    done = subprocess.run(
+        [*host.enter(), *host.format_command("reboot", "--to", "simd:broken", "--wait")],
+        check=False,
+    )
     assert done.returncode != 0 and "step done: restore" in host.read_log()
     await_trial_end(host)
 
@@ -98,18 +146,36 @@ def cross_upgrade(host: ComposeHost, other: DockerHost) -> None:
     poll((other.home / "data/upgrade-info.json").exists, "the chain halts", PATIENCE_S, 0.5)
     other.prepare_restart(SECOND)
     other.restart_node()
-    poll(lambda: f"upgrade {SECOND} has succeeded: this validator signs" in host.read_log(), "the upgrade succeeds", PATIENCE_S, 1)
+    poll(
+        lambda: f"upgrade {SECOND} has succeeded: this validator signs" in host.read_log(),
+        "the upgrade succeeds",
+        PATIENCE_S,
+        1,
+    )
 
 
 def main() -> None:
     need_stagger()
-    if subprocess.run(["sh", "-c", "docker compose version"], capture_output=True, check=False).returncode != 0:
+    if (
+        subprocess.run(
+            ["sh", "-c", "docker compose version"], capture_output=True, check=False
+        ).returncode
+        != 0
+    ):
         skip("there is no Docker Compose of version 2 or later")
     kinds = [DockerHost, ComposeHost]
-    with start_supervisors([*kinds]) as supervisors, start_hosts(UnequalNet("cosmos", 2, "--external-nodes"), [*kinds], supervisors) as (other, host):
+    with (
+        start_supervisors([*kinds]) as supervisors,
+        start_hosts(UnequalNet("cosmos", 2, "--external-nodes"), [*kinds], supervisors) as (
+            other,
+            host,
+        ),
+    ):
         assert isinstance(other, DockerHost) and isinstance(host, ComposeHost)
         host.set_up("--signs-on=yes", "--attempts=1")
-        assert re.match("warning .*would bring the old image back", read_warning(host)), read_warning(host)
+        assert re.match("warning .*would bring the old image back", read_warning(host)), (
+            read_warning(host)
+        )
         follow_guide(host)
         check_hook_as_service(host)
         host.start_agent()

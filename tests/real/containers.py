@@ -1,10 +1,12 @@
-"""Tests a validator of Cosmos SDK 0.50 that a real cosmovisor runs inside a container, with the agent that `stagger setup --yes` configures.
+"""Tests a validator of Cosmos SDK 0.50 that a real cosmovisor runs inside a container, with the
+agent that `stagger setup --yes` configures.
 
     STAGGER=build/dev/stagger python3 -m tests.real.containers      as root
 
-Its binaries are on the volume, and a newer container mounts the same home. Three other validators have no agent. So few get no permit of the open
-draw, so `runtime.signs_on` gives them.
+Its binaries are on the volume, and a newer container mounts the same home. Three other validators
+have no agent. So few get no permit of the open draw, so `runtime.signs_on` gives them.
 """
+
 import json
 import os
 import re
@@ -46,22 +48,42 @@ class CosmovisorHost(DockerHost):
 
     def start_first_version(self) -> None:
         if not self.supervisors.engine.get(f"/images/{IMAGE}/json"):
-            files = {"cosmovisor": Path(peer("cosmovisor")).read_bytes(), "simd": Path(get_binary(FIRST)).read_bytes()}
+            files = {
+                "cosmovisor": Path(peer("cosmovisor")).read_bytes(),
+                "simd": Path(get_binary(FIRST)).read_bytes(),
+            }
             self.supervisors.engine.build(IMAGE, DOCKERFILE, files)
         self.copy_binary(FIRST, "genesis")
-        self.supervisors.engine.create(self.container, IMAGE, Cmd=["start", "--home", "/node"], StopTimeout=STOP_TIMEOUT_S, HostConfig={
-            "NetworkMode": "host", "Binds": [f"{self.home}:/node"], "RestartPolicy": {"Name": "unless-stopped"}})
+        self.supervisors.engine.create(
+            self.container,
+            IMAGE,
+            Cmd=["start", "--home", "/node"],
+            StopTimeout=STOP_TIMEOUT_S,
+            HostConfig={
+                "NetworkMode": "host",
+                "Binds": [f"{self.home}:/node"],
+                "RestartPolicy": {"Name": "unless-stopped"},
+            },
+        )
         self.supervisors.engine.run(self.container)
 
     def start_sidecar(self) -> None:
         """It has the node's image and home, and waits for its input."""
-        self.supervisors.engine.create("sidecar", IMAGE, Entrypoint=["simd"], Cmd=["tx", "encode", "-", "--home", "/node"], OpenStdin=True,
-                                       HostConfig={"NetworkMode": "host", "Binds": [f"{self.home}:/node"]})
+        self.supervisors.engine.create(
+            "sidecar",
+            IMAGE,
+            Entrypoint=["simd"],
+            Cmd=["tx", "encode", "-", "--home", "/node"],
+            OpenStdin=True,
+            HostConfig={"NetworkMode": "host", "Binds": [f"{self.home}:/node"]},
+        )
         self.supervisors.engine.run("sidecar")
 
     def ask(self, *words: str) -> tuple[int, str]:
         """Runs a command of stagger that may fail."""
-        said, _, status = self.run("sh", "-c", '"$@"; printf "\\n$?"', "sh", *self.format_command(*words)).rpartition("\n")
+        said, _, status = self.run(
+            "sh", "-c", '"$@"; printf "\\n$?"', "sh", *self.format_command(*words)
+        ).rpartition("\n")
         return int(status), said
 
     def show(self, *words: str) -> tuple[int, str]:
@@ -75,15 +97,30 @@ class CosmovisorHost(DockerHost):
     def is_fine(self) -> bool:
         """Missed blocks do not count: each stop causes them, and so does a busy machine."""
         status, said = self.ask("status")
-        return status == 0 and self.read_status().get("state") in ("IDLE", "DONE") and not re.search(r"(?m)^(critical|error|warning) (?!.*it has missed)", said)
+        return (
+            status == 0
+            and self.read_status().get("state") in ("IDLE", "DONE")
+            and not re.search(r"(?m)^(critical|error|warning) (?!.*it has missed)", said)
+        )
 
     def await_signature(self) -> None:
         first = self.net.height()
-        poll(lambda: self.net.height() > first + 2 and all(
-            one["block_id_flag"] == SIGNED for one in self.net.call(0, "block")["block"]["last_commit"]["signatures"]), "all sign", PATIENCE_S, 1)
+        poll(
+            lambda: (
+                self.net.height() > first + 2
+                and all(
+                    one["block_id_flag"] == SIGNED
+                    for one in self.net.call(0, "block")["block"]["last_commit"]["signatures"]
+                )
+            ),
+            "all sign",
+            PATIENCE_S,
+            1,
+        )
 
     def restart_frozen(self) -> int:
-        """Requests a restart whose hook freezes the node. Returns its process once that has happened."""
+        """Requests a restart whose hook freezes the node. Returns its process once that has
+        happened."""
         processes = self.supervisors.engine.get(f"/containers/{self.container}/top")["Processes"]
         pid = next(int(row[1]) for row in processes if "bin/simd start" in row[-1])
         (self.folder / "freeze").write_text(str(pid))
@@ -92,16 +129,33 @@ class CosmovisorHost(DockerHost):
         return pid
 
     def await_turn_end(self) -> None:
-        poll(lambda: self.read_status()["state"] in ("DONE", "IDLE"), "the turn ends", PATIENCE_S, 1)
+        poll(
+            lambda: self.read_status()["state"] in ("DONE", "IDLE"), "the turn ends", PATIENCE_S, 1
+        )
         self.await_signature()
 
 
 def check_setup(host: CosmovisorHost) -> None:
     host.start_sidecar()
     mark = host.folder / "freeze"
-    assert host.show("setup", "--yes", "--node-home", str(host.home), "--user", "root", "--dir", str(host.folder / "agent"),
-                     "--docker-socket", host.supervisors.engine.path, "--signs-on=yes",
-                     "--pre-stop", f"sh -c '[ ! -e {mark} ] || {{ kill -STOP $(cat {mark}) && rm {mark}; }}'")[0] == 0
+    assert (
+        host.show(
+            "setup",
+            "--yes",
+            "--node-home",
+            str(host.home),
+            "--user",
+            "root",
+            "--dir",
+            str(host.folder / "agent"),
+            "--docker-socket",
+            host.supervisors.engine.path,
+            "--signs-on=yes",
+            "--pre-stop",
+            f"sh -c '[ ! -e {mark} ] || {{ kill -STOP $(cat {mark}) && rm {mark}; }}'",
+        )[0]
+        == 0
+    )
     assert "sidecar" in host.supervisors.engine.running()
     written = (host.folder / "agent.conf").read_text()
     assert re.search(rf"(?m)^container = {host.container}\b", written), written
@@ -135,7 +189,9 @@ def check_voted_upgrade(host: CosmovisorHost) -> None:
     host.await_upgrade(SECOND, "ready")
     poll(host.is_fine, "status is fine", PATIENCE_S, 1)
     assert host.net.height() < height, "status was not fine before the height"
-    poll(lambda: host.net.height(host.number) > height, "the node crosses the height", PATIENCE_S, 1)
+    poll(
+        lambda: host.net.height(host.number) > height, "the node crosses the height", PATIENCE_S, 1
+    )
     host.await_signature()
     assert host.read_version() == SECOND
     poll(lambda: not host.read_upgrade() and host.is_fine(), "status is fine", PATIENCE_S, 1)
@@ -143,10 +199,15 @@ def check_voted_upgrade(host: CosmovisorHost) -> None:
 
 
 def check_image_without_effect(host: CosmovisorHost) -> None:
-    """Runs for a binary that is older than the container, and for one to which cosmovisor has switched since."""
+    """Runs for a binary that is older than the container, and for one to which cosmovisor has
+    switched since."""
     engine = host.supervisors.engine
     image, version = engine.container(host.container)["Image"], host.read_version()
-    engine.build(NEW_IMAGE, f"FROM {IMAGE}\nCOPY simd /usr/bin/\n", {"simd": Path(get_binary(FIRST)).read_bytes().replace(b"0.50.9", b"0.51.0")})
+    engine.build(
+        NEW_IMAGE,
+        f"FROM {IMAGE}\nCOPY simd /usr/bin/\n",
+        {"simd": Path(get_binary(FIRST)).read_bytes().replace(b"0.50.9", b"0.51.0")},
+    )
     status, said = host.show("reboot", "--to", NEW_IMAGE, "--expected", "90s", "--wait")
     host.await_turn_end()
     host.show("status")
@@ -159,11 +220,21 @@ def main() -> None:
     need_stagger()
     peer("cosmovisor")
     kinds: list[type[DriverHost]] = [CosmovisorHost] * 4
-    with start_supervisors(kinds) as supervisors, start_hosts(VotingNet("cosmos", 4, "--external-nodes"), kinds, supervisors) as hosts:
+    with (
+        start_supervisors(kinds) as supervisors,
+        start_hosts(VotingNet("cosmos", 4, "--external-nodes"), kinds, supervisors) as hosts,
+    ):
         *others, host = (one for one in hosts if isinstance(one, CosmovisorHost))
         for other in others:
             other.copy_binary(SECOND, f"upgrades/{SECOND}")
-        for check in (check_setup, check_image_without_effect, check_slow_stop, check_kill, check_voted_upgrade, check_image_without_effect):
+        for check in (
+            check_setup,
+            check_image_without_effect,
+            check_slow_stop,
+            check_kill,
+            check_voted_upgrade,
+            check_image_without_effect,
+        ):
             began = time.monotonic()
             check(host)
             print(f"{check.__name__}: passed in {time.monotonic() - began:.0f} s", flush=True)

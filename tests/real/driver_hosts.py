@@ -1,9 +1,11 @@
-"""Hosts on which Docker, Docker Compose, systemd or the operator's scripts keep a real simd running, each with the agent that `stagger
-setup --yes` configures next to it. The Engine and systemd are real, and the test's own.
+"""Hosts on which Docker, Docker Compose, systemd or the operator's scripts keep a real simd
+running, each with the agent that `stagger setup --yes` configures next to it. The Engine and
+systemd are real, and the test's own.
 
-The first version is simd 0.50. The version of an upgrade is peers/simd-0.50/next, which takes the upgrade's name from its folder or
-its image.
+The first version is simd 0.50. The version of an upgrade is peers/simd-0.50/next, which takes the
+upgrade's name from its folder or its image.
 """
+
 import contextlib
 import json
 import os
@@ -28,7 +30,11 @@ from tests.support.net import GONE, STAGGER, poll, skip
 FIRST, SECOND = "first", "v2"
 PATIENCE_S = 300
 GOVERNANCE = "cosmos10d07y265gmmuvt4z0w9aw880jnsr700j6zn9kn"
-INSTALL = '#!/bin/sh\n[ "$STAGGER_TURN_TARGET" ] || exit 0\ncd "$(dirname "$0")" && [ -d "$STAGGER_TURN_TARGET" ] && ln -sfn "$STAGGER_TURN_TARGET" current\n'
+INSTALL = (
+    '#!/bin/sh\n[ "$STAGGER_TURN_TARGET" ] || exit 0\n'
+    'cd "$(dirname "$0")" && [ -d "$STAGGER_TURN_TARGET" ] && '
+    'ln -sfn "$STAGGER_TURN_TARGET" current\n'
+)
 PROGRAM = '#!/bin/sh\nexec "$(dirname "$0")/$STAGGER_TURN_TARGET/simd" "$@"\n'
 
 
@@ -38,12 +44,31 @@ class VotingNet(OpenNet):  # type: ignore[misc]
 
     def change_genesis(self, state: dict[str, Any], genesis: dict[str, Any]) -> None:
         super().change_genesis(state, genesis)
-        state["gov"]["params"] |= {"voting_period": f"{self.vote_s}s", "expedited_voting_period": "1s"}
+        state["gov"]["params"] |= {
+            "voting_period": f"{self.vote_s}s",
+            "expedited_voting_period": "1s",
+        }
 
     def send(self, number: int, *words: str) -> dict[str, Any]:
         """Sends a transaction of this validator's account, and returns its result."""
-        sent = json.loads(self.run_program("tx", *words, "--from", "own", "--chain-id", self.settings.chain_id, "--keyring-backend", "test",
-                                           "--node", self.urls[number].replace("http", "tcp"), "-y", "-o", "json", home=number))
+        sent = json.loads(
+            self.run_program(
+                "tx",
+                *words,
+                "--from",
+                "own",
+                "--chain-id",
+                self.settings.chain_id,
+                "--keyring-backend",
+                "test",
+                "--node",
+                self.urls[number].replace("http", "tcp"),
+                "-y",
+                "-o",
+                "json",
+                home=number,
+            )
+        )
         assert sent["code"] == 0, sent
         result: dict[str, Any] = self.wait_tx(sent["txhash"], number)["tx_result"]
         assert result["code"] == 0, result
@@ -51,12 +76,26 @@ class VotingNet(OpenNet):  # type: ignore[misc]
 
     def propose(self, name: str, height: int, info: str = "") -> str:
         """Returns the id of a new proposal for this upgrade."""
-        plan = {"@type": "/cosmos.upgrade.v1beta1.MsgSoftwareUpgrade", "authority": GOVERNANCE,
-                "plan": {"name": name, "height": str(height), "info": info}}
+        plan = {
+            "@type": "/cosmos.upgrade.v1beta1.MsgSoftwareUpgrade",
+            "authority": GOVERNANCE,
+            "plan": {"name": name, "height": str(height), "info": info},
+        }
         file = self.dir / "proposal.json"
-        file.write_text(json.dumps({"messages": [plan], "deposit": "10000000stake", "title": name, "summary": name}))
+        file.write_text(
+            json.dumps(
+                {"messages": [plan], "deposit": "10000000stake", "title": name, "summary": name}
+            )
+        )
         events = self.send(0, "gov", "submit-proposal", str(file))["events"]
-        return str(next(pair["value"] for event in events for pair in event["attributes"] if pair["key"] == "proposal_id"))
+        return str(
+            next(
+                pair["value"]
+                for event in events
+                for pair in event["attributes"]
+                if pair["key"] == "proposal_id"
+            )
+        )
 
 
 @dataclass
@@ -67,7 +106,8 @@ class Supervisors:
 
 @contextlib.contextmanager
 def start_supervisors(kinds: list[type["DriverHost"]]) -> Iterator[Supervisors]:
-    """Starts the Engine and creates a Debian for systemd, if these hosts need them. From then on this process has a network of its own."""
+    """Starts the Engine and creates a Debian for systemd, if these hosts need them. From then on
+    this process has a network of its own."""
     for name in ("simd-0.50", "simd-next"):
         peer(name)
     if os.geteuid() != 0:
@@ -89,9 +129,13 @@ def start_supervisors(kinds: list[type["DriverHost"]]) -> Iterator[Supervisors]:
 
 
 def install_stagger(root: Path) -> None:
-    """Copies the program under test into a Debian's files, with the libraries that are missing there."""
+    """Copies the program under test into a Debian's files, with the libraries that are missing
+    there."""
     shutil.copy(STAGGER, root / "usr/local/bin/stagger")
-    for library in re.findall(r"=> (/\S+)", subprocess.run(["ldd", STAGGER], stdout=subprocess.PIPE, text=True, check=True).stdout):
+    for library in re.findall(
+        r"=> (/\S+)",
+        subprocess.run(["ldd", STAGGER], stdout=subprocess.PIPE, text=True, check=True).stdout,
+    ):
         if not (root / library.lstrip("/")).exists():
             shutil.copy(library, root / "usr/local/lib")
     subprocess.run(["ldconfig", "-r", root], check=True)
@@ -153,8 +197,14 @@ class DriverHost:
     # --- the agent ---
 
     def run(self, *words: str) -> str:
-        done = subprocess.run([*self.enter(), *words], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
-                              check=False)
+        done = subprocess.run(
+            [*self.enter(), *words],
+            stdin=subprocess.DEVNULL,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            text=True,
+            check=False,
+        )
         assert done.returncode == 0, f"{words}: status {done.returncode}: {done.stdout}"
         return done.stdout
 
@@ -162,15 +212,31 @@ class DriverHost:
         return [self.stagger, *words, "--config", self.inside(self.folder / "agent.conf")]
 
     def set_up(self, *options: str) -> None:
-        self.run(*self.format_command("setup", "--yes", "--node-home", self.inside(self.home), "--user", "root", *self.list_setup_options(),
-                                      *options))
+        self.run(
+            *self.format_command(
+                "setup",
+                "--yes",
+                "--node-home",
+                self.inside(self.home),
+                "--user",
+                "root",
+                *self.list_setup_options(),
+                *options,
+            )
+        )
         written = (self.folder / "agent.conf").read_text()
-        assert re.search(rf"(?m)^driver = {self.driver}\b", written) and re.search(r"(?m)^at_height = yes", written), written
+        assert re.search(rf"(?m)^driver = {self.driver}\b", written) and re.search(
+            r"(?m)^at_height = yes", written
+        ), written
 
     def start_agent(self) -> None:
         with open(self.folder / "agent.log", "ab") as log:
-            self.agent = subprocess.Popen(["setpriv", "--pdeathsig", "TERM", *self.enter(), *self.format_command("run")], stdin=subprocess.DEVNULL,
-                                          stdout=log, stderr=log)
+            self.agent = subprocess.Popen(
+                ["setpriv", "--pdeathsig", "TERM", *self.enter(), *self.format_command("run")],
+                stdin=subprocess.DEVNULL,
+                stdout=log,
+                stderr=log,
+            )
 
     def stop_agent(self) -> None:
         if self.agent:
@@ -183,14 +249,29 @@ class DriverHost:
 
     def read_upgrade(self) -> dict[str, Any]:
         """Returns the upgrade that `status` shows; {} if there is none, or no agent answers."""
-        done = subprocess.run([*self.enter(), *self.format_command("status", "--json")], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                              stderr=subprocess.DEVNULL, text=True, check=False)
+        done = subprocess.run(
+            [*self.enter(), *self.format_command("status", "--json")],
+            stdin=subprocess.DEVNULL,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.DEVNULL,
+            text=True,
+            check=False,
+        )
         return dict(json.loads(done.stdout or "{}").get("upgrade") or {})
 
     def await_upgrade(self, name: str, program: str) -> str:
-        """Waits until the agent reports this state of the upgrade's version, and returns its sentence."""
-        found = poll(lambda: (now := self.read_upgrade()).get("name") == name and now["program"] == program and now,
-                     f"{type(self).__name__} reports the version of {name} as {program}", PATIENCE_S, 1)
+        """Waits until the agent reports this state of the upgrade's version, and returns its
+        sentence."""
+        found = poll(
+            lambda: (
+                (now := self.read_upgrade()).get("name") == name
+                and now["program"] == program
+                and now
+            ),
+            f"{type(self).__name__} reports the version of {name} as {program}",
+            PATIENCE_S,
+            1,
+        )
         return str(found["text"])
 
     def read_version(self) -> str:
@@ -200,7 +281,9 @@ class DriverHost:
             return ""
 
     def list_backups(self) -> list[Path]:
-        return [path for path in self.home.glob("data-backup-*Z") if (path / "application.db").is_dir()]
+        return [
+            path for path in self.home.glob("data-backup-*Z") if (path / "application.db").is_dir()
+        ]
 
     def close(self) -> None:
         self.stop_agent()
@@ -218,18 +301,30 @@ class DockerHost(DriverHost):
         return ["env", f"DOCKER_HOST=unix://{self.supervisors.engine.path}"]
 
     def build_image(self, version: str) -> str:
-        """Returns the id of the image simd:VERSION. All images of upgrades share the layer with the binary."""
+        """Returns the id of the image simd:VERSION. All images of upgrades share the layer with the
+        binary."""
         engine, base = self.supervisors.engine, "simd:first" if version == FIRST else "simd:next"
         if not engine.get(f"/images/{base}/json"):
-            engine.build(base, 'FROM scratch\nCOPY simd /\nWORKDIR /tmp\nENTRYPOINT ["/simd"]\n',
-                         {"simd": Path(get_binary(version)).read_bytes()})
+            engine.build(
+                base,
+                'FROM scratch\nCOPY simd /\nWORKDIR /tmp\nENTRYPOINT ["/simd"]\n',
+                {"simd": Path(get_binary(version)).read_bytes()},
+            )
         if not engine.get(f"/images/simd:{version}/json"):
-            engine.build(f"simd:{version}", f'FROM {base}\nENV UPGRADE={version}\n', {})
+            engine.build(f"simd:{version}", f"FROM {base}\nENV UPGRADE={version}\n", {})
         return str(engine.get(f"/images/simd:{version}/json")["Id"])
 
     def create_container(self, name: str, version: str) -> None:
-        self.supervisors.engine.create(name, f"simd:{version}", Cmd=["start", "--home", "/node"], HostConfig={
-            "NetworkMode": "host", "Binds": [f"{self.home}:/node"], "RestartPolicy": {"Name": "unless-stopped"}})
+        self.supervisors.engine.create(
+            name,
+            f"simd:{version}",
+            Cmd=["start", "--home", "/node"],
+            HostConfig={
+                "NetworkMode": "host",
+                "Binds": [f"{self.home}:/node"],
+                "RestartPolicy": {"Name": "unless-stopped"},
+            },
+        )
 
     def start_first_version(self) -> None:
         self.build_image(FIRST)
@@ -237,10 +332,19 @@ class DockerHost(DriverHost):
         self.supervisors.engine.run(self.container)
 
     def list_setup_options(self) -> list[str]:
-        return ["--docker-socket", self.supervisors.engine.path, "--docker-upgrades", f"upgrade{self.number}"]
+        return [
+            "--docker-socket",
+            self.supervisors.engine.path,
+            "--docker-upgrades",
+            f"upgrade{self.number}",
+        ]
 
     def bring(self, version: str) -> None:
-        self.run(*self.format_command("upgrade", "prepare", "--name", version, "--image", self.build_image(version)))
+        self.run(
+            *self.format_command(
+                "upgrade", "prepare", "--name", version, "--image", self.build_image(version)
+            )
+        )
 
     def prepare_restart(self, version: str) -> None:
         engine = self.supervisors.engine
@@ -254,7 +358,9 @@ class DockerHost(DriverHost):
         self.supervisors.engine.run(self.container)
 
     def check_supervisor(self, version: str) -> None:
-        running = [name for name in self.supervisors.engine.running() if name.startswith(self.container)]
+        running = [
+            name for name in self.supervisors.engine.running() if name.startswith(self.container)
+        ]
         assert running == [self.container], running
 
     def stop_node(self) -> None:
@@ -266,15 +372,28 @@ class ComposeHost(DockerHost):
     """It uses `docker compose`, or else the older `docker-compose`."""
 
     def compose(self, *words: str) -> None:
-        self.run(*self.program, "-p", self.container, "-f", str(self.folder / "compose.yaml"), *words)
+        self.run(
+            *self.program, "-p", self.container, "-f", str(self.folder / "compose.yaml"), *words
+        )
 
     def write_file(self, image: str) -> None:
-        service = {"image": image, "container_name": self.container, "command": ["start", "--home", "/node"], "network_mode": "host",
-                   "volumes": [f"{self.home}:/node"], "restart": "unless-stopped"}
+        service = {
+            "image": image,
+            "container_name": self.container,
+            "command": ["start", "--home", "/node"],
+            "network_mode": "host",
+            "volumes": [f"{self.home}:/node"],
+            "restart": "unless-stopped",
+        }
         (self.folder / "compose.yaml").write_text(json.dumps({"services": {"node": service}}))
 
     def start_first_version(self) -> None:
-        self.has_plugin = subprocess.run(["docker", "compose", "version"], capture_output=True, check=False).returncode == 0
+        self.has_plugin = (
+            subprocess.run(
+                ["docker", "compose", "version"], capture_output=True, check=False
+            ).returncode
+            == 0
+        )
         self.program = ["docker", "compose"] if self.has_plugin else ["docker-compose"]
         self.build_image(FIRST)
         self.write_file(f"simd:{FIRST}")
@@ -290,17 +409,26 @@ class ComposeHost(DockerHost):
     def check_supervisor(self, version: str) -> None:
         """Does what the agent's log asks for. The next `up` must then leave the node alone."""
         engine = self.supervisors.engine
-        poll(lambda: not engine.container(f"{self.container}.stagger-previous"), "the container that Compose would start too is gone", PATIENCE_S)
+        poll(
+            lambda: not engine.container(f"{self.container}.stagger-previous"),
+            "the container that Compose would start too is gone",
+            PATIENCE_S,
+        )
         before = engine.container(self.container)
-        assert f"set `image: {before['Config']['Image']}` in Docker Compose's file" in self.read_log()
+        assert (
+            f"set `image: {before['Config']['Image']}` in Docker Compose's file" in self.read_log()
+        )
         self.write_file(before["Config"]["Image"])
         self.compose("up", "--detach", *([] if self.has_plugin else ["--no-recreate"]))
-        assert engine.container(self.container)["State"]["StartedAt"] == before["State"]["StartedAt"]
+        assert (
+            engine.container(self.container)["State"]["StartedAt"] == before["State"]["StartedAt"]
+        )
         super().check_supervisor(version)
 
 
 class ScriptedHost(DriverHost):
-    """Each version has a folder, and the operator's script `install` points the link `current` to one."""
+    """Each version has a folder, and the operator's script `install` points the link `current` to
+    one."""
 
     def bring(self, version: str) -> None:
         (self.folder / version).mkdir()
@@ -324,15 +452,31 @@ class ScriptedHost(DriverHost):
 
     def list_setup_options(self) -> list[str]:
         folder = self.inside(self.folder)
-        return [f"--{self.driver}-reinit", f"{folder}/install", f"--{self.driver}-program", f"{folder}/program"]
+        return [
+            f"--{self.driver}-reinit",
+            f"{folder}/install",
+            f"--{self.driver}-program",
+            f"{folder}/program",
+        ]
 
 
 class SystemdHost(ScriptedHost):
     driver, stagger = "systemd", "stagger"
 
     def enter(self) -> list[str]:
-        return ["nsenter", "--target", str(self.supervisors.machine.first), "--mount", "--pid", "--root", "--wd", "env", "-i",
-                "PATH=/usr/local/bin:/usr/bin", "HOME=/root"]
+        return [
+            "nsenter",
+            "--target",
+            str(self.supervisors.machine.first),
+            "--mount",
+            "--pid",
+            "--root",
+            "--wd",
+            "env",
+            "-i",
+            "PATH=/usr/local/bin:/usr/bin",
+            "HOME=/root",
+        ]
 
     def inside(self, path: Path) -> str:
         return str(Path("/srv/net") / path.relative_to(self.net.dir))
@@ -341,7 +485,9 @@ class SystemdHost(ScriptedHost):
         machine = self.supervisors.machine
         if not machine.first:
             machine.boot(shared=self.net.dir)
-        (machine.root / f"etc/systemd/system/node{self.number}.service").write_text(f"[Service]\nUser=root\n{lines}\nRestart=always\nRestartSec=3\n")
+        (machine.root / f"etc/systemd/system/node{self.number}.service").write_text(
+            f"[Service]\nUser=root\n{lines}\nRestart=always\nRestartSec=3\n"
+        )
         self.run("systemctl", "start", f"node{self.number}")
 
     def start_first_version(self) -> None:
@@ -357,7 +503,9 @@ class SystemdHost(ScriptedHost):
     def stop_agent(self) -> None:
         """nsenter passes no signal on to its child."""
         if self.agent and self.agent.poll() is None:
-            for child in Path(f"/proc/{self.agent.pid}/task/{self.agent.pid}/children").read_text().split():
+            for child in (
+                Path(f"/proc/{self.agent.pid}/task/{self.agent.pid}/children").read_text().split()
+            ):
                 os.kill(int(child), signal.SIGTERM)
             self.agent.wait()
         self.agent = None
@@ -367,7 +515,8 @@ class SystemdHost(ScriptedHost):
 
 
 class LinkedSystemdHost(SystemdHost):
-    """Its unit starts what the link `current` in cosmovisor's folders points to, and it has no script."""
+    """Its unit starts what the link `current` in cosmovisor's folders points to, and it has no
+    script."""
 
     def start_first_version(self) -> None:
         """The folder of a binary is always `bin` there, so the unit names the upgrade."""
@@ -375,32 +524,58 @@ class LinkedSystemdHost(SystemdHost):
         (tree / "genesis/bin").mkdir(parents=True)
         shutil.copy(get_binary(FIRST), tree / "genesis/bin/simd")
         (tree / "current").symlink_to("genesis")
-        self.start_unit(f"ExecStart={self.inside(tree)}/current/bin/simd start --home {self.inside(self.home)}\nEnvironment=UPGRADE={SECOND}")
+        self.start_unit(
+            f"ExecStart={self.inside(tree)}/current/bin/simd start "
+            f"--home {self.inside(self.home)}\nEnvironment=UPGRADE={SECOND}"
+        )
 
     def list_setup_options(self) -> list[str]:
         return []
 
     def bring(self, version: str) -> None:
         super().bring(version)
-        self.run(*self.format_command("upgrade", "prepare", "--name", version, "--file", self.inside(self.folder / version / "simd")))
+        self.run(
+            *self.format_command(
+                "upgrade",
+                "prepare",
+                "--name",
+                version,
+                "--file",
+                self.inside(self.folder / version / "simd"),
+            )
+        )
 
 
 class CommandHost(ScriptedHost):
     """Nothing restarts its node, and there is no command.health."""
+
     driver = "command"
 
     def start_first_version(self) -> None:
         """The node holds the lock on `running` for as long as it lives."""
         self.write_scripts()
-        write_script(self.folder / "start", f'#!/bin/sh\ncd {self.folder} && exec 9>>running && flock -n 9 || exit 0\n'
-                                            f'setsid {self.format_start()} >>node.log 2>&1 </dev/null &\necho $! >pid\n')
-        write_script(self.folder / "stop", f'#!/bin/sh\ncd {self.folder} || exit\nflock -n running true || kill "$(cat pid)"\n'
-                                           'flock -w 30 running true || kill -9 "$(cat pid)"\nexec flock running true\n')
+        write_script(
+            self.folder / "start",
+            f"#!/bin/sh\ncd {self.folder} && exec 9>>running && flock -n 9 || exit 0\n"
+            f"setsid {self.format_start()} >>node.log 2>&1 </dev/null &\necho $! >pid\n",
+        )
+        write_script(
+            self.folder / "stop",
+            f'#!/bin/sh\ncd {self.folder} || exit\nflock -n running true || kill "$(cat pid)"\n'
+            'flock -w 30 running true || kill -9 "$(cat pid)"\nexec flock running true\n',
+        )
         self.run(str(self.folder / "start"))
 
     def list_setup_options(self) -> list[str]:
-        return ["--runtime", "command", "--command-stop", str(self.folder / "stop"), "--command-start", str(self.folder / "start"),
-                *super().list_setup_options()]
+        return [
+            "--runtime",
+            "command",
+            "--command-stop",
+            str(self.folder / "stop"),
+            "--command-start",
+            str(self.folder / "start"),
+            *super().list_setup_options(),
+        ]
 
     def restart_node(self) -> None:
         self.stop_node()
@@ -410,20 +585,33 @@ class CommandHost(ScriptedHost):
         self.run(str(self.folder / "stop"))
 
 
-HOSTS: dict[str, type[DriverHost]] = {"docker": DockerHost, "compose": ComposeHost, "systemd": SystemdHost, "link": LinkedSystemdHost,
-                                      "command": CommandHost}
+HOSTS: dict[str, type[DriverHost]] = {
+    "docker": DockerHost,
+    "compose": ComposeHost,
+    "systemd": SystemdHost,
+    "link": LinkedSystemdHost,
+    "command": CommandHost,
+}
 
 
 @contextlib.contextmanager
-def start_hosts(net: VotingNet, kinds: list[type[DriverHost]], supervisors: Supervisors) -> Iterator[list[DriverHost]]:
-    """Starts a node of `net` on a host of each kind, without agents. A failure prints their logs."""
+def start_hosts(
+    net: VotingNet, kinds: list[type[DriverHost]], supervisors: Supervisors
+) -> Iterator[list[DriverHost]]:
+    """Starts a node of `net` on a host of each kind, without agents. A failure prints their
+    logs."""
     with net, contextlib.ExitStack() as stack:
         hosts = [kind(net, number, supervisors) for number, kind in enumerate(kinds)]
         for host in hosts:
             host.start_first_version()
             stack.callback(host.close)
         for host in hosts:
-            poll(lambda host=host: net.height(host.number) > 1, f"node {host.number} has blocks", PATIENCE_S, 0.5)
+            poll(
+                lambda host=host: net.height(host.number) > 1,
+                f"node {host.number} has blocks",
+                PATIENCE_S,
+                0.5,
+            )
         try:
             yield hosts
         except BaseException:

@@ -1,5 +1,5 @@
-"""Tests that agents take seven real sekaid validators through an upgrade that halts the chain, with no operator present. The
-result is read from the blocks.
+"""Tests that agents take seven real sekaid validators through an upgrade that halts the chain, with
+no operator present. The result is read from the blocks.
 
     STAGGER=build/dev/stagger python3 -m tests.real.fork [STORY] [--kills N] [--seed S]
 
@@ -9,6 +9,7 @@ result is read from the blocks.
     public   the fork of a network whose past is that of testnet-9
     stale    a fork under the same id, while a node in every host's chain.others stays on the old chain
 """
+
 from __future__ import annotations
 
 import argparse
@@ -35,12 +36,15 @@ from tests.real.public_state import PublicNet
 from tests.support.net import GONE, ask, need_stagger, poll
 
 VALIDATORS = 7
-ROUNDS_S = 15  # two rounds without a proposer: blocks are so fast here that one node leaves before the last has returned
+# two rounds without a proposer: blocks are so fast here that one node leaves before the last has
+# returned
+ROUNDS_S = 15
 NEXT, AGAIN, BROKEN = "next", "again", "broken"
 
 
 class RealForkHost(ForkHost):
-    """A host whose versions are all the same sekaid. /status reports the version's name as the moniker."""
+    """A host whose versions are all the same sekaid. /status reports the version's name as the
+    moniker."""
 
     def make_binary(self, folder: Path, version: str) -> None:
         folder.mkdir(parents=True)
@@ -66,35 +70,63 @@ class RealForkFleet(ForkFleet):
     net_class, host_class = RealNet, RealForkHost
 
     def stands(self, name: str) -> int:
-        """Waits until more than two thirds of the agents log the halt for this upgrade. Returns the last block, on which they
-        must agree."""
+        """Waits until more than two thirds of the agents log the halt for this upgrade. Returns the
+        last block, on which they must agree."""
+
         def collect_last_blocks() -> set[str]:
-            said = [re.findall(rf"upgrade {name}: the chain has halted for the upgrade; its last block is (\d+)", host.last_words())
-                    for host in self.hosts]
+            said = [
+                re.findall(
+                    rf"upgrade {name}: the chain has halted for the upgrade; "
+                    r"its last block is (\d+)",
+                    host.last_words(),
+                )
+                for host in self.hosts
+            ]
             there = [numbers[-1] for numbers in said if numbers]
             return set(there) if 3 * len(there) > 2 * len(said) else set()
-        last = poll(collect_last_blocks, f"the agents see that the chain stands for {name}", self.patience_s, 0.2)
+
+        last = poll(
+            collect_last_blocks,
+            f"the agents see that the chain stands for {name}",
+            self.patience_s,
+            0.2,
+        )
         assert len(last) == 1, f"they name other blocks: {last}"
         return int(last.pop())
 
     def goes_on(self, chain_id: str, first: int, version: str, next_one: int = 0) -> None:
-        """Waits until all nodes run `version` on this chain, the attempt is final and turns are possible again. `first` is the
-        chain's earliest block, `next_one` the first block after the halt."""
+        """Waits until all nodes run `version` on this chain, the attempt is final and turns are
+        possible again. `first` is the chain's earliest block, `next_one` the first block after the
+        halt."""
         began, next_one = time.monotonic(), next_one or first
         self.wait_on(chain_id, next_one)
-        print(f"{chain_id} goes on with block {next_one} after {time.monotonic() - began:.1f} s, on {version}", flush=True)
+        print(
+            f"{chain_id} goes on with block {next_one} after {time.monotonic() - began:.1f} s, "
+            f"on {version}",
+            flush=True,
+        )
         self.wait_on(chain_id, next_one + TRIAL + 5)
         wait_for_open_mempools(self.hosts)
         for host in self.hosts:
-            assert int(ask(self.url(host.number), "status")["sync_info"]["earliest_block_height"]) == first
+            assert (
+                int(ask(self.url(host.number), "status")["sync_info"]["earliest_block_height"])
+                == first
+            )
             assert host.version() == version, f"node {host.number} runs {host.version()}"
-            poll(lambda host=host: host.talk({"command": "status"}).get("state") in ("IDLE", "DONE") and
-                 host.talk({"command": "status"})["chain_id"] == chain_id, f"agent {host.number} is on {chain_id}",
-                 self.patience_s, 0.5)
+            poll(
+                lambda host=host: (
+                    host.talk({"command": "status"}).get("state") in ("IDLE", "DONE")
+                    and host.talk({"command": "status"})["chain_id"] == chain_id
+                ),
+                f"agent {host.number} is on {chain_id}",
+                self.patience_s,
+                0.5,
+            )
 
 
 def fork(fleet: RealForkFleet, kills: int) -> None:
-    """Forks to a new chain id, then under the same id, then to a binary that does not start and is rolled back."""
+    """Forks to a new chain id, then under the same id, then to a binary that does not start and is
+    rolled back."""
     fleet.plan(NEXT, 1, "fork-2")
     kill_at_random(fleet, kills)
     fleet.wait_on("fork-2", 1)
@@ -112,7 +144,8 @@ def fork(fleet: RealForkFleet, kills: int) -> None:
 
 
 def switch(fleet: RealForkFleet, kills: int) -> None:
-    """Upgrades on the same data. The chain must pause only the validator that has not voted, which then rejoins the set."""
+    """Upgrades on the same data. The chain must pause only the validator that has not voted, which
+    then rejoins the set."""
     silent = fleet.hosts[-1]
     everybody = set(fleet.net.members(1))
     fleet.plan(HANDLER, 1, "fork-1", "--instate", silent=[silent.number])
@@ -137,7 +170,9 @@ def fork_next_to_old_chain(fleet: RealForkFleet, kills: int) -> None:
     *hosts, stale = fleet.hosts
     stale.conf.write_text(stale.conf.read_text().replace("mode = auto", "mode = off"))
     for host in hosts:
-        others = f"others = {fleet.url(stale.number)},\n    {fleet.url((host.number + 1) % len(hosts))}"
+        others = (
+            f"others = {fleet.url(stale.number)},\n    {fleet.url((host.number + 1) % len(hosts))}"
+        )
         host.conf.write_text(re.sub(r"others = .*\n.*", others, host.conf.read_text()))
     fleet.each(lambda host: host.restart())
     fleet.plan(NEXT, 1, "fork-1")
@@ -146,15 +181,25 @@ def fork_next_to_old_chain(fleet: RealForkFleet, kills: int) -> None:
         kill_at_random(fleet, kills)
         last = fleet.stands(NEXT)
         fleet.goes_on("fork-1", last + 1, NEXT)
-        assert stale.seen()[0] == "fork-1" and stale.seen()[1] <= last + 1, f"the old node shows {stale.seen()}"
+        assert stale.seen()[0] == "fork-1" and stale.seen()[1] <= last + 1, (
+            f"the old node shows {stale.seen()}"
+        )
         wait_for_open_mempools(hosts)
-        print(f"each node takes a transfer, in the blocks {[send_transfer(host, 'fork-1') for host in hosts]}", flush=True)
+        print(
+            "each node takes a transfer, in the blocks "
+            f"{[send_transfer(host, 'fork-1') for host in hosts]}",
+            flush=True,
+        )
     finally:
         fleet.hosts = [*hosts, stale]
 
 
-STORIES = {"fork": (fork, RealNet, [NEXT, AGAIN, BROKEN]), "switch": (switch, RealNet, [HANDLER]),
-           "public": (play_public_fork, PublicNet, [NEXT]), "stale": (fork_next_to_old_chain, RealNet, [NEXT])}
+STORIES = {
+    "fork": (fork, RealNet, [NEXT, AGAIN, BROKEN]),
+    "switch": (switch, RealNet, [HANDLER]),
+    "public": (play_public_fork, PublicNet, [NEXT]),
+    "stale": (fork_next_to_old_chain, RealNet, [NEXT]),
+}
 
 
 def main() -> None:
@@ -171,7 +216,10 @@ def main() -> None:
     random.seed(options.seed)
     print(f"seed {options.seed}", flush=True)
     times = ["--proposal-time", "25s", "--enactment-time", "2s", "--chain-id", "fork-1", "--quick"]
-    with Place(VALIDATORS, cables=False) as place, RealForkFleet(place, "500ms", versions, net=times) as fleet:
+    with (
+        Place(VALIDATORS, cables=False) as place,
+        RealForkFleet(place, "500ms", versions, net=times) as fleet,
+    ):
         fleet.wait_all_sign()
         story(fleet, options.kills)
 

@@ -1,5 +1,6 @@
-"""The main job on real sekaid: a fork whose version rewrites app.toml and does not start returns to the old chain with nothing typed, and a
-second fork succeeds. Every agent has the configuration of `stagger setup --yes`.
+"""The main job on real sekaid: a fork whose version rewrites app.toml and does not start returns to
+the old chain with nothing typed, and a second fork succeeds. Every agent has the configuration of
+`stagger setup --yes`.
 
     STAGGER=build/dev/stagger python3 -m tests.real.fork_return
 
@@ -10,6 +11,7 @@ second fork succeeds. Every agent has the configuration of `stagger setup --yes`
     5, 6    have the sentries as their only peers, and their agents accept no connections
     7, 8    the sentries, with two validators in chain.others
 """
+
 from __future__ import annotations
 
 import json
@@ -34,7 +36,9 @@ LINKED, EARLY, LATE = (1, 2), 3, 4
 OLD, PATCH, OUTDATED, BROKEN, NEXT = "v1", "v1.1", "v1.2", "v2-broken", "v2"
 OLD_CHAIN, NEW_CHAIN = "fork-1", "fork-2"
 VOTE_S = 45
-AHEAD_S = 120  # longer than the vote and the 30 s between two reads of the plan; shorter than a trial, and than limits.window_margin
+# longer than the vote and the 30 s between two reads of the plan; shorter than a trial, and than
+# limits.window_margin
+AHEAD_S = 120
 PATIENCE_S = 600
 COMMITTED = 2  # block_id_flag of a signature for the block
 
@@ -51,7 +55,7 @@ def list_peers(number: int) -> set[int]:
 
 class SentryNet(RealNet):
     def make_genesis(self, accounts: list[str]) -> None:
-        super().make_genesis(accounts[:len(VALIDATORS)])
+        super().make_genesis(accounts[: len(VALIDATORS)])
 
     def make_home(self, number: int) -> None:
         super().make_home(number)
@@ -62,12 +66,18 @@ class SentryNet(RealNet):
 
     def configure_node(self, number: int) -> None:
         super().configure_node(number)
-        peers = ",".join(f"{self.node_id(other)}@{HOST}:{self.base_port + P2P_PORT + other}" for other in list_peers(number))
-        set_values(self.home_of(number) / "config/config.toml", {("p2p", "persistent_peers"): f'"{peers}"'})
+        peers = ",".join(
+            f"{self.node_id(other)}@{HOST}:{self.base_port + P2P_PORT + other}"
+            for other in list_peers(number)
+        )
+        set_values(
+            self.home_of(number) / "config/config.toml", {("p2p", "persistent_peers"): f'"{peers}"'}
+        )
 
 
 class OperatedHost(ForkHost):
-    """A host whose versions are scripts around sekaid. The patch is a release of its own, and refuses the others' genesis. Each records its starts."""
+    """A host whose versions are scripts around sekaid. The patch is a release of its own, and
+    refuses the others' genesis. Each records its starts."""
 
     def make(self, versions: list[str]) -> None:
         """Creates the host, and starts its node by hand."""
@@ -81,12 +91,16 @@ class OperatedHost(ForkHost):
         self.own_settings = f"{self.app_toml.read_text()}# edited by operator {self.number}\n"
         self.app_toml.write_text(self.own_settings)
         (self.tree / "cosmovisor/current").symlink_to("genesis")
-        self.fleet.net.children[self.number] = subprocess.Popen([self.tree / "cosmovisor/current/bin/sekaid", "start", "--home", self.tree],
-                                                                stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        self.fleet.net.children[self.number] = subprocess.Popen(
+            [self.tree / "cosmovisor/current/bin/sekaid", "start", "--home", self.tree],
+            stdout=subprocess.DEVNULL,
+            stderr=subprocess.DEVNULL,
+        )
 
     def make_binary(self, folder: Path, version: str) -> None:
-        """The broken version writes a setting that sekaid refuses, but not in a rehearsal. It fails only after it has done so on all hosts,
-        since a slow host could otherwise return without having run it."""
+        """The broken version writes a setting that sekaid refuses, but not in a rehearsal. It fails
+        only after it has done so on all hosts, since a slow host could otherwise return without
+        having run it."""
         fault = f"""sed -i 's/^pruning = .*/pruning = "converted"/' "$3/config/app.toml"
     cp "$3/config/app.toml" "{self.dir}/rewritten.toml"
     for host in "{self.dir.parent}"/*; do
@@ -105,29 +119,60 @@ exec -a "$0" "{peer("sekaid-patch") if version == PATCH else self.fleet.net.prog
 
     def configure(self, _: dict[str, Any]) -> None:
         """Runs `setup` next to the node, and then stops the node for the agent to start it."""
-        self.wait_until(lambda: self.seen()[1] > 2 and not self.ask_node("status")["sync_info"]["catching_up"], "is in sync")
+        self.wait_until(
+            lambda: self.seen()[1] > 2 and not self.ask_node("status")["sync_info"]["catching_up"],
+            "is in sync",
+        )
         self.conf.unlink()
-        self.run_command("setup", "--yes", "--dir", str(self.agent_dir), "--node-home", str(self.tree), "--user", "root",
-                         "--upgrade-mode", "auto", *self.list_role_options())
+        self.run_command(
+            "setup",
+            "--yes",
+            "--dir",
+            str(self.agent_dir),
+            "--node-home",
+            str(self.tree),
+            "--user",
+            "root",
+            "--upgrade-mode",
+            "auto",
+            *self.list_role_options(),
+        )
         self.fleet.net.stop_node(self.number)
 
     def list_role_options(self) -> list[str]:
         if self.number in SENTRIES:
             return ["--others", ",".join(map(self.fleet.url, PUBLIC[:2]))]
-        seeds = ",".join(self.fleet.hosts[other].seed for other in PUBLIC[:3] if other != self.number)
-        reach = [] if self.number in HIDDEN else ["--listen", self.listen, "--advertise", self.listen]
+        seeds = ",".join(
+            self.fleet.hosts[other].seed for other in PUBLIC[:3] if other != self.number
+        )
+        reach = (
+            [] if self.number in HIDDEN else ["--listen", self.listen, "--advertise", self.listen]
+        )
         return [*reach, "--seeds", seeds, "--key-file", str(self.tree / "account.key")]
 
     def run_command(self, *words: str) -> str:
-        done = subprocess.run([STAGGER, *words, "--config", self.conf], stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
-        assert done.returncode == 0, f"agent {self.number}: stagger {' '.join(words)}: status {done.returncode}: {done.stdout}{done.stderr}"
+        done = subprocess.run(
+            [STAGGER, *words, "--config", self.conf],
+            stdin=subprocess.DEVNULL,
+            capture_output=True,
+            text=True,
+            check=False,
+        )
+        assert done.returncode == 0, (
+            f"agent {self.number}: stagger {' '.join(words)}: status {done.returncode}: "
+            f"{done.stdout}{done.stderr}"
+        )
         return done.stdout
 
     def ask_node(self, method: str) -> Any:
-        return self.wait_until(lambda: self.fleet.net.call(self.number, method), f"answers /{method}")
+        return self.wait_until(
+            lambda: self.fleet.net.call(self.number, method), f"answers /{method}"
+        )
 
     def ask_status(self) -> Any:
-        return self.wait_until(lambda: self.talk({"command": "status"}), "has an agent that answers")
+        return self.wait_until(
+            lambda: self.talk({"command": "status"}), "has an agent that answers"
+        )
 
     def wait_until(self, question: Callable[[], Any], what: str) -> Any:
         return poll(question, f"node {self.number} {what}", PATIENCE_S, 0.5)
@@ -136,9 +181,14 @@ exec -a "$0" "{peer("sekaid-patch") if version == PATCH else self.fleet.net.prog
         self.wait_until(lambda: condition(self.ask_status()), what)
 
     def list_versions(self) -> list[str]:
-        """Returns the versions that were started on the node's home, in their order and without restarts."""
+        """Returns the versions that were started on the node's home, in their order and without
+        restarts."""
         starts = (self.dir / "starts").read_text().split()
-        return [version for version, previous in zip(starts, ["", *starts], strict=False) if version != previous]
+        return [
+            version
+            for version, previous in zip(starts, ["", *starts], strict=False)
+            if version != previous
+        ]
 
     def version(self) -> str | None:
         return self.list_versions()[-1] if self.node_pid() else None
@@ -165,37 +215,66 @@ def wait_for_signature(host: OperatedHost) -> None:
 
     def has_signed() -> bool:
         commit = witness.ask_node("block")["block"]["last_commit"]
-        return int(commit["height"]) > since and any(vote["validator_address"] == address and vote["block_id_flag"] == COMMITTED
-                                                     for vote in commit["signatures"])
+        return int(commit["height"]) > since and any(
+            vote["validator_address"] == address and vote["block_id_flag"] == COMMITTED
+            for vote in commit["signatures"]
+        )
+
     host.wait_until(has_signed, "signs")
 
 
 def check_host(host: OperatedHost, chain_id: str) -> None:
-    """Waits until the host is at rest on this chain and a validator signs. Checks its peers, its settings and its link."""
-    host.wait_for_status(lambda status: status.get("chain_id") == chain_id and status.get("state") in ("IDLE", "DONE"), f"is idle on {chain_id}")
-    assert host.ask_status()["validator"] == (host.number in VALIDATORS), f"agent {host.number} mistakes its role"
+    """Waits until the host is at rest on this chain and a validator signs. Checks its peers, its
+    settings and its link."""
+    host.wait_for_status(
+        lambda status: (
+            status.get("chain_id") == chain_id and status.get("state") in ("IDLE", "DONE")
+        ),
+        f"is idle on {chain_id}",
+    )
+    assert host.ask_status()["validator"] == (host.number in VALIDATORS), (
+        f"agent {host.number} mistakes its role"
+    )
     if host.number in VALIDATORS:
         wait_for_signature(host)
     if host.number in HIDDEN:
-        peers = host.wait_until(lambda: {one["node_info"]["id"] for one in host.ask_node("net_info")["peers"]}, "has a peer")
-        assert peers <= set(map(host.fleet.net.node_id, SENTRIES)), f"node {host.number} has a peer that is not a sentry"
+        peers = host.wait_until(
+            lambda: {one["node_info"]["id"] for one in host.ask_node("net_info")["peers"]},
+            "has a peer",
+        )
+        assert peers <= set(map(host.fleet.net.node_id, SENTRIES)), (
+            f"node {host.number} has a peer that is not a sentry"
+        )
     if host.number in LINKED:
         data = host.tree / "data"
-        assert data.is_symlink() and data.resolve() == host.disk.resolve(), f"node {host.number} has its data in {data.resolve()}"
-    assert host.app_toml.read_text() == host.own_settings, f"node {host.number} has a different app.toml"
+        assert data.is_symlink() and data.resolve() == host.disk.resolve(), (
+            f"node {host.number} has its data in {data.resolve()}"
+        )
+    assert host.app_toml.read_text() == host.own_settings, (
+        f"node {host.number} has a different app.toml"
+    )
 
 
 def check_network(fleet: OperatedFleet, chain_id: str, versions: dict[int, list[str]]) -> None:
     """Checks every host, and that it has run exactly these versions so far."""
     fleet.each(lambda host: check_host(host, chain_id))
     for host in fleet.hosts:
-        assert host.list_versions() == versions[host.number], f"node {host.number} has run {host.list_versions()}"
+        assert host.list_versions() == versions[host.number], (
+            f"node {host.number} has run {host.list_versions()}"
+        )
     report(f"all {len(VALIDATORS)} validators sign on {chain_id}")
 
 
 def wait_for_patch(host: OperatedHost) -> None:
-    host.wait_for_status(lambda status: (trial := status.get("trial")) and trial["version"] == PATCH and trial["signed"] and
-                         status["state"] in ("IDLE", "DONE"), f"signs with {PATCH} on trial")
+    host.wait_for_status(
+        lambda status: (
+            (trial := status.get("trial"))
+            and trial["version"] == PATCH
+            and trial["signed"]
+            and status["state"] in ("IDLE", "DONE")
+        ),
+        f"signs with {PATCH} on trial",
+    )
     report(f"node {host.number} signs with {PATCH} on trial")
 
 
@@ -206,28 +285,50 @@ def watch_until_halt(host: OperatedHost, name: str) -> Any:
     def has_stopped() -> bool:
         statuses.append(host.ask_status())
         return get_upgrade_state(statuses[-1], name) not in ("PREPARING", "READY", "HALTED")
+
     host.wait_until(has_stopped, f"is stopped for {name}")
     assert len(statuses) > 1, f"agent {host.number} was not seen before the halt"
     return statuses[-2]
 
 
-def reach_halt(fleet: OperatedFleet, name: str, proposal: int, on_trial: OperatedHost, queued: OperatedHost, patch: str) -> int:
-    """Schedules a fork, and requests `patch` when no turn fits in any more. Checks both patches at the halt, and returns the last block."""
+def reach_halt(
+    fleet: OperatedFleet,
+    name: str,
+    proposal: int,
+    on_trial: OperatedHost,
+    queued: OperatedHost,
+    patch: str,
+) -> int:
+    """Schedules a fork, and requests `patch` when no turn fits in any more. Checks both patches at
+    the halt, and returns the last block."""
     fleet.propose(name, proposal, NEW_CHAIN, ahead_s=AHEAD_S, silent=SENTRIES)
     for host in (queued, on_trial):
-        host.wait_for_status(lambda status: status.get("plan") and get_upgrade_state(status, name), f"knows the plan {name}")
+        host.wait_for_status(
+            lambda status: status.get("plan") and get_upgrade_state(status, name),
+            f"knows the plan {name}",
+        )
     queued.run_command("reboot", "--to", patch)
     trial = watch_until_halt(on_trial, name)["trial"]
     last = fleet.stands(name)
-    assert trial and trial["version"] == PATCH, f"node {on_trial.number} has no patch on trial at the halt: {trial}"
-    assert "has passed its trial" not in on_trial.last_words(), f"the trial of node {on_trial.number} has ended before the halt"
-    assert queued.read_request_stage(patch) == "waiting", f"node {queued.number} has no patch queued at the halt"
-    report(f"halted for {name} at block {last}: node {on_trial.number} has {PATCH} on trial, and node {queued.number} has {patch} queued")
+    assert trial and trial["version"] == PATCH, (
+        f"node {on_trial.number} has no patch on trial at the halt: {trial}"
+    )
+    assert "has passed its trial" not in on_trial.last_words(), (
+        f"the trial of node {on_trial.number} has ended before the halt"
+    )
+    assert queued.read_request_stage(patch) == "waiting", (
+        f"node {queued.number} has no patch queued at the halt"
+    )
+    report(
+        f"halted for {name} at block {last}: node {on_trial.number} has {PATCH} on trial, "
+        f"and node {queued.number} has {patch} queued"
+    )
     return last
 
 
 def wait_until_final(fleet: OperatedFleet, chain_id: str, first: int) -> None:
-    """Waits until all nodes, sentries too, have the same final block of a chain that starts at `first`, and accept transactions."""
+    """Waits until all nodes, sentries too, have the same final block of a chain that starts at
+    `first`, and accept transactions."""
     fleet.wait_on(chain_id, first)
     report(f"all nodes have block {first} of {chain_id}")
     fleet.wait_on(chain_id, first + TRIAL)
@@ -247,22 +348,35 @@ def play_forks(fleet: OperatedFleet) -> None:
     last = reach_halt(fleet, BROKEN, 1, on_trial=early, queued=late, patch=PATCH)
     wait_until_final(fleet, OLD_CHAIN, last + 1)
     for host in fleet.hosts:
-        assert 'pruning = "converted"' in (host.dir / "rewritten.toml").read_text(), f"app.toml of node {host.number} was never rewritten"
+        assert 'pruning = "converted"' in (host.dir / "rewritten.toml").read_text(), (
+            f"app.toml of node {host.number} was never rewritten"
+        )
     wait_for_patch(late)
-    versions = {number: [OLD, BROKEN, OLD] for number in NODES} | {EARLY: [OLD, PATCH, BROKEN, PATCH], LATE: [OLD, BROKEN, OLD, PATCH]}
+    versions = {number: [OLD, BROKEN, OLD] for number in NODES} | {
+        EARLY: [OLD, PATCH, BROKEN, PATCH],
+        LATE: [OLD, BROKEN, OLD, PATCH],
+    }
     check_network(fleet, OLD_CHAIN, versions)
 
     reach_halt(fleet, NEXT, 2, on_trial=late, queued=early, patch=OUTDATED)
     wait_until_final(fleet, NEW_CHAIN, 1)
-    early.wait_until(lambda: early.read_request_stage(OUTDATED) != "waiting", f"no longer has {OUTDATED} queued")
-    assert early.read_request_stage(OUTDATED) == "outdated", f"the request of node {EARLY} is {early.read_request_stage(OUTDATED)}"
+    early.wait_until(
+        lambda: early.read_request_stage(OUTDATED) != "waiting", f"no longer has {OUTDATED} queued"
+    )
+    assert early.read_request_stage(OUTDATED) == "outdated", (
+        f"the request of node {EARLY} is {early.read_request_stage(OUTDATED)}"
+    )
     fleet.wait_on(NEW_CHAIN, send_transfer(fleet.hosts[HIDDEN[0]], NEW_CHAIN))
-    assert f"{OUTDATED} is not installed" in (early.dir / "agent.log").read_text(), "the queued patch was dropped without a word"
+    assert f"{OUTDATED} is not installed" in (early.dir / "agent.log").read_text(), (
+        "the queued patch was dropped without a word"
+    )
     check_network(fleet, NEW_CHAIN, {number: [*versions[number], NEXT] for number in NODES})
     for host in fleet.hosts:
         status = host.ask_status()
         report(f"agent {host.number}: {status['headline']}")
-        assert not (status["trial"] or {}).get("can_return"), f"node {host.number} can return to the old chain's version: {status['trial']}"
+        assert not (status["trial"] or {}).get("can_return"), (
+            f"node {host.number} can return to the old chain's version: {status['trial']}"
+        )
         assert not host.endings, f"agent {host.number} has exited: {host.endings}"
 
 
@@ -272,8 +386,20 @@ def main() -> None:
     peer("sekaid-patch")
     own_world()
     os.environ.pop("STAGGER_CONFIG", None)
-    options = ["--proposal-time", f"{VOTE_S}s", "--chain-id", OLD_CHAIN, "--min-validators", str(len(VALIDATORS) * 2 // 3)]
-    with Place(len(NODES), cables=False) as place, OperatedFleet(place, "1s", [PATCH, OUTDATED, BROKEN, NEXT], PATIENCE_S, net=options) as fleet:
+    options = [
+        "--proposal-time",
+        f"{VOTE_S}s",
+        "--chain-id",
+        OLD_CHAIN,
+        "--min-validators",
+        str(len(VALIDATORS) * 2 // 3),
+    ]
+    with (
+        Place(len(NODES), cables=False) as place,
+        OperatedFleet(
+            place, "1s", [PATCH, OUTDATED, BROKEN, NEXT], PATIENCE_S, net=options
+        ) as fleet,
+    ):
         play_forks(fleet)
 
 

@@ -1,12 +1,15 @@
-"""Tests a group on real nodes of Cosmos SDK 0.50: a validator whose only peers are its two sentries. All three are told to restart in the same
-second, round after round, while agents are killed, a sentry is dead, or a clock is wrong. The validator must never lose its last sentry.
+"""Tests a group on real nodes of Cosmos SDK 0.50: a validator whose only peers are its two
+sentries. All three are told to restart in the same second, round after round, while agents are
+killed, a sentry is dead, or a clock is wrong. The validator must never lose its last sentry.
 
     STAGGER=build/dev/stagger python3 -m tests.real.group [--rounds 30] [--seed S] [--no-group]
 
-With --no-group the agents have no group, and the test passes if the same judge finds that loss. A fourth node has nearly all voting power, and
-stands for the network. Two validators get hardly any permits of the open draw, so `runtime.signs_on` gives them at once; the chaos test has groups
+With --no-group the agents have no group, and the test passes if the same judge finds that loss. A
+fourth node has nearly all voting power, and stands for the network. Two validators get hardly any
+permits of the open draw, so `runtime.signs_on` gives them at once; the chaos test has groups
 together with the draw.
 """
+
 from __future__ import annotations
 
 import argparse
@@ -34,7 +37,8 @@ MEMBERS = (VALIDATOR, *SENTRIES)
 DIALS = {NETWORK: (), VALIDATOR: SENTRIES, **dict.fromkeys(SENTRIES, (NETWORK,))}
 SLOT_S, TRIAL_S, GRACE_S = 20, 2, 6
 ROTATION_S = len(MEMBERS) * SLOT_S
-OFFSETS_S = {VALIDATOR: 0.0, SENTRIES[0]: 0.4, SENTRIES[1]: -0.4}  # of the agents' clocks, which the group tolerates
+# of the agents' clocks, which the group tolerates
+OFFSETS_S = {VALIDATOR: 0.0, SENTRIES[0]: 0.4, SENTRIES[1]: -0.4}
 SAMPLE_S = 0.3
 NEAR_S = 2  # a sentry closes its connections and its RPC within this time of each other
 PATIENCE_S = 12 * ROTATION_S
@@ -52,10 +56,17 @@ class GroupNet(OpenNet):
         return f"{98 if number == NETWORK else 2}00000000stake"
 
     def configure_node(self, number: int) -> None:
-        """Only the validator dials its sentries, so it is connected some seconds after they are in sync."""
+        """Only the validator dials its sentries, so it is connected some seconds after they are in
+        sync."""
         super().configure_node(number)
-        peers = ",".join(f"{self.node_id(other)}@{HOST}:{self.base_port + P2P_PORT + other}" for other in DIALS[number])
-        set_values(self.home_of(number) / "config/config.toml", {("p2p", "persistent_peers"): f'"{peers}"', ("", "log_level"): '"error"'})
+        peers = ",".join(
+            f"{self.node_id(other)}@{HOST}:{self.base_port + P2P_PORT + other}"
+            for other in DIALS[number]
+        )
+        set_values(
+            self.home_of(number) / "config/config.toml",
+            {("p2p", "persistent_peers"): f'"{peers}"', ("", "log_level"): '"error"'},
+        )
 
 
 class Sample(NamedTuple):
@@ -84,11 +95,27 @@ class Observer(threading.Thread):
 
     def run(self) -> None:
         while not self.is_over.wait(SAMPLE_S):
-            statuses = {number: status for number in MEMBERS if (status := self.ask_node(number, "status"))}
-            peers = {peer["node_info"]["id"] for peer in self.ask_node(VALIDATOR, "net_info").get("peers") or []}
+            statuses = {
+                number: status for number in MEMBERS if (status := self.ask_node(number, "status"))
+            }
+            peers = {
+                peer["node_info"]["id"]
+                for peer in self.ask_node(VALIDATOR, "net_info").get("peers") or []
+            }
             assert peers <= set(self.sentries), "the validator has a peer that is not its sentry"
-            in_sync = frozenset(number for number, status in statuses.items() if not status["sync_info"]["catching_up"])
-            self.samples.append(Sample(time.monotonic(), frozenset(statuses), in_sync, frozenset(map(self.sentries.__getitem__, peers))))
+            in_sync = frozenset(
+                number
+                for number, status in statuses.items()
+                if not status["sync_info"]["catching_up"]
+            )
+            self.samples.append(
+                Sample(
+                    time.monotonic(),
+                    frozenset(statuses),
+                    in_sync,
+                    frozenset(map(self.sentries.__getitem__, peers)),
+                )
+            )
 
     def list_since(self, since: float) -> list[Sample]:
         assert self.is_alive()
@@ -96,24 +123,40 @@ class Observer(threading.Thread):
 
     def await_whole_group(self) -> None:
         since = time.monotonic()
-        poll(lambda: any(one.in_sync == set(MEMBERS) and one.links == set(SENTRIES) for one in self.list_since(since)),
-             "all are in sync, and the validator has both sentries", PATIENCE_S, SAMPLE_S)
+        poll(
+            lambda: any(
+                one.in_sync == set(MEMBERS) and one.links == set(SENTRIES)
+                for one in self.list_since(since)
+            ),
+            "all are in sync, and the validator has both sentries",
+            PATIENCE_S,
+            SAMPLE_S,
+        )
 
 
 def find_loss(samples: list[Sample]) -> str:
-    """Returns how the validator has lost its last sentry, or "". A validator that stops closes its connections by itself."""
+    """Returns how the validator has lost its last sentry, or "". A validator that stops closes its
+    connections by itself."""
     for before, now in pairwise(samples):
-        near = [one for one in samples if abs(one.at - now.at) <= NEAR_S] if before.links and not now.links else []
+        near = (
+            [one for one in samples if abs(one.at - now.at) <= NEAR_S]
+            if before.links and not now.links
+            else []
+        )
         if not now.answering & set(SENTRIES):
             return "both sentries were down"
-        if near and all(any(sentry not in one.answering for one in near) for sentry in before.links):
+        if near and all(
+            any(sentry not in one.answering for one in near) for sentry in before.links
+        ):
             return f"the validator was connected only to {sorted(before.links)}, which went down"
     return ""
 
 
 def measure_restarts(samples: list[Sample]) -> float:
     """Returns the sum of the times for which members were down or catching up."""
-    return sum((now.at - before.at) * len(set(MEMBERS) - now.in_sync) for before, now in pairwise(samples))
+    return sum(
+        (now.at - before.at) * len(set(MEMBERS) - now.in_sync) for before, now in pairwise(samples)
+    )
 
 
 class Member(Agent):
@@ -133,7 +176,8 @@ class Member(Agent):
         new.rename(self.clock)
 
     def take_over(self, options: list[str]) -> None:
-        """Starts the node from cosmovisor's folders, runs `setup` next to it, and leaves it to the agent."""
+        """Starts the node from cosmovisor's folders, runs `setup` next to it, and leaves it to the
+        agent."""
         (self.home / "cosmovisor/genesis/bin").mkdir(parents=True)
         (self.home / "cosmovisor/genesis/bin/simd").symlink_to(self.net.program)
         (self.home / "cosmovisor/current").symlink_to("genesis")
@@ -141,9 +185,32 @@ class Member(Agent):
         words = [self.home / "cosmovisor/current/bin/simd", "start", "--home", self.home]
         with subprocess.Popen(words, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as node:
             try:
-                poll(lambda: self.net.height(self.number) > 2, f"node {self.number} has blocks", PATIENCE_S, 1)
-                done = subprocess.run([STAGGER, "setup", "--yes", "--config", self.conf, "--dir", self.dir, "--node-home", self.home, "--user", "root",
-                                       *options], env=CLEAN, capture_output=True, text=True, check=False)
+                poll(
+                    lambda: self.net.height(self.number) > 2,
+                    f"node {self.number} has blocks",
+                    PATIENCE_S,
+                    1,
+                )
+                done = subprocess.run(
+                    [
+                        STAGGER,
+                        "setup",
+                        "--yes",
+                        "--config",
+                        self.conf,
+                        "--dir",
+                        self.dir,
+                        "--node-home",
+                        self.home,
+                        "--user",
+                        "root",
+                        *options,
+                    ],
+                    env=CLEAN,
+                    capture_output=True,
+                    text=True,
+                    check=False,
+                )
             finally:
                 node.send_signal(signal.SIGTERM)
         assert done.returncode == 0, done.stdout + done.stderr
@@ -164,7 +231,14 @@ class Member(Agent):
             raise AssertionError(f"{error}\n{self.tail()}\n{self.told()}") from None
 
     def await_rest(self) -> None:
-        self.await_status(lambda status: status["stage"] == "running" and not status["waiting_for"] and status["state"] in ("IDLE", "DONE"), "rests")
+        self.await_status(
+            lambda status: (
+                status["stage"] == "running"
+                and not status["waiting_for"]
+                and status["state"] in ("IDLE", "DONE")
+            ),
+            "rests",
+        )
 
     def request_restart(self) -> None:
         self.asked_pid = self.find_node()
@@ -172,13 +246,27 @@ class Member(Agent):
         assert status == 0, said
 
     def await_restart(self) -> None:
-        self.await_status(lambda status: status.get("errand") == "none" and status["state"] == "DONE" and self.find_node() not in (0, self.asked_pid),
-                          "has restarted")
+        self.await_status(
+            lambda status: (
+                status.get("errand") == "none"
+                and status["state"] == "DONE"
+                and self.find_node() not in (0, self.asked_pid)
+            ),
+            "has restarted",
+        )
 
     def await_refusal(self, code: str, since: float) -> None:
-        """Waits until the member has let its slot pass for this reason, and checks that its node was left alone."""
-        self.await_status(lambda status: (status["why"] or {}).get("code") == code and time.monotonic() > since + ROTATION_S, f"waits: {code}")
-        assert self.find_node() == self.asked_pid, f"node {self.number} was restarted in spite of {code}"
+        """Waits until the member has let its slot pass for this reason, and checks that its node
+        was left alone."""
+        self.await_status(
+            lambda status: (
+                (status["why"] or {}).get("code") == code and time.monotonic() > since + ROTATION_S
+            ),
+            f"waits: {code}",
+        )
+        assert self.find_node() == self.asked_pid, (
+            f"node {self.number} was restarted in spite of {code}"
+        )
 
 
 def request_restarts(members: list[Member]) -> None:
@@ -187,17 +275,31 @@ def request_restarts(members: list[Member]) -> None:
 
 
 def kill_agents(members: dict[int, Member], observer: Observer, chance: random.Random) -> None:
-    """Kills the agent of the first node that goes down, just then, and another one at some moment of a slot."""
+    """Kills the agent of the first node that goes down, just then, and another one at some moment
+    of a slot."""
     since = time.monotonic()
-    down = poll(lambda: next((set(MEMBERS) - one.answering for one in observer.list_since(since) if one.answering != set(MEMBERS)), None),
-                "a node goes down", PATIENCE_S, SAMPLE_S)
+    down = poll(
+        lambda: next(
+            (
+                set(MEMBERS) - one.answering
+                for one in observer.list_since(since)
+                if one.answering != set(MEMBERS)
+            ),
+            None,
+        ),
+        "a node goes down",
+        PATIENCE_S,
+        SAMPLE_S,
+    )
     for number in (min(down), chance.choice(MEMBERS)):
         members[number].kill()
         members[number].start()
         time.sleep(chance.random() * SLOT_S)  # the random timing is what is tested
 
 
-def play_round(kind: str, members: dict[int, Member], observer: Observer, chance: random.Random) -> None:
+def play_round(
+    kind: str, members: dict[int, Member], observer: Observer, chance: random.Random
+) -> None:
     odd, other = (members[number] for number in chance.sample(SENTRIES, 2))
     asked = list(members.values())
     if kind == DEAD:
@@ -205,8 +307,11 @@ def play_round(kind: str, members: dict[int, Member], observer: Observer, chance
         asked.remove(odd)
         subprocess.run(["kill", "-KILL", str(odd.find_node())], check=True)
     if kind == CLOCK:
-        odd.set_clock((other.number - odd.number) * -SLOT_S)  # so that the two sentries' slots coincide
-        odd.await_status(lambda status: status["group"]["code"] == "group-clock", "notices its clock")
+        # so that the two sentries' slots coincide
+        odd.set_clock((other.number - odd.number) * -SLOT_S)
+        odd.await_status(
+            lambda status: status["group"]["code"] == "group-clock", "notices its clock"
+        )
     since = time.monotonic()
     request_restarts(asked)
     if kind == KILLS:
@@ -223,8 +328,16 @@ def play_round(kind: str, members: dict[int, Member], observer: Observer, chance
 
 
 def start_members(net: GroupNet, stack: ExitStack, has_group: bool) -> dict[int, Member]:
-    group = ["--group-members", ",".join(net.urls[number] for number in MEMBERS), "--group-validators", net.urls[VALIDATOR],
-             "--group-slot", f"{SLOT_S}s", "--group-trial", f"{TRIAL_S}s"]
+    group = [
+        "--group-members",
+        ",".join(net.urls[number] for number in MEMBERS),
+        "--group-validators",
+        net.urls[VALIDATOR],
+        "--group-slot",
+        f"{SLOT_S}s",
+        "--group-trial",
+        f"{TRIAL_S}s",
+    ]
     options = ["--process-grace", f"{GRACE_S}s", *(group if has_group else [])]
     members = {number: stack.enter_context(Member(net, number)) for number in MEMBERS}
     net.start_node(NETWORK)
@@ -248,11 +361,16 @@ def play_rounds(members: dict[int, Member], observer: Observer, rounds: int, see
         restarts_s = measure_restarts(samples)
         limit_s = restarts_s + len(MEMBERS) * (TRIAL_S + ROTATION_S)
         most_down = max(len(set(MEMBERS) - one.answering) for one in samples)
-        print(f"round {number + 1}, {kind}: {took_s:.0f} s, of which {restarts_s:.0f} s of restarts; limit {limit_s:.0f} s; at most {most_down} down",
-              flush=True)
+        print(
+            f"round {number + 1}, {kind}: {took_s:.0f} s, of which {restarts_s:.0f} s of "
+            f"restarts; limit {limit_s:.0f} s; at most {most_down} down",
+            flush=True,
+        )
         if loss := find_loss(samples):
             return loss
-        assert kind != CALM or (took_s <= limit_s and most_down == 1), "the members did not go one after another, and in time"
+        assert kind != CALM or (took_s <= limit_s and most_down == 1), (
+            "the members did not go one after another, and in time"
+        )
     return ""
 
 
@@ -267,17 +385,33 @@ def main() -> None:
     if not FAKETIME:
         skip("no libfaketime here (Debian's package faketime)")
     own_world(("unshare", "ip"))
-    with Place(0, cables=False), GroupNet("cosmos", 4, "--block-time", "2s", "--external-nodes") as net, ExitStack() as stack:
+    with (
+        Place(0, cables=False),
+        GroupNet("cosmos", 4, "--block-time", "2s", "--external-nodes") as net,
+        ExitStack() as stack,
+    ):
         members, observer = start_members(net, stack, not options.no_group), Observer(net)
         observer.start()
         stack.callback(observer.is_over.set)
         try:
             loss = play_rounds(members, observer, options.rounds, options.seed)
         except AssertionError:
-            print(*(f"--- agent {number}\n{member.log()[-6000:]}" for number, member in members.items()), sep="\n")
+            print(
+                *(
+                    f"--- agent {number}\n{member.log()[-6000:]}"
+                    for number, member in members.items()
+                ),
+                sep="\n",
+            )
             raise
-        print(f"the validator has lost its last sentry: {loss}" if loss else "the validator has never lost its last sentry")
-        assert bool(loss) == options.no_group, "\n".join(member.log()[-6000:] for member in members.values())
+        print(
+            f"the validator has lost its last sentry: {loss}"
+            if loss
+            else "the validator has never lost its last sentry"
+        )
+        assert bool(loss) == options.no_group, "\n".join(
+            member.log()[-6000:] for member in members.values()
+        )
 
 
 if __name__ == "__main__":

@@ -1,10 +1,13 @@
-"""Patches a real validator of Cosmos SDK 0.50 and its two sentries as node/guide/FLEET.md says: with its options, the default times and the open draw.
+"""Patches a real validator of Cosmos SDK 0.50 and its two sentries as node/guide/FLEET.md says:
+with its options, the default times and the open draw.
 
     STAGGER=build/dev/stagger python3 -m tests.real.group_order good|panics|drops-peer
 
-The validator is asked first. A good patch must reach it last, within the guide's 50 minutes. One that panics at its start, or that leaves a sentry in
-sync without its private peer, must stop at the first sentry. The cases mostly wait, and can run side by side.
+The validator is asked first. A good patch must reach it last, within the guide's 50 minutes. One
+that panics at its start, or that leaves a sentry in sync without its private peer, must stop at the
+first sentry. The cases mostly wait, and can run side by side.
 """
+
 from __future__ import annotations
 
 import argparse
@@ -35,8 +38,12 @@ BLOCK_TIME = "2s"  # so that the first draw comes before the sentries are done
 WEB_PORT = 50  # of the network's hundred
 OLD, NEW = "0.50.9", "0.51.0"
 ROTATION_S, PROMISED_S = 9 * 60, 50 * 60
-STARTS = {"panics": 'echo "panic: a fault of this version" >&2; exit 2',
-          "drops-peer": 'exec env SIMD_P2P_MAX_NUM_INBOUND_PEERS=0 {simd} "$@" --p2p.persistent_peers {public}'}
+STARTS = {
+    "panics": 'echo "panic: a fault of this version" >&2; exit 2',
+    "drops-peer": (
+        'exec env SIMD_P2P_MAX_NUM_INBOUND_PEERS=0 {simd} "$@" --p2p.persistent_peers {public}'
+    ),
+}
 
 
 class OrderNet(GroupNet):
@@ -57,11 +64,21 @@ class OrderNet(GroupNet):
 
     def configure_node(self, number: int) -> None:
         OpenNet.configure_node(self, number)
-        dials = {VALIDATOR: SENTRIES, OTHERS[0]: (), **dict.fromkeys(SENTRIES, (OTHERS[0], VALIDATOR))}.get(number, OTHERS[:1])
+        dials = {
+            VALIDATOR: SENTRIES,
+            OTHERS[0]: (),
+            **dict.fromkeys(SENTRIES, (OTHERS[0], VALIDATOR)),
+        }.get(number, OTHERS[:1])
         private = self.node_id(VALIDATOR) if number in SENTRIES else ""
-        set_values(self.home_of(number) / "config/config.toml", {
-            ("p2p", "persistent_peers"): f'"{",".join(map(self.format_peer, dials))}"', ("p2p", "private_peer_ids"): f'"{private}"',
-            ("p2p", "flush_throttle_timeout"): '"10ms"', ("", "log_level"): '"error"'})
+        set_values(
+            self.home_of(number) / "config/config.toml",
+            {
+                ("p2p", "persistent_peers"): f'"{",".join(map(self.format_peer, dials))}"',
+                ("p2p", "private_peer_ids"): f'"{private}"',
+                ("p2p", "flush_throttle_timeout"): '"10ms"',
+                ("", "log_level"): '"error"',
+            },
+        )
 
 
 def make_patch(net: OrderNet, case: str) -> Path:
@@ -71,7 +88,10 @@ def make_patch(net: OrderNet, case: str) -> Path:
     simd.chmod(0o755)
     if case not in STARTS:
         return simd
-    script.write_text(f'#!/bin/sh\n[ "$1" = start ] || exec {simd} "$@"\n{STARTS[case].format(simd=simd, public=net.format_peer(OTHERS[0]))}\n')
+    script.write_text(
+        f'#!/bin/sh\n[ "$1" = start ] || exec {simd} "$@"\n'
+        f"{STARTS[case].format(simd=simd, public=net.format_peer(OTHERS[0]))}\n"
+    )
     script.chmod(0o755)
     return script
 
@@ -85,9 +105,20 @@ def start_members(net: OrderNet, stack: ExitStack) -> dict[int, Member]:
         member.env = {}  # the host's own clock
         token.touch(mode=0o600)
         token.write_text(secrets.token_hex(16))
-        member.take_over(["--runtime", "process", "--group-validators", net.urls[VALIDATOR],
-                          "--group-members", ",".join(net.urls[one] for one in MEMBERS),
-                          "--web-listen", f"{HOST}:{net.base_port + WEB_PORT + number}", "--web-token-file", str(token)])
+        member.take_over(
+            [
+                "--runtime",
+                "process",
+                "--group-validators",
+                net.urls[VALIDATOR],
+                "--group-members",
+                ",".join(net.urls[one] for one in MEMBERS),
+                "--web-listen",
+                f"{HOST}:{net.base_port + WEB_PORT + number}",
+                "--web-token-file",
+                str(token),
+            ]
+        )
     return members
 
 
@@ -105,7 +136,10 @@ class Rollout:
     def request(self, patch: Path) -> None:
         for member in self.members.values():
             member.asked_pid = member.find_node()
-            for words in (("upgrade", "prepare", "--name", f"v{NEW}", "--file", str(patch)), ("reboot", "--to", f"v{NEW}")):
+            for words in (
+                ("upgrade", "prepare", "--name", f"v{NEW}", "--file", str(patch)),
+                ("reboot", "--to", f"v{NEW}"),
+            ):
                 status, said = member.command(*words)
                 self.say(f"node {member.number}: {said.strip()}")
                 assert status == 0, said
@@ -114,7 +148,11 @@ class Rollout:
         return bool((self.members[number].home / "cosmovisor/current").resolve().name != "genesis")
 
     def ask_version(self, number: int) -> str:
-        return str(self.observer.ask_node(number, "abci_info").get("response", {}).get("version", "nothing"))
+        return str(
+            self.observer.ask_node(number, "abci_info")
+            .get("response", {})
+            .get("version", "nothing")
+        )
 
     def ask_reason(self, number: int) -> str:
         return str((self.members[number].status()["why"] or {}).get("code", "-"))
@@ -124,11 +162,15 @@ class Rollout:
             for number in MEMBERS:
                 if self.has_patch(number) and number not in self.order:
                     self.order.append(number)
-                text = f"has {NEW if self.has_patch(number) else OLD}, runs {self.ask_version(number)}, waits: {self.ask_reason(number)}"
+                text = (
+                    f"has {NEW if self.has_patch(number) else OLD}, "
+                    f"runs {self.ask_version(number)}, waits: {self.ask_reason(number)}"
+                )
                 if self.shown.get(number) != text:
                     self.shown[number] = text
                     self.say(f"node {number} {text}")
             return until()
+
         poll(look, what, PROMISED_S, 1)
         self.say(what)
 
@@ -137,22 +179,40 @@ class Rollout:
 
     def expect_installed(self) -> None:
         self.follow(lambda: not self.is_untouched(VALIDATOR), "the validator stops")
-        assert all(self.ask_version(number) == NEW for number in SENTRIES), "the validator was not the last"
-        self.follow(lambda: all(self.ask_version(number) == NEW for number in MEMBERS), "all three run the patch")
+        assert all(self.ask_version(number) == NEW for number in SENTRIES), (
+            "the validator was not the last"
+        )
+        self.follow(
+            lambda: all(self.ask_version(number) == NEW for number in MEMBERS),
+            "all three run the patch",
+        )
         assert time.monotonic() - self.began <= PROMISED_S
         validator = self.members[VALIDATOR]
-        self.follow(lambda: (status := validator.status())["state"] == "DONE" and not status["trial"], "the validator's trial is over")
+        self.follow(
+            lambda: (status := validator.status())["state"] == "DONE" and not status["trial"],
+            "the validator's trial is over",
+        )
         assert all(self.ask_version(number) == NEW for number in MEMBERS)
 
     def expect_held_back(self) -> None:
-        self.follow(lambda: self.order and not self.has_patch(self.order[0]), "the first node has rolled back")
+        self.follow(
+            lambda: self.order and not self.has_patch(self.order[0]),
+            "the first node has rolled back",
+        )
         first, end = self.order[0], time.monotonic() + 2 * ROTATION_S
-        self.follow(lambda: not self.is_untouched(VALIDATOR) or (time.monotonic() > end and self.net.height() > FIRST_DRAW + 32),
-                    "the watch is over")
+        self.follow(
+            lambda: (
+                not self.is_untouched(VALIDATOR)
+                or (time.monotonic() > end and self.net.height() > FIRST_DRAW + 32)
+            ),
+            "the watch is over",
+        )
         self.say(f"node {first}: {self.members[first].status()['failure']}")
         assert self.is_untouched(VALIDATOR), "the validator was stopped"
         assert self.order == [first], "both sentries have tried the patch"
-        assert all(self.ask_reason(number) == "group-version" for number in MEMBERS if number != first)
+        assert all(
+            self.ask_reason(number) == "group-version" for number in MEMBERS if number != first
+        )
         assert all(self.ask_version(number) == OLD for number in MEMBERS)
 
 
@@ -163,12 +223,23 @@ def main() -> None:
     need_stagger()
     peer(OrderNet.peer_name)
     own_world(("unshare", "ip"))
-    with Place(0, cables=False), OrderNet("cosmos", len(MEMBERS + OTHERS), "--block-time", BLOCK_TIME, "--external-nodes") as net, ExitStack() as stack:
+    with (
+        Place(0, cables=False),
+        OrderNet(
+            "cosmos", len(MEMBERS + OTHERS), "--block-time", BLOCK_TIME, "--external-nodes"
+        ) as net,
+        ExitStack() as stack,
+    ):
         members, observer = start_members(net, stack), Observer(net)
         observer.start()
         stack.callback(observer.is_over.set)
         observer.await_whole_group()
-        poll(lambda: members[VALIDATOR].status().get("signing"), "the validator signs, without which it waits for no one", PROMISED_S, 1)
+        poll(
+            lambda: members[VALIDATOR].status().get("signing"),
+            "the validator signs, without which it waits for no one",
+            PROMISED_S,
+            1,
+        )
         rollout = Rollout(net, members, observer)
         try:
             rollout.request(make_patch(net, case))
@@ -180,7 +251,13 @@ def main() -> None:
             loss = find_loss(observer.list_since(rollout.began))
             assert not loss, loss
         except AssertionError:
-            print(*(f"--- agent {number}\n{member.log()[-6000:]}" for number, member in members.items()), sep="\n")
+            print(
+                *(
+                    f"--- agent {number}\n{member.log()[-6000:]}"
+                    for number, member in members.items()
+                ),
+                sep="\n",
+            )
             raise
 
 

@@ -1,10 +1,13 @@
-"""Tests the whole life cycle of stagger, from `setup` to its removal, on every host layout of host_layouts.py.
+"""Tests the whole life cycle of stagger, from `setup` to its removal, on every host layout of
+host_layouts.py.
 
     python3 -m tests.real.host_lifecycle [--write] [HOST...]      a word of its name; compares with hosts.tsv, or writes its rows there
 
-Systemd, polkit, dockerd, Compose and cosmovisor are the real ones, the nodes a devnet's. The host has one of its four validators; the others are led by
-agents of their own (other_validators.py), since an upgrade takes more than two thirds. Needs root, mmdebstrap and Debian's packages.
+Systemd, polkit, dockerd, Compose and cosmovisor are the real ones, the nodes a devnet's. The host
+has one of its four validators; the others are led by agents of their own (other_validators.py),
+since an upgrade takes more than two thirds. Needs root, mmdebstrap and Debian's packages.
 """
+
 from __future__ import annotations
 
 import argparse
@@ -30,7 +33,14 @@ from tests.support.net import GONE, ask, need_stagger
 TABLE = HERE / "hosts.tsv"
 GOSSIP = 27000
 CLONE_NEWNET = 0x40000000
-AS_USER = ["setpriv", "--reuid=1000", "--regid=1000", "--clear-groups", "--inh-caps=+dac_read_search", "--ambient-caps=+dac_read_search"]
+AS_USER = [
+    "setpriv",
+    "--reuid=1000",
+    "--regid=1000",
+    "--clear-groups",
+    "--inh-caps=+dac_read_search",
+    "--ambient-caps=+dac_read_search",
+]
 # The work of a turn: it waits until /srv/gate exists.
 WORK = """#!/bin/sh
 while [ ! -e /srv/gate ]; do sleep 0.1; done
@@ -47,8 +57,22 @@ class Neighbours:
     """The other validators, run by other_validators.py as an unprivileged user."""
 
     def __init__(self, house: type[House]) -> None:
-        words = [*AS_USER, sys.executable, "-B", str(HERE / "other_validators.py"), house.chain, str(PORT), *house.versions]
-        self.process = subprocess.Popen(words, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, env={**os.environ, "HOME": "/tmp"})
+        words = [
+            *AS_USER,
+            sys.executable,
+            "-B",
+            str(HERE / "other_validators.py"),
+            house.chain,
+            str(PORT),
+            *house.versions,
+        ]
+        self.process = subprocess.Popen(
+            words,
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+            text=True,
+            env={**os.environ, "HOME": "/tmp"},
+        )
         said = self.answer()
         assert said[:1] == ["ready"], f"the other validators: {said}"
         self.folder, self.seeds = said[1:]
@@ -74,14 +98,21 @@ class Life:
     """The steps of stagger's life cycle on one host."""
 
     def __init__(self, house: House, neighbours: Neighbours, changes: str, outside: str) -> None:
-        self.house, self.neighbours, self.changes, self.outside = house, neighbours, changes, outside
+        self.house, self.neighbours, self.changes, self.outside = (
+            house,
+            neighbours,
+            changes,
+            outside,
+        )
         self.machine, self.shell = house.machine, house.shell
         self.way_back = ""
 
     def move_in(self) -> None:
         """Creates the node's user and home, and installs the node without starting it."""
         home = self.house.home
-        self.shell(f"useradd -m -u 1000 -d $(dirname {home}) {self.house.user}; cp -a {NET}/node/0 {home}")
+        self.shell(
+            f"useradd -m -u 1000 -d $(dirname {home}) {self.house.user}; cp -a {NET}/node/0 {home}"
+        )
         self.house.make()
 
     # --- queries and waits ---
@@ -95,13 +126,19 @@ class Life:
 
     def all_sign(self) -> None:
         """Waits for a block that all four validators have signed, so none is paused or down."""
+
         def is_signed_by_all() -> bool:
             try:
                 block = ask(f"http://127.0.0.1:{PORT + 1}", "block")["block"]
             except GONE:  # the neighbour's own agent starts and restarts that node
                 return False
-            flags = [signature["block_id_flag"] for signature in block["last_commit"]["signatures"]] if block else []
+            flags = (
+                [signature["block_id_flag"] for signature in block["last_commit"]["signatures"]]
+                if block
+                else []
+            )
             return flags == [2] * 4
+
         self.house.wait(is_signed_by_all, "all of them sign")
 
     def status(self) -> dict[str, object]:
@@ -111,16 +148,39 @@ class Life:
 
     def idle(self) -> None:
         """Waits until the agent has no turn in progress and its validator is in the set."""
-        self.house.wait(lambda: (now := self.status()).get("state") in ("IDLE", "DONE") and now["in_set"], "the agent waits for its turn")
+        self.house.wait(
+            lambda: (now := self.status()).get("state") in ("IDLE", "DONE") and now["in_set"],
+            "the agent waits for its turn",
+        )
 
     # --- the operator's commands ---
 
     def set_up(self, *more: str) -> str:
         """Runs `stagger setup --yes` with this layout's options, and returns its output."""
-        words = ["--import", f"{self.house.home}/account.key", "--others", f"http://127.0.0.1:{PORT + 1},http://127.0.0.1:{PORT + 2}",
-                 "--chain", self.house.chain, "--block-time", "500ms", "--retry", "1s", "--window-margin", "10s", "--upgrade-mode", "auto",
-                 "--listen", f"tcp://127.0.0.1:{GOSSIP}", "--advertise", f"tcp://127.0.0.1:{GOSSIP}", "--seeds", self.neighbours.seeds,
-                 "--pre-reinit", "/usr/local/bin/work"]
+        words = [
+            "--import",
+            f"{self.house.home}/account.key",
+            "--others",
+            f"http://127.0.0.1:{PORT + 1},http://127.0.0.1:{PORT + 2}",
+            "--chain",
+            self.house.chain,
+            "--block-time",
+            "500ms",
+            "--retry",
+            "1s",
+            "--window-margin",
+            "10s",
+            "--upgrade-mode",
+            "auto",
+            "--listen",
+            f"tcp://127.0.0.1:{GOSSIP}",
+            "--advertise",
+            f"tcp://127.0.0.1:{GOSSIP}",
+            "--seeds",
+            self.neighbours.seeds,
+            "--pre-reinit",
+            "/usr/local/bin/work",
+        ]
         said = str(self.machine.run("stagger", "setup", "--yes", *words, *self.house.setup, *more))
         print(said, flush=True)
         return said
@@ -144,7 +204,8 @@ class Life:
         return "yes"
 
     def a_turn(self) -> str:
-        """Takes a turn that changes nothing, then one to a new version, which the node's previous supervisor must accept."""
+        """Takes a turn that changes nothing, then one to a new version, which the node's previous
+        supervisor must accept."""
         self.shell("stagger reboot --wait")
         version = f"{self.house.versions[0]}-1"
         self.house.bring(version)
@@ -156,8 +217,9 @@ class Life:
         return "yes"
 
     def a_version_that_fails(self) -> str:
-        """Installs a version that does not start, and checks that the previous one returns. This comes before any other version is
-        installed, since one that is still on trial does not count as the previous one."""
+        """Installs a version that does not start, and checks that the previous one returns. This
+        comes before any other version is installed, since one that is still on trial does not count
+        as the previous one."""
         self.shell("touch /srv/gate")
         broken = f"{self.house.versions[1]}-no-start"
         before = self.house.wait(self.version, "the agent has started the node")
@@ -171,7 +233,8 @@ class Life:
     def upgrade(self, number: int) -> str:
         """Takes the network through an upgrade to the layout's version with this index."""
         version = self.house.versions[number]
-        self.house.bring(version)  # before the proposal, since building an image can take longer than the vote
+        # before the proposal, since building an image can take longer than the vote
+        self.house.bring(version)
         self.neighbours.upgrade(version)
         self.house.ready(version)
         if self.house.chain == "kira":
@@ -180,7 +243,10 @@ class Life:
         self.house.at_the_upgrade(version)
         self.house.wait(lambda: self.version() == version, f"the node runs {version}")
         self.all_sign()
-        self.house.wait(lambda: (now := self.status()) and not now["upgrade"], "the agent has nothing more to say of it")
+        self.house.wait(
+            lambda: (now := self.status()) and not now["upgrade"],
+            "the agent has nothing more to say of it",
+        )
         self.idle()
         return self.house.upgrades
 
@@ -191,22 +257,33 @@ class Life:
         return self.upgrade(2)
 
     def an_update_in_a_turn(self) -> str:
-        """Reinstalls the stagger package and restarts the agent during a turn, which must still finish."""
+        """Reinstalls the stagger package and restarts the agent during a turn, which must still
+        finish."""
         self.shell("rm -f /srv/gate; stagger reboot")
-        self.house.wait(lambda: dict(self.status().get("runtime") or {}).get("step") == "reinitialise", "the node is being worked on")
+        self.house.wait(
+            lambda: dict(self.status().get("runtime") or {}).get("step") == "reinitialise",
+            "the node is being worked on",
+        )
         self.shell(f"{self.house.install}; systemctl restart --no-block stagger; touch /srv/gate")
         self.house.wait(lambda: self.status().get("state") == "DONE", "the turn is over")
         self.all_sign()
         return "yes"
 
     def a_new_release(self) -> str:
-        """Pauses the validator, upgrades Debian if the layout allows it, and boots three times. The validator must stay paused
-        until `unpause`."""
+        """Pauses the validator, upgrades Debian if the layout allows it, and boots three times. The
+        validator must stay paused until `unpause`."""
         self.shell("stagger pause --reason 'a new release' --expected 2h --wait")
-        after = {"bullseye": "bookworm", "bookworm": "trixie"}[self.house.release] if self.house.grows else ""
+        after = (
+            {"bullseye": "bookworm", "bookworm": "trixie"}[self.house.release]
+            if self.house.grows
+            else ""
+        )
         if after:
-            self.shell(f"sed -i s/{self.house.release}/{after}/ $(find /etc/apt/sources.list* -type f); apt-get update"
-                       "; apt-get -y -o Dpkg::Options::=--force-confold full-upgrade", self.outside)
+            self.shell(
+                f"sed -i s/{self.house.release}/{after}/ $(find /etc/apt/sources.list* -type f); "
+                "apt-get update; apt-get -y -o Dpkg::Options::=--force-confold full-upgrade",
+                self.outside,
+            )
         for _ in range(3):
             self.machine.halt()
             self.machine.boot(self.changes, self.neighbours.folder)
@@ -219,30 +296,47 @@ class Life:
 
     def the_way_back(self) -> str:
         """Returns the node to the supervisor that it had before stagger."""
-        self.house.follow(self.way_back, "To return to the old unit") if "To return to the old unit" in self.way_back else self.shell("systemctl disable --now stagger")
+        self.house.follow(
+            self.way_back, "To return to the old unit"
+        ) if "To return to the old unit" in self.way_back else self.shell(
+            "systemctl disable --now stagger"
+        )
         self.all_sign()
         return "yes"
 
     def removal(self) -> str:
         """Purges stagger, and checks that only the keys remain and the node still signs."""
         self.shell(self.house.purge)
-        left = self.shell("find / -xdev -type f -path '*stagger*' -not -path '/srv/*' -not -path '/var/lib/docker/*'"
-                          f" -not -path '{self.house.home}/*'").split()
-        assert set(left) <= {"/etc/stagger/passphrase", "/var/lib/stagger/keys/validator.key", *self.house.stays}, f"it has left {left}"
+        left = self.shell(
+            "find / -xdev -type f -path '*stagger*' -not -path '/srv/*' -not "
+            f"-path '/var/lib/docker/*' -not -path '{self.house.home}/*'"
+        ).split()
+        assert set(left) <= {
+            "/etc/stagger/passphrase",
+            "/var/lib/stagger/keys/validator.key",
+            *self.house.stays,
+        }, f"it has left {left}"
         self.all_sign()
         return "yes"
 
 
 STEPS = {
-    "`setup` before the node runs": Life.setup_before_the_node, "beside it": Life.setup_beside_the_node, "a version that fails": Life.a_version_that_fails,
-    "a turn": Life.a_turn, "an upgrade": Life.an_upgrade, "the next one": Life.the_next_upgrade,
-    "an update in mid-turn": Life.an_update_in_a_turn, "a new Debian": Life.a_new_release, "the return to its previous version": Life.the_way_back,
+    "`setup` before the node runs": Life.setup_before_the_node,
+    "beside it": Life.setup_beside_the_node,
+    "a version that fails": Life.a_version_that_fails,
+    "a turn": Life.a_turn,
+    "an upgrade": Life.an_upgrade,
+    "the next one": Life.the_next_upgrade,
+    "an update in mid-turn": Life.an_update_in_a_turn,
+    "a new Debian": Life.a_new_release,
+    "the return to its previous version": Life.the_way_back,
     "removal": Life.removal,
 }
 
 
 def run_life_cycle(kind: type[House], machine: Machine, outside: str) -> list[str]:
-    """Runs the steps on one host layout until one fails, and returns the cells of its row in hosts.tsv."""
+    """Runs the steps on one host layout until one fails, and returns the cells of its row in
+    hosts.tsv."""
     row, neighbours = [], Neighbours(kind)
     with tempfile.TemporaryDirectory(prefix="stagger-house-") as changes:
         machine.boot(changes, neighbours.folder)
@@ -252,10 +346,19 @@ def run_life_cycle(kind: type[House], machine: Machine, outside: str) -> list[st
             for name, step in STEPS.items():
                 began = time.monotonic()
                 row.append(step(life))
-                print(f"{kind.name}: {name}: {row[-1]} ({time.monotonic() - began:.0f} s)", flush=True)
+                print(
+                    f"{kind.name}: {name}: {row[-1]} ({time.monotonic() - began:.0f} s)", flush=True
+                )
         except Exception:  # noqa: BLE001 (the others are played all the same)
             traceback.print_exc()
-            print(machine.ask("sh", "-c", "stagger status; journalctl -u stagger -n 60 --no-pager; tail -n 20 /var/lib/stagger/commands.log").stdout)
+            print(
+                machine.ask(
+                    "sh",
+                    "-c",
+                    "stagger status; journalctl -u stagger -n 60 --no-pager; "
+                    "tail -n 20 /var/lib/stagger/commands.log",
+                ).stdout
+            )
             row.append("FAILED")
         finally:
             machine.halt()
@@ -287,14 +390,25 @@ def main() -> None:
     options = parser.parse_args()
     need_stagger()
     (deb, archive), rows = packages(), {}
-    wanted = [house for house in HOUSES if not options.hosts or any(word in house.name for word in options.hosts)]
+    wanted = [
+        house
+        for house in HOUSES
+        if not options.hosts or any(word in house.name for word in options.hosts)
+    ]
     for name in {name for house in wanted for name in house.peers}:
         Peer(name).ready()
     with ExitStack() as stack:
         machines = {}
         for release in dict.fromkeys(house.release for house in wanted):
-            needs = dict.fromkeys(package for house in wanted if house.release == release for package in house.packages)
-            machine = machines[release] = stack.enter_context(Machine("systemd-sysv", *needs, release=release))
+            needs = dict.fromkeys(
+                package
+                for house in wanted
+                if house.release == release
+                for package in house.packages
+            )
+            machine = machines[release] = stack.enter_context(
+                Machine("systemd-sysv", *needs, release=release)
+            )
             (machine.root / "srv/stagger.deb").write_bytes(deb.read_bytes())
             (machine.root / "srv/stagger.tar.gz").write_bytes(archive.read_bytes())
             (machine.root / "usr/local/bin/work").write_text(WORK)
@@ -307,7 +421,14 @@ def main() -> None:
     if options.write:
         TABLE.write_text(text)
     elif text != TABLE.read_text():
-        sys.exit("\n".join(["hosts.tsv says something else:", *(f"{name}: {', '.join(cells)}" for name, cells in rows.items())]))
+        sys.exit(
+            "\n".join(
+                [
+                    "hosts.tsv says something else:",
+                    *(f"{name}: {', '.join(cells)}" for name, cells in rows.items()),
+                ]
+            )
+        )
 
 
 if __name__ == "__main__":

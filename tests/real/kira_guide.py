@@ -6,6 +6,7 @@ of them over to a spare as MOVE.md says. The commands are read from those pages.
 Only the examples' files, addresses, times and numbers are replaced. The four hosts share one
 machine without systemd, so `setup` is told its folders, and the test restarts the agents.
 """
+
 from __future__ import annotations
 
 import hashlib
@@ -56,9 +57,13 @@ class GuidedHost(AskingHost):
         self.wait_until(lambda: self.seen()[1] > 2, "has blocks")
         self.conf.unlink()
         (setup,) = list_commands("1. Give the agent the account's key")
-        self.follow(f"{setup} --dir {self.agent_dir} --node-home {self.tree} --user root",
-                    {"mnemonic.txt": str(self.tree / "account.key"),
-                     "https://rpc.example.org": self.fleet.url(0 if self.number else 1)})
+        self.follow(
+            f"{setup} --dir {self.agent_dir} --node-home {self.tree} --user root",
+            {
+                "mnemonic.txt": str(self.tree / "account.key"),
+                "https://rpc.example.org": self.fleet.url(0 if self.number else 1),
+            },
+        )
         self.fleet.net.stop_node(self.number)
 
     def follow(self, line: str, examples: dict[str, str] | None = None) -> str:
@@ -83,8 +88,10 @@ class GuidedHost(AskingHost):
         self.follow(confirm)
 
     def wait_until_ready(self) -> None:
-        self.wait_for_status(lambda status: (status["outlook"] or {}).get("answer") == "continues",
-                             "knows that the network will continue")
+        self.wait_for_status(
+            lambda status: (status["outlook"] or {}).get("answer") == "continues",
+            "knows that the network will continue",
+        )
         assert "the network will continue" in self.follow("stagger upgrade status")
 
 
@@ -107,8 +114,9 @@ def connect_agents(fleet: GuidedFleet) -> None:
         host.follow(listen, {"26670": str(fleet.gossip_port(host.number)), "203.0.113.7": HOST})
         lines.append(host.follow(show_key).strip())
     for host in fleet.hosts:
-        host.follow(set_seeds, {f"KEY{i}@tcp://HOST{i}:26670": lines[host.number - i]
-                                for i in (1, 2)})
+        host.follow(
+            set_seeds, {f"KEY{i}@tcp://HOST{i}:26670": lines[host.number - i] for i in (1, 2)}
+        )
         host.restart()
     fleet.each(GuidedHost.wait_until_over)
 
@@ -128,8 +136,10 @@ def fork(fleet: GuidedFleet) -> None:
 
 def return_from_switch(fleet: GuidedFleet) -> None:
     """The new version lacks the plan's handler, and so makes no block."""
-    fleet.hosts[0].follow(f"stagger tx submit-upgrade --name {STUCK} --instate --wait "
-                          f"--upgrade-time {format_time(AHEAD_S)}")
+    fleet.hosts[0].follow(
+        f"stagger tx submit-upgrade --name {STUCK} --instate --wait "
+        f"--upgrade-time {format_time(AHEAD_S)}"
+    )
     fleet.each(GuidedHost.vote_and_confirm)
     fleet.each(lambda host: host.prepare(STUCK))
     fleet.stands(STUCK)
@@ -143,8 +153,10 @@ def publish_version(fleet: GuidedFleet, name: str) -> str:
         host.make_binary(host.tree / name, name)
     file = fleet.net.home / "release/sekaid"
     file.parent.mkdir()
-    file.write_text(f'#!/bin/sh\n[ -d "$3/{name}" ] && exec "$3/{name}/sekaid" "$@"\n'
-                    f'exec "{fleet.net.program}" "$@"\n')
+    file.write_text(
+        f'#!/bin/sh\n[ -d "$3/{name}" ] && exec "$3/{name}/sekaid" "$@"\n'
+        f'exec "{fleet.net.program}" "$@"\n'
+    )
     server = ThreadingHTTPServer((HOST, 0), partial(QuietFileHandler, directory=str(file.parent)))
     threading.Thread(target=server.serve_forever, daemon=True).start()
     digest = hashlib.sha256(file.read_bytes()).hexdigest()
@@ -155,8 +167,10 @@ def go_back_by_plan(fleet: GuidedFleet) -> None:
     """No plan has installed the first version, so the history lacks its name."""
     first = fleet.hosts[0]
     line = find_command(read_section(PAGE, "### Back by a plan"), "tx submit-upgrade --back")
-    first.follow(f"{line} --name {OLD} --resource {publish_version(fleet, OLD)} "
-                 f"--upgrade-time {format_time(AHEAD_S)} --wait")
+    first.follow(
+        f"{line} --name {OLD} --resource {publish_version(fleet, OLD)} "
+        f"--upgrade-time {format_time(AHEAD_S)} --wait"
+    )
     fleet.each(GuidedHost.vote_and_confirm)
     first.wait_until_ready()
     fleet.stands(OLD)
@@ -164,8 +178,10 @@ def go_back_by_plan(fleet: GuidedFleet) -> None:
 
 
 def upgrade_in_turns(fleet: GuidedFleet) -> None:
-    fleet.hosts[0].follow(f"stagger tx submit-upgrade --name {ROLLING} --instate --skip-handler "
-                          f"--upgrade-time {format_time(86400)} --wait")
+    fleet.hosts[0].follow(
+        f"stagger tx submit-upgrade --name {ROLLING} --instate --skip-handler "
+        f"--upgrade-time {format_time(86400)} --wait"
+    )
     fleet.each(GuidedHost.vote_and_confirm)
     fleet.each(lambda host: host.prepare(ROLLING))
     for host in fleet.hosts:
@@ -181,11 +197,13 @@ def hand_over_to_spare(fleet: GuidedFleet) -> None:
     for folder in ("config", "data"):
         shutil.copytree(host.tree / folder, home / folder)
     words = ["start", "--home", home, "--rpc.laddr", url.replace("http", "tcp")]
-    with subprocess.Popen([fleet.net.program, *words], stdout=subprocess.DEVNULL,
-                          stderr=subprocess.DEVNULL) as spare:
+    with subprocess.Popen(
+        [fleet.net.program, *words], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL
+    ) as spare:
         try:
-            host.wait_until(lambda: not ask(url, "status")["sync_info"]["catching_up"],
-                            "has a spare in sync")
+            host.wait_until(
+                lambda: not ask(url, "status")["sync_info"]["catching_up"], "has a spare in sync"
+            )
             report(host.follow(find_command(said, "tx"), {"URL": url}))
             for _ in range(10):
                 wait_for_signature(host)
@@ -197,8 +215,14 @@ def hand_over_to_spare(fleet: GuidedFleet) -> None:
     wait_for_signature(host)
 
 
-STEPS = (connect_agents, fork, return_from_switch, go_back_by_plan, upgrade_in_turns,
-         hand_over_to_spare)
+STEPS = (
+    connect_agents,
+    fork,
+    return_from_switch,
+    go_back_by_plan,
+    upgrade_in_turns,
+    hand_over_to_spare,
+)
 
 
 def main() -> None:
@@ -207,8 +231,10 @@ def main() -> None:
     own_world()
     os.environ.pop("STAGGER_CONFIG", None)
     options = ["--proposal-time", f"{VOTE_S}s", "--chain-id", OLD_CHAIN]
-    with (Place(4, cables=False) as place,
-          GuidedFleet(place, "1s", [], PATIENCE_S, net=options) as fleet):
+    with (
+        Place(4, cables=False) as place,
+        GuidedFleet(place, "1s", [], PATIENCE_S, net=options) as fleet,
+    ):
         for step in STEPS:
             step(fleet)
             report(f"passed: {step.__name__}")

@@ -1,11 +1,13 @@
-"""Runs the other validators of host_lifecycle.py's network: a devnet with an agent next to every node but the first, which host_lifecycle.py
-runs.
+"""Runs the other validators of host_lifecycle.py's network: a devnet with an agent next to every
+node but the first, which host_lifecycle.py runs.
 
     python3 -m tests.real.other_validators kira|dcl PORT VERSION...
 
-starts them, prints "ready FOLDER SEEDS", and reads commands from standard input: `upgrade VERSION` makes the network approve an
-upgrade, and is answered with "agreed". It exits at the end of its input.
+starts them, prints "ready FOLDER SEEDS", and reads commands from standard input: `upgrade VERSION`
+makes the network approve an upgrade, and is answered with "agreed". It exits at the end of its
+input.
 """
+
 from __future__ import annotations
 
 import json
@@ -22,7 +24,8 @@ COUNT = 4
 
 
 class Neighbour(ForkHost):
-    """A host of the devnet. Host 0 starts no agent: it has only a home, and a configuration for queries."""
+    """A host of the devnet. Host 0 starts no agent: it has only a home, and a configuration for
+    queries."""
 
     def make_binary(self, folder: Path, version: str) -> None:
         folder.mkdir(parents=True)
@@ -42,30 +45,57 @@ class Neighbours(ForkFleet):
     def __init__(self, chain: str, port: str, first: str, versions: list[str]) -> None:
         self.chain, self.first, self.proposals = chain, first, 0
         self.net_class = self.make_net
-        more = ["--proposal-time", "25s"] if chain == "kira" else ["--empty-blocks", "500ms", "--timeout-propose", "1s"]
-        Fleet.__init__(self, Place(COUNT, cables=False), "500ms", versions, limits={"window_margin": "10s"}, net=["--base-port", port, *more])
+        more = (
+            ["--proposal-time", "25s"]
+            if chain == "kira"
+            else ["--empty-blocks", "500ms", "--timeout-propose", "1s"]
+        )
+        Fleet.__init__(
+            self,
+            Place(COUNT, cables=False),
+            "500ms",
+            versions,
+            limits={"window_margin": "10s"},
+            net=["--base-port", port, *more],
+        )
 
     def make_net(self, _: str, count: int, *options: str) -> Devnet:
         """Creates the devnet of this chain, without the fleet's --min-validators option."""
         at = options.index("--min-validators")
-        return Devnet(self.chain, count, *options[:at], *options[at + 2:])
+        return Devnet(self.chain, count, *options[:at], *options[at + 2 :])
 
     def upgrade(self, version: str) -> None:
         """Proposes and approves an upgrade to this version, without the first validator's vote."""
         self.proposals += 1
         if self.chain == "kira":
             wait_for_open_mempools(self.hosts[1:])
-            self.propose(version, self.proposals, f"street-{self.proposals}", ahead_s=AHEAD["kira"], silent={0})
+            self.propose(
+                version,
+                self.proposals,
+                f"street-{self.proposals}",
+                ahead_s=AHEAD["kira"],
+                silent={0},
+            )
             return
         height = self.net.height(1) + AHEAD["dcl"]
-        self.tx(1, "submit-upgrade", "--name", version, "--height", str(height), "--info", json.dumps({"binaries": {}}))
+        self.tx(
+            1,
+            "submit-upgrade",
+            "--name",
+            version,
+            "--height",
+            str(height),
+            "--info",
+            json.dumps({"binaries": {}}),
+        )
         self.tx(2, "approve-upgrade", "--name", version)
 
 
 def main() -> None:
     chain, port, first, *versions = sys.argv[1:]
     with Neighbours(chain, port, first, versions) as fleet:
-        (fleet.net.dir / "chain/signed").touch()  # a node that is root could create it first, and these could not vote
+        # a node that is root could create it first, and these could not vote
+        (fleet.net.dir / "chain/signed").touch()
         print("ready", fleet.net.dir, ",".join(host.seed for host in fleet.hosts[1:]), flush=True)
         for line in sys.stdin:
             fleet.upgrade(line.split()[1])

@@ -8,6 +8,7 @@ configuration of `stagger setup --yes`, and so asks for a confirmation.
     loss     one validator. An unused chain returns at once. With a dApp and a custody, a fixed
              binary saves both; without one, the network returns after the enrolment time
 """
+
 from __future__ import annotations
 
 import argparse
@@ -28,10 +29,12 @@ from tests.support.net import need_stagger
 NEXT, EXITS, FIX = "v2", "v2-exits", "fix"
 VOTE_S, AHEAD_S, ENROLMENT_S = 45, 90, 300
 BOTH = re.compile(r"dApps and their bonds \(layer2\), the custody of accounts \(custody\)")
-DAPP = ("layer2 create-dapp-proposal --dapp-name exchange --denom uexc --bond 20000000000ukex "
-        "--controller-roles 1 --vote-quorum 30 --vote-period 600 --vote-enactment 300 "
-        """--issuance-config '{"premint":"1","postmint":"1","time":"1"}' """
-        """--lp-pool-config '{"ratio":"1.0","drip":600}' --binary-info '{"name":"exchange"}'""")
+DAPP = (
+    "layer2 create-dapp-proposal --dapp-name exchange --denom uexc --bond 20000000000ukex "
+    "--controller-roles 1 --vote-quorum 30 --vote-period 600 --vote-enactment 300 "
+    """--issuance-config '{"premint":"1","postmint":"1","time":"1"}' """
+    """--lp-pool-config '{"ratio":"1.0","drip":600}' --binary-info '{"name":"exchange"}'"""
+)
 CUSTODY = "custody create 100 false false false --okey old --nkey new"
 
 
@@ -41,7 +44,9 @@ class AskingHost(OperatedHost):
         super().make_binary(folder, version)
         text = (folder / "sekaid").read_text()
         if version in (EXITS, HANDLER):
-            text = text.replace("\nexec ", '\n[ "$1" = start ] && echo "panic: no" && exit 2\nexec ')
+            text = text.replace(
+                "\nexec ", '\n[ "$1" = start ] && echo "panic: no" && exit 2\nexec '
+            )
         elif version == FIX:
             text = text.replace(str(self.fleet.net.program), str(peer("sekaid-next")))
         (folder / "sekaid").write_text(text)
@@ -50,10 +55,23 @@ class AskingHost(OperatedHost):
         self.wait_until(lambda: self.seen()[1] > 2, "has blocks")
         self.conf.unlink()
         seeds = ",".join(host.seed for host in self.fleet.hosts if host is not self)
-        self.run_command("setup", "--yes", "--dir", str(self.agent_dir), "--node-home",
-                         str(self.tree), "--user", "root", "--listen", self.listen, "--advertise",
-                         self.listen, "--key-file", str(self.tree / "account.key"),
-                         *(["--seeds", seeds] if seeds else []))
+        self.run_command(
+            "setup",
+            "--yes",
+            "--dir",
+            str(self.agent_dir),
+            "--node-home",
+            str(self.tree),
+            "--user",
+            "root",
+            "--listen",
+            self.listen,
+            "--advertise",
+            self.listen,
+            "--key-file",
+            str(self.tree / "account.key"),
+            *(["--seeds", seeds] if seeds else []),
+        )
         self.fleet.net.stop_node(self.number)
 
     def type(self, line: str) -> str:
@@ -62,7 +80,8 @@ class AskingHost(OperatedHost):
     def wait_for_concern(self, words: str) -> Any:
         found = self.wait_until(
             lambda: [one for one in self.ask_status()["concerns"] if words in one["text"]],
-            f"shows: {words}")[0]
+            f"shows: {words}",
+        )[0]
         report(f"agent {self.number}: {found['level']}: {found['text']}")
         return found
 
@@ -71,12 +90,20 @@ class AskingHost(OperatedHost):
         self.run_command("upgrade", "prepare", "--name", name, "--file", str(file))
 
     def wait_for_attempt(self, attempt: int) -> None:
-        self.wait_for_status(lambda status: (status["upgrade"] or {}).get("attempt") == attempt and
-                             status["upgrade"]["stands"], f"is in attempt {attempt}")
+        self.wait_for_status(
+            lambda status: (
+                (status["upgrade"] or {}).get("attempt") == attempt and status["upgrade"]["stands"]
+            ),
+            f"is in attempt {attempt}",
+        )
 
     def wait_until_over(self) -> None:
-        self.wait_for_status(lambda status: status["stage"] == "running" and
-                             not status["upgrade"] and status.get("signing"), "is through")
+        self.wait_for_status(
+            lambda status: (
+                status["stage"] == "running" and not status["upgrade"] and status.get("signing")
+            ),
+            "is through",
+        )
         wait_for_open_mempools([self])
 
 
@@ -113,16 +140,29 @@ def list_records(fleet: AskingFleet) -> list[bool]:
     """Returns whether sekaid's own queries show the dApp, and the custody."""
     net, node = fleet.net, ("--node", fleet.url(0), "--output", "json")
     owner = net.run_program("keys", "show", "owner", "-a", "--keyring-backend", "test").strip()
-    return ["exchange" in net.run_program("query", "layer2", "all-dapps", *node),
-            "custody_enabled" in net.run_program("query", "custody", "get", owner, *node)]
+    return [
+        "exchange" in net.run_program("query", "layer2", "all-dapps", *node),
+        "custody_enabled" in net.run_program("query", "custody", "get", owner, *node),
+    ]
 
 
 def create_records(fleet: AskingFleet) -> None:
     def send(line: str) -> None:
-        said = net.run_program("tx", *shlex.split(line), *keys, "--node", fleet.url(0), "--yes",
-                               "--chain-id", OLD_CHAIN, "--fees", "1000ukex")
+        said = net.run_program(
+            "tx",
+            *shlex.split(line),
+            *keys,
+            "--node",
+            fleet.url(0),
+            "--yes",
+            "--chain-id",
+            OLD_CHAIN,
+            "--fees",
+            "1000ukex",
+        )
         done = net.wait_tx(re.findall(r"[0-9A-F]{64}", said)[0])
         assert done["tx_result"]["code"] == 0, done
+
     net, keys = fleet.net, ("--keyring-backend", "test")
     net.run_program("keys", "add", "owner", *keys)
     owner = net.run_program("keys", "show", "owner", "-a", *keys).strip()
@@ -136,8 +176,10 @@ def create_records(fleet: AskingFleet) -> None:
 def switch_to(fleet: AskingFleet, name: str, proposal: int, loses: bool) -> float:
     """Takes the network to the halt of a switch, and returns when that has come."""
     (host,) = fleet.hosts
-    host.type(f"tx submit-upgrade --name {name} --instate --max-enrolment-duration {ENROLMENT_S} "
-              f"--upgrade-time {int(time.time()) + AHEAD_S} --wait")
+    host.type(
+        f"tx submit-upgrade --name {name} --instate --max-enrolment-duration {ENROLMENT_S} "
+        f"--upgrade-time {int(time.time()) + AHEAD_S} --wait"
+    )
     said = host.type("chain plan")
     assert BOTH.search(said) and "councilors" in said if loses else "lose" not in said, said
     assert "fees" not in said, said  # claiming a seat leaves only an empty history of them
@@ -159,8 +201,10 @@ def play_loss(fleet: AskingFleet) -> None:
     create_records(fleet)
     switch_to(fleet, HANDLER, 2, loses=True)
     host.wait_for_concern("a return would lose state")
-    host.wait_until(lambda: "4 times in a row" in host.last_words().rpartition("has halted")[2],
-                    "is still started after three exits")
+    host.wait_until(
+        lambda: "4 times in a row" in host.last_words().rpartition("has halted")[2],
+        "is still started after three exits",
+    )
     host.provide(HANDLER, FIX)
     host.type("upgrade retry")
     host.wait_until_over()
@@ -191,8 +235,10 @@ def main() -> None:
     own_world()
     os.environ.pop("STAGGER_CONFIG", None)
     options = ["--proposal-time", f"{VOTE_S}s", "--chain-id", OLD_CHAIN, "--min-validators", "1"]
-    with (Place(count, cables=False) as place,
-          AskingFleet(place, "1s", versions, PATIENCE_S, net=options) as fleet):
+    with (
+        Place(count, cables=False) as place,
+        AskingFleet(place, "1s", versions, PATIENCE_S, net=options) as fleet,
+    ):
         fleet.each(AskingHost.wait_until_over)
         play(fleet)
         report("passed")

@@ -1,7 +1,9 @@
-"""A local sekaid network that starts from the exported state of a public one. Our validators replace as many active ones, and
-take over their records, ranks and balances. All others become INACTIVE: twelve of testnet-9 were PAUSED and six JAILED, and any
-of them without a YES vote would stop the chain permanently at the time of an upgrade.
+"""A local sekaid network that starts from the exported state of a public one. Our validators
+replace as many active ones, and take over their records, ranks and balances. All others become
+INACTIVE: twelve of testnet-9 were PAUSED and six JAILED, and any of them without a YES vote would
+stop the chain permanently at the time of an upgrade.
 """
+
 from __future__ import annotations
 
 import json
@@ -19,10 +21,13 @@ MAY_PROPOSE, MAY_VOTE = 28, 29
 QUORUM = "0.005"  # hundreds of accounts may vote, and seven do
 
 
-def substitute_validators(genesis: dict[str, Any], accounts: list[str], keys: list[str]) -> dict[str, Any]:
-    """Returns the genesis with our accounts and consensus keys as its only active validators, funded and allowed to vote."""
+def substitute_validators(
+    genesis: dict[str, Any], accounts: list[str], keys: list[str]
+) -> dict[str, Any]:
+    """Returns the genesis with our accounts and consensus keys as its only active validators,
+    funded and allowed to vote."""
     records = genesis["app_state"]["customstaking"]["validators"]
-    taken = [record for record in records if record["status"] == "ACTIVE"][:len(accounts)]
+    taken = [record for record in records if record["status"] == "ACTIVE"][: len(accounts)]
     text = json.dumps(genesis)
     for record, account, key in zip(taken, accounts, keys, strict=True):
         before, after = bech32_bytes(record["val_key"]), bech32_bytes(account)
@@ -51,13 +56,29 @@ def substitute_validators(genesis: dict[str, Any], accounts: list[str], keys: li
 class PublicNet(RealNet):  # type: ignore[misc]
     def make_genesis(self, accounts: list[str]) -> None:
         path = self.home / "public.json"
-        subprocess.run([STAGGER, "genesis", "update", STATE, "--program", self.program, "--chain-id", self.settings.chain_id,
-                        "--out", path], check=True, stdout=subprocess.DEVNULL)
+        subprocess.run(
+            [
+                STAGGER,
+                "genesis",
+                "update",
+                STATE,
+                "--program",
+                self.program,
+                "--chain-id",
+                self.settings.chain_id,
+                "--out",
+                path,
+            ],
+            check=True,
+            stdout=subprocess.DEVNULL,
+        )
         keys = [self.consensus_key(number)["pub_key"]["value"] for number in range(self.count)]
         genesis = substitute_validators(json.loads(path.read_text()), accounts, keys)
         genesis["app_state"]["customgov"]["network_properties"] |= {
-            "vote_quorum": QUORUM, "minimum_proposal_end_time": str(self.settings.proposal_time),
-            "proposal_enactment_time": str(self.settings.enactment_time)}
+            "vote_quorum": QUORUM,
+            "minimum_proposal_end_time": str(self.settings.proposal_time),
+            "proposal_enactment_time": str(self.settings.enactment_time),
+        }
         path.write_text(json.dumps(genesis))
         for number in range(self.count):
             place = self.home_of(number) / "config" / "genesis.json"

@@ -1,9 +1,12 @@
-"""Tests the three kinds of `stagger rollback` on a validator of Cosmos SDK 0.50 in a real container, with the agent that `stagger setup` configures.
+"""Tests the three kinds of `stagger rollback` on a validator of Cosmos SDK 0.50 in a real
+container, with the agent that `stagger setup` configures.
 
     STAGGER=build/dev/stagger python3 -m tests.real.rollback      as root
 
-Three other validators have no agent. So few get no permit of the open draw, so `runtime.signs_on` gives them.
+Three other validators have no agent. So few get no permit of the open draw, so `runtime.signs_on`
+gives them.
 """
+
 import json
 from typing import Any
 
@@ -24,11 +27,24 @@ def show(host: DockerHost, *words: str) -> None:
 
 
 def read_status(host: DockerHost) -> Any:
-    return json.loads(host.run("sh", "-c", '"$@" 2>/dev/null || echo {}', "sh", *host.format_command("status", "--json")))
+    return json.loads(
+        host.run(
+            "sh",
+            "-c",
+            '"$@" 2>/dev/null || echo {}',
+            "sh",
+            *host.format_command("status", "--json"),
+        )
+    )
 
 
 def await_trial_end(host: DockerHost) -> None:
-    poll(lambda: (status := read_status(host)).get("signing") and not status.get("trial"), "it signs, and nothing is on trial", PATIENCE_S, 1)
+    poll(
+        lambda: (status := read_status(host)).get("signing") and not status.get("trial"),
+        "it signs, and nothing is on trial",
+        PATIENCE_S,
+        1,
+    )
 
 
 def patch_and_roll_back(host: DockerHost, image: str, *options: str, is_late: bool) -> bool:
@@ -51,7 +67,10 @@ def patch_and_roll_back(host: DockerHost, image: str, *options: str, is_late: bo
 def main() -> None:
     need_stagger()
     kinds: list[type[DriverHost]] = [DockerHost] * 4
-    with start_supervisors(kinds) as supervisors, start_hosts(VotingNet("cosmos", 4, "--external-nodes"), kinds, supervisors) as hosts:
+    with (
+        start_supervisors(kinds) as supervisors,
+        start_hosts(VotingNet("cosmos", 4, "--external-nodes"), kinds, supervisors) as hosts,
+    ):
         host = hosts[-1]
         assert isinstance(host, DockerHost)
         host.set_up("--signs-on=yes")

@@ -1,11 +1,14 @@
-"""An operator's tasks on a real chain, one after another. What each has done is read from the chain, and each command that status prints is
-typed as printed. scenario_chains.py describes the chains.
+"""An operator's tasks on a real chain, one after another. What each has done is read from the
+chain, and each command that status prints is typed as printed. scenario_chains.py describes the
+chains.
 
     STAGGER=build/dev/stagger python3 -m tests.real.scenario CHAIN [--from STEP | --steps STEP,STEP...]
 
-The configuration is that of `stagger setup --yes`, with `charter.reserve = 0` because there are only three validators. Each turn is a real
-draw. The step `setup` always runs, and `trial` and `rollback` need a patch before them. $DEVNET_KEEP keeps the homes and logs.
+The configuration is that of `stagger setup --yes`, with `charter.reserve = 0` because there are
+only three validators. Each turn is a real draw. The step `setup` always runs, and `trial` and
+`rollback` need a patch before them. $DEVNET_KEEP keeps the homes and logs.
 """
+
 import argparse
 import json
 import re
@@ -41,23 +44,39 @@ class Scenario:
         self.net, self.operator = net, Operator(net)
         self.signer = Tmkms(net) if net.kind.has_tmkms else None
         self.contract, self.first_version = "", ""
-        self.traits: dict[str, str | bool] = {}  # what each further version must have to follow the chain
+        # what each further version must have to follow the chain
+        self.traits: dict[str, str | bool] = {}
 
     def read_version(self) -> str:
-        return wait_until(lambda: self.net.call(OURS, "abci_info"), "the node answers")["response"]["version"]
+        return wait_until(lambda: self.net.call(OURS, "abci_info"), "the node answers")["response"][
+            "version"
+        ]
 
     def expect_working(self, version: str) -> None:
-        """Checks that the node runs this version, and that the validator signs the blocks after a call of the contract."""
+        """Checks that the node runs this version, and that the validator signs the blocks after a
+        call of the contract."""
         if self.contract:
-            self.net.transact("wasm", "execute", self.contract, '{"release": {}}', "--amount", f"1{self.net.kind.denom}")
+            self.net.transact(
+                "wasm",
+                "execute",
+                self.contract,
+                '{"release": {}}',
+                "--amount",
+                f"1{self.net.kind.denom}",
+            )
         self.net.wait_signing()
         assert self.read_version() == version
 
     def expect_upgraded(self, name: str, height: int) -> None:
         wait_until(lambda: self.net.head() > height, "the chain continues")
         self.expect_working(name)
-        self.operator.wait_status(lambda status: status["upgrade"] is None and status["plan"] is None, "the upgrade is over")
-        assert re.search(rf"{name} +PASS +block {height}", self.operator.type("stagger upgrade history"))
+        self.operator.wait_status(
+            lambda status: status["upgrade"] is None and status["plan"] is None,
+            "the upgrade is over",
+        )
+        assert re.search(
+            rf"{name} +PASS +block {height}", self.operator.type("stagger upgrade history")
+        )
 
     def upgrade_others(self, binary: Path, halt_line: str) -> None:
         self.net.wait_logged(OTHERS, halt_line)
@@ -77,7 +96,10 @@ class Scenario:
             net.wait_blocks(1)
             self.contract = net.store_contract()
         net.wait_signing()
-        operator.type(f"stagger setup --yes --runtime process --reserve 0 --dir {operator.agent_dir} --node-home {operator.home} --user root")
+        operator.type(
+            f"stagger setup --yes --runtime process --reserve 0 --dir {operator.agent_dir} "
+            f"--node-home {operator.home} --user root"
+        )
         net.stop_node(OURS)
         operator.start_agent()
         wait_until(lambda: net.head() > FIRST_DRAW, "the chain has its first draw")
@@ -89,11 +111,15 @@ class Scenario:
     def bad_patch(self) -> None:
         """The patch computes a different app hash than the chain."""
         before = self.read_version()
-        binary = self.net.make_version("bad", **{**self.traits, "breaking": not self.traits.get("breaking")})
+        binary = self.net.make_version(
+            "bad", **{**self.traits, "breaking": not self.traits.get("breaking")}
+        )
         self.operator.type(f"stagger reboot --to bad --file {binary}")
         self.operator.wait_status(lambda status: status["gave_up"], "the patch fails")
         self.expect_working(before)
-        assert re.search("AppHash|app hash", self.operator.obey(r"last turn failed.*`stagger cancel`"))
+        assert re.search(
+            "AppHash|app hash", self.operator.obey(r"last turn failed.*`stagger cancel`")
+        )
         self.operator.type("stagger cancel")
 
     def maintenance(self) -> None:
@@ -101,12 +127,16 @@ class Scenario:
         self.operator.type("stagger pause --reason 'a new disk' --wait")
         self.net.wait_blocks(4)
         assert not self.net.answers(OURS) and not self.net.has_signed(self.net.head() - 1)
-        printed = re.search(r"(?m)^state .*`(stagger unpause)`", self.operator.type("stagger status", statuses=(0, 1, 2, 3)))
+        printed = re.search(
+            r"(?m)^state .*`(stagger unpause)`",
+            self.operator.type("stagger status", statuses=(0, 1, 2, 3)),
+        )
         self.operator.type(printed[1])
         self.expect_working(before)
 
     def patch(self) -> None:
-        """If there is a remote signer, it is away from the node's stop until SIGNER_AWAY_S later."""
+        """If there is a remote signer, it is away from the node's stop until SIGNER_AWAY_S
+        later."""
         line = f"stagger reboot --to good --file {self.net.make_version('good', **self.traits)}"
         self.operator.type(line if self.signer else f"{line} --wait")
         if self.signer:
@@ -114,7 +144,10 @@ class Scenario:
             self.signer.stop()
             end = time.monotonic() + SIGNER_AWAY_S
             self.operator.obey(NO_SIGNER)
-            self.operator.wait_status(lambda status: time.monotonic() > end or status["gave_up"], "the signer's absence is over")
+            self.operator.wait_status(
+                lambda status: time.monotonic() > end or status["gave_up"],
+                "the signer's absence is over",
+            )
             assert "can't get pubkey" in self.operator.read_node_log()
             self.signer.start()
         self.expect_working("good")
@@ -132,22 +165,42 @@ class Scenario:
     def voted_upgrade(self) -> None:
         self.traits["handler"] = name = "voted"
         binary, height = self.net.make_version(name, **self.traits), self.net.head() + AHEAD
-        self.net.pass_proposal({"@type": "/cosmos.upgrade.v1beta1.MsgSoftwareUpgrade", "plan": {"name": name, "height": str(height)}})
+        self.net.pass_proposal(
+            {
+                "@type": "/cosmos.upgrade.v1beta1.MsgSoftwareUpgrade",
+                "plan": {"name": name, "height": str(height)},
+            }
+        )
         self.operator.obey(f"not ready for upgrade {name}", FILE=binary)
         self.upgrade_others(binary, f"NEEDED at height: {height}")
         self.expect_upgraded(name, height)
-        assert int(json.loads(self.net.run_program("query", "upgrade", "applied", name, "--output", "json"))["height"]) == height
+        assert (
+            int(
+                json.loads(
+                    self.net.run_program("query", "upgrade", "applied", name, "--output", "json")
+                )["height"]
+            )
+            == height
+        )
 
     def cross_agreed_height(self) -> None:
-        """The new version computes different app hashes, so a switch at any other block would leave the node behind. The height is
-        usually too near for a turn, and status then says what to do."""
+        """The new version computes different app hashes, so a switch at any other block would leave
+        the node behind. The height is usually too near for a turn, and status then says what to
+        do."""
         self.traits["breaking"], name = True, "agreed"
         binary, height = self.net.make_version(name, **self.traits), self.net.head() + AHEAD
         self.net.restart_others(halt_height=height)
         self.net.wait_blocks(2)
-        self.operator.type(f"stagger upgrade prepare --name {name} --height {height} --file {binary}")
-        status = self.operator.wait_status(lambda status: status["upgrade"]["armed"] or "stagger reboot --now" in json.dumps(status["concerns"][:1]),
-                                           "the node is armed, or status advises a restart")
+        self.operator.type(
+            f"stagger upgrade prepare --name {name} --height {height} --file {binary}"
+        )
+        status = self.operator.wait_status(
+            lambda status: (
+                status["upgrade"]["armed"]
+                or "stagger reboot --now" in json.dumps(status["concerns"][:1])
+            ),
+            "the node is armed, or status advises a restart",
+        )
         if not status["upgrade"]["armed"]:
             self.operator.obey("stagger reboot --now")
         self.operator.wait_status(lambda status: status["upgrade"]["armed"], "the node is armed")
@@ -182,16 +235,27 @@ class Scenario:
         net, amount = self.net, f"{STAKES[OURS] - 1000}{self.net.kind.denom}"
         net.transact("staking", "unbond", net.operator_address(OURS), amount, key="operator")
         wait_until(lambda: not net.is_in_set(), "the validator leaves the set")
-        net.confirm(self.operator.obey("staking delegate", "y\n", AMOUNT=amount, KEY="operator", PRICE=net.price))
+        net.confirm(
+            self.operator.obey(
+                "staking delegate", "y\n", AMOUNT=amount, KEY="operator", PRICE=net.price
+            )
+        )
         wait_until(net.is_in_set, "the validator is in the set again")
         net.wait_signing()
 
     def jail(self) -> None:
-        """During a maintenance, the chain votes for so short a window that it jails the validator."""
+        """During a maintenance, the chain votes for so short a window that it jails the
+        validator."""
         net = self.net
         self.operator.type("stagger pause --force --reason 'a long repair' --wait")
-        strict = {"signed_blocks_window": str(JAIL_WINDOW), "min_signed_per_window": "0.5", "downtime_jail_duration": f"{JAIL_S}s"}
-        net.pass_proposal({"@type": "/cosmos.slashing.v1beta1.MsgUpdateParams", "params": SLASHING | strict})
+        strict = {
+            "signed_blocks_window": str(JAIL_WINDOW),
+            "min_signed_per_window": "0.5",
+            "downtime_jail_duration": f"{JAIL_S}s",
+        }
+        net.pass_proposal(
+            {"@type": "/cosmos.slashing.v1beta1.MsgUpdateParams", "params": SLASHING | strict}
+        )
         wait_until(lambda: not net.is_in_set(), "the chain jails the validator")
         self.operator.type("stagger unpause")
         net.wait_blocks(JAIL_S // BLOCK_S)
@@ -210,16 +274,36 @@ class Scenario:
 
 def list_steps(chain: Chain) -> list[str]:
     """The steps that wait for a turn come first, while draws are most frequent."""
-    return ["check", "bad_patch", "maintenance", "patch", "trial", "rollback", "voted_upgrade", "agreed_height", *["lost_signer"] * chain.has_tmkms,
-            "delegate", "jail"]
+    return [
+        "check",
+        "bad_patch",
+        "maintenance",
+        "patch",
+        "trial",
+        "rollback",
+        "voted_upgrade",
+        "agreed_height",
+        *["lost_signer"] * chain.has_tmkms,
+        "delegate",
+        "jail",
+    ]
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser = argparse.ArgumentParser(
+        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
+    )
     parser.add_argument("chain", choices=CHAINS)
     choice = parser.add_mutually_exclusive_group()
-    choice.add_argument("--from", dest="first", metavar="STEP", help="leave out the steps before this one")
-    choice.add_argument("--steps", type=lambda text: text.split(","), metavar="STEP,STEP...", help="only these steps")
+    choice.add_argument(
+        "--from", dest="first", metavar="STEP", help="leave out the steps before this one"
+    )
+    choice.add_argument(
+        "--steps",
+        type=lambda text: text.split(","),
+        metavar="STEP,STEP...",
+        help="only these steps",
+    )
     options = parser.parse_args()
     chain = CHAINS[options.chain]
     steps = list_steps(chain)
@@ -229,7 +313,7 @@ def main() -> None:
     for name in (chain.peer, f"{chain.peer}-variant", *["tmkms"] * chain.has_tmkms):
         peer(name)
     own_world(("unshare", "ip"))
-    steps = options.steps or steps[steps.index(options.first or steps[0]):]
+    steps = options.steps or steps[steps.index(options.first or steps[0]) :]
     with Place(1, cables=False), ScenarioNet(chain) as net:
         scenario = Scenario(net)
         try:

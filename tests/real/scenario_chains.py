@@ -1,4 +1,6 @@
-"""The chains that scenario.py plays. To add one, pin its program in peers/, with a folder `variant`, and describe it here."""
+"""The chains that scenario.py plays. To add one, pin its program in peers/, with a folder
+`variant`, and describe it here."""
+
 from dataclasses import dataclass, field, replace
 
 
@@ -15,8 +17,17 @@ class Chain:
 
 
 HUB_PRICE = "0.005000000000000000"
-GAIAD = Chain("gaiad", ".gaia", denom="uatom", gas_price="0.005", has_contracts=True,
-              genesis={"feemarket.params.min_base_gas_price": HUB_PRICE, "feemarket.state.base_gas_price": HUB_PRICE})
+GAIAD = Chain(
+    "gaiad",
+    ".gaia",
+    denom="uatom",
+    gas_price="0.005",
+    has_contracts=True,
+    genesis={
+        "feemarket.params.min_base_gas_price": HUB_PRICE,
+        "feemarket.state.base_gas_price": HUB_PRICE,
+    },
+)
 
 CHAINS = {
     "simd": Chain("simd-0.50", ".simapp"),

@@ -1,11 +1,15 @@
-"""Upgrades at an agreed height on real nodes of Cosmos SDK 0.47, 0.50.9 and 0.50.10, which each do something else at `halt-height`.
+"""Upgrades at an agreed height on real nodes of Cosmos SDK 0.47, 0.50.9 and 0.50.10, which each do
+something else at `halt-height`.
 
     pytest tests/real/test_agreed.py [-k 0.47]
 
-The first test shows what each does. In the second, four validators cross a height with no command after `stagger upgrade prepare`, while their
-agents are killed before arming, at the halt and during the switch. The configuration is that of `stagger setup --yes` with `signs_on = yes`,
-because the open draw gives no turn in a set of four. Both versions are scripts around the same simd, which mark their starts in the node's log.
+The first test shows what each does. In the second, four validators cross a height with no command
+after `stagger upgrade prepare`, while their agents are killed before arming, at the halt and during
+the switch. The configuration is that of `stagger setup --yes` with `signs_on = yes`, because the
+open draw gives no turn in a set of four. Both versions are scripts around the same simd, which mark
+their starts in the node's log.
 """
+
 import base64
 import os
 import re
@@ -37,7 +41,11 @@ class Sdk:
     exits: bool
 
 
-SDKS = {"0.47": Sdk("simd-0.47", 0, True), "0.50.9": Sdk("simd-0.50", 0, False), "0.50.10": Sdk("simd-0.50-late", -1, False)}
+SDKS = {
+    "0.47": Sdk("simd-0.47", 0, True),
+    "0.50.9": Sdk("simd-0.50", 0, False),
+    "0.50.10": Sdk("simd-0.50-late", -1, False),
+}
 
 
 class AgreedNet(OpenNet):
@@ -55,8 +63,13 @@ class AgreedNet(OpenNet):
 
     def configure_node(self, number: int) -> None:
         super().configure_node(number)
-        set_values(self.home_of(number) / "config/app.toml", {("grpc", "address"): f'"{HOST}:{self.base_port + GRPC_PORT + number}"',
-                                                              ("grpc", "enable"): str(number != WITHOUT_GRPC).lower()})
+        set_values(
+            self.home_of(number) / "config/app.toml",
+            {
+                ("grpc", "address"): f'"{HOST}:{self.base_port + GRPC_PORT + number}"',
+                ("grpc", "enable"): str(number != WITHOUT_GRPC).lower(),
+            },
+        )
 
 
 def choose_net(sdk: Sdk) -> type[AgreedNet]:
@@ -72,14 +85,18 @@ def list_executed(text: str) -> list[int]:
 
 
 def count_commits(text: str, sdk: Sdk) -> int:
-    """Returns how many blocks the application has committed. SDK 0.47 can be gone before CometBFT has logged the last one."""
+    """Returns how many blocks the application has committed. SDK 0.47 can be gone before CometBFT
+    has logged the last one."""
     return text.count("commit synced") if sdk.exits else len(list_executed(text))
 
 
 @pytest.mark.parametrize("name", SDKS)
 def test_what_a_node_does_at_its_halt_height(name: str) -> None:
     sdk, height = SDKS[name], 12
-    with Place(1, cables=False), choose_net(sdk)("cosmos", 1, "--external-nodes", "--block-time", "500ms") as net:
+    with (
+        Place(1, cables=False),
+        choose_net(sdk)("cosmos", 1, "--external-nodes", "--block-time", "500ms") as net,
+    ):
         log, settings = net.home_of(0) / "log", net.home_of(0) / "config/app.toml"
         set_values(settings, {("", "halt-height"): str(height)})
         net.start_node(0)
@@ -91,52 +108,103 @@ def test_what_a_node_does_at_its_halt_height(name: str) -> None:
             print(f"{name} exits with status {net.children[0].wait(PATIENCE_S)}")
         else:
             assert net.height() == height + sdk.last_block + 1
-            assert int(net.call(0, "abci_info")["response"]["last_block_height"]) == height + sdk.last_block
+            assert (
+                int(net.call(0, "abci_info")["response"]["last_block_height"])
+                == height + sdk.last_block
+            )
             net.stop_node(0)
         assert count_commits(read_plain(log), sdk) == height + sdk.last_block
         net.start_node(0, wait=False)
-        print(f"{name} exits with status {net.children[0].wait(PATIENCE_S)} when it is started again")
+        print(
+            f"{name} exits with status {net.children[0].wait(PATIENCE_S)} when it is started again"
+        )
         assert count_commits(read_plain(log), sdk) == height + sdk.last_block + sdk.exits
 
 
 class AgreedHost(OpenHost):
     def make_binary(self, folder: Path, version: str) -> None:
         folder.mkdir(parents=True)
-        (folder / "simd").write_text(f'#!/bin/sh\n[ "$1" != start ] || echo "version {version} starts"\nexec "{self.fleet.net.program}" "$@"\n')
+        (folder / "simd").write_text(
+            f'#!/bin/sh\n[ "$1" != start ] || echo "version {version} starts"\n'
+            f'exec "{self.fleet.net.program}" "$@"\n'
+        )
         (folder / "simd").chmod(0o700)
 
     def configure(self, _: dict[str, str]) -> None:
-        """Runs `stagger setup --yes` next to a node that was started by hand. A hook holds the switch up for the kill."""
+        """Runs `stagger setup --yes` next to a node that was started by hand. A hook holds the
+        switch up for the kill."""
         binary = self.tree / "cosmovisor/genesis/bin/simd"
         binary.rename(self.dir / "script")
         shutil.copy(self.fleet.net.program, binary)
         (self.tree / "cosmovisor/current").symlink_to("genesis")
-        with subprocess.Popen([self.tree / "cosmovisor/current/bin/simd", "start", "--home", self.tree], stdout=subprocess.DEVNULL,
-                              stderr=subprocess.DEVNULL) as node:
+        with subprocess.Popen(
+            [self.tree / "cosmovisor/current/bin/simd", "start", "--home", self.tree],
+            stdout=subprocess.DEVNULL,
+            stderr=subprocess.DEVNULL,
+        ) as node:
             poll(self.version, "the node answers", PATIENCE_S, 0.2)
             self.conf.unlink()
-            status, said = self.type("setup", "--yes", "--dir", str(self.agent_dir), "--node-home", str(self.tree), "--user", "root")
+            status, said = self.type(
+                "setup",
+                "--yes",
+                "--dir",
+                str(self.agent_dir),
+                "--node-home",
+                str(self.tree),
+                "--user",
+                "root",
+            )
             node.send_signal(signal.SIGTERM)
         assert status == 0, said
         (self.dir / "script").rename(binary)
         hook = self.dir / "hook"
-        hook.write_text(f'#!/bin/sh\ncd "{self.dir}" || exit\n[ "$STAGGER_TURN_TARGET" != v2 ] || ! mkdir switching || '
-                        "while [ ! -e killed ]; do sleep 0.1; done\n")
+        hook.write_text(
+            f'#!/bin/sh\ncd "{self.dir}" || exit\n'
+            '[ "$STAGGER_TURN_TARGET" != v2 ] || ! mkdir switching || '
+            "while [ ! -e killed ]; do sleep 0.1; done\n"
+        )
         hook.chmod(0o700)
         with self.conf.open("a") as conf:
-            conf.write(f"[runtime]\nsigns_on = yes\n[hooks]\n{('pre_reinit', 'post_reinit')[self.number % 2]} = {hook}\n")
+            conf.write(
+                "[runtime]\nsigns_on = yes\n[hooks]\n"
+                f"{('pre_reinit', 'post_reinit')[self.number % 2]} = {hook}\n"
+            )
 
     def type(self, *words: str) -> tuple[int, str]:
-        done = subprocess.run([STAGGER, *words, "--config", str(self.conf)], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                              stderr=subprocess.STDOUT, text=True, check=False)
+        done = subprocess.run(
+            [STAGGER, *words, "--config", str(self.conf)],
+            stdin=subprocess.DEVNULL,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            text=True,
+            check=False,
+        )
         return done.returncode, done.stdout
 
     def prepare(self, height: int) -> None:
         """Schedules the upgrade, and kills the agent as soon as it has taken the plan."""
         self.make_binary(self.dir / "download", "v2")
-        with subprocess.Popen([STAGGER, "upgrade", "prepare", "--name", "v2", "--height", str(height), "--file", self.dir / "download/simd",
-                               "--config", self.conf], stdout=subprocess.DEVNULL) as command:
-            poll(lambda: read_record_part(self.agent_dir, "agreed") or command.poll() is not None, "the plan is recorded", PATIENCE_S)
+        with subprocess.Popen(
+            [
+                STAGGER,
+                "upgrade",
+                "prepare",
+                "--name",
+                "v2",
+                "--height",
+                str(height),
+                "--file",
+                self.dir / "download/simd",
+                "--config",
+                self.conf,
+            ],
+            stdout=subprocess.DEVNULL,
+        ) as command:
+            poll(
+                lambda: read_record_part(self.agent_dir, "agreed") or command.poll() is not None,
+                "the plan is recorded",
+                PATIENCE_S,
+            )
             self.restart()
         assert command.returncode in (0, 3) and read_record_part(self.agent_dir, "agreed")
 
@@ -147,14 +215,33 @@ class AgreedHost(OpenHost):
 
 
 def cross_height(host: AgreedHost, height: int, sdk: Sdk) -> None:
-    """Kills the agent at the halt and during the switch. Agents 2 and 3 are down while their nodes halt."""
-    armed = poll(lambda: (plan := host.upgrade()) and plan["armed"] and plan["agreed"], f"agent {host.number} has armed its node", PATIENCE_S, 0.5)
-    assert (armed["armed_height"], armed["proof"]) == (height, "start" if sdk.exits or host.number == WITHOUT_GRPC else "query")
+    """Kills the agent at the halt and during the switch. Agents 2 and 3 are down while their nodes
+    halt."""
+    armed = poll(
+        lambda: (plan := host.upgrade()) and plan["armed"] and plan["agreed"],
+        f"agent {host.number} has armed its node",
+        PATIENCE_S,
+        0.5,
+    )
+    assert (armed["armed_height"], armed["proof"]) == (
+        height,
+        "start" if sdk.exits or host.number == WITHOUT_GRPC else "query",
+    )
     log = host.agent_dir / "node.log"
-    poll(lambda: list_executed(read_plain(log))[-1] >= height - 4, f"node {host.number} is near the height", PATIENCE_S, 0.3)
+    poll(
+        lambda: list_executed(read_plain(log))[-1] >= height - 4,
+        f"node {host.number} is near the height",
+        PATIENCE_S,
+        0.3,
+    )
     if host.number >= 2:
         host.end()
-    poll(lambda: "per configuration" in read_plain(log) or (host.dir / "switching").exists(), f"node {host.number} halts", PATIENCE_S, 0.1)
+    poll(
+        lambda: "per configuration" in read_plain(log) or (host.dir / "switching").exists(),
+        f"node {host.number} halts",
+        PATIENCE_S,
+        0.1,
+    )
     if host.number >= 2:
         host.start()
     else:
@@ -163,11 +250,18 @@ def cross_height(host: AgreedHost, height: int, sdk: Sdk) -> None:
 
 
 def check_host(host: AgreedHost, height: int, sdk: Sdk) -> None:
-    poll(lambda: host.upgrade() is None, f"agent {host.number} has finished the upgrade", PATIENCE_S, 0.5)
+    poll(
+        lambda: host.upgrade() is None,
+        f"agent {host.number} has finished the upgrade",
+        PATIENCE_S,
+        0.5,
+    )
     old, new = read_plain(host.agent_dir / "node.log").split("version v2 starts", 1)
     assert "version v1 starts" not in new
     assert max(list_executed(old)) <= height + sdk.last_block
-    assert int(re.findall(r"ABCI Replay Blocks .*appHeight=(\d+)", new)[0]) == height + sdk.last_block
+    assert (
+        int(re.findall(r"ABCI Replay Blocks .*appHeight=(\d+)", new)[0]) == height + sdk.last_block
+    )
     assert re.search(r"(?m)^halt-height = 0$", (host.tree / "config/app.toml").read_text())
     assert any((backup / "application.db").is_dir() for backup in host.tree.glob("data-backup-*Z"))
     assert re.search(rf"v2 +PASS +block {height}", host.type("upgrade", "history")[1])
@@ -182,10 +276,22 @@ def read_app_hashes(host: AgreedHost) -> dict[int, str]:
 @pytest.mark.parametrize("name", SDKS)
 def test_four_validators_cross_an_agreed_height(name: str) -> None:
     sdk = SDKS[name]
-    fleet_class = type("Fleet", (OpenFleet,), {"net_class": choose_net(sdk), "host_class": AgreedHost})
-    with Place(4, cables=False) as place, fleet_class(place, "1s", [], patience_s=PATIENCE_S) as fleet:
+    fleet_class = type(
+        "Fleet", (OpenFleet,), {"net_class": choose_net(sdk), "host_class": AgreedHost}
+    )
+    with (
+        Place(4, cables=False) as place,
+        fleet_class(place, "1s", [], patience_s=PATIENCE_S) as fleet,
+    ):
         fleet.wait_all_sign()
-        fleet.each(lambda host: poll(lambda: host.talk({"command": "status"})["stage"] == "running", f"agent {host.number} runs", PATIENCE_S, 0.5))
+        fleet.each(
+            lambda host: poll(
+                lambda: host.talk({"command": "status"})["stage"] == "running",
+                f"agent {host.number} runs",
+                PATIENCE_S,
+                0.5,
+            )
+        )
         height = fleet.net.height() + AHEAD
         fleet.each(lambda host: host.prepare(height))
         fleet.each(lambda host: cross_height(host, height, sdk))
@@ -196,9 +302,15 @@ def test_four_validators_cross_an_agreed_height(name: str) -> None:
         hashes = [read_app_hashes(host) for host in fleet.hosts]
         for block in range(last - 2, last):
             assert len({own[block] for own in hashes}) == 1
-        assert not any("wrong Block.Header.AppHash" in read_plain(host.agent_dir / "node.log") for host in fleet.hosts)
+        assert not any(
+            "wrong Block.Header.AppHash" in read_plain(host.agent_dir / "node.log")
+            for host in fleet.hosts
+        )
         fleet.quiet()
-        print(f"SDK {name}: height {height}, {sum(len(host.endings) for host in fleet.hosts)} kills of agents")
+        print(
+            f"SDK {name}: height {height}, {sum(len(host.endings) for host in fleet.hosts)} "
+            "kills of agents"
+        )
 
 
 pytestmark = pytest.mark.own_process

@@ -1,10 +1,12 @@
-"""OK is earned on real nodes: seven validators of Cosmos SDK 0.50, and next to one of them the agent as `stagger setup --yes` leaves it.
-A disk that is full for a while, and a node without peers, are critical in time and with the right cause.
+"""OK is earned on real nodes: seven validators of Cosmos SDK 0.50, and next to one of them the
+agent as `stagger setup --yes` leaves it. A disk that is full for a while, and a node without peers,
+are critical in time and with the right cause.
 
     pytest tests/real/test_alarm.py
 
 The disk is a tmpfs, so the test needs namespaces of its own.
 """
+
 import os
 import shlex
 import subprocess
@@ -37,8 +39,13 @@ class AlarmNet(test_patches.PatchNet):
         if number == 0:
             port = self.base_port + P2P_PORT
             self.cable = Cable(port, port + self.count)
-            set_values(self.home_of(0) / "config/config.toml",
-                       {("p2p", "laddr"): f'"tcp://{HOST}:{port + self.count}"', ("p2p", "persistent_peers"): '""'})
+            set_values(
+                self.home_of(0) / "config/config.toml",
+                {
+                    ("p2p", "laddr"): f'"tcp://{HOST}:{port + self.count}"',
+                    ("p2p", "persistent_peers"): '""',
+                },
+            )
 
 
 class AlarmHost(test_patches.PatchHost):
@@ -47,7 +54,9 @@ class AlarmHost(test_patches.PatchHost):
         if self.number == 0:
             state = self.tree / "data/priv_validator_state.json"
             text = state.read_text()
-            subprocess.run(["mount", "-t", "tmpfs", "-o", "size=400m", "data", str(state.parent)], check=True)
+            subprocess.run(
+                ["mount", "-t", "tmpfs", "-o", "size=400m", "data", str(state.parent)], check=True
+            )
             state.write_text(text)
         super().configure(options)
 
@@ -78,26 +87,46 @@ class Alarm(test_trial.Judged):
         subprocess.run(["umount", "--lazy", str(cls.host.tree / "data")], check=True)
 
     def setUp(self) -> None:
-        self.window, self.first = self.fleet.net.window, poll(self.height, "the other nodes are back")
+        self.window, self.first = (
+            self.fleet.net.window,
+            poll(self.height, "the other nodes are back"),
+        )
         self.signs()
         self.wait_until_calm()
         self.first, self.begin = self.height(), time.monotonic()
 
     def list_critical(self) -> list[dict[str, Any]]:
-        return [concern for concern in self.host.ask_status()["concerns"] if concern["level"] == "critical"]
+        return [
+            concern
+            for concern in self.host.ask_status()["concerns"]
+            if concern["level"] == "critical"
+        ]
 
     def wait_until_calm(self) -> None:
-        poll(lambda: self.host.ask_status()["evidence"]["code"] == "recent" and not self.list_critical(), "nothing is critical", ALARM_S, 1)
+        poll(
+            lambda: (
+                self.host.ask_status()["evidence"]["code"] == "recent" and not self.list_critical()
+            ),
+            "nothing is critical",
+            ALARM_S,
+            1,
+        )
 
     def expect_alarm(self, cause: str) -> None:
         """Waits for a critical concern with these words, within ALARM_S of the test's start."""
-        poll(lambda: any(cause in concern["text"] for concern in self.list_critical()), f"the alarm says '{cause}'",
-             self.begin + ALARM_S - time.monotonic(), 0.5)
+        poll(
+            lambda: any(cause in concern["text"] for concern in self.list_critical()),
+            f"the alarm says '{cause}'",
+            self.begin + ALARM_S - time.monotonic(),
+            0.5,
+        )
         print(f"  critical after {time.monotonic() - self.begin:.0f} s", flush=True)
         self.assertEqual(self.host.command("status", "--check")[0], CHECK_CRITICAL)
 
     def test_a_disk_that_was_full(self) -> None:
-        filling = threading.Thread(target=keep_disk_full, args=(self.host.tree / "data/filler", FULL_S))
+        filling = threading.Thread(
+            target=keep_disk_full, args=(self.host.tree / "data/filler", FULL_S)
+        )
         filling.start()
         try:
             self.expect_alarm("its node's disk")
@@ -106,7 +135,12 @@ class Alarm(test_trial.Judged):
         self.expect_alarm("has room again")
         program, *words = shlex.split(self.list_critical()[0]["remedy"].removeprefix("sudo "))
         self.assertEqual(program, "stagger")
-        self.assertEqual(self.host.command(*words[:words.index("--config")] if "--config" in words else words)[0], 0)
+        self.assertEqual(
+            self.host.command(*words[: words.index("--config")] if "--config" in words else words)[
+                0
+            ],
+            0,
+        )
         self.first = self.height()
         self.signs()
         self.wait_until_calm()

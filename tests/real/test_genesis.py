@@ -1,9 +1,11 @@
-"""Exported states of public networks are updated with the shipped rules alone, and the real programs make blocks on them.
+"""Exported states of public networks are updated with the shipped rules alone, and the real
+programs make blocks on them.
 
-KIRA's under a new chain id and under the old one, whose first height must be above all that was signed. They are those of
-$STAGGER_SHARED/data, else ../shared/data; without them one that was made up is tried. One of the Cosmos SDK's example chain goes
-from 0.45 to 0.46.
+KIRA's under a new chain id and under the old one, whose first height must be above all that was
+signed. They are those of $STAGGER_SHARED/data, else ../shared/data; without them one that was made
+up is tried. One of the Cosmos SDK's example chain goes from 0.45 to 0.46.
 """
+
 import json
 import os
 import re
@@ -28,7 +30,13 @@ LOOPBACK = {"0100007F", "00000000000000000000000001000000", "0000000000000000FFF
 
 def run_genesis_command(*words: object) -> str:
     """Runs `stagger genesis`, which must succeed, and returns its output."""
-    done = subprocess.run([STAGGER, "genesis", *map(str, words)], capture_output=True, text=True, timeout=3000, check=False)
+    done = subprocess.run(
+        [STAGGER, "genesis", *map(str, words)],
+        capture_output=True,
+        text=True,
+        timeout=3000,
+        check=False,
+    )
     assert done.returncode == 0, f"{words}\n{done.stdout}{done.stderr}"
     return done.stdout
 
@@ -42,15 +50,27 @@ def list_process_tree(pid: int) -> list[int]:
 
 
 def list_socket_addresses(pids: list[int]) -> set[str]:
-    """Returns the local and remote IP addresses of these processes' sockets, in the notation of /proc/net."""
+    """Returns the local and remote IP addresses of these processes' sockets, in the notation of
+    /proc/net."""
     inodes = set()
     for pid in pids:
         for entry in Path(f"/proc/{pid}/fd").iterdir():
-            inodes.update(re.findall(r"socket:\[(\d+)\]", os.readlink(entry) if entry.is_symlink() else ""))
-    rows = [line.split() for name in ("tcp", "tcp6", "udp", "udp6")
-            for line in Path(f"/proc/net/{name}").read_text().splitlines()[1:]]
+            inodes.update(
+                re.findall(r"socket:\[(\d+)\]", os.readlink(entry) if entry.is_symlink() else "")
+            )
+    rows = [
+        line.split()
+        for name in ("tcp", "tcp6", "udp", "udp6")
+        for line in Path(f"/proc/net/{name}").read_text().splitlines()[1:]
+    ]
     # a listening socket has address 0 and port 0 as its peer
-    return {end.split(":")[0] for row in rows if row[9] in inodes for end in row[1:3] if not end.endswith(":0000")}
+    return {
+        end.split(":")[0]
+        for row in rows
+        if row[9] in inodes
+        for end in row[1:3]
+        if not end.endswith(":0000")
+    }
 
 
 class Kira(unittest.TestCase):
@@ -59,7 +79,8 @@ class Kira(unittest.TestCase):
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
 
     def runs(self, state: Path, *options: str) -> dict[str, Any]:
-        """Updates an exported state, checks that sekaid produces a block on it, and returns the new genesis."""
+        """Updates an exported state, checks that sekaid produces a block on it, and returns the new
+        genesis."""
         out = self.folder / "new.json"
         run_genesis_command("update", state, "--program", self.sekaid, *options, "--out", out)
         self.assertIn("was made", run_genesis_command("check", out, "--program", self.sekaid))
@@ -76,9 +97,15 @@ class Kira(unittest.TestCase):
 
     def test_older_records(self) -> None:
         example = self.folder / "home" / "config" / "genesis.json"
-        subprocess.run([self.sekaid, "init", "x", "--home", self.folder / "home"], check=True, capture_output=True)
+        subprocess.run(
+            [self.sekaid, "init", "x", "--home", self.folder / "home"],
+            check=True,
+            capture_output=True,
+        )
         state = self.folder / "older.json"
-        state.write_text(json.dumps(genesis_older.add_older_records(json.loads(example.read_text()))))
+        state.write_text(
+            json.dumps(genesis_older.add_older_records(json.loads(example.read_text())))
+        )
         new = self.runs(state, "--chain-id", "another-1")
         self.assertEqual(genesis_older.read_fractions(new), genesis_older.SHARES)
 
@@ -98,10 +125,17 @@ class CosmosSdk(unittest.TestCase):
             self.rehearse(state, program)
 
     def rehearse(self, state: Path, program: Path) -> None:
-        """Checks that `genesis rehearse` runs four validators on loopback only, and leaves nothing after SIGINT."""
-        with tempfile.TemporaryDirectory() as folder, subprocess.Popen(
-                [STAGGER, "genesis", "rehearse", state, "--program", program], stdout=subprocess.PIPE, text=True,
-                env={**os.environ, "TMPDIR": folder}) as rehearsal:
+        """Checks that `genesis rehearse` runs four validators on loopback only, and leaves nothing
+        after SIGINT."""
+        with (
+            tempfile.TemporaryDirectory() as folder,
+            subprocess.Popen(
+                [STAGGER, "genesis", "rehearse", state, "--program", program],
+                stdout=subprocess.PIPE,
+                text=True,
+                env={**os.environ, "TMPDIR": folder},
+            ) as rehearsal,
+        ):
             assert rehearsal.stdout
             self.assertIn("4 validators make blocks", rehearsal.stdout.readline())
             pids = list_process_tree(rehearsal.pid)

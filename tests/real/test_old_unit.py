@@ -5,6 +5,7 @@ continues without it. It needs root and mmdebstrap.
 
     pytest -s tests/real/test_old_unit.py
 """
+
 import json
 import re
 import shutil
@@ -85,6 +86,7 @@ class Host:
     def await_signatures(self):
         def read_height():
             return int(json.loads(state.read_text())["height"])
+
         state = self.machine.root / HOME[1:] / "data/priv_validator_state.json"
         before = read_height()
         poll(lambda: read_height() > before + 3, "the validator signs", PATIENCE_S, 1)
@@ -97,9 +99,11 @@ class Host:
 
     def await_verdict(self, pattern, limit_s):
         """Waits until the line of `status --check` matches, and prints how long that took."""
+
         def match():
             said = self.machine.ask("stagger", "status", "--check").stdout
             return re.search(f".*{pattern}.*", said)
+
         began = time.monotonic()
         line = poll(match, pattern, limit_s, 0.5)[0]
         print(f"after {time.monotonic() - began:.1f} s: {line}")

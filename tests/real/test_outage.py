@@ -1,11 +1,13 @@
-"""Outages, freezes and stuck sources on seven real nodes of Cosmos SDK 0.50. Next to a spare that signs, the agent ends its node within ten
-blocks. Without a spare, it never takes the node for a second signer.
+"""Outages, freezes and stuck sources on seven real nodes of Cosmos SDK 0.50. Next to a spare that
+signs, the agent ends its node within ten blocks. Without a spare, it never takes the node for a
+second signer.
 
     pytest -s tests/real/test_outage.py
 
-The guard is no fence, so a round can end in conflicting votes. This chain includes no evidence, so that the next round still has its
-validator, and the test counts those rounds.
+The guard is no fence, so a round can end in conflicting votes. This chain includes no evidence, so
+that the next round still has its validator, and the test counts those rounds.
 """
+
 import os
 import random
 import signal
@@ -42,8 +44,13 @@ class OutageNet(test_spare.SpareNet):
         if number in (0, STUCK):
             port = self.base_port + P2P_PORT + number
             self.cables = getattr(self, "cables", {}) | {number: Cable(port, port + BEHIND_CABLE)}
-            set_values(self.home_of(number) / "config/config.toml",
-                       {("p2p", "laddr"): f'"tcp://{HOST}:{port + BEHIND_CABLE}"', ("p2p", "persistent_peers"): '""'})
+            set_values(
+                self.home_of(number) / "config/config.toml",
+                {
+                    ("p2p", "laddr"): f'"tcp://{HOST}:{port + BEHIND_CABLE}"',
+                    ("p2p", "persistent_peers"): '""',
+                },
+            )
 
 
 class OutageFleet(test_spare.SpareFleet):
@@ -61,9 +68,18 @@ class Outage(test_spare.SpareCase):
 
     def use_other(self, port: int | None) -> None:
         """Restarts the agent with this port as chain.others, or with none."""
-        self.host.conf.write_text(self.host.with_others.replace(self.fleet.url(1), f"http://{HOST}:{port}") if port else self.host.without_others)
+        self.host.conf.write_text(
+            self.host.with_others.replace(self.fleet.url(1), f"http://{HOST}:{port}")
+            if port
+            else self.host.without_others
+        )
         self.host.restart()
-        poll(lambda: self.host.ask_status()["stage"] == "running", "the agent follows the chain", PATIENCE_S, 0.3)
+        poll(
+            lambda: self.host.ask_status()["stage"] == "running",
+            "the agent follows the chain",
+            PATIENCE_S,
+            0.3,
+        )
 
     def plug(self, is_plugged: bool) -> None:
         self.fleet.net.cables[0].is_plugged = self.rpc_cable.is_plugged = is_plugged
@@ -82,7 +98,12 @@ class Outage(test_spare.SpareCase):
             known = self.count_conflicts()
             take_over()
             since = self.height()
-            poll(lambda: self.host.find_alarm() and not self.host.node_pid(), "the agent ends the node", PATIENCE_S, 0.1)
+            poll(
+                lambda: self.host.find_alarm() and not self.host.node_pid(),
+                "the agent ends the node",
+                PATIENCE_S,
+                0.1,
+            )
             blocks.append(self.height() - since)
             self.assertEqual(self.host.command("status", "--check")[0], 2)
             self.stop_spare()
@@ -92,7 +113,11 @@ class Outage(test_spare.SpareCase):
             self.first = self.height()
             self.signs()
         in_time = sum(count <= NOTICED_BLOCKS for count in blocks)
-        print(f"  {name}: {in_time} of {ROUNDS} rounds within {NOTICED_BLOCKS} blocks {blocks}, {conflicts} with conflicting votes", flush=True)
+        print(
+            f"  {name}: {in_time} of {ROUNDS} rounds within {NOTICED_BLOCKS} blocks {blocks}, "
+            f"{conflicts} with conflicting votes",
+            flush=True,
+        )
         self.assertEqual(in_time, ROUNDS)
 
     def test_an_outage_heals_next_to_a_spare(self) -> None:
@@ -101,6 +126,7 @@ class Outage(test_spare.SpareCase):
             self.await_blocks(5)
             self.start_spare()
             self.plug(True)
+
         self.use_other(self.fleet.rpc_port(1) + BEHIND_CABLE)
         self.play_rounds("an outage heals", take_over)
 
@@ -110,7 +136,13 @@ class Outage(test_spare.SpareCase):
             self.host.node_signal(signal.SIGKILL)
             self.start_spare()
             self.host.boot()
-            poll(self.host.node_pid, "the agent has waited for a current source, and starts the node", PATIENCE_S, 0.1)
+            poll(
+                self.host.node_pid,
+                "the agent has waited for a current source, and starts the node",
+                PATIENCE_S,
+                0.1,
+            )
+
         self.use_other(self.fleet.rpc_port(STUCK))
         self.fleet.net.cables[STUCK].is_plugged = False
         self.addCleanup(setattr, self.fleet.net.cables[STUCK], "is_plugged", True)
@@ -141,7 +173,9 @@ class Outage(test_spare.SpareCase):
                 self.suffer(accident, chance.choice((3, 8, 20)))
                 self.first = self.height()
                 self.signs()
-                self.assertNotRegex(log.read_text(errors="replace")[known:], "elsewhere|a different host", accident)
+                self.assertNotRegex(
+                    log.read_text(errors="replace")[known:], "elsewhere|a different host", accident
+                )
 
 
 pytestmark = pytest.mark.own_process

@@ -1,4 +1,5 @@
 """tests/tools/resume.py, with the real ctest on a suite of five small commands."""
+
 import subprocess
 from concurrent.futures import Future
 
@@ -42,14 +43,21 @@ def test_the_table_has_each_outcome_with_its_reason(folder):
     table, ran = run_suite(folder)
     rows = {line.split()[0]: line for line in table.splitlines()}
     assert ran == ["peers", "good", "bad", "alone"]
-    assert "failed" in rows["bad"] and rows["bad"].endswith("the node is down") and rows["see"].endswith("bad.log")
+    assert (
+        "failed" in rows["bad"]
+        and rows["bad"].endswith("the node is down")
+        and rows["see"].endswith("bad.log")
+    )
     assert "skipped" in rows["absent"] and rows["absent"].endswith("there is no dockerd")
     assert table.endswith("3 passed, 1 failed, 1 skipped")
 
 
 def test_the_reason_of_a_skip_is_the_tests_own_if_it_gives_one():
     summary = "s\nSKIPPED [1] unittest.py:367: tests.real.dcl cannot run here\n"
-    assert find_reason("skipped", f"test_scripts.py skipped: there is no dcld\n{summary}") == "there is no dcld"
+    assert (
+        find_reason("skipped", f"test_scripts.py skipped: there is no dcld\n{summary}")
+        == "there is no dcld"
+    )
     assert find_reason("skipped", summary) == "tests.real.dcl cannot run here"
 
 
@@ -59,7 +67,10 @@ def test_a_second_run_repeats_only_what_has_not_passed(folder):
     table, ran = run_suite(folder)
     assert ran == ["bad"] and table.endswith("4 passed, 0 failed, 1 skipped")
     assert table.count("after a failure") == 1 and "after a failure: the node is down" in table
-    assert [figure for line in table.splitlines() for figure in FIGURES.findall(line)] == ["passed only when repeated: bad", "4 passed, 0 failed, 1 skipped"]
+    assert [figure for line in table.splitlines() for figure in FIGURES.findall(line)] == [
+        "passed only when repeated: bad",
+        "4 passed, 0 failed, 1 skipped",
+    ]
 
 
 def test_a_result_that_a_kill_has_cut_short_is_forgotten(folder):
@@ -86,7 +97,9 @@ def test_neither_a_recorded_run_nor_a_page_changes_the_sources(folder):
 
 
 def test_the_longest_test_starts_first(folder):
-    (folder / "CTestTestfile.cmake").write_text(TESTS + "set_tests_properties(bad PROPERTIES TIMEOUT 900)")
+    (folder / "CTestTestfile.cmake").write_text(
+        TESTS + "set_tests_properties(bad PROPERTIES TIMEOUT 900)"
+    )
     assert run_suite(folder)[1] == ["peers", "bad", "good", "alone"]
 
 

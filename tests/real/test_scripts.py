@@ -1,4 +1,5 @@
 """The tests of this folder that are scripts, each with its arguments."""
+
 import pytest
 
 from tests.support.scripts import run_script
@@ -50,7 +51,9 @@ SCRIPTS = {
     "ansible_role": "tests.real.ansible_role",
     "fleet_guide": "tests.real.fleet_guide",
     # 100 agents of gossip, then 100 of serf: the limits of the benchmark, in a short run
-    "real_serf": "tests.bench.gossip --with-serf --settle 5 --idle 8 --news 15 --churn 12 --lose 0 --cut 0",
+    "real_serf": (
+        "tests.bench.gossip --with-serf --settle 5 --idle 8 --news 15 --churn 12 --lose 0 --cut 0"
+    ),
 }
 
 

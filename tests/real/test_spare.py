@@ -1,8 +1,10 @@
-"""A spare with the validator's key, on seven real nodes of Cosmos SDK 0.50. The agent is as `stagger setup --yes --others URL` leaves it.
-While the spare signs, nothing starts a second node. A last test counts how often an agent without chain.others is in time.
+"""A spare with the validator's key, on seven real nodes of Cosmos SDK 0.50. The agent is as
+`stagger setup --yes --others URL` leaves it. While the spare signs, nothing starts a second node. A
+last test counts how often an agent without chain.others is in time.
 
     pytest -s tests/real/test_spare.py
 """
+
 import json
 import os
 import re
@@ -32,8 +34,23 @@ class SpareHost(test_patches.PatchHost):
         super().configure(options)
         if self.number == 0:
             self.without_others = self.conf.read_text()
-            subprocess.run([STAGGER, "setup", "--yes", "--config", str(self.conf), "--node-home", str(self.tree), "--user", "root",
-                            "--others", self.fleet.url(1)], stdout=subprocess.DEVNULL, check=True)
+            subprocess.run(
+                [
+                    STAGGER,
+                    "setup",
+                    "--yes",
+                    "--config",
+                    str(self.conf),
+                    "--node-home",
+                    str(self.tree),
+                    "--user",
+                    "root",
+                    "--others",
+                    self.fleet.url(1),
+                ],
+                stdout=subprocess.DEVNULL,
+                check=True,
+            )
             self.with_others = self.conf.read_text()
             assert self.fleet.url(1) in self.with_others
 
@@ -44,10 +61,23 @@ class SpareHost(test_patches.PatchHost):
         self.restart()
 
     def count_starts(self) -> int:
-        return len(set(re.findall(r"simd runs \(pid (\d+)\)", (self.dir / "agent.log").read_text(errors="replace"))))
+        return len(
+            set(
+                re.findall(
+                    r"simd runs \(pid (\d+)\)", (self.dir / "agent.log").read_text(errors="replace")
+                )
+            )
+        )
 
     def find_alarm(self, level: str = "critical") -> dict[str, Any] | None:
-        return next((one for one in self.ask_status()["concerns"] if "elsewhere" in one["text"] and one["level"] == level), None)
+        return next(
+            (
+                one
+                for one in self.ask_status()["concerns"]
+                if "elsewhere" in one["text"] and one["level"] == level
+            ),
+            None,
+        )
 
 
 class SpareNet(test_patches.PatchNet):
@@ -66,41 +96,75 @@ class SpareCase(test_trial.Judged):
 
     def setUp(self) -> None:
         self.fleet.patience_s = PATIENCE_S
-        self.window, self.first = self.fleet.net.window, poll(self.height, "the chain answers", PATIENCE_S, 0.3)
+        self.window, self.first = (
+            self.fleet.net.window,
+            poll(self.height, "the chain answers", PATIENCE_S, 0.3),
+        )
         self.spare_home = self.host.dir / "spare"
         self.spare: subprocess.Popen[bytes] | None = None
         self.addCleanup(self.stop_spare)
         self.addCleanup(self.print_scene)
         self.signs()
-        poll(lambda: self.host.ask_status()["stage"] == "running", "the agent follows the chain", PATIENCE_S, 0.3)
+        poll(
+            lambda: self.host.ask_status()["stage"] == "running",
+            "the agent follows the chain",
+            PATIENCE_S,
+            0.3,
+        )
 
     def tearDown(self) -> None:
         self.missed(self.first)  # no block has evidence
-        self.assertFalse(any(info.get("tombstoned") for info in self.query("slashing", "signing-infos")["info"]))
+        self.assertFalse(
+            any(info.get("tombstoned") for info in self.query("slashing", "signing-infos")["info"])
+        )
 
     def print_scene(self) -> None:
-        """Prints what a failure has to be understood from, since the network's folder is removed."""
-        print(self.host.log_tail(60), *self.fleet.net.log(1).splitlines()[-5:], sep="\n", flush=True)
+        """Prints what a failure has to be understood from, since the network's folder is
+        removed."""
+        print(
+            self.host.log_tail(60), *self.fleet.net.log(1).splitlines()[-5:], sep="\n", flush=True
+        )
         self.host.command("status", "--details")
 
     def start_spare(self, from_the_host: bool = True) -> None:
-        """Starts the spare, on a copy of the host's node that is not running, and waits until it signs."""
+        """Starts the spare, on a copy of the host's node that is not running, and waits until it
+        signs."""
         port = self.fleet.net.base_port + self.fleet.count
         if from_the_host:
             shutil.rmtree(self.spare_home, ignore_errors=True)
             for folder in ("config", "data"):
-                shutil.copytree(self.host.tree / folder, self.spare_home / folder, ignore=shutil.ignore_patterns("node_key.json"))
-            set_values(self.spare_home / "config/config.toml",
-                       {("rpc", "laddr"): f'"tcp://{HOST}:{port}"', ("p2p", "laddr"): f'"tcp://{HOST}:{port + P2P_PORT}"',
-                        ("p2p", "persistent_peers"): f'"{self.list_spare_peers()}"'})
-        self.spare = subprocess.Popen([self.fleet.net.program, "start", "--home", self.spare_home], stdout=subprocess.DEVNULL,
-                                      stderr=subprocess.DEVNULL)
+                shutil.copytree(
+                    self.host.tree / folder,
+                    self.spare_home / folder,
+                    ignore=shutil.ignore_patterns("node_key.json"),
+                )
+            set_values(
+                self.spare_home / "config/config.toml",
+                {
+                    ("rpc", "laddr"): f'"tcp://{HOST}:{port}"',
+                    ("p2p", "laddr"): f'"tcp://{HOST}:{port + P2P_PORT}"',
+                    ("p2p", "persistent_peers"): f'"{self.list_spare_peers()}"',
+                },
+            )
+        self.spare = subprocess.Popen(
+            [self.fleet.net.program, "start", "--home", self.spare_home],
+            stdout=subprocess.DEVNULL,
+            stderr=subprocess.DEVNULL,
+        )
         since = self.height()
-        poll(lambda: self.height() > since + 4 and not any(self.missed(self.height() - 2)), "the spare signs", PATIENCE_S, 0.3)
+        poll(
+            lambda: self.height() > since + 4 and not any(self.missed(self.height() - 2)),
+            "the spare signs",
+            PATIENCE_S,
+            0.3,
+        )
 
     def list_spare_peers(self) -> str:
         net = self.fleet.net
-        return ",".join(f"{net.node_id(number)}@{HOST}:{net.base_port + P2P_PORT + number}" for number in range(1, net.count - 1))
+        return ",".join(
+            f"{net.node_id(number)}@{HOST}:{net.base_port + P2P_PORT + number}"
+            for number in range(1, net.count - 1)
+        )
 
     def stop_spare(self) -> None:
         if self.spare:
@@ -108,19 +172,35 @@ class SpareCase(test_trial.Judged):
             self.spare.wait()
 
     def pause(self) -> None:
-        self.assertEqual(self.host.command("pause", "--force", "--reason", "a new disk", "--wait")[0], 0)
+        self.assertEqual(
+            self.host.command("pause", "--force", "--reason", "a new disk", "--wait")[0], 0
+        )
 
     def expect_down(self, seconds: float = 0, level: str = "critical") -> None:
         """Checks that the node stays down for some blocks and this time, at this level."""
         poll(lambda: self.host.find_alarm(level), "the alarm", PATIENCE_S, 0.3)
-        starts, until, end = self.host.count_starts(), self.height() + WATCHED_BLOCKS, time.monotonic() + seconds
-        poll(lambda: self.host.node_pid() or (self.height() >= until and time.monotonic() >= end), "blocks pass", PATIENCE_S, 0.1)
+        starts, until, end = (
+            self.host.count_starts(),
+            self.height() + WATCHED_BLOCKS,
+            time.monotonic() + seconds,
+        )
+        poll(
+            lambda: self.host.node_pid() or (self.height() >= until and time.monotonic() >= end),
+            "blocks pass",
+            PATIENCE_S,
+            0.1,
+        )
         self.assertEqual((self.host.node_pid(), self.host.count_starts()), (0, starts))
         self.assertEqual(self.host.command("status", "--check")[0], 0 if level == "info" else 2)
 
     def return_with_one_command(self, level: str = "critical") -> None:
         self.stop_spare()
-        alarm = poll(lambda: (found := self.host.find_alarm(level)) and "remedy" in found and found, "a command is shown", 60, 0.3)
+        alarm = poll(
+            lambda: (found := self.host.find_alarm(level)) and "remedy" in found and found,
+            "a command is shown",
+            60,
+            0.3,
+        )
         self.assertEqual(alarm["remedy_words"][-1], "unpause")
         self.assertEqual(self.host.command("unpause")[0], 0)
         self.first = self.height()
@@ -134,7 +214,12 @@ class Spare(SpareCase):
         patch = ("reboot", "--to", "v21.0.1", "--file", str(self.fleet.net.program))
         self.host.node_signal(signal.SIGSTOP)
         self.start_spare()
-        poll(lambda: self.host.find_alarm() and not self.host.node_pid(), "the node is down", PATIENCE_S, 0.3)
+        poll(
+            lambda: self.host.find_alarm() and not self.host.node_pid(),
+            "the node is down",
+            PATIENCE_S,
+            0.3,
+        )
         self.assertEqual(self.host.command(*patch)[0], 2)
         self.stop_spare()
         self.expect_down()
@@ -187,8 +272,9 @@ class Spare(SpareCase):
         self.return_with_one_command()
 
     def test_without_others(self) -> None:
-        """The node has to start and catch up before the agent can see anything. The spare stops as the host boots, so that a round in
-        which the agent is late costs no stake; its signatures are in the last blocks all the same."""
+        """The node has to start and catch up before the agent can see anything. The spare stops as
+        the host boots, so that a round in which the agent is late costs no stake; its signatures
+        are in the last blocks all the same."""
         self.host.conf.write_text(self.host.without_others)
         self.addCleanup(self.host.restart)
         self.addCleanup(self.host.conf.write_text, self.host.with_others)
@@ -200,13 +286,22 @@ class Spare(SpareCase):
             before = json.loads((self.host.tree / STATE).read_text())
             self.stop_spare()
             self.host.boot()
-            poll(lambda: self.host.find_alarm() and not self.host.node_pid(), "the agent stops the node", 120, 0.3)
-            in_time += int(json.loads((self.host.tree / STATE).read_text())["height"]) <= int(before["height"])
+            poll(
+                lambda: self.host.find_alarm() and not self.host.node_pid(),
+                "the agent stops the node",
+                120,
+                0.3,
+            )
+            in_time += int(json.loads((self.host.tree / STATE).read_text())["height"]) <= int(
+                before["height"]
+            )
             self.assertEqual(self.host.command("unpause")[0], 2)
             self.assertEqual(self.host.command("unpause", "--force")[0], 0)
             self.first = self.height()
             self.signs()
-        print(f"  in {in_time} of {ROUNDS} rounds the node was stopped before it signed", flush=True)
+        print(
+            f"  in {in_time} of {ROUNDS} rounds the node was stopped before it signed", flush=True
+        )
 
 
 pytestmark = pytest.mark.own_process

@@ -5,6 +5,7 @@ first with the configuration of `stagger setup --yes`, and then with `chain.othe
 
 The network is that of scenario.py, but forgives only 40 of 80 blocks, which are 80 seconds.
 """
+
 import dataclasses
 import functools
 import re
@@ -19,8 +20,10 @@ from tests.real.scenario_operator import say
 from tests.support.net import need_stagger
 
 WINDOW = 80
-STRICT = {"slashing.params.signed_blocks_window": str(WINDOW),
-          "slashing.params.min_signed_per_window": "0.500000000000000000"}
+STRICT = {
+    "slashing.params.signed_blocks_window": str(WINDOW),
+    "slashing.params.min_signed_per_window": "0.500000000000000000",
+}
 HANGS = """#!/bin/sh
 case "$*" in *--help*|version*|pre-upgrade*) exec {program} "$@";; esac
 exec sleep 3600
@@ -42,8 +45,9 @@ class UrgentPatches(Scenario):
 
     def install_at_once(self, name: str, binary: Path, status: int) -> None:
         wait_until(lambda: self.count_missed() <= WINDOW // 16, "missed blocks are forgotten", 4)
-        self.operator.type(f"stagger reboot --now --to {name} --file {binary} --wait",
-                           statuses=(status,))
+        self.operator.type(
+            f"stagger reboot --now --to {name} --file {binary} --wait", statuses=(status,)
+        )
 
     def expect_undone(self, name: str, binary: Path, cause: str) -> None:
         self.install_at_once(name, binary, 4)
@@ -89,8 +93,9 @@ def main() -> None:
     with Place(1, cables=False), ScenarioNet(chain) as net:
         scenario = UrgentPatches(net)
         try:
-            scenario.play(["setup", "wrong_hash", "hanging", "add_others", "wrong_hash", "hanging",
-                           "good"])
+            scenario.play(
+                ["setup", "wrong_hash", "hanging", "add_others", "wrong_hash", "hanging", "good"]
+            )
         except Exception:
             scenario.operator.explain_failure()
             raise

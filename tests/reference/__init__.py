@@ -1,1 +1,2 @@
-"""Second implementations in Python, and recordings of real nodes, with which the C code is compared."""
+"""Second implementations in Python, and recordings of real nodes, with which the C code is
+compared."""

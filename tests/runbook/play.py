@@ -1,10 +1,13 @@
-"""Tests the advice of `stagger status`. For every concern, a scene causes a fault, and a simulated operator runs exactly the
-commands that are shown until the validator signs again. The rules are in world.py.
+"""Tests the advice of `stagger status`. For every concern, a scene causes a fault, and a simulated
+operator runs exactly the commands that are shown until the validator signs again. The rules are in
+world.py.
 
     STAGGER=build/dev/stagger python3 -m tests.runbook.play [--jobs N] [SCENE|care|network|upgrade|validator ...]       by default all
 
-Each of several scenes gets a virtual clock of its own (tests/support/on_clock.py). A single one is played on the clock of this process.
+Each of several scenes gets a virtual clock of its own (tests/support/on_clock.py). A single one is
+played on the clock of this process.
 """
+
 from __future__ import annotations
 
 import argparse
@@ -45,16 +48,30 @@ def play_scene(it: Scene) -> int:
         try:
             world.obey(it)
         except (BadAdvice, AssertionError, OSError) as error:
-            print(f"{it.name}: {error}\n{world.explain()}\nagain: {format_repeat_command(it.name)}", flush=True)
+            print(
+                f"{it.name}: {error}\n{world.explain()}\nagain: {format_repeat_command(it.name)}",
+                flush=True,
+            )
             return 1
-        print(f"{it.name}: well after {time.monotonic() - began:.0f} s\n{''.join(world.typed)}", flush=True)
+        print(
+            f"{it.name}: well after {time.monotonic() - began:.0f} s\n{''.join(world.typed)}",
+            flush=True,
+        )
     return 0
 
 
 def play_in_subprocess(name: str) -> int:
-    """Plays a scene in a separate process, prints its output in one piece, and returns its exit status."""
-    done = subprocess.run([sys.executable, "-B", *list_python_arguments(name)], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                          stderr=subprocess.STDOUT, text=True, start_new_session=True, check=False)
+    """Plays a scene in a separate process, prints its output in one piece, and returns its exit
+    status."""
+    done = subprocess.run(
+        [sys.executable, "-B", *list_python_arguments(name)],
+        stdin=subprocess.DEVNULL,
+        stdout=subprocess.PIPE,
+        stderr=subprocess.STDOUT,
+        text=True,
+        start_new_session=True,
+        check=False,
+    )
     print(done.stdout, flush=True)
     return done.returncode
 
@@ -71,15 +88,23 @@ def main() -> None:
     need_stagger()
     if len(options.scenes) == 1 and options.scenes[0] in SCENES:
         sys.exit(play_scene(SCENES[options.scenes[0]]))
-    names = [name for name, it in SCENES.items() if not options.scenes or {name, it.play.__module__.removeprefix("tests.runbook.scenes_")} & set(options.scenes)]
+    names = [
+        name
+        for name, it in SCENES.items()
+        if not options.scenes
+        or {name, it.play.__module__.removeprefix("tests.runbook.scenes_")} & set(options.scenes)
+    ]
     if not names:
         sys.exit(f"there are no such scenes; these are: {' '.join(SCENES)}")
     with concurrent.futures.ThreadPoolExecutor(options.jobs) as pool:
         ends = dict(zip(names, pool.map(play_in_subprocess, names), strict=True))
     failed = [name for name, status in ends.items() if status not in (0, SKIP)]
     skipped = [name for name, status in ends.items() if status == SKIP]
-    print(f"{len(names) - len(failed) - len(skipped)} of {len(names)} scenes end well" +
-          (f"; skipped: {' '.join(skipped)}" if skipped else "") + (f"; these do not: {' '.join(failed)}" if failed else ""))
+    print(
+        f"{len(names) - len(failed) - len(skipped)} of {len(names)} scenes end well"
+        + (f"; skipped: {' '.join(skipped)}" if skipped else "")
+        + (f"; these do not: {' '.join(failed)}" if failed else "")
+    )
     sys.exit(1 if failed else SKIP if len(skipped) == len(names) else 0)
 
 

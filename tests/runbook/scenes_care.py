@@ -1,4 +1,5 @@
 """Scenes for concerns that are not urgent."""
+
 from __future__ import annotations
 
 import http.server
@@ -27,8 +28,8 @@ def occupy_port(port: int = 0) -> socket.socket:
 
 
 def start_devnet_with_clock(world: World, *options: str) -> Callable[[], None]:
-    """Starts a KIRA devnet with a fake clock. Returns a function that advances it by eleven minutes, past all ten-minute
-    limits."""
+    """Starts a KIRA devnet with a fake clock. Returns a function that advances it by eleven
+    minutes, past all ten-minute limits."""
     if not FAKETIME:
         skip("no libfaketime here (Debian's package faketime)")
     file = Path(tempfile.mkdtemp(prefix="stagger-clock-")) / "clock"
@@ -42,12 +43,18 @@ def start_devnet_with_clock(world: World, *options: str) -> Callable[[], None]:
         new = file.with_name("new")
         new.write_text("+660\n")
         new.rename(file)
+
     return advance_clock
 
 
 def send_coins(source: Account, target: Account, amount: int) -> None:
     coin = field(1, "ukex") + field(2, str(amount))
-    done = source.run(any_of("/cosmos.bank.v1beta1.MsgSend", field(1, source.address) + field(2, target.address) + field(3, coin)))
+    done = source.run(
+        any_of(
+            "/cosmos.bank.v1beta1.MsgSend",
+            field(1, source.address) + field(2, target.address) + field(3, coin),
+        )
+    )
     assert done["tx_result"]["code"] == 0, done
 
 
@@ -55,7 +62,11 @@ def send_coins(source: Account, target: Account, amount: int) -> None:
 def group_member_down(world: World) -> Acts:
     """A restart waits for the only other member of the group, which is down."""
     net = world.devnet("kira", 7)
-    group = {"group.members": f"{net.urls[0]}, {net.urls[6]}", "group.slot": "10s", "group.trial": "1s"}
+    group = {
+        "group.members": f"{net.urls[0]}, {net.urls[6]}",
+        "group.slot": "10s",
+        "group.trial": "1s",
+    }
     agent = world.ready(0, {**world.in_its_hands(process__grace="1s"), **group})
     net.node("kill", 6)
     agent.command("reboot")
@@ -73,12 +84,14 @@ def signer_refuses(world: World) -> Acts:
         with (agent.dir / "node.log").open("a", buffering=1) as log:
             while not is_repaired.wait(0.1):
                 log.write('ERR failed signing vote err="refused" module=consensus\n')
+
     threading.Thread(target=log_errors, daemon=True).start()
     return {"check its signer before you stop": is_repaired.set}
 
 
-@scene("concerns_check_draw", says="the requested turn has not come", informs=True,
-       chains=("cosmos",))
+@scene(
+    "concerns_check_draw", says="the requested turn has not come", informs=True, chains=("cosmos",)
+)
 def turn_held_up(world: World) -> None:
     """A restart has waited for half an hour on a chain that is too young for a draw."""
     world.devnet("cosmos", 4, "--block-time", "5s")
@@ -114,7 +127,10 @@ def clock_off(world: World) -> None:
     net = world.devnet()
     clock = net.home / "clock"
     clock.write_text("-1800\n")
-    world.tool("timedatectl", f'[ "$*" = "set-ntp true" ] && echo +0 >{clock}.new && mv {clock}.new {clock}')
+    world.tool(
+        "timedatectl",
+        f'[ "$*" = "set-ntp true" ] && echo +0 >{clock}.new && mv {clock}.new {clock}',
+    )
     world.ready(0, None, **clock_of(clock))
 
 
@@ -129,6 +145,7 @@ def page_taken(world: World) -> Acts:
 
 class Receiver(http.server.BaseHTTPRequestHandler):
     """A webhook that counts requests and answers with the class's `status`."""
+
     status, asked = 503, 0
 
     def do_POST(self) -> None:
@@ -160,7 +177,9 @@ def boot_file(world: World) -> Acts:
     """The file that requests a reboot is still there after the reboot."""
     net = world.devnet()
     wanted = net.home / "reboot-required"
-    world.ready(0, {"agent.reboot_required": wanted, "agent.reboot_command": world.tools / "reboot"})
+    world.ready(
+        0, {"agent.reboot_required": wanted, "agent.reboot_command": world.tools / "reboot"}
+    )
     wanted.touch()
     world.until(world.booting.exists, "it is booted")
     world.boot()
@@ -169,10 +188,13 @@ def boot_file(world: World) -> Acts:
 
 @scene("concerns_check_care", '"host"', "requests a second reboot within a day")
 def second_boot(world: World) -> None:
-    """The file that requests a reboot is written again after that reboot. It is in /run, which each boot empties."""
+    """The file that requests a reboot is written again after that reboot. It is in /run, which each
+    boot empties."""
     world.devnet()
     wanted = world.run_dir / "reboot-required"
-    world.ready(0, {"agent.reboot_required": wanted, "agent.reboot_command": world.tools / "reboot"})
+    world.ready(
+        0, {"agent.reboot_required": wanted, "agent.reboot_command": world.tools / "reboot"}
+    )
     wanted.touch()
     world.until(world.booting.exists, "it is booted")
     world.boot()
@@ -199,7 +221,9 @@ def other_charter(world: World) -> Acts:
     world.ready(1)
     gossiping(world, 0, [second])
     world.ready(0)
-    return {r"agree on the settings in \[charter\]": lambda: world.change(1, charter__joins_max="20")}
+    return {
+        r"agree on the settings in \[charter\]": lambda: world.change(1, charter__joins_max="20")
+    }
 
 
 @scene("check_gossip", "no other agent has answered for a while", limit_s=150)
@@ -210,17 +234,31 @@ def alone(world: World) -> Acts:
     world.ready(1)
     gossiping(world, 0, [second.rsplit(":", 1)[0] + ":9"])
     world.ready(0)
-    return {"check keys and addresses in gossip.seeds": lambda: world.change(0, gossip__seeds=second)}
+    return {
+        "check keys and addresses in gossip.seeds": lambda: world.change(0, gossip__seeds=second)
+    }
 
 
 def gossiping(world: World, number: int, seeds: list[str], above: int = 50) -> str:
-    """Creates an agent, not yet started, that gossips on its RPC port plus `above`. Returns its entry for gossip.seeds."""
+    """Creates an agent, not yet started, that gossips on its RPC port plus `above`. Returns its
+    entry for gossip.seeds."""
     port = int(world.net.urls[number].rsplit(":", 1)[1]) + above
     listen = f"tcp://127.0.0.1:{port}"
-    agent = world.agent(number, {"gossip.off": None, "gossip.listen": listen, "gossip.advertise": listen,
-                                 "gossip.seeds": "\n    ".join(seeds) or None})
-    return subprocess.run([world.tools / "stagger", "gossip-key", "--config", agent.conf], stdout=subprocess.PIPE, text=True,
-                          check=True).stdout.strip()
+    agent = world.agent(
+        number,
+        {
+            "gossip.off": None,
+            "gossip.listen": listen,
+            "gossip.advertise": listen,
+            "gossip.seeds": "\n    ".join(seeds) or None,
+        },
+    )
+    return subprocess.run(
+        [world.tools / "stagger", "gossip-key", "--config", agent.conf],
+        stdout=subprocess.PIPE,
+        text=True,
+        check=True,
+    ).stdout.strip()
 
 
 @scene("check_free_space", says="a disk is filling up")

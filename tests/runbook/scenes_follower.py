@@ -1,5 +1,6 @@
-"""Scenes for the concerns about a node that is not a validator, and about one that should be. The rules are in world.py. The operator's
-agent is number 0 in each, whichever node it runs."""
+"""Scenes for the concerns about a node that is not a validator, and about one that should be. The
+rules are in world.py. The operator's agent is number 0 in each, whichever node it runs."""
+
 from __future__ import annotations
 
 import shutil
@@ -18,13 +19,16 @@ def start_devnet(world: World) -> None:
 
 
 def start_follower(world: World, settings: dict[str, Any]) -> Agent:
-    agent = world.agent(0, {"account.key_file": None, "chain.node": world.net.urls[SENTRY], **settings}).start()
+    agent = world.agent(
+        0, {"account.key_file": None, "chain.node": world.net.urls[SENTRY], **settings}
+    ).start()
     agent.until(lambda status: status["headline"] == "in sync; not a validator", "it is in sync")
     return agent
 
 
 def lose_key(world: World) -> Acts:
-    """Gives validator 0's node the sentry's key, as if it had invented one. Returns what puts the real one back."""
+    """Gives validator 0's node the sentry's key, as if it had invented one. Returns what puts the
+    real one back."""
     key = world.net.home_of(0) / KEY
     real = key.read_text()
     world.net.node("stop", SENTRY)
@@ -34,10 +38,16 @@ def lose_key(world: World) -> Acts:
         key.write_text(real)
         said, refused = world.type("stagger reboot")
         assert not refused, said
+
     return {"`stagger reboot` once the key is back": put_back}
 
 
-@scene("check_follower_role", "signs for no validator", "it has been a validator before", chains=("cosmos",))
+@scene(
+    "check_follower_role",
+    "signs for no validator",
+    "it has been a validator before",
+    chains=("cosmos",),
+)
 def key_lost_before_setup(world: World) -> Acts:
     """The validator's key file was missing when its agent first started."""
     start_devnet(world)
@@ -47,7 +57,12 @@ def key_lost_before_setup(world: World) -> Acts:
     return acts
 
 
-@scene("report_unknown_key", says="priv_validator_key.json is missing", chains=("cosmos", "kira"), limit_s=150)
+@scene(
+    "report_unknown_key",
+    says="priv_validator_key.json is missing",
+    chains=("cosmos", "kira"),
+    limit_s=150,
+)
 def key_lost(world: World) -> Acts:
     """The key file of a validator that the agent knows was missing at a start of its node."""
     start_devnet(world)
@@ -69,17 +84,23 @@ def declared_no_validator(world: World) -> Acts:
 def sentry_forgotten(world: World) -> None:
     """A sentry was stopped for maintenance, and no one has ended that."""
     start_devnet(world)
-    start_follower(world, world.in_its_hands(SENTRY)).command("pause", "--reason", "a disk", "--expected", "1s", "--wait")
+    start_follower(world, world.in_its_hands(SENTRY)).command(
+        "pause", "--reason", "a disk", "--expected", "1s", "--wait"
+    )
 
 
 @scene("check_follower_sync", says="is catching up|behind the chain")
 def sentry_behind(world: World) -> Acts:
     """A sentry has lost its peers for a while, and says that it is catching up."""
+
     def report_catching_up(_: object, status: dict[str, Any]) -> dict[str, Any]:
         status["sync_info"]["catching_up"] = True
         return status
+
     start_devnet(world)
-    proxy = world.stack.enter_context(Proxy(world.net.urls[SENTRY], {"status": lambda _, status: status}))
+    proxy = world.stack.enter_context(
+        Proxy(world.net.urls[SENTRY], {"status": lambda _, status: status})
+    )
     start_follower(world, {"chain.node": proxy.here, "chain.validator": "no"})
     proxy.changes["status"] = report_catching_up
     return {"check its peers": proxy.changes.clear}
@@ -93,6 +114,9 @@ def sentry_stuck(world: World) -> None:
     binary, once = world.program_of(SENTRY), world.net.home / "once"
     world.net.hand("program", str(once), "--software", f"v0.4.13-stops-after-{world.head() + 20}")
     working = binary.rename(binary.with_name("working"))
-    binary.write_text(f'#!/bin/sh\n[ "$1" = start ] && mkdir {once}.done 2>/dev/null && exec {once} "$@" >/dev/null 2>&1\nexec {working} "$@"\n')
+    binary.write_text(
+        f'#!/bin/sh\n[ "$1" = start ] && mkdir {once}.done 2>/dev/null && '
+        f'exec {once} "$@" >/dev/null 2>&1\nexec {working} "$@"\n'
+    )
     binary.chmod(0o700)
     start_follower(world, settings)

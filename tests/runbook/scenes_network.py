@@ -1,4 +1,5 @@
 """Scenes for concerns about the chain and the other validators."""
+
 from __future__ import annotations
 
 from collections.abc import Callable
@@ -18,7 +19,8 @@ def hide_peers(world: World) -> str:
 
 @scene("report_no_blocks", "only this node has stopped")
 def cut_off(world: World) -> Acts:
-    """Its node has lost its peers and gets no more blocks, and a second agent reports later ones."""
+    """Its node has lost its peers and gets no more blocks, and a second agent reports later
+    ones."""
     world.devnet()
     second = gossiping(world, 1, [])
     world.ready(1)
@@ -40,7 +42,8 @@ def behind_its_peers(world: World) -> Acts:
 
 @scene("report_overdue_evidence", "nothing has shown for", limit_s=120, chains=("cosmos",))
 def dead_and_unreadable(world: World) -> None:
-    """Its node signs nothing and delivers no blocks until it is restarted, so the agent never gets to follow the chain."""
+    """Its node signs nothing and delivers no blocks until it is restarted, so the agent never gets
+    to follow the chain."""
     net, hands = world.devnet(), world.in_its_hands()
     program, started = world.program_of(0), world.net.home / "started"
     good = program.read_text()
@@ -49,7 +52,10 @@ def dead_and_unreadable(world: World) -> None:
 
     def hide_while_dead(_: object, result: object) -> object:
         return None if str(net.pid(0)) in started.read_text().split() else result
-    node = world.stack.enter_context(Proxy(net.urls[0], dict.fromkeys(("block", "commit", "blockchain"), hide_while_dead)))
+
+    node = world.stack.enter_context(
+        Proxy(net.urls[0], dict.fromkeys(("block", "commit", "blockchain"), hide_while_dead))
+    )
     world.agent(0, {**hands, "chain.node": node.here, "chain.others": None}).start()
     world.until(lambda: net.pid(0), "its node runs")
     program.write_text(good)
@@ -98,9 +104,12 @@ def no_other_node(world: World) -> Acts:
 
 @scene("report_busy_node", says="seems to be executing one")
 def long_block(world: World) -> Acts:
-    """All nodes work on one block for long. CometBFT then answers `status`, and nothing that needs its consensus lock."""
+    """All nodes work on one block for long. CometBFT then answers `status`, and nothing that needs
+    its consensus lock."""
     net = world.devnet()
-    node = world.stack.enter_context(Proxy(net.urls[0], {"dump_consensus_state": lambda _, dump: dump}))
+    node = world.stack.enter_context(
+        Proxy(net.urls[0], {"dump_consensus_state": lambda _, dump: dump})
+    )
     world.ready(0, {"chain.node": node.here, "chain.others": None})
     node.changes["dump_consensus_state"] = lambda *_: Reply(silent=True)
     resume = next(iter(halted(net).values()))

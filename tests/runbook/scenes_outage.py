@@ -1,4 +1,5 @@
 """Scenes for an outage as a whole: its repair, a node that starts or keeps dying, and a spare."""
+
 from __future__ import annotations
 
 import signal
@@ -24,8 +25,9 @@ def first_start(world: World) -> None:
     world.agent(0, {**settings, "chain.others": None}).start()
 
 
-@scene("concerns_add_standing_outage", says="nothing shows yet that this is over",
-       chains=("cosmos",))
+@scene(
+    "concerns_add_standing_outage", says="nothing shows yet that this is over", chains=("cosmos",)
+)
 def paused_in_an_outage(world: World) -> None:
     """The node hangs, and the operator begins a maintenance after status has shown that."""
     world.devnet()

@@ -1,4 +1,5 @@
 """Scenes in which something else works on a node that the agent holds down, or soon would."""
+
 from __future__ import annotations
 
 from tests.runbook.world import Acts, World, scene
@@ -27,8 +28,14 @@ def pruning_in_maintenance(world: World) -> Acts:
     return {"let it finish": start_tool(world).kill}
 
 
-@scene("concerns_check_stopped", "old-unit", "is active or retrying", chains=("cosmos",),
-       in_real_time=True)  # its own /run hides the virtual clock
+# its own /run hides the virtual clock
+@scene(
+    "concerns_check_stopped",
+    "old-unit",
+    "is active or retrying",
+    chains=("cosmos",),
+    in_real_time=True,
+)
 def old_unit_retries(world: World) -> None:
     """The unit that ran the node before the agent has been started from habit."""
     world.devnet()

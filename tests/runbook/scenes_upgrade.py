@@ -1,4 +1,6 @@
-"""Scenes for concerns about an upgrade: the vote, missing preparations, the halt, and the outcome."""
+"""Scenes for concerns about an upgrade: the vote, missing preparations, the halt, and the
+outcome."""
+
 from __future__ import annotations
 
 import shutil
@@ -18,31 +20,57 @@ SOON_S = 40  # the agents look at the plan every 30 s
 VOTES = (*QUICK, "--proposal-time", "6s", "--enactment-time", "1s")
 
 
-def propose_upgrade(world: World, name: str, *words: str, ahead_s: int = SOON_S, votes: Iterable[int] | None = None) -> None:
+def propose_upgrade(
+    world: World, name: str, *words: str, ahead_s: int = SOON_S, votes: Iterable[int] | None = None
+) -> None:
     """Submits a KIRA plan, and votes yes with the validators `votes` (by default all)."""
-    world.tx([0], "submit-upgrade", "--name", name, "--upgrade-time", str(int(time.time()) + ahead_s), *words)
-    world.tx(range(world.net.count) if votes is None else votes, "vote", "--proposal", "1", "--option", "yes")
+    world.tx(
+        [0],
+        "submit-upgrade",
+        "--name",
+        name,
+        "--upgrade-time",
+        str(int(time.time()) + ahead_s),
+        *words,
+    )
+    world.tx(
+        range(world.net.count) if votes is None else votes,
+        "vote",
+        "--proposal",
+        "1",
+        "--option",
+        "yes",
+    )
 
 
 def start_single_validator(world: World, *versions: str, **settings: str) -> Agent:
     """Starts a network of one validator, whose agent runs the node and has these versions."""
     world.devnet("kira", 1, *VOTES)
-    return world.ready(0, world.in_its_hands(0, *versions, limits__window_margin="1s", **{"upgrade__mode": "auto", **settings}))
+    return world.ready(
+        0,
+        world.in_its_hands(
+            0, *versions, limits__window_margin="1s", **{"upgrade__mode": "auto", **settings}
+        ),
+    )
 
 
 def start_all_agents(world: World, version: str = GOOD, **settings: str) -> None:
-    """Starts an agent for each validator that runs its node, has the new version and gossips with the others."""
+    """Starts an agent for each validator that runs its node, has the new version and gossips with
+    the others."""
     seeds: list[str] = []
     for number in reversed(range(world.net.count)):
         seeds.append(gossiping(world, number, seeds))
         hands = world.in_its_hands(number, version, limits__window_margin="1s", **settings)
-        world.agents[number].write(**{name.replace(".", "__"): value for name, value in hands.items()})
+        world.agents[number].write(
+            **{name.replace(".", "__"): value for name, value in hands.items()}
+        )
         world.agents[number].start()
     for number in range(world.net.count):
         world.ready(number)
 
 
 # --- the vote ---
+
 
 @scene("check_upgrade_votes", "plan->name, plan", "has not voted YES")
 def not_voted(world: World) -> None:
@@ -62,6 +90,7 @@ def called_off(world: World) -> None:
 
 
 # --- missing preparations ---
+
 
 @scene("report_node_unready", "our node is not ready for upgrade")
 def no_program(world: World) -> Acts:
@@ -93,7 +122,11 @@ def few_ready(world: World) -> Acts:
     world.devnet("kira", 4, *VOTES)
     start_all_agents(world, upgrade__mode="ask")
     propose_upgrade(world, GOOD, "--instate", ahead_s=120)
-    return {"which operators to call": lambda: [world.run(number, "stagger upgrade go") for number in (1, 2, 3)]}
+    return {
+        "which operators to call": lambda: [
+            world.run(number, "stagger upgrade go") for number in (1, 2, 3)
+        ]
+    }
 
 
 @scene("check_passed_proposal", says="has passed its vote, and needs", limit_s=150)
@@ -117,6 +150,7 @@ def fork_loses_dapp(world: World) -> None:
 
 # --- the halt ---
 
+
 @scene("report_node_stuck_in_upgrade", "is stuck in upgrade", limit_s=200)
 def halts_without(world: World) -> Acts:
     """The chain has halted for it, and the binary is missing."""
@@ -129,11 +163,18 @@ def schedule_upgrade_at_height(world: World) -> int:
     """Starts a devnet and an agent, approves an upgrade at a height, and returns that height."""
     net = world.devnet()
     world.ready(0, world.in_its_hands())
-    height = net.height(1) + (200 if net.chain == "cosmos" else 100)  # the agents look at the plan every 30 s
+    # the agents look at the plan every 30 s
+    height = net.height(1) + (200 if net.chain == "cosmos" else 100)
     for number, what in ((1, "submit"), (2, "approve")):
         account = Account(net, number)
-        sent = poll(lambda account=account, what=what: (answer := account.send(upgrade(account, what, NEXT, height)))["code"] == 0 and answer,
-                    f"a node takes {what}-upgrade", again_s=1)
+        sent = poll(
+            lambda account=account, what=what: (
+                (answer := account.send(upgrade(account, what, NEXT, height)))["code"] == 0
+                and answer
+            ),
+            f"a node takes {what}-upgrade",
+            again_s=1,
+        )
         done = net.wait_tx(sent["hash"])
         assert done["tx_result"]["code"] == 0, done
     return height
@@ -144,7 +185,11 @@ def proposal_in_its_vote(world: World) -> None:
     """Someone proposes an upgrade, and no one else has voted yet."""
     net = world.devnet()
     account = Account(net, 1)
-    poll(lambda: account.send(upgrade(account, "submit", NEXT, 100000))["code"] == 0, "a node takes the proposal", again_s=1)
+    poll(
+        lambda: account.send(upgrade(account, "submit", NEXT, 100000))["code"] == 0,
+        "a node takes the proposal",
+        again_s=1,
+    )
     world.ready()
 
 
@@ -158,7 +203,13 @@ def plan_with_a_typo(world: World) -> Acts:
     return {"correct or remove": file.unlink}
 
 
-@scene("report_node_unready", "our node is not ready for upgrade", "there is no such file|no program", limit_s=150, chains=("dcl", "cosmos"))
+@scene(
+    "report_node_unready",
+    "our node is not ready for upgrade",
+    "there is no such file|no program",
+    limit_s=150,
+    chains=("dcl", "cosmos"),
+)
 def no_program_for_height(world: World) -> Acts:
     schedule_upgrade_at_height(world)
     return {"put .* there|prepare": lambda: world.bring(0, NEXT)}
@@ -166,11 +217,15 @@ def no_program_for_height(world: World) -> Acts:
 
 @scene("report_node_stuck_in_upgrade", "is stuck in upgrade", limit_s=200, chains=("dcl", "cosmos"))
 def fails_at_height(world: World) -> Acts:
-    """The new version exits at each start. The operator supplies a working one when status asks for it."""
+    """The new version exits at each start. The operator supplies a working one when status asks for
+    it."""
     height = schedule_upgrade_at_height(world)
     program = world.program_of(0, NEXT)
     program.parent.mkdir(parents=True)
-    program.write_text(f'#!/bin/sh\n[ "$1" = version ] && echo {NEXT} && exit\necho "panic: wrong Block.Header.AppHash" >&2\nexit 2\n')
+    program.write_text(
+        f'#!/bin/sh\n[ "$1" = version ] && echo {NEXT} && exit\n'
+        'echo "panic: wrong Block.Header.AppHash" >&2\nexit 2\n'
+    )
     program.chmod(0o755)
     world.net.wait_height(height, 1)
     for number in (1, 2, 3):
@@ -184,7 +239,9 @@ def as_planned(world: World) -> None:
     propose_upgrade(world, GOOD, "--new-chain-id", "next-1")
 
 
-@scene("report_node_stuck_in_upgrade", "needs your confirmation", "has halted for upgrade", limit_s=150)
+@scene(
+    "report_node_stuck_in_upgrade", "needs your confirmation", "has halted for upgrade", limit_s=150
+)
 def halted_without_a_word(world: World) -> None:
     """Everything is ready, but the operator has not confirmed the upgrade by the halt."""
     start_single_validator(world, GOOD, upgrade__mode="ask")
@@ -192,7 +249,8 @@ def halted_without_a_word(world: World) -> None:
 
 
 def upgrade_only_the_others(world: World, mode: str) -> None:
-    """Halts the chain for a plan, and upgrades the other nodes by hand. This agent has upgrade.mode `mode`."""
+    """Halts the chain for a plan, and upgrades the other nodes by hand. This agent has upgrade.mode
+    `mode`."""
     net = world.net
     world.ready(0, world.in_its_hands(0, GOOD, upgrade__mode=mode))
     propose_upgrade(world, GOOD, "--instate")
@@ -201,7 +259,13 @@ def upgrade_only_the_others(world: World, mode: str) -> None:
         world.by_hand(number, GOOD)
 
 
-@scene("check_set_membership", "it is not in the set", "the others continue without it", limit_s=200, in_real_time=True)
+@scene(
+    "check_set_membership",
+    "it is not in the set",
+    "the others continue without it",
+    limit_s=200,
+    in_real_time=True,
+)
 def slept_long(world: World) -> None:
     """The others have upgraded, and the chain has since made this validator INACTIVE."""
     later = start_devnet_with_clock(world, *VOTES)
@@ -232,7 +296,12 @@ def down_at_the_halt(world: World) -> Acts:
     return {"put .* there|prepare": lambda: world.bring(0, GOOD)}
 
 
-@scene("report_node_unready", "will not start here until you confirm it", "until you confirm it", limit_s=200)
+@scene(
+    "report_node_unready",
+    "will not start here until you confirm it",
+    "until you confirm it",
+    limit_s=200,
+)
 def slept(world: World) -> None:
     """The operator has not confirmed it."""
     world.devnet("kira", 4, *VOTES)
@@ -245,7 +314,9 @@ def few_go(world: World) -> Acts:
     world.devnet("kira", 4, *VOTES)
     start_all_agents(world, upgrade__mode="ask")
     propose_upgrade(world, GOOD, "--instate")
-    world.until(lambda: "comes at" in world.run(0, "stagger upgrade go").stdout, "our agent has the plan")
+    world.until(
+        lambda: "comes at" in world.run(0, "stagger upgrade go").stdout, "our agent has the plan"
+    )
     return {"; call ": lambda: [world.run(number, "stagger upgrade go") for number in (1, 2, 3)]}
 
 
@@ -256,14 +327,19 @@ def other_genesis(world: World) -> Acts:
     start_all_agents(world, upgrade__mode="auto")
     program = world.program_of(1)
     text = program.read_text()
-    spoils = "s/\"max_memo_characters\":\"256\"/\"max_memo_characters\":\"255\"/"
+    spoils = 's/"max_memo_characters":"256"/"max_memo_characters":"255"/'
     command = text.split("\nexec ")[1].strip()
-    program.write_text(text.replace("\nexec ", f"\n[ \"$1\" = export ] && {{ {command} | sed '{spoils}'; exit; }}\nexec ", 1))
+    program.write_text(
+        text.replace(
+            "\nexec ", f"\n[ \"$1\" = export ] && {{ {command} | sed '{spoils}'; exit; }}\nexec ", 1
+        )
+    )
     propose_upgrade(world, GOOD, "--new-chain-id", "next-1")
 
     def fix_export_and_retry() -> None:
         program.write_text(text)
         world.run(1, "stagger upgrade retry")
+
     return {"compare the exports": fix_export_and_retry}
 
 
@@ -278,7 +354,12 @@ def away_over_a_fork(world: World) -> Acts:
     agent.kill()
     world.signal(0, signal.SIGKILL)
     for number in range(1, net.count):
-        poll(lambda number=number: world.status(number).get("chain_id") == "next-1", "the others have finished", 900, 1)
+        poll(
+            lambda number=number: world.status(number).get("chain_id") == "next-1",
+            "the others have finished",
+            900,
+            1,
+        )
     agent.start()
 
     def set_up_new_node() -> None:
@@ -291,9 +372,12 @@ def away_over_a_fork(world: World) -> Acts:
         for folder in (home / "data", agent.dir):
             shutil.rmtree(folder)
         (home / "data").mkdir()
-        (home / "data/priv_validator_state.json").write_text('{"height": "0", "round": 0, "step": 0}')
+        (home / "data/priv_validator_state.json").write_text(
+            '{"height": "0", "round": 0, "step": 0}'
+        )
         agent.write(chain__id="next-1")
         agent.start()
+
     return {"set up a new node": set_up_new_node}
 
 
@@ -303,7 +387,11 @@ def export_fails(world: World) -> Acts:
     start_single_validator(world, GOOD)
     program = world.program_of(0)
     good = program.read_text()
-    program.write_text(good.replace("\nexec ", '\n[ "$1" = export ] && { echo "out of memory" >&2; exit 1; }\nexec ', 1))
+    program.write_text(
+        good.replace(
+            "\nexec ", '\n[ "$1" = export ] && { echo "out of memory" >&2; exit 1; }\nexec ', 1
+        )
+    )
     propose_upgrade(world, GOOD, "--new-chain-id", "next-1")
     return {"out of memory": lambda: program.write_text(good)}
 
@@ -321,6 +409,7 @@ def switch_awaits_fix(world: World) -> Acts:
     def retry_with_fix() -> None:
         program.write_text(good)
         world.run(0, "stagger upgrade retry")
+
     return {"provide a fixed binary": retry_with_fix}
 
 
@@ -330,20 +419,37 @@ def on_trial(world: World) -> None:
     propose_upgrade(world, GOOD, "--instate")
 
 
-@scene("report_upgrade_verdict", "MESSAGE_WARNING, about", "You need to do nothing", informs=True, limit_s=200)
+@scene(
+    "report_upgrade_verdict",
+    "MESSAGE_WARNING, about",
+    "You need to do nothing",
+    informs=True,
+    limit_s=200,
+)
 def proven(world: World) -> None:
     start_single_validator(world, GOOD)
     propose_upgrade(world, GOOD, "--instate")
 
 
-@scene("report_upgrade_verdict", "MESSAGE_ERROR, about", "has failed, and the network", informs=True, limit_s=200)
+@scene(
+    "report_upgrade_verdict",
+    "MESSAGE_ERROR, about",
+    "has failed, and the network",
+    informs=True,
+    limit_s=200,
+)
 def fails(world: World) -> None:
     """The new version does not start."""
     start_single_validator(world, BAD)
     propose_upgrade(world, BAD, "--instate")
 
 
-@scene("check_set_membership", "it is not in the set", "paused this validator at an upgrade", limit_s=150)
+@scene(
+    "check_set_membership",
+    "it is not in the set",
+    "paused this validator at an upgrade",
+    limit_s=150,
+)
 def paused_at_upgrade(world: World) -> None:
     """It has not voted, and the others have."""
     world.devnet("kira", 4, *VOTES)
@@ -357,10 +463,13 @@ def makes_no_blocks(world: World) -> Acts:
     world.devnet("kira", 4, *VOTES)
     start_all_agents(world, NO_BLOCKS, upgrade__mode="auto")
     propose_upgrade(world, NO_BLOCKS, "--instate")
-    return {"; call ": lambda: [world.run(number, "stagger upgrade give-up") for number in (1, 2, 3)]}
+    return {
+        "; call ": lambda: [world.run(number, "stagger upgrade give-up") for number in (1, 2, 3)]
+    }
 
 
 # --- an agreed height ---
+
 
 def agree_on_height(world: World, blocks: int) -> None:
     """Schedules version GOOD on this host alone, so many blocks from now."""
@@ -379,10 +488,16 @@ def held_before_height(world: World) -> None:
 
 @scene("check_arming_turn", says="without one its node", chains=("dcl", "cosmos"))
 def closed_until_height(world: World) -> None:
-    """The hours for turns begin after the height, so only a restart without a turn arms the node in time."""
+    """The hours for turns begin after the height, so only a restart without a turn arms the node in
+    time."""
     hour = time.gmtime().tm_hour
     world.devnet()
-    world.ready(0, world.in_its_hands(0, GOOD, limits__hours=f"{(hour + 6) % 24:02}:00-{(hour + 7) % 24:02}:00"))
+    world.ready(
+        0,
+        world.in_its_hands(
+            0, GOOD, limits__hours=f"{(hour + 6) % 24:02}:00-{(hour + 7) % 24:02}:00"
+        ),
+    )
     agree_on_height(world, 3000)
 
 
@@ -400,6 +515,7 @@ def height_overruled(world: World) -> Acts:
     def remove_variable() -> None:
         program.write_text(good)
         world.run(0, "stagger reboot")
+
     return {"remove the flag or variable": remove_variable}
 
 

@@ -1,4 +1,6 @@
-"""Scenes for concerns about this validator: its node, its membership in the set, its signatures and its turn."""
+"""Scenes for concerns about this validator: its node, its membership in the set, its signatures and
+its turn."""
+
 from __future__ import annotations
 
 import os
@@ -23,7 +25,12 @@ from tests.support.wire import Account, balance_of, disable, enable, record_of, 
 # --- its node ---
 
 
-@scene("concerns_check_node", "get_down_since_ms(agent)", "its node does not answer", chains=("kira", "dcl", "cosmos"))
+@scene(
+    "concerns_check_node",
+    "get_down_since_ms(agent)",
+    "its node does not answer",
+    chains=("kira", "dcl", "cosmos"),
+)
 def killed(world: World) -> Acts:
     """A node that the agent does not supervise is killed."""
     net = world.devnet()
@@ -37,8 +44,16 @@ def started_by_command(world: World) -> None:
     """The node is killed, and the agent restarts it by itself with the operator's commands."""
     net = world.devnet()
     node = f"{STAGGER} devnet node %s 0 --dir {net.dir}"
-    world.ready(0, {"runtime.driver": "command", "command.stop": node % "stop", "command.start": node % "start", "command.reinit": "true",
-                    "command.restore": "true"})
+    world.ready(
+        0,
+        {
+            "runtime.driver": "command",
+            "command.stop": node % "stop",
+            "command.start": node % "start",
+            "command.reinit": "true",
+            "command.restore": "true",
+        },
+    )
     net.node("kill", 0)
 
 
@@ -54,6 +69,7 @@ def port_taken(world: World) -> Acts:
             return occupy_port(port)
         except OSError:  # the node is just ending
             return None
+
     agent.signal(signal.SIGSTOP)
     world.signal(0, signal.SIGKILL)
     taken: socket.socket = poll(try_to_occupy_port, "the port is free")
@@ -61,7 +77,12 @@ def port_taken(world: World) -> Acts:
     return {"used by another program": taken.close}
 
 
-@scene("concerns_check_node", "get_down_since_ms(agent)", "neither answers nor signs", chains=("kira", "dcl", "cosmos"))
+@scene(
+    "concerns_check_node",
+    "get_down_since_ms(agent)",
+    "neither answers nor signs",
+    chains=("kira", "dcl", "cosmos"),
+)
 def frozen_node(world: World) -> None:
     """The node's process is suspended."""
     net = world.devnet()
@@ -111,6 +132,7 @@ def told_to_halt(world: World) -> Acts:
     def remove_halt_height() -> None:
         program.write_text(good)
         settings.write_text("halt-height = 0\n")
+
     return {"take that out of": remove_halt_height}
 
 
@@ -127,7 +149,12 @@ def spare_has_taken_over(world: World) -> Acts:
     return {"stop the other node for good": spare.stop}
 
 
-@scene("concerns_check_signing_file", "CONCERN_ELSEWHERE", "while its signing state stood still", chains=("cosmos",))
+@scene(
+    "concerns_check_signing_file",
+    "CONCERN_ELSEWHERE",
+    "while its signing state stood still",
+    chains=("cosmos",),
+)
 def stale_home(world: World) -> Acts:
     """process.home names a copy of the node's home."""
     net = world.devnet()
@@ -144,26 +171,36 @@ def state_of_a_different_chain(world: World) -> Acts:
     """In a maintenance, the signing state of a much longer chain lands in the home."""
     net = world.devnet()
     agent, state = world.ready(0, world.in_its_hands()), net.home_of(0) / STATE
-    agent.asked(lambda: agent.command("pause", "--force", "--reason", "work", "--wait")[0] == 0, "the pause")
+    agent.asked(
+        lambda: agent.command("pause", "--force", "--reason", "work", "--wait")[0] == 0, "the pause"
+    )
     own = state.read_text()
     state.write_text('{"height": "99999999", "round": 0, "step": 0}')
 
     def put_own_state_back() -> None:
         state.write_text(own)
         world.run(0, "stagger unpause")
+
     return {"put its own priv_validator_state.json back": put_own_state_back}
 
 
-@scene("report_lowered_signing_state", says="its signing state is lower than before", chains=("kira", "cosmos"))
+@scene(
+    "report_lowered_signing_state",
+    says="its signing state is lower than before",
+    chains=("kira", "cosmos"),
+)
 def old_signing_state(world: World) -> None:
-    """The host has crashed, and a snapshot with an empty signing state is unpacked before the agent is back."""
+    """The host has crashed, and a snapshot with an empty signing state is unpacked before the agent
+    is back."""
     net = world.devnet()
     agent = world.ready(0, {**world.in_its_hands(), "chain.others": None})
     world.until((agent.dir / "signing-state.json").exists, "the agent has a copy")
     agent.kill()
     world.signal(0, signal.SIGKILL)
     world.until(lambda: not net.pid(0), "the node is gone")
-    (net.home_of(0) / "data/priv_validator_state.json").write_text('{"height": "0", "round": 0, "step": 0}')
+    (net.home_of(0) / "data/priv_validator_state.json").write_text(
+        '{"height": "0", "round": 0, "step": 0}'
+    )
     world.never = "stagger signing-state reset"
     agent.start()
 
@@ -175,19 +212,31 @@ def node_without_room(world: World) -> Acts:
     world.ready(0, world.in_its_hands())
     program = world.program_of(0)
     good = program.read_text()
-    program.write_text('#!/bin/sh\nsleep 3\necho "panic: write 004711.log: no space left on device" >&2\nexit 2\n')
+    program.write_text(
+        '#!/bin/sh\nsleep 3\necho "panic: write 004711.log: no space left on device" >&2\nexit 2\n'
+    )
     world.signal(0, signal.SIGKILL)
     return {"make room": lambda: program.write_text(good)}
 
 
-@scene("concerns_add_from_before_restart", says="that was before the agent restarted", chains=("cosmos",))
+@scene(
+    "concerns_add_from_before_restart",
+    says="that was before the agent restarted",
+    chains=("cosmos",),
+)
 def still_stuck(world: World) -> Acts:
     """The agent restarts while its node hangs, and has not found that out again yet."""
     world.devnet()
     world.ready(0, {"chain.others": None})
     world.by_hand(0, "v0.4.13-stops-after-20")
-    world.until(lambda: "hangs" in (world.agents[0].dir / "concerns").read_text() if (world.agents[0].dir / "concerns").exists() else False,
-                "the agent has noted that it hangs")
+    world.until(
+        lambda: (
+            "hangs" in (world.agents[0].dir / "concerns").read_text()
+            if (world.agents[0].dir / "concerns").exists()
+            else False
+        ),
+        "the agent has noted that it hangs",
+    )
     world.change()
     return {"restart it": lambda: world.take_back(0)}
 
@@ -205,7 +254,9 @@ def neighbour(world: World) -> Acts:
     """chain.node points to a different validator's node."""
     net = world.devnet()
     world.agent(0, {"chain.node": net.urls[1]}).start()
-    return {"set chain.node to this validator's own node": lambda: world.change(chain__node=net.urls[0])}
+    return {
+        "set chain.node to this validator's own node": lambda: world.change(chain__node=net.urls[0])
+    }
 
 
 @scene("check_node_blocks", says="is on a fork")
@@ -225,20 +276,31 @@ def fork(world: World) -> Acts:
     def restore() -> None:
         net.node("start", 0)
         door.leads_to(net.urls[0])
+
     return {"restore the node from a snapshot": restore}
 
 
 @scene("report_new_chain", says="if the network has forked")
 def forked_by_hand(world: World) -> Acts:
-    """The operator has moved the node to a new chain without the agent. One message has all that the agent needs."""
+    """The operator has moved the node to a new chain without the agent. One message has all that
+    the agent needs."""
     net = world.devnet("kira", 4, *QUICK, "--seed", "7")
-    new = world.stack.enter_context(Devnet("kira", 4, *QUICK, "--seed", "7", "--chain-id", "next-1"))
+    new = world.stack.enter_context(
+        Devnet("kira", 4, *QUICK, "--seed", "7", "--chain-id", "next-1")
+    )
     new.wait_height(4)
     door = SwitchableProxy(net.urls[0])
     world.ready(0, {"chain.node": door.url})
     door.leads_to(new.urls[0])
-    world.wait_for("set chain.id = next-1, list only nodes of that chain in chain.others, restart the agent", 90)
-    return {"restart the agent, and then run `stagger forget`": lambda: world.change(chain__id="next-1", chain__others=new.urls[1])}
+    world.wait_for(
+        "set chain.id = next-1, list only nodes of that chain in chain.others, restart the agent",
+        90,
+    )
+    return {
+        "restart the agent, and then run `stagger forget`": lambda: world.change(
+            chain__id="next-1", chain__others=new.urls[1]
+        )
+    }
 
 
 @scene("check_agent_disk", '"%s", store', "disk|journal")
@@ -288,7 +350,12 @@ def wrong_charter(world: World) -> Acts:
     return {"raise L": lambda: world.change(charter__round_blocks="120")}
 
 
-@scene("concerns_check_node", '"%s", waits', "until it has reported which validator it is", chains=("cosmos",))
+@scene(
+    "concerns_check_node",
+    '"%s", waits',
+    "until it has reported which validator it is",
+    chains=("cosmos",),
+)
 def never_seen(world: World) -> Acts:
     """The node is down when its first agent starts, which has no key to know it by."""
     net = world.devnet()
@@ -298,6 +365,7 @@ def never_seen(world: World) -> Acts:
 
 
 # --- its place in the set ---
+
 
 @scene("report_overdue_turn", "it has been paused by hand for longer than", chains=("kira", "dcl"))
 def forgotten(world: World) -> None:
@@ -310,7 +378,9 @@ def forgotten(world: World) -> None:
 def paused_close_to_jail(world: World) -> None:
     """A pause that is planned for longer than the chain forgives."""
     world.devnet("cosmos", 4, *QUICK, "--signed-blocks-window", "400")
-    world.ready(0, world.in_its_hands()).command("pause", "--reason", "a disk", "--expected", "1h", "--force", "--wait")
+    world.ready(0, world.in_its_hands()).command(
+        "pause", "--reason", "a disk", "--expected", "1h", "--force", "--wait"
+    )
 
 
 @scene("check_maintenance_without_pause", says="in the set during its maintenance", limit_s=120)
@@ -346,12 +416,22 @@ def paused_elsewhere(world: World) -> None:
 @scene("check_set_membership", "the agent is asking the chain why", chains=("cosmos",), limit_s=150)
 def jailed_while_queries_fail(world: World) -> Acts:
     """The validator is jailed, and for a while no query about it is answered."""
-    net = world.devnet("cosmos", 4, "--timeout-propose", "300ms", "--signed-blocks-window", "1000", "--jail-time", "1s")
+    net = world.devnet(
+        "cosmos",
+        4,
+        "--timeout-propose",
+        "300ms",
+        "--signed-blocks-window",
+        "1000",
+        "--jail-time",
+        "1s",
+    )
     node = world.stack.enter_context(Proxy(net.urls[0]))
     world.ready(0, {"chain.node": node.here, "chain.others": None})
 
     def refuse_query(*_: object) -> None:
         raise RpcError("the application is busy")
+
     node.changes["abci_query"] = refuse_query
     net.next_blocks(5)
     net.node("jail", 0)
@@ -376,9 +456,19 @@ def no_validator(world: World) -> Acts:
     account = Account(net, 1)
     account.run(disable(account))
     net.next_blocks(4)
-    world.agent(0, {"chain.kind": "cosmos", "charter.block_time": None, "account.key_file": None, "chain.node": net.urls[1],
-                    "chain.validator": "yes"}).start()
-    return {"set chain.node to the validator's own node": lambda: world.change(chain__node=net.urls[0])}
+    world.agent(
+        0,
+        {
+            "chain.kind": "cosmos",
+            "charter.block_time": None,
+            "account.key_file": None,
+            "chain.node": net.urls[1],
+            "chain.validator": "yes",
+        },
+    ).start()
+    return {
+        "set chain.node to the validator's own node": lambda: world.change(chain__node=net.urls[0])
+    }
 
 
 @scene("check_set_membership", "it is not in the set", "trustees have disabled")
@@ -399,7 +489,12 @@ def inactive(world: World) -> None:
     net = world.net
     world.ready()
     net.node("kill", 0)
-    poll(lambda: record_of(net, Account(net, 0), 1)["status"] != "ACTIVE", "the chain has had enough", 200, 1)
+    poll(
+        lambda: record_of(net, Account(net, 0), 1)["status"] != "ACTIVE",
+        "the chain has had enough",
+        200,
+        1,
+    )
     net.node("start", 0)
     world.wait_for("INACTIVE", 60)
     later()
@@ -411,11 +506,13 @@ def repaired(world: World) -> None:
     net = world.devnet()
     world.ready()
     net.node("kill", 0)
-    world.until(lambda: world.status()["concerns"], "it is missed")  # the headline says so before there is an alarm to end
+    # the headline says so before there is an alarm to end
+    world.until(lambda: world.status()["concerns"], "it is missed")
     net.node("start", 0)
 
 
 # --- its signatures ---
+
 
 @scene("report_not_signing", says="has signed nothing since", chains=("kira", "dcl", "cosmos"))
 def signs_nothing(world: World) -> Acts:
@@ -454,12 +551,21 @@ def now_and_then(world: World) -> None:
 def others_sign(world: World) -> Acts:
     """The settings say that a different host signs, and none does."""
     world.devnet("cosmos")
-    agent = world.ready(0, {**world.in_its_hands(), "runtime.signs_on": "yes", "hooks.pre_reinit": "sleep 20", "agent.expected": "1m"})
+    agent = world.ready(
+        0,
+        {
+            **world.in_its_hands(),
+            "runtime.signs_on": "yes",
+            "hooks.pre_reinit": "sleep 20",
+            "agent.expected": "1m",
+        },
+    )
     agent.command("reboot")
     return {"correct it": lambda: world.change(runtime__signs_on="no")}
 
 
 # --- its turn ---
+
 
 @scene("report_retried_step", "has failed", informs=True)
 def does_not_start(world: World) -> None:
@@ -495,30 +601,55 @@ echo "panic: no such table" >&2
 exit 2
 """)
     agent.command("reboot", "--to", "v0.4.14")
-    world.wait_for("turn failed.*: panic: no such table; `stagger explain` shows what was tried$", 60)
+    world.wait_for(
+        "turn failed.*: panic: no such table; `stagger explain` shows what was tried$", 60
+    )
 
 
 @scene("report_failed_turn", "its last turn failed", informs=True, limit_s=150, in_real_time=True)
 def dies_without_supervisor(world: World) -> None:
-    """The new version signs some blocks and exits. The operator's commands start the node, and no supervisor restarts it."""
+    """The new version signs some blocks and exits. The operator's commands start the node, and no
+    supervisor restarts it."""
     net = world.devnet()
     settings, home, node = world.in_its_hands(0, "v0.4.14"), net.home_of(0), net.home / "by-command"
     node.mkdir()
     new = world.program_of(0, "v0.4.14")
-    new.write_text(new.read_text().replace("exec ", '[ "$1" = start ] && (sleep 6; kill -9 $$) &\nexec ', 1))
-    # The agent also runs `start` for a node that has not answered yet, and `stop` must not lose that node's id.
-    (node / "start").write_text(f"cd {node}\ntest -e /proc/$(cat pid)/exe && exit\n"
-                                f"setsid $(cat program) start --home {home} >>log 2>&1 &\necho $! >pid\n")
+    new.write_text(
+        new.read_text().replace("exec ", '[ "$1" = start ] && (sleep 6; kill -9 $$) &\nexec ', 1)
+    )
+    # The agent also runs `start` for a node that has not answered yet, and `stop` must not lose
+    # that node's id.
+    (node / "start").write_text(
+        f"cd {node}\ntest -e /proc/$(cat pid)/exe && exit\n"
+        f"setsid $(cat program) start --home {home} >>log 2>&1 &\necho $! >pid\n"
+    )
     (node / "pid").touch()
-    (node / "stop").write_text(f"kill $(cat {node}/pid)\nwhile kill -0 $(cat {node}/pid); do sleep 0.1; done\n")
+    (node / "stop").write_text(
+        f"kill $(cat {node}/pid)\nwhile kill -0 $(cat {node}/pid); do sleep 0.1; done\n"
+    )
     (node / "new").write_text(f"echo {new} >{node}/program\n")
     (node / "old").write_text(f"echo {world.program_of(0)} >{node}/program\n")
     (node / "program").write_text(f"{world.program_of(0)}\n")
     subprocess.run(["sh", node / "start"], check=True)
-    world.stack.callback(subprocess.run, ["sh", node / "stop"], stderr=subprocess.DEVNULL, check=False)
-    agent = world.ready(0, {
-        **{name: None for name in settings}, "runtime.driver": "command",
-        **{f"command.{step}": f"sh {node}/{file}" for step, file in (("stop", "stop"), ("start", "start"), ("reinit", "new"), ("restore", "old"))}})
+    world.stack.callback(
+        subprocess.run, ["sh", node / "stop"], stderr=subprocess.DEVNULL, check=False
+    )
+    agent = world.ready(
+        0,
+        {
+            **{name: None for name in settings},
+            "runtime.driver": "command",
+            **{
+                f"command.{step}": f"sh {node}/{file}"
+                for step, file in (
+                    ("stop", "stop"),
+                    ("start", "start"),
+                    ("reinit", "new"),
+                    ("restore", "old"),
+                )
+            },
+        },
+    )
     agent.command("reboot")
 
 
@@ -535,19 +666,38 @@ def deaf(world: World) -> None:
 def dies_later(world: World) -> None:
     """The new version exits some seconds after each start."""
     world.devnet()
-    agent = world.ready(0, {**world.in_its_hands(0, "v2"), "limits.attempts": "6"})  # each is a moment to see it in
-    world.program_of(0, "v2").write_text('#!/bin/sh\n[ "$1" = version ] && echo v2 && exit\nsleep 3\necho "panic: made-up reason" >&2\nexit 2\n')
+    # each is a moment to see it in
+    agent = world.ready(0, {**world.in_its_hands(0, "v2"), "limits.attempts": "6"})
+    world.program_of(0, "v2").write_text(
+        '#!/bin/sh\n[ "$1" = version ] && echo v2 && exit\nsleep 3\n'
+        'echo "panic: made-up reason" >&2\nexit 2\n'
+    )
     agent.command("reboot", "--to", "v2")
 
 
 @scene("report_slow_migration", says="is still migrating", limit_s=150, chains=("cosmos",))
 def long_migration(world: World) -> Acts:
-    """There is no backup, and the new version works on its data for longer than its budget allows."""
-    net = world.devnet("cosmos", 4, "--block-time", "400ms", "--timeout-propose", "400ms", "--signed-blocks-window", "200")
+    """There is no backup, and the new version works on its data for longer than its budget
+    allows."""
+    net = world.devnet(
+        "cosmos",
+        4,
+        "--block-time",
+        "400ms",
+        "--timeout-propose",
+        "400ms",
+        "--signed-blocks-window",
+        "200",
+    )
     agent = world.ready(0, world.in_its_hands(0, "v0.4.14", runtime__signs_on="yes"))
     program, ready = world.program_of(0, "v0.4.14"), net.home / "migrated"
-    work = f"mkdir -p {net.home_of(0)}/data/new.db; until [ -e {ready} ]; do date >{net.home_of(0)}/data/new.db/1.log; sleep 0.5; done"
-    program.write_text(program.read_text().replace("exec ", f'[ "$1" != start ] || {{ {work}; }}\nexec ', 1))
+    work = (
+        f"mkdir -p {net.home_of(0)}/data/new.db; until [ -e {ready} ]; "
+        f"do date >{net.home_of(0)}/data/new.db/1.log; sleep 0.5; done"
+    )
+    program.write_text(
+        program.read_text().replace("exec ", f'[ "$1" != start ] || {{ {work}; }}\nexec ', 1)
+    )
     agent.command("reboot", "--to", "v0.4.14")
     world.never = "stagger cancel"
     return {"is left alone": ready.touch}
@@ -555,11 +705,15 @@ def long_migration(world: World) -> Acts:
 
 @scene("report_retried_step", "has failed", "the return to its previous version", limit_s=200)
 def nothing_starts(world: World) -> Acts:
-    """The new version does not start, and neither does the old one any more, for a reason that no restore removes."""
+    """The new version does not start, and neither does the old one any more, for a reason that no
+    restore removes."""
     net = world.devnet()
     hands = world.in_its_hands(0, "v0.4.14-no-start")
     old, obstacle = world.program_of(0), net.home / "obstacle"
-    panic = f'[ "$1" != start ] || [ ! -e {obstacle} ] || {{ echo "panic: made-up reason" >&2; exit 2; }}'
+    panic = (
+        f'[ "$1" != start ] || [ ! -e {obstacle} ] || {{ echo "panic: '
+        'made-up reason" >&2; exit 2; }'
+    )
     old.write_text(old.read_text().replace("exec ", f"{panic}\nexec ", 1))
     agent = world.ready(0, hands)
     obstacle.touch()
@@ -568,6 +722,7 @@ def nothing_starts(world: World) -> Acts:
 
 
 # --- the agent itself ---
+
 
 @scene("", says="is not running")
 def agent_dead(world: World) -> None:
@@ -593,7 +748,8 @@ def rivals(world: World) -> Acts:
 
 @scene("", says=".", informs=True)
 def begins_again(world: World) -> None:
-    """A test network that starts again from block 1, with the same chain id and keys: the agent needs no help."""
+    """A test network that starts again from block 1, with the same chain id and keys: the agent
+    needs no help."""
     net = world.devnet("kira", 4, *QUICK, "--seed", "7")
     world.ready()
     net.wait_height(30)

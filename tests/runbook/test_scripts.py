@@ -1,4 +1,5 @@
 """The scenes that the suites play: two quick ones, and each file of scenes."""
+
 import pytest
 
 from tests.support.scripts import run_script

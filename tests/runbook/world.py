@@ -1,18 +1,22 @@
-"""A devnet with agents, and a simulated operator who follows the advice of `stagger status` literally.
+"""A devnet with agents, and a simulated operator who follows the advice of `stagger status`
+literally.
 
     @scene("report_overdue_turn", "it has been paused by hand for longer than")
     def forgotten(world: World) -> None:
         agent = world.ready()                       # for validator 0
         agent.command("pause", "--expected", "1s", "--wait")
 
-A scene plays a fault and returns. Then the operator waits until status shows the concern, and types the remedy of the worst
-concern, or what `status` itself names if no agent answers: exactly that, once, and again when it has changed. If a person has
-to do something first, the scene returns what that is, by the words that ask for it:
+A scene plays a fault and returns. Then the operator waits until status shows the concern, and types
+the remedy of the worst concern, or what `status` itself names if no agent answers: exactly that,
+once, and again when it has changed. If a person has to do something first, the scene returns what
+that is, by the words that ask for it:
 
         return {"make room": filler.unlink}          # also words that the typed line has printed
 
-A line that is refused and still shown is wrong. It ends well when another node has blocks with the validator's signature, later than the fault.
+A line that is refused and still shown is wrong. It ends well when another node has blocks with the
+validator's signature, later than the fault.
 """
+
 from __future__ import annotations
 
 import json
@@ -41,10 +45,16 @@ LINE_S = 20  # how long to wait for a typed command
 LOOKS = 3  # consecutive checks that must find the problem solved
 REFUSED = (1, 2)  # exit statuses: a usage error, a guard or the agent
 AGAIN_S = 0.3
-SOON_S = 10  # a concern that has not been shown by then is looked for less often, as each look starts a process
-HOST = ("docker", "journalctl", "reboot", "systemctl", "timedatectl")  # mocked, so that advice cannot change this machine
+# a concern that has not been shown by then is looked for less often, as each look starts a process
+SOON_S = 10
+# mocked, so that advice cannot change this machine
+HOST = ("docker", "journalctl", "reboot", "systemctl", "timedatectl")
 QUICK = ("--block-time", "400ms", "--timeout-propose", "400ms")
-PACE = {"kira": QUICK, "dcl": (*QUICK, "--empty-blocks", "400ms"), "cosmos": ("--timeout-propose", "300ms")}
+PACE = {
+    "kira": QUICK,
+    "dcl": (*QUICK, "--empty-blocks", "400ms"),
+    "cosmos": ("--timeout-propose", "300ms"),
+}
 
 Acts = dict[str, Callable[[], object]]
 
@@ -64,16 +74,28 @@ class Scene(NamedTuple):
 SCENES: dict[str, Scene] = {}
 
 
-def scene(function: str, piece: str = "", says: str = "", *, informs: bool = False, limit_s: int = 90, in_real_time: bool = False,
-          chains: tuple[str, ...] = ("kira",)) -> Callable[[Callable[[World], Acts | None]], Callable[[World], Acts | None]]:
-    """Registers a function as a scene, once for each of `chains`. `function` is the C function that raises the concern; if it
-    raises several, `piece` is a part of the call."""
+def scene(
+    function: str,
+    piece: str = "",
+    says: str = "",
+    *,
+    informs: bool = False,
+    limit_s: int = 90,
+    in_real_time: bool = False,
+    chains: tuple[str, ...] = ("kira",),
+) -> Callable[[Callable[[World], Acts | None]], Callable[[World], Acts | None]]:
+    """Registers a function as a scene, once for each of `chains`. `function` is the C function that
+    raises the concern; if it raises several, `piece` is a part of the call."""
+
     def register_scene(play: Callable[[World], Acts | None]) -> Callable[[World], Acts | None]:
         for chain in chains:
             name = play.__name__ + (f"_{chain}" if chain != chains[0] else "")
             assert name not in SCENES, name
-            SCENES[name] = Scene(name, function, piece, says or piece, informs, limit_s, chain, in_real_time, play)
+            SCENES[name] = Scene(
+                name, function, piece, says or piece, informs, limit_s, chain, in_real_time, play
+            )
         return play
+
     return register_scene
 
 
@@ -82,7 +104,8 @@ class BadAdvice(Exception):
 
 
 def find_advised_command(status: dict[str, Any]) -> str:
-    """Returns the remedy of the worst concern, or else the command that the headline quotes, or ""."""
+    """Returns the remedy of the worst concern, or else the command that the headline quotes, or
+    ""."""
     if status["concerns"]:
         return str(status["concerns"][0].get("remedy", ""))
     found = re.search(r"`([^`]+)`", status["headline"])
@@ -99,7 +122,8 @@ class SwitchableProxy:
         threading.Thread(target=self.serve, daemon=True).start()
 
     def leads_to(self, url: str) -> None:
-        """Forwards to this URL from now on, or nowhere if it is empty, and cuts the open connections."""
+        """Forwards to this URL from now on, or nowhere if it is empty, and cuts the open
+        connections."""
         self.port = int(url.rsplit(":", 1)[1]) if url else 0
         for one in self.open:
             with suppress(OSError):
@@ -166,7 +190,8 @@ class World:
         return self.net
 
     def boot(self) -> None:
-        """Simulates a reboot of host 0: kills its agent and node, changes the boot id, and starts them again."""
+        """Simulates a reboot of host 0: kills its agent and node, changes the boot id, and starts
+        them again."""
         for file in (self.booting, *self.run_dir.iterdir()):
             file.unlink()
         self.agents[0].kill()
@@ -179,39 +204,64 @@ class World:
         self.agents[0].start()
 
     def tool(self, name: str, script: str) -> None:
-        """Puts a shell script with this name on the operator's PATH, in place of a command that would change the machine."""
+        """Puts a shell script with this name on the operator's PATH, in place of a command that
+        would change the machine."""
         path = self.tools / name
         path.write_text(f"#!/bin/sh\n{script}\n")
         path.chmod(0o755)
 
     def agent(self, number: int = 0, settings: dict[str, Any] | None = None, **env: str) -> Agent:
         """Creates an agent, not yet started, with two other nodes in chain.others."""
-        others = [self.net.urls[(number + i) % self.net.count] for i in (1, 2)] if self.net.count > 2 else []
-        usual = {"charter.block_time": None, "account.key_file": None} if self.net.chain == "cosmos" else {"charter.block_time": "400ms"}
-        agent = self.stack.enter_context(Agent(self.net, number, {**usual, "chain.others": ", ".join(others) or None, **(settings or {})},
-                                               {"STAGGER_BOOT_ID_FILE": str(self.boot_id), **env}))
+        others = (
+            [self.net.urls[(number + i) % self.net.count] for i in (1, 2)]
+            if self.net.count > 2
+            else []
+        )
+        usual = (
+            {"charter.block_time": None, "account.key_file": None}
+            if self.net.chain == "cosmos"
+            else {"charter.block_time": "400ms"}
+        )
+        agent = self.stack.enter_context(
+            Agent(
+                self.net,
+                number,
+                {**usual, "chain.others": ", ".join(others) or None, **(settings or {})},
+                {"STAGGER_BOOT_ID_FILE": str(self.boot_id), **env},
+            )
+        )
         self.agents[number] = agent
         return agent
 
     def ready(self, number: int = 0, settings: dict[str, Any] | None = None, **env: str) -> Agent:
-        """Creates and starts the agent if needed, and waits until it reports that its validator signs."""
+        """Creates and starts the agent if needed, and waits until it reports that its validator
+        signs."""
         agent = self.agents.get(number) or self.agent(number, settings, **env)
         if not agent.process:
             agent.start()
         agent.until(lambda status: status.get("signing") and not status["waiting_for"], "it signs")
-        self.until(lambda: self.net.pid(number), "its node runs")  # it has signed a moment ago, and may have been stopped since
+        # it has signed a moment ago, and may have been stopped since
+        self.until(lambda: self.net.pid(number), "its node runs")
         return agent
 
     def change(self, number: int = 0, **settings: Any) -> None:
-        """Restarts the agent with changed settings. Names have __ for the dot, and None removes a setting."""
+        """Restarts the agent with changed settings. Names have __ for the dot, and None removes a
+        setting."""
         agent = self.agents[number]
         agent.stop()
         agent.write(**settings)
         agent.start()
 
     def program_of(self, number: int, version: str = "") -> Path:
-        """Returns the path of a version's binary in the node's cosmovisor folder; "" is the first version."""
-        return self.net.home_of(number) / "cosmovisor" / (f"upgrades/{version}" if version else "genesis") / "bin" / "node"
+        """Returns the path of a version's binary in the node's cosmovisor folder; "" is the first
+        version."""
+        return (
+            self.net.home_of(number)
+            / "cosmovisor"
+            / (f"upgrades/{version}" if version else "genesis")
+            / "bin"
+            / "node"
+        )
 
     def bring(self, number: int, version: str) -> None:
         """Installs the devnet's binary of this version in the node's cosmovisor folder."""
@@ -220,9 +270,26 @@ class World:
         self.net.hand("program", str(program), *(["--software", version] if version else []))
 
     def tx(self, numbers: Iterable[int], *words: str) -> None:
-        """Sends a transaction from each of these validators at once, and asserts that all succeed."""
-        sent = [subprocess.Popen([STAGGER, "tx", *words, "--wait", "--config", self.net.dir / "agents" / f"{number}.conf"], env=CLEAN,
-                                 stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) for number in numbers]
+        """Sends a transaction from each of these validators at once, and asserts that all
+        succeed."""
+        sent = [
+            subprocess.Popen(
+                [
+                    STAGGER,
+                    "tx",
+                    *words,
+                    "--wait",
+                    "--config",
+                    self.net.dir / "agents" / f"{number}.conf",
+                ],
+                env=CLEAN,
+                stdin=subprocess.DEVNULL,
+                stdout=subprocess.PIPE,
+                stderr=subprocess.STDOUT,
+                text=True,
+            )
+            for number in numbers
+        ]
         said = [one.communicate()[0] for one in sent]
         assert not any(one.returncode for one in sent), f"tx {words}: {said}"
 
@@ -232,7 +299,9 @@ class World:
         folder.mkdir(mode=0o700, exist_ok=True)
         if not os.environ.get(INSIDE):
             skip("no namespaces of one's own here: nothing can be mounted")
-        subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={size},mode=700", "tmpfs", folder], check=True)
+        subprocess.run(
+            ["mount", "-t", "tmpfs", "-o", f"size={size},mode=700", "tmpfs", folder], check=True
+        )
         self.stack.callback(lambda: subprocess.run(["umount", "-l", folder], check=False))
         return folder
 
@@ -240,8 +309,22 @@ class World:
         """Runs the node with this version, until take_back()."""
         self.net.node("stop", number)
         with (self.net.home / f"node{number}").open("ab") as log:
-            node = subprocess.Popen([STAGGER, "devnet", "node", "run", str(number), "--dir", self.net.dir, "--software", version],
-                                    stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+            node = subprocess.Popen(
+                [
+                    STAGGER,
+                    "devnet",
+                    "node",
+                    "run",
+                    str(number),
+                    "--dir",
+                    self.net.dir,
+                    "--software",
+                    version,
+                ],
+                stdin=subprocess.DEVNULL,
+                stdout=log,
+                stderr=log,
+            )
         self.stack.callback(node.wait)
         self.stack.callback(node.kill)
         self.hands[number] = node
@@ -257,13 +340,21 @@ class World:
         self.net.node("start", number)
 
     def in_its_hands(self, number: int = 0, *versions: str, **settings: Any) -> dict[str, Any]:
-        """Installs these versions and stops the node. Returns the settings with which an agent runs it, by the process driver."""
+        """Installs these versions and stops the node. Returns the settings with which an agent runs
+        it, by the process driver."""
         home = self.net.home_of(number)
         for version in ("", *versions):
             self.bring(number, version)
         self.net.node("stop", number)
-        return {"runtime.driver": "process", "process.home": home, "process.name": "node", "process.args": f"start --home {home}",
-                "process.restart": "200ms", "process.backups": "0", **{name.replace("__", "."): value for name, value in settings.items()}}
+        return {
+            "runtime.driver": "process",
+            "process.home": home,
+            "process.name": "node",
+            "process.args": f"start --home {home}",
+            "process.restart": "200ms",
+            "process.backups": "0",
+            **{name.replace("__", "."): value for name, value in settings.items()},
+        }
 
     # --- checks that the validator signs ---
 
@@ -283,27 +374,33 @@ class World:
                     continue
 
     def signs(self, since: int, number: int = 0) -> bool:
-        """Returns whether a different node's latest BLOCKS blocks are after the height `since` and have this validator's
-        signature."""
+        """Returns whether a different node's latest BLOCKS blocks are after the height `since` and
+        have this validator's signature."""
         for other in range(self.net.count):
             if other == number and self.net.count > 1:
                 continue
             try:
                 height = self.net.height(other)
-                return height > since + BLOCKS and all(self.has_signed(number, other, height - i) for i in range(BLOCKS))
+                return height > since + BLOCKS and all(
+                    self.has_signed(number, other, height - i) for i in range(BLOCKS)
+                )
             except (*GONE, Refused):
                 continue
         return False
 
     def has_signed(self, number: int, other: int, height: int) -> bool:
         commit = self.net.call(other, "block", height=str(height))["block"]["last_commit"]
-        return any(one["validator_address"].upper() == self.net.address(number) and one["block_id_flag"] == SIGNED
-                   for one in commit["signatures"])
+        return any(
+            one["validator_address"].upper() == self.net.address(number)
+            and one["block_id_flag"] == SIGNED
+            for one in commit["signatures"]
+        )
 
     # --- the operator ---
 
     def status(self, number: int = 0) -> dict[str, Any]:
-        """Returns the JSON of `stagger status`; if no agent runs, its error message is the headline."""
+        """Returns the JSON of `stagger status`; if no agent runs, its error message is the
+        headline."""
         done = self.run(number, "stagger status --json")
         try:
             told: dict[str, Any] = json.loads(done.stdout)
@@ -312,12 +409,24 @@ class World:
         return told
 
     def run(self, number: int, line: str) -> subprocess.CompletedProcess[str]:
-        """Runs a shell line as this validator's operator. After LINE_S it returns and lets the command keep running."""
+        """Runs a shell line as this validator's operator. After LINE_S it returns and lets the
+        command keep running."""
         agent = self.agents[number]
-        env = {**CLEAN, "STAGGER_CONFIG": str(agent.conf), "PATH": f"{self.tools}:{os.environ['PATH']}"}
+        env = {
+            **CLEAN,
+            "STAGGER_CONFIG": str(agent.conf),
+            "PATH": f"{self.tools}:{os.environ['PATH']}",
+        }
         with tempfile.TemporaryFile("w+") as out, tempfile.TemporaryFile("w+") as err:
-            shell = subprocess.Popen(["sh", "-c", line], env=env, cwd=agent.place, stdin=subprocess.DEVNULL, stdout=out, stderr=err,
-                                     start_new_session=True)
+            shell = subprocess.Popen(
+                ["sh", "-c", line],
+                env=env,
+                cwd=agent.place,
+                stdin=subprocess.DEVNULL,
+                stdout=out,
+                stderr=err,
+                start_new_session=True,
+            )
             try:
                 shell.wait(LINE_S)
             except subprocess.TimeoutExpired:
@@ -328,15 +437,30 @@ class World:
             return subprocess.CompletedProcess(line, shell.poll(), out.read(), err.read())
 
     def type(self, line: str) -> tuple[str, bool]:
-        """Runs and records an advised line. Returns its output, and whether stagger refused it although it has no placeholder."""
+        """Runs and records an advised line. Returns its output, and whether stagger refused it
+        although it has no placeholder."""
         done = self.run(0, line)
         said = (done.stdout + done.stderr).strip()
-        self.typed.append(f"$ {line}\n" + "".join(f"    {one[:300]}\n" for one in said.splitlines()[-12:]) +
-                          (f"    ({'goes on' if done.returncode is None else f'exit status {done.returncode}'})\n" if done.returncode != 0 else ""))
-        return said, done.returncode in REFUSED and line.startswith("stagger ") and not re.search(r"\b[A-Z]{3,}\b", line)
+        self.typed.append(
+            f"$ {line}\n"
+            + "".join(f"    {one[:300]}\n" for one in said.splitlines()[-12:])
+            + (
+                (
+                    "    "
+                    f"({'goes on' if done.returncode is None else f'exit status {done.returncode}'}"
+                    ")\n"
+                )
+                if done.returncode != 0
+                else ""
+            )
+        )
+        return said, done.returncode in REFUSED and line.startswith("stagger ") and not re.search(
+            r"\b[A-Z]{3,}\b", line
+        )
 
     def obey(self, it: Scene) -> None:
-        """Plays the scene, and follows the advice of status until the validator signs. Raises BadAdvice if that fails."""
+        """Plays the scene, and follows the advice of status until the validator signs. Raises
+        BadAdvice if that fails."""
         acts = it.play(self) or {}
         shown = self.wait_for(it.says, it.limit_s)
         end = time.monotonic() + it.limit_s
@@ -366,41 +490,64 @@ class World:
             if looks == LOOKS:
                 return
             time.sleep(AGAIN_S)
-        raise BadAdvice(f"it does not sign {it.limit_s} s after: {shown}" if not self.signs(since) else
-                        f"it was not asked for: {set(acts) - done}" if done != set(acts) else f"it still shows: {shown}")
+        raise BadAdvice(
+            f"it does not sign {it.limit_s} s after: {shown}"
+            if not self.signs(since)
+            else f"it was not asked for: {set(acts) - done}"
+            if done != set(acts)
+            else f"it still shows: {shown}"
+        )
 
     def wait_for(self, words: str, limit_s: int) -> str:
-        """Waits until status shows a text that matches the pattern `words`, and returns that text."""
+        """Waits until status shows a text that matches the pattern `words`, and returns that
+        text."""
         try:
             with suppress(AssertionError):
                 return str(poll(lambda: self.shows(words), words, SOON_S, AGAIN_S / 2))
-            return str(poll(lambda: self.shows(words), f"status shows: {words}", limit_s - SOON_S, 1))
+            return str(
+                poll(lambda: self.shows(words), f"status shows: {words}", limit_s - SOON_S, 1)
+            )
         except AssertionError as error:
             raise BadAdvice(f"{error}; it shows: {self.brief()}") from None
 
     def shows(self, words: str) -> str:
         """Returns the first concern or headline that matches the pattern `words`, or ""."""
         status = self.status()
-        return next((text for text in [*(one["text"] for one in status["concerns"]), status["headline"]] if re.search(words, text)), "")
+        return next(
+            (
+                text
+                for text in [*(one["text"] for one in status["concerns"]), status["headline"]]
+                if re.search(words, text)
+            ),
+            "",
+        )
 
     def is_over(self, it: Scene) -> bool:
-        """Returns whether an agent answers and no longer shows the scene's concern, unless that only informs."""
+        """Returns whether an agent answers and no longer shows the scene's concern, unless that
+        only informs."""
         status = self.status()
-        return bool(status.get("ok")) and (it.informs or not any(re.search(it.says, one["text"]) for one in status["concerns"]))
+        return bool(status.get("ok")) and (
+            it.informs or not any(re.search(it.says, one["text"]) for one in status["concerns"])
+        )
 
     def brief(self) -> str:
         status = self.status()
         return json.dumps([status["headline"], *[one["text"] for one in status["concerns"]]])
 
     def explain(self) -> str:
-        """Returns a report for a failure: the typed commands with their output, the present status, and the agent's log."""
+        """Returns a report for a failure: the typed commands with their output, the present status,
+        and the agent's log."""
         if 0 not in self.agents:
             return "".join(self.typed)
-        return f"{''.join(self.typed)}now: {self.run(0, 'stagger status').stdout}its agent:\n{self.agents[0].tail()}\n"
+        return (
+            f"{''.join(self.typed)}now: {self.run(0, 'stagger status').stdout}its agent:\n"
+            f"{self.agents[0].tail()}\n"
+        )
 
 
 def list_python_arguments(name: str) -> list[str]:
-    """Returns the arguments with which Python plays this scene, on a virtual clock if the scene allows that."""
+    """Returns the arguments with which Python plays this scene, on a virtual clock if the scene
+    allows that."""
     clock = [] if SCENES[name].in_real_time else ["-m", "tests.support.on_clock", "python3", "-B"]
     return [*clock, "-m", "tests.runbook.play", name]
 

@@ -1,16 +1,19 @@
-"""Each change of the data survives a kill at each system call and "no space" at each write, in each layout.
+"""Each change of the data survives a kill at each system call and "no space" at each write, in each
+layout.
 
     RUNTIME_TOOL=... FAULT_INJECTOR=... python3 -m tests.runtime.fault_sweep [--sample|--all-pairs] [--jobs N] [OPERATION[/LAYOUT[/FAULT[/CALL]]]...]
 
-An operation runs once for each of its calls that change files (tests/node/fault_injector.c), with one of these faults there:
+An operation runs once for each of its calls that change files (tests/node/fault_injector.c), with
+one of these faults there:
 
     kill        the process is killed
     refuse      that call fails for want of room
     fill        so do all later ones, until the process has ended
     kill-twice  the process is killed, and so is the next agent while it finishes the change
 
-The first of two kills is at each rename and at each ninth other call. The second is at each eighth call, from a beginning that moves
-with the first. --all-pairs tries them all, which takes fifteen times as long.
+The first of two kills is at each rename and at each ninth other call. The second is at each eighth
+call, from a beginning that moves with the first. --all-pairs tries them all, which takes fifteen
+times as long.
 
 Then the files are judged, the node is started, and the operation is repeated:
 
@@ -18,9 +21,11 @@ Then the files are judged, the node is started, and the operation is repeated:
     at each start       the node gets all old or all new: data in every place, settings, the version's folder and `current`
     at the end          the operation has had its effect, and after `backup tidy` nothing is left of the interrupted one
 
-Many faults leave the same files as an earlier case. Those are judged at once, and the rest is not repeated for them. Where no call follows
-a refused one, `fill` would be the same run, and is not repeated either.
+Many faults leave the same files as an earlier case. Those are judged at once, and the rest is not
+repeated for them. Where no call follows a refused one, `fill` would be the same run, and is not
+repeated either.
 """
+
 import argparse
 import collections
 import dataclasses
@@ -52,7 +57,8 @@ SAMPLE_CALLS = 3
 PAIR_STRIDE = 8
 NAME = "data-backup-2026-12-18T150402Z"
 STAMP = r"\d{4}-\d\d-\d\dT\d{6}Z"
-LEFTOVER = re.compile(r"\.(part|old)$|(?<!/agent)/\.draft-|/\.stagger-restore")  # the agent's own notes are not the node's files
+# the agent's own notes are not the node's files
+LEFTOVER = re.compile(r"\.(part|old)$|(?<!/agent)/\.draft-|/\.stagger-restore")
 
 LAYOUTS = {
     "plain": Layout(),
@@ -73,10 +79,17 @@ LAYOUTS = {
     "overlapping": Layout(database="link", db_dir="outside", wal="link"),
 }
 # These differ from the others only when files return.
-LAYOUTS_OF_RETURN = {"db-dir-moves", "state-moves", "state-link-within", "no-exchange", "overlapping"}
+LAYOUTS_OF_RETURN = {
+    "db-dir-moves",
+    "state-moves",
+    "state-link-within",
+    "no-exchange",
+    "overlapping",
+}
 # With these, `backup restore` and `backup tidy` have little room too.
 LAYOUTS_WITH_LITTLE_ROOM = {"plain", "data-link", "data-mount", "overlapping"}
-# A folder that the new version has made is not stagger's to remove. If it fills the disk, the rollback is refused for want of room.
+# A folder that the new version has made is not stagger's to remove. If it fills the disk, the
+# rollback is refused for want of room.
 LAYOUTS_OF_FULL_ROLLBACK = LAYOUTS.keys() - {"db-dir-moves"}
 
 
@@ -93,7 +106,11 @@ def list_differences(view, wanted):
     found = []
     for part, one, other in zip(View._fields, view, wanted):
         if isinstance(one, dict):
-            found += [f"{part}/{name}" for name in sorted(one.keys() | other.keys()) if one.get(name) != other.get(name)]
+            found += [
+                f"{part}/{name}"
+                for name in sorted(one.keys() | other.keys())
+                if one.get(name) != other.get(name)
+            ]
         elif one != other:
             found.append(part)
     return found
@@ -101,6 +118,7 @@ def list_differences(view, wanted):
 
 class Operation:
     """Sets the host up, runs with a fault, and runs to its end. Subclasses say how."""
+
     layouts = LAYOUTS.keys() - LAYOUTS_OF_RETURN
     backups_elsewhere = None  # None: as the layout says
     free_bytes = None  # on the node's disks; None: plenty
@@ -131,7 +149,11 @@ class Operation:
         host = self.host
         before = host.read_disks()
         for folder in {host.backup_dir or host.home, host.data.resolve().parent}:
-            for name in ("data-backup-2020-1-2", "data-backup-2020-01-02T030405Z", "data-replaced-2020-01-02T030405Z.part"):
+            for name in (
+                "data-backup-2020-1-2",
+                "data-backup-2020-01-02T030405Z",
+                "data-replaced-2020-01-02T030405Z.part",
+            ):
                 put_file(folder / name / "notes", "the operator's")
         if host.db_dir != host.data:
             put_file(host.db_dir / "notes", "the operator's")
@@ -140,13 +162,27 @@ class Operation:
             put_file(home / "data" / "CURRENT", "the neighbour's")
             (home / "cosmovisor" / "genesis").mkdir(parents=True)
             for day in "123":
-                subprocess.run([TOOL, "backup", "make", f"data-backup-2021-01-0{day}T000000Z", *host.list_flags(2)[1:], f"--process-home={home}"],
-                               env=host.environment, stdout=subprocess.DEVNULL, check=True)
-            (host.backup_dir / "data-backup-2021-01-03T000000Z").rename(host.backup_dir / "data-backup-2021-01-03T000000Z.part")
+                subprocess.run(
+                    [
+                        TOOL,
+                        "backup",
+                        "make",
+                        f"data-backup-2021-01-0{day}T000000Z",
+                        *host.list_flags(2)[1:],
+                        f"--process-home={home}",
+                    ],
+                    env=host.environment,
+                    stdout=subprocess.DEVNULL,
+                    check=True,
+                )
+            (host.backup_dir / "data-backup-2021-01-03T000000Z").rename(
+                host.backup_dir / "data-backup-2021-01-03T000000Z.part"
+            )
         return {path: entry[:3] for path, entry in host.read_disks().items() if path not in before}
 
     def reset(self):
-        """Restores the disks to their state before the operation, with the free space that this operation is to have."""
+        """Restores the disks to their state before the operation, with the free space that this
+        operation is to have."""
         host = self.host
         host.write_disks(self.entries)
         (host.db_dir, host.state_name), host.views = self.names, dict(self.views)
@@ -158,7 +194,8 @@ class Operation:
         return self.free_bytes
 
     def inject(self, fault, call):
-        """Returns the command prefix that injects this fault at the system call with this number."""
+        """Returns the command prefix that injects this fault at the system call with this
+        number."""
         return [INJECTOR, fault, str(call), str(self.report)]
 
     def list_calls(self):
@@ -169,26 +206,55 @@ class Operation:
     def require_view(self, when, *wanted):
         """Fails unless the node's files equal one of the `wanted` views."""
         view = self.host.read_view()
-        require(view in wanted, f"{when}: the node's files are not as they should be; they differ in " +
-                ", or else in ".join(" ".join(list_differences(view, one)) for one in wanted))
+        require(
+            view in wanted,
+            f"{when}: the node's files are not as they should be; they differ in "
+            + ", or else in ".join(" ".join(list_differences(view, one)) for one in wanted),
+        )
 
     def require_nothing_lost(self, entries):
-        """Fails if the signing state, the key or foreign files have changed, or if data or a backup are incomplete."""
+        """Fails if the signing state, the key or foreign files have changed, or if data or a backup
+        are incomplete."""
         host = self.host
-        # Where two names cannot be exchanged there is no data folder for an instant, and so no node can find a signing state.
-        require(host.read_signer() == self.signer or not (host.layout.can_exchange or host.data.exists()), "the signing state or the key has changed")
-        touched = [path for path, entry in self.foreign.items() if entries.get(path, ())[:3] != entry]
+        # Where two names cannot be exchanged there is no data folder for an instant, and so no node
+        # can find a signing state.
+        require(
+            host.read_signer() == self.signer
+            or not (host.layout.can_exchange or host.data.exists()),
+            "the signing state or the key has changed",
+        )
+        touched = [
+            path for path, entry in self.foreign.items() if entries.get(path, ())[:3] != entry
+        ]
         require(not touched, f"what is foreign was touched: {touched}")
-        files = {path: (entry.size, entry.content) for path, entry in entries.items() if stat.S_ISREG(entry.mode)}
+        files = {
+            path: (entry.size, entry.content)
+            for path, entry in entries.items()
+            if stat.S_ISREG(entry.mode)
+        }
         old = set(self.views["old"].data.values())
         needed = old | set(self.views["new"].data.values()) if self.keeps_new_files else old
-        require(needed <= set(files.values()), f"data are lost: {[head[:30] for _, head in needed - set(files.values())]}")
+        require(
+            needed <= set(files.values()),
+            f"data are lost: {[head[:30] for _, head in needed - set(files.values())]}",
+        )
         if self.uses_backup_up or (self.has_lacked_room and isinstance(self, Return)):
-            return  # its files can be on their way into the data, and the start shows that they all arrive
-        backups = [path for path in entries if re.search(f"/data-backup-{STAMP}$", path) and path not in self.foreign]
-        require(not self.backup or any(path.endswith(self.backup) for path in backups), "the backup is gone")
+            # its files can be on their way into the data, and the start shows that they all arrive
+            return
+        backups = [
+            path
+            for path in entries
+            if re.search(f"/data-backup-{STAMP}$", path) and path not in self.foreign
+        ]
+        require(
+            not self.backup or any(path.endswith(self.backup) for path in backups),
+            "the backup is gone",
+        )
         for backup in backups:
-            require(old <= {file for path, file in files.items() if path.startswith(backup + "/")}, f"{backup} is not whole")
+            require(
+                old <= {file for path, file in files.items() if path.startswith(backup + "/")},
+                f"{backup} is not whole",
+            )
 
     def require_no_leftovers(self):
         status, said = self.host.run_backup("tidy")
@@ -201,20 +267,31 @@ class Operation:
         self.require_nothing_lost(entries)
 
     def judge_fault(self):
-        """Checks the files right after a fault, and returns a hash of them that ignores what differs from run to run."""
+        """Checks the files right after a fault, and returns a hash of them that ignores what
+        differs from run to run."""
         if self.host.end_node():
             self.require_view("a node was started despite the fault", *self.whole_views)
         entries = self.host.read_disks()
         self.require_nothing_lost(entries)
-        text = sorted(re.sub(f"{STAMP}|(?<=draft-)\\w+", "", f"{path} {entry.mode} {entry.size} {entry.content[:4096].rstrip(bytes(1))}")
-                      for path, entry in entries.items() if not path.endswith(("stagger.pid", "node.log")))
+        text = sorted(
+            re.sub(
+                f"{STAMP}|(?<=draft-)\\w+",
+                "",
+                f"{path} {entry.mode} {entry.size} {entry.content[:4096].rstrip(bytes(1))}",
+            )
+            for path, entry in entries.items()
+            if not path.endswith(("stagger.pid", "node.log"))
+        )
         return hash(tuple(text))
 
     def start_node(self, agent):
         said = agent.start_node()
         require(said.startswith("changed up"), f"the node is not started: {said}")
         self.require_view("at the next start", *self.whole_views)
-        require(self.host.read_signer() == self.signer, "at the next start the signing state or the key has changed")
+        require(
+            self.host.read_signer() == self.signer,
+            "at the next start the signing state or the key has changed",
+        )
 
     def start_and_stop_node(self):
         with self.host.start_agent() as agent:
@@ -243,7 +320,10 @@ class Step(Operation):
     def run(self, prefix):
         with self.host.start_agent(prefix=prefix) as agent:
             self.said = agent.step(self.name)
-        require(agent.process.returncode in (0, 1, KILLED), f"the agent exits with {agent.process.returncode}")
+        require(
+            agent.process.returncode in (0, 1, KILLED),
+            f"the agent exits with {agent.process.returncode}",
+        )
         return self.said.startswith(f"ended {self.name} ok")
 
     def require_step(self, agent, name):
@@ -259,7 +339,10 @@ class Make(Command):
         self.whole_views = [self.host.views["old"]]
 
     def require_effect(self):
-        require(any(path.endswith(NAME) for path in self.host.read_disks()), "it has succeeded, and there is no backup")
+        require(
+            any(path.endswith(NAME) for path in self.host.read_disks()),
+            "it has succeeded, and there is no backup",
+        )
 
     def finish(self):
         self.start_and_stop_node()
@@ -298,6 +381,7 @@ class Turn(Step):
 
 class Return:
     """What a restore and a rollback share: v2 has changed everything since the backup."""
+
     layouts = LAYOUTS.keys()
     restores_settings = True
 
@@ -313,10 +397,14 @@ class Return:
         self.require_view("it has succeeded", self.goal)
 
     def require_way(self):
-        """Checks a run without a fault, so that the sweep does not silently take a different way."""
+        """Checks a run without a fault, so that the sweep does not silently take a different
+        way."""
         require(re.search(self.way, self.said), f"it has taken a different way: {self.said}")
         is_left = any(path.endswith(self.backup) for path in self.host.read_disks())
-        require(is_left != self.uses_backup_up, f"it has taken a different way: the backup is {'left' if is_left else 'gone'}")
+        require(
+            is_left != self.uses_backup_up,
+            f"it has taken a different way: the backup is {'left' if is_left else 'gone'}",
+        )
 
 
 class Restore(Return, Command):
@@ -342,7 +430,9 @@ class RestoreSettings(Restore):
 
 
 class RestoreTight(RestoreSettings):
-    """The copy fits, but leaves less than the node's spare room. The operator repeats the command before any agent starts."""
+    """The copy fits, but leaves less than the node's spare room. The operator repeats the command
+    before any agent starts."""
+
     layouts = LAYOUTS_WITH_LITTLE_ROOM
     backups_elsewhere, free_bytes, can_be_killed_twice = True, 4 * MIB, False
 
@@ -355,6 +445,7 @@ class RestoreTight(RestoreSettings):
 
 class RestoreMove(RestoreSettings):
     """The disk of the data and their backup is full to its last byte."""
+
     layouts = LAYOUTS_WITH_LITTLE_ROOM
     backups_elsewhere, free_bytes, uses_backup_up, can_be_killed_twice = False, 0, True, False
 
@@ -374,7 +465,8 @@ class Rollback(Return, Step):
     can_be_killed_twice = True
 
     def prepare(self):
-        """A node that has run has left a line in its lock file, so its next start needs no room for that."""
+        """A node that has run has left a line in its lock file, so its next start needs no room for
+        that."""
         super().prepare()
         (self.host.home / "stagger.pid").write_text("pid 0\n")
 
@@ -389,6 +481,7 @@ class Rollback(Return, Step):
 
 class RollbackMove(Rollback):
     """All disks are full. What lies on a different one than the backup is removed and copied."""
+
     layouts = LAYOUTS_OF_FULL_ROLLBACK
     backups_elsewhere, free_bytes, uses_backup_up = False, 0, True
 
@@ -401,6 +494,7 @@ class RollbackDiscard(Rollback):
 
 class Tidy(Command):
     """Two turns have failed, and a third has installed v2."""
+
     words, keeps = ("tidy",), 1
 
     def prepare(self):
@@ -411,7 +505,8 @@ class Tidy(Command):
             with host.start_agent(keeps=9) as agent:
                 agent.step("restore")
             host.end_node()
-            for path in host.read_disks():  # so that their order does not depend on the machine's speed
+            # so that their order does not depend on the machine's speed
+            for path in host.read_disks():
                 if re.search(f"/data-\\w+-(?!202[0-2]){STAMP}[-\\d]*$", path):
                     os.rename(path, re.sub(STAMP, f"2022-01-0{day}T000000Z", path))
         self.backup = host.install_v2(keeps=9)
@@ -419,7 +514,11 @@ class Tidy(Command):
         self.whole_views = [host.views["new"]]
 
     def require_effect(self):
-        backups = [path for path in self.host.read_disks() if re.search(f"/data-backup-{STAMP}$", path) and path not in self.foreign]
+        backups = [
+            path
+            for path in self.host.read_disks()
+            if re.search(f"/data-backup-{STAMP}$", path) and path not in self.foreign
+        ]
         require(len(backups) == 1, f"it has succeeded, and left {backups}")
 
     def finish(self):
@@ -434,9 +533,19 @@ class TidyFull(Tidy):
     free_bytes = 0
 
 
-OPERATIONS = {"make": Make, "turn": Turn, "restore": Restore, "restore-settings": RestoreSettings, "restore-tight": RestoreTight,
-              "restore-move": RestoreMove, "rollback": Rollback, "rollback-move": RollbackMove, "rollback-discard": RollbackDiscard,
-              "tidy": Tidy, "tidy-full": TidyFull}
+OPERATIONS = {
+    "make": Make,
+    "turn": Turn,
+    "restore": Restore,
+    "restore-settings": RestoreSettings,
+    "restore-tight": RestoreTight,
+    "restore-move": RestoreMove,
+    "rollback": Rollback,
+    "rollback-move": RollbackMove,
+    "rollback-discard": RollbackDiscard,
+    "tidy": Tidy,
+    "tidy-full": TidyFull,
+}
 FAULTS = ("kill", "refuse", "fill", "kill-twice")
 
 
@@ -450,12 +559,22 @@ class Sweep:
 
     def choose_calls(self, fault, calls):
         """A sample prefers the later renames, at which a change takes effect."""
-        numbers = [n for n in range(1, len(calls) + 1) if is_wanted(self.wishes, f"{self.label}/{fault}/{n}")]
+        numbers = [
+            n
+            for n in range(1, len(calls) + 1)
+            if is_wanted(self.wishes, f"{self.label}/{fault}/{n}")
+        ]
         renames = [n for n in numbers if calls[n - 1].startswith("rename")]
         if self.wishes.sample:
-            late = renames[len(renames) // 2:] or numbers
-            chosen = random.Random(self.label + fault).sample(late, min(SAMPLE_CALLS - 1, len(late)))
-            return chosen[:1] if fault == "kill-twice" else sorted({*chosen, *numbers[len(numbers) // 2:][:1]})
+            late = renames[len(renames) // 2 :] or numbers
+            chosen = random.Random(self.label + fault).sample(
+                late, min(SAMPLE_CALLS - 1, len(late))
+            )
+            return (
+                chosen[:1]
+                if fault == "kill-twice"
+                else sorted({*chosen, *numbers[len(numbers) // 2 :][:1]})
+            )
         if fault == "kill-twice" and not self.wishes.all_pairs:
             return [n for n in numbers if n in renames or n % (PAIR_STRIDE + 1) == 0]
         return numbers
@@ -469,10 +588,13 @@ class Sweep:
         return self.operation.judge_fault()
 
     def count_calls(self, fault):
-        """Runs the operation without a fault, and returns the system calls at which this fault can be injected."""
+        """Runs the operation without a fault, and returns the system calls at which this fault can
+        be injected."""
         operation = self.operation
         operation.reset()
-        require(operation.run(operation.inject(fault, 0)), f"it fails without a fault: {operation.said}")
+        require(
+            operation.run(operation.inject(fault, 0)), f"it fails without a fault: {operation.said}"
+        )
         operation.host.end_node()
         if isinstance(operation, Return):
             operation.require_way()
@@ -519,7 +641,9 @@ class Sweep:
                 (self.try_twice if twice else self.try_once)(fault, call)
             except Failure as failure:
                 self.operation.host.end_node()
-                self.failures.append((f"{self.label}/{fault}/{call}", f"at {calls[call - 1]}: {failure}"))
+                self.failures.append(
+                    (f"{self.label}/{fault}/{call}", f"at {calls[call - 1]}: {failure}")
+                )
             if len(self.failures) >= FAILURES_MAX:
                 return
 
@@ -527,8 +651,11 @@ class Sweep:
         try:
             signal.alarm(CASE_SECONDS_MAX)
             self.operation.set_up()
-            for fault in FAULTS[:None if self.operation.can_be_killed_twice else -1]:
-                if is_wanted(self.wishes, f"{self.label}/{fault}") and len(self.failures) < FAILURES_MAX:
+            for fault in FAULTS[: None if self.operation.can_be_killed_twice else -1]:
+                if (
+                    is_wanted(self.wishes, f"{self.label}/{fault}")
+                    and len(self.failures) < FAILURES_MAX
+                ):
                     self.try_fault(fault)
         except Failure as failure:
             self.failures.append((self.label, str(failure)))
@@ -536,8 +663,12 @@ class Sweep:
 
 
 def is_wanted(wishes, case):
-    """Returns whether a pattern is the beginning of the case, or the case of a pattern. "*" stands for any word."""
-    return not wishes.cases or any(all(word in (own, "*") for word, own in zip(pattern.split("/"), case.split("/"))) for pattern in wishes.cases)
+    """Returns whether a pattern is the beginning of the case, or the case of a pattern. "*" stands
+    for any word."""
+    return not wishes.cases or any(
+        all(word in (own, "*") for word, own in zip(pattern.split("/"), case.split("/")))
+        for pattern in wishes.cases
+    )
 
 
 def on_timeout(*_):
@@ -553,44 +684,86 @@ def sweep(task):
     with operation.host:
         one.run()
     operation.report.unlink(missing_ok=True)
-    return one.label, one.counts, [(case, text.replace(str(operation.host.root), "")) for case, text in one.failures]
+    return (
+        one.label,
+        one.counts,
+        [(case, text.replace(str(operation.host.root), "")) for case, text in one.failures],
+    )
 
 
 def list_tasks(wishes):
-    """A sample has each layout once, with the operation that has had the fewest so far. An operation that says where the backups are
-    makes the layout for that the same as the plain one."""
-    pairs = [(name, layout) for name, kind in OPERATIONS.items() for layout in LAYOUTS
-             if layout in kind.layouts and (layout != "backups-elsewhere" or kind.backups_elsewhere is None)]
+    """A sample has each layout once, with the operation that has had the fewest so far. An
+    operation that says where the backups are makes the layout for that the same as the plain
+    one."""
+    pairs = [
+        (name, layout)
+        for name, kind in OPERATIONS.items()
+        for layout in LAYOUTS
+        if layout in kind.layouts
+        and (layout != "backups-elsewhere" or kind.backups_elsewhere is None)
+    ]
     if wishes.sample:
         chosen = []
         for layout in LAYOUTS:
             fitting = [pair for pair in pairs if pair[1] == layout]
-            chosen.append(min(fitting, key=lambda pair: ([name for name, _ in chosen].count(pair[0]), len(OPERATIONS[pair[0]].layouts))))
+            chosen.append(
+                min(
+                    fitting,
+                    key=lambda pair: (
+                        [name for name, _ in chosen].count(pair[0]),
+                        len(OPERATIONS[pair[0]].layouts),
+                    ),
+                )
+            )
         pairs = chosen
-    return [(name, layout, wishes) for name, layout in pairs if is_wanted(wishes, f"{name}/{layout}")]
+    return [
+        (name, layout, wishes) for name, layout in pairs if is_wanted(wishes, f"{name}/{layout}")
+    ]
 
 
 def main():
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser = argparse.ArgumentParser(
+        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
+    )
     parser.add_argument("--sample", action="store_true", help="a few calls of a few layouts")
-    parser.add_argument("--all-pairs", action="store_true", help="each second kill after each first one")
+    parser.add_argument(
+        "--all-pairs", action="store_true", help="each second kill after each first one"
+    )
     parser.add_argument("--jobs", type=int, default=2)
     parser.add_argument("cases", nargs="*")
     wishes = parser.parse_args()
     if not TOOL or not INJECTOR:
-        sys.exit("RUNTIME_TOOL and FAULT_INJECTOR do not name tests/runtime_tool and tests/fault_injector")
+        sys.exit(
+            "RUNTIME_TOOL and FAULT_INJECTOR do not name tests/runtime_tool and "
+            "tests/fault_injector"
+        )
     enter_mount_namespace()
-    if subprocess.run([INJECTOR, "kill", "0", os.devnull, "/bin/true"], check=False).returncode == SKIP:
+    if (
+        subprocess.run([INJECTOR, "kill", "0", os.devnull, "/bin/true"], check=False).returncode
+        == SKIP
+    ):
         sys.exit(SKIP)
     total, failed = collections.Counter(), 0
     with multiprocessing.Pool(wishes.jobs) as pool:
         for label, counts, failures in pool.imap_unordered(sweep, list_tasks(wishes)):
-            print(f"{label:36}", *(f"{fault} {counts[fault]:<5}" for fault in FAULTS if counts[fault]), flush=True)
+            print(
+                f"{label:36}",
+                *(f"{fault} {counts[fault]:<5}" for fault in FAULTS if counts[fault]),
+                flush=True,
+            )
             for case, text in failures:
-                print(f"    FAILED {text}\n    RUNTIME_TOOL={TOOL} FAULT_INJECTOR={INJECTOR} python3 -m tests.runtime.fault_sweep {case}", flush=True)
+                print(
+                    f"    FAILED {text}\n"
+                    f"    RUNTIME_TOOL={TOOL} FAULT_INJECTOR={INJECTOR} python3 "
+                    f"-m tests.runtime.fault_sweep {case}",
+                    flush=True,
+                )
             total += counts
             failed += len(failures)
-    print(f"{total.total()} cases ({', '.join(f'{fault} {total[fault]}' for fault in FAULTS)}), {failed} failures")
+    print(
+        f"{total.total()} cases ({', '.join(f'{fault} {total[fault]}' for fault in FAULTS)}), "
+        f"{failed} failures"
+    )
     sys.exit(1 if failed or not total else 0)
 
 

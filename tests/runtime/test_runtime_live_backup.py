@@ -1,8 +1,9 @@
-"""Tests backups that start while the node runs: whatever the node then changes, the result must equal a backup made after its
-stop.
+"""Tests backups that start while the node runs: whatever the node then changes, the result must
+equal a backup made after its stop.
 
     pytest tests/runtime/test_runtime_live_backup.py
 """
+
 import hashlib
 import os
 import random
@@ -34,8 +35,15 @@ def make_early_backup(stay):
 
 def hash_folder(folder):
     """Returns {name: (metadata, hash)} for a folder. The large sparse file is not hashed."""
-    return {name: (about, name != "holes" and (folder / name).is_file() and hashlib.sha256((folder / name).read_bytes()).digest())
-            for name, about in content(folder).items()}
+    return {
+        name: (
+            about,
+            name != "holes"
+            and (folder / name).is_file()
+            and hashlib.sha256((folder / name).read_bytes()).digest(),
+        )
+        for name, about in content(folder).items()
+    }
 
 
 def list_differing_names(one, two):
@@ -44,18 +52,33 @@ def list_differing_names(one, two):
 
 
 def is_never_changed(path):
-    """Returns whether a database never writes to this file again, by the rule in node/backup/tree.h."""
+    """Returns whether a database never writes to this file again, by the rule in
+    node/backup/tree.h."""
     newest = max((int(log.stem) for log in path.parent.glob("*.log")), default=0)
-    return path.name.startswith("wal.") or (path.suffix in (".ldb", ".sst") and int(path.stem) < newest)
+    return path.name.startswith("wal.") or (
+        path.suffix in (".ldb", ".sst") and int(path.stem) < newest
+    )
 
 
 def change_random_file(data, dice):
-    """Makes one random change to the data: one that databases or the node make, or that they could make."""
-    files = sorted(path for path in data.rglob("*") if path.is_file() and path.name != "holes" and not path.is_symlink())
+    """Makes one random change to the data: one that databases or the node make, or that they could
+    make."""
+    files = sorted(
+        path
+        for path in data.rglob("*")
+        if path.is_file() and path.name != "holes" and not path.is_symlink()
+    )
     if not files:
         return
-    folders = [data, *sorted(path for path in data.iterdir() if path.is_dir() and not path.is_symlink())]
-    path, folder, text = dice.choice(files), dice.choice(folders), dice.randbytes(dice.choice([1, 300, 70_000, 200_000]))
+    folders = [
+        data,
+        *sorted(path for path in data.iterdir() if path.is_dir() and not path.is_symlink()),
+    ]
+    path, folder, text = (
+        dice.choice(files),
+        dice.choice(folders),
+        dice.randbytes(dice.choice([1, 300, 70_000, 200_000])),
+    )
     is_table = path.suffix in (".ldb", ".sst") or path.name.startswith("wal.")
     match dice.randrange(8):
         case 0 if not is_table:
@@ -72,7 +95,9 @@ def change_random_file(data, dice):
             if dice.random() < 0.5:
                 path.write_bytes(text)  # another of that name
         case 4:
-            (folder / f"{dice.randrange(9):06}{dice.choice(['.ldb', '.log', '.sst'])}.new").write_bytes(text)
+            (
+                folder / f"{dice.randrange(9):06}{dice.choice(['.ldb', '.log', '.sst'])}.new"
+            ).write_bytes(text)
             for new in folder.glob("*.new"):
                 new.rename(new.with_suffix(""))
         case 5:
@@ -98,13 +123,19 @@ class Ahead(unittest.TestCase):
             (data / "application.db" / "000001.ldb").unlink()
             before, copied = content(data), (ahead / "application.db" / "CURRENT").stat().st_ino
             made = home.home / install(tool, "v2").rpartition(" ")[2]
-            self.assertEqual((made / "application.db" / "CURRENT").stat().st_ino, copied, "it was copied once more")
+            self.assertEqual(
+                (made / "application.db" / "CURRENT").stat().st_ino,
+                copied,
+                "it was copied once more",
+            )
             self.assertGreaterEqual(made.name, ahead.name.removesuffix(".ahead.part"))
             self.assertEqual(content(made), before)
             self.assertEqual(backups(home), [made.name])
 
     def test_any_life(self):
-        """After random changes the backup equals the data, and shares no file that can still be written to."""
+        """After random changes the backup equals the data, and shares no file that can still be
+        written to."""
+
         def check_seed(seed):
             dice = random.Random(seed)
             with Stay(names=FEW) as stay:
@@ -117,8 +148,11 @@ class Ahead(unittest.TestCase):
                 for path in stay.data.rglob("*"):
                     if path.is_file() and not is_never_changed(path):
                         path.write_bytes(b"later")
-                self.assertEqual(list_differing_names(hash_folder(stay.home / NAME), before), [], f"seed {seed}")
+                self.assertEqual(
+                    list_differing_names(hash_folder(stay.home / NAME), before), [], f"seed {seed}"
+                )
                 self.assertEqual(backups(stay), [NAME])
+
         with ThreadPoolExecutor(AT_ONCE) as pool:
             list(pool.map(check_seed, range(LIVES)))
 
@@ -131,21 +165,32 @@ class Ahead(unittest.TestCase):
                 status, said = stay.backup("make", NAME, RUNTIME_TOOL_DIE=str(point))
                 self.assertIn(status, (0, -9), said)
                 if (stay.home / NAME).exists():
-                    self.assertEqual(list_differing_names(content(stay.home / NAME), before), [], point)
+                    self.assertEqual(
+                        list_differing_names(content(stay.home / NAME), before), [], point
+                    )
                 self.assertEqual(stay.backup("make", NAME)[0], 0)
                 self.assertEqual(list_differing_names(content(stay.home / NAME), before), [], point)
                 self.assertEqual(backups(stay), [NAME])
                 return int(said.split()[-1]) if status == 0 else None
+
         points = check_kill_point(1_000_000)
         self.assertGreater(points, 5)
         with ThreadPoolExecutor(AT_ONCE) as pool:
-            self.assertEqual(list(pool.map(check_kill_point, range(1, points))), [None] * (points - 1))
+            self.assertEqual(
+                list(pool.map(check_kill_point, range(1, points))), [None] * (points - 1)
+            )
 
     def test_one_that_cannot_be_used(self):
-        """If the early backup is damaged or belongs to a different version, everything is copied again."""
-        for spoil in (lambda ahead: (shutil.rmtree(ahead / "cs.wal"), (ahead / "cs.wal").write_text("a file")),
-                      lambda ahead: (ahead / ".stagger").write_text("v9\n"),
-                      lambda ahead: (ahead / ".stagger").write_text("genesis\n/another/node/data")):
+        """If the early backup is damaged or belongs to a different version, everything is copied
+        again."""
+        for spoil in (
+            lambda ahead: (
+                shutil.rmtree(ahead / "cs.wal"),
+                (ahead / "cs.wal").write_text("a file"),
+            ),
+            lambda ahead: (ahead / ".stagger").write_text("v9\n"),
+            lambda ahead: (ahead / ".stagger").write_text("genesis\n/another/node/data"),
+        ):
             with Stay(names=FEW) as stay:
                 make_early_backup(stay)
                 spoil(stay.home / AHEAD)

@@ -1,7 +1,8 @@
 """node.log stays within its limit, however fast the node writes.
 
-    pytest tests/runtime/test_runtime_output.py
+pytest tests/runtime/test_runtime_output.py
 """
+
 import os
 import sys
 import tempfile
@@ -12,8 +13,9 @@ from tests.support.runtime_case import Home, wait_for
 
 MIB = 1 << 20
 LIMIT = 128 * MIB
-# Writes numbered lines of 1 MiB. After each burst it waits until the file is within the limit. At the end it notes the largest size.
-# That goes into a file of its own, because a log that is copied and emptied loses what is written between the two.
+# Writes numbered lines of 1 MiB. After each burst it waits until the file is within the limit. At
+# the end it notes the largest size. That goes into a file of its own, because a log that is copied
+# and emptied loses what is written between the two.
 NODE = """#!{python}
 import os, time
 largest = 0
@@ -34,17 +36,33 @@ class Case(unittest.TestCase):
     def assert_log_is_limited(self, bursts, lines, largest):
         """ext4 and XFS can cut off the beginning of a file, and tmpfs cannot."""
         for folder in (tempfile.gettempdir(), "/dev/shm"):
-            if not os.access(folder, os.W_OK) or (disk := os.statvfs(folder)).f_bavail * disk.f_frsize < 8 * LIMIT:
+            if (
+                not os.access(folder, os.W_OK)
+                or (disk := os.statvfs(folder)).f_bavail * disk.f_frsize < 8 * LIMIT
+            ):
                 continue
             with self.subTest(folder), mock.patch("tempfile.tempdir", folder), Home() as home:
                 binary, report = home.tree / "genesis" / "bin" / "noded", home.agent / "largest"
                 binary.unlink()
-                binary.write_text(NODE.format(python=sys.executable, bursts=bursts, lines=lines, limit=LIMIT, report=str(report)))
+                binary.write_text(
+                    NODE.format(
+                        python=sys.executable,
+                        bursts=bursts,
+                        lines=lines,
+                        limit=LIMIT,
+                        report=str(report),
+                    )
+                )
                 tool = home.node()
                 tool.ask("supervise", "changed up")
-                wait_for(lambda report=report: report.exists() and report.read_text().endswith("\n"), "the node has written everything")
+                wait_for(
+                    lambda report=report: report.exists() and report.read_text().endswith("\n"),
+                    "the node has written everything",
+                )
                 tool.quit()
-                self.assertLessEqual(sum(path.stat().st_size for path in home.agent.glob("node.log*")), LIMIT)
+                self.assertLessEqual(
+                    sum(path.stat().st_size for path in home.agent.glob("node.log*")), LIMIT
+                )
                 self.assertLessEqual(int(report.read_text()), largest)
 
 

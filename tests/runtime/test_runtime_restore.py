@@ -1,7 +1,9 @@
-"""Restores and rollbacks on a host whose layout, room or settings make them hard, and what is kept of backups.
+"""Restores and rollbacks on a host whose layout, room or settings make them hard, and what is kept
+of backups.
 
-    pytest tests/runtime/test_runtime_restore.py
+pytest tests/runtime/test_runtime_restore.py
 """
+
 import codecs
 import fcntl
 import glob
@@ -40,8 +42,13 @@ NAME = "data-backup-2026-01-01T000000Z"
 REPLACED = "data-replaced-2026-01-02T000000Z"
 MS_RDONLY_REMOUNT = 33
 # The parts outside of the data as backups name them, and their paths from the home.
-PARTS = {"wasm": "wasm", "db_dir": "../../second/databases", "data-application.db": "data/application.db", "wal_file": "data/cs.wal",
-         "data-cs.wal": "data/cs.wal"}
+PARTS = {
+    "wasm": "wasm",
+    "db_dir": "../../second/databases",
+    "data-application.db": "data/application.db",
+    "wal_file": "data/cs.wal",
+    "data-cs.wal": "data/cs.wal",
+}
 
 
 class Case(unittest.TestCase):
@@ -64,7 +71,8 @@ class Case(unittest.TestCase):
         return said
 
     def refuse(self, pattern, *words, **more):
-        """Asserts that `stagger backup` fails with a message that matches `pattern`, and changes none of the node's files."""
+        """Asserts that `stagger backup` fails with a message that matches `pattern`, and changes
+        none of the node's files."""
         before = self.host.read_view()
         status, said = self.host.run_backup(*words, **more)
         self.assertEqual(status, 1, said)
@@ -87,7 +95,8 @@ class Case(unittest.TestCase):
         self.assertEqual(self.host.read_view().data, self.host.views[age].data)
 
     def inject(self, fault, call):
-        """Returns the command prefix that injects this fault at the system call with this number."""
+        """Returns the command prefix that injects this fault at the system call with this
+        number."""
         return [INJECTOR, fault, str(call), str(self.host.root / "calls")]
 
     def kill_until(self, is_reached, run, prepare=lambda: None):
@@ -100,13 +109,18 @@ class Case(unittest.TestCase):
             run(self.inject("kill", call))
             self.host.end_node()
             return is_reached()
+
         self.assertTrue(any(is_reached_at(call) for call in range(1, 400)))
 
     @contextmanager
     def halted(self, call, *words):
-        """Runs `stagger backup`, suspended at this call of those that runtime_tool counts, until the block ends."""
-        command = subprocess.Popen([TOOL, "backup", *words, *self.host.list_flags(2)], stdout=subprocess.DEVNULL,
-                                   env={**self.host.environment, "RUNTIME_TOOL_HALT": str(call)})
+        """Runs `stagger backup`, suspended at this call of those that runtime_tool counts, until
+        the block ends."""
+        command = subprocess.Popen(
+            [TOOL, "backup", *words, *self.host.list_flags(2)],
+            stdout=subprocess.DEVNULL,
+            env={**self.host.environment, "RUNTIME_TOOL_HALT": str(call)},
+        )
         self.assertTrue(os.WIFSTOPPED(os.waitpid(command.pid, os.WUNTRACED)[1]))
         try:
             yield
@@ -129,7 +143,10 @@ class Layouts(Case):
                 shutil.rmtree(elsewhere)
                 self.succeed("restore", "latest")
                 self.assert_data("old")
-                self.assertEqual((database.is_symlink(), database.is_mount(), elsewhere.exists()), (False, is_mount, False))
+                self.assertEqual(
+                    (database.is_symlink(), database.is_mount(), elsewhere.exists()),
+                    (False, is_mount, False),
+                )
 
     def test_a_link_that_a_reset_has_removed_returns(self):
         host = self.fail_upgrade(database="link", wal="link", wasm=True)
@@ -141,10 +158,17 @@ class Layouts(Case):
         self.assertTrue((host.data / "application.db").is_symlink())
 
     def test_nothing_is_put_where_a_disk_should_be_mounted(self):
-        for layout, pattern in (({"database": "link"}, "application.db points to .*mount"), ({"db_dir": "outside"}, "db_dir is .*mount")):
+        for layout, pattern in (
+            ({"database": "link"}, "application.db points to .*mount"),
+            ({"db_dir": "outside"}, "db_dir is .*mount"),
+        ):
             with self.subTest(layout):
                 host = self.fail_upgrade(**layout)
-                shutil.rmtree(next(host.second.glob("databases/*.db")) if "database" in layout else host.db_dir)
+                shutil.rmtree(
+                    next(host.second.glob("databases/*.db"))
+                    if "database" in layout
+                    else host.db_dir
+                )
                 before = sorted(host.second.rglob("*"))
                 self.refuse(pattern, "make", NAME)
                 self.refuse(pattern, "restore", "latest", "--settings")
@@ -163,7 +187,10 @@ class Layouts(Case):
         self.assert_data("old")
 
     def test_a_plain_copy_that_lacks_a_database(self):
-        for layout, pattern in (({"database": "link"}, "only a link to application.db"), ({"db_dir": "outside"}, "lacks the databases in db_dir")):
+        for layout, pattern in (
+            ({"database": "link"}, "only a link to application.db"),
+            ({"db_dir": "outside"}, "lacks the databases in db_dir"),
+        ):
             with self.subTest(layout):
                 host = self.make_host(**layout)
                 shutil.copytree(host.data, host.home / NAME, symlinks=True)
@@ -172,12 +199,16 @@ class Layouts(Case):
                 self.succeed("restore", NAME, "--force")
 
     def test_a_backup_of_a_data_folder_that_does_not_exist_here(self):
-        """In a shared folder it can be a different container's. In the home it is from before a move."""
+        """In a shared folder it can be a different container's. In the home it is from before a
+        move."""
         host = self.make_host(has_neighbour=True)
         self.succeed("make", NAME)
         (host.backup_dir / NAME / ".stagger").write_text("genesis\n/container/data")
         host.write_files("new")
-        self.assertIn("were made for a data folder that does not exist here", self.succeed("restore", "latest"))
+        self.assertIn(
+            "were made for a data folder that does not exist here",
+            self.succeed("restore", "latest"),
+        )
         self.assert_data("old")
         host.write_files("new")
         self.succeed("make", "data-backup-2020-01-01T000000Z")
@@ -212,7 +243,8 @@ class Layouts(Case):
         self.assert_data("old")
 
     def test_a_new_genesis_only_gets_a_warning(self):
-        """A script that returns from a fork by hand can restore the data first, and then the genesis."""
+        """A script that returns from a fork by hand can restore the data first, and then the
+        genesis."""
         host = self.make_host()
         put_file(host.home / "config" / "genesis.json", '{"chain_id": "test-1"}')
         self.succeed("make", NAME)
@@ -251,11 +283,14 @@ class Layouts(Case):
         host = self.upgrade_after_backup(kind="agreed", height=150)
         with (host.home / "data" / "prices").open("w") as file:
             fcntl.flock(file, fcntl.LOCK_EX)
-            self.assertRegex(self.succeed("restore", "latest"),
-                             "warning: .*locked .*prices.*\nwarning: .*announced height 150")
+            self.assertRegex(
+                self.succeed("restore", "latest"),
+                "warning: .*locked .*prices.*\nwarning: .*announced height 150",
+            )
 
     def test_a_different_node_is_left_alone(self):
-        """Its backup has a link to its database, and says where its contracts are. Neither may be written to, nor the backup used up."""
+        """Its backup has a link to its database, and says where its contracts are. Neither may be
+        written to, nor the backup used up."""
         other = self.make_host(database="link", wasm=True)
         self.succeed("make", NAME)
         other.write_files("new")
@@ -277,7 +312,8 @@ class Layouts(Case):
             self.succeed("make")
 
     def test_a_database_of_many_tables_on_a_full_disk(self):
-        """Each table is a step of the change, whose record has to fit into the reserve and be read again."""
+        """Each table is a step of the change, whose record has to fit into the reserve and be read
+        again."""
         host = self.make_host(database="link")
         database = (host.data / "application.db").resolve()
         for number in range(10, 20_000):
@@ -292,22 +328,42 @@ class Layouts(Case):
         calls = (host.root / "calls").read_text().split()
         host.write_disks(entries)
         host.leave_room(host.root / "main", 0)
-        host.run_backup("restore", NAME, prefix=self.inject("kill", len(calls) - calls[::-1].index("renameat") - 30_000))
+        host.run_backup(
+            "restore",
+            NAME,
+            prefix=self.inject("kill", len(calls) - calls[::-1].index("renameat") - 30_000),
+        )
         self.assertLess(len(os.listdir(database)), len(old))
         self.assertRegex(self.start_node(), "^changed up")
         self.assertEqual(sorted(set(os.listdir(database)) - {STORE}), sorted(set(old) - {STORE}))
 
     def test_contracts_and_snapshots_are_linked(self):
         host = self.make_host(wasm=True)
-        for name in ("snapshots/9000/3/0", "snapshots/9000/3/1", "snapshots/metadata.db/000001.log", "state.db/1"):
+        for name in (
+            "snapshots/9000/3/0",
+            "snapshots/9000/3/1",
+            "snapshots/metadata.db/000001.log",
+            "state.db/1",
+        ):
             put_file(host.data / name, name)
         put_file(host.home / "wasm" / "exclusive.lock", "a lock")
         self.succeed("make", NAME)
         for _ in ("by the backup", "by the restore"):
-            linked = {str(path.relative_to(host.home)) for folder in (host.data, host.home / "wasm") for path in folder.rglob("*")
-                      if path.is_file() and path.stat().st_nlink > 1 and STORE not in path.parts}
-            self.assertEqual(linked, {"data/snapshots/9000/3/0", "data/snapshots/9000/3/1", f"wasm/state/{CONTRACT}",
-                                      "data/application.db/000001.ldb"})
+            linked = {
+                str(path.relative_to(host.home))
+                for folder in (host.data, host.home / "wasm")
+                for path in folder.rglob("*")
+                if path.is_file() and path.stat().st_nlink > 1 and STORE not in path.parts
+            }
+            self.assertEqual(
+                linked,
+                {
+                    "data/snapshots/9000/3/0",
+                    "data/snapshots/9000/3/1",
+                    f"wasm/state/{CONTRACT}",
+                    "data/application.db/000001.ldb",
+                },
+            )
             self.succeed("restore", NAME)
 
 
@@ -327,10 +383,15 @@ class Room(Case):
         host.install_v2()
         shutil.rmtree(host.data / "gone.db")
         host.write_files("new", filler=3 * MIB)
-        self.kill_until(lambda: len(list(host.data.glob("gone.db/*"))) == 2, lambda prefix: self.roll_back(prefix=prefix),
-                        lambda: host.leave_room(host.root / "main", 0))
+        self.kill_until(
+            lambda: len(list(host.data.glob("gone.db/*"))) == 2,
+            lambda prefix: self.roll_back(prefix=prefix),
+            lambda: host.leave_room(host.root / "main", 0),
+        )
         self.assertRegex(self.start_node(), "^changed up")
-        self.assertEqual([path.stat().st_size for path in host.data.glob("gone.db/*")], [4 * MIB] * 2)
+        self.assertEqual(
+            [path.stat().st_size for path in host.data.glob("gone.db/*")], [4 * MIB] * 2
+        )
 
     def test_a_version_is_not_linked_to_its_copy_while_there_is_room(self):
         """The next patch in place would change both."""
@@ -372,7 +433,8 @@ class Room(Case):
         self.assert_data("old")
 
     def test_the_settings_return_although_the_agent_had_no_room_for_them(self):
-        """Those of the version on trial are not kept in their place when a further one is installed."""
+        """Those of the version on trial are not kept in their place when a further one is
+        installed."""
         host = self.fail_upgrade()
         shutil.rmtree(host.root / "agent" / "previous-settings")
         shutil.copytree(host.tree / "upgrades" / "v2", host.tree / "upgrades" / "v3")
@@ -383,8 +445,11 @@ class Room(Case):
         self.assertEqual(host.read_view(), host.views["old"])
 
     def test_a_rollback_returns_the_signer_that_a_version_has_emptied(self):
-        for line, present, wanted in (("priv_validator_laddr", "", "old:1"), ("priv_validator_laddr", "new:1", "new:1"),
-                                      ("[priv-validator]\nladdr", "", "old:1")):
+        for line, present, wanted in (
+            ("priv_validator_laddr", "", "old:1"),
+            ("priv_validator_laddr", "new:1", "new:1"),
+            ("[priv-validator]\nladdr", "", "old:1"),
+        ):
             with self.subTest(line, present=present):
                 host = self.make_host()
                 (host.config / "config.toml").write_text(f'{line} = "old:1"\n')
@@ -393,11 +458,16 @@ class Room(Case):
                 said = self.roll_back()
                 self.assertRegex(said, "^ended restore ok")
                 self.assertEqual("needs its remote signer again" in said, not present, said)
-                self.assertEqual((host.config / "config.toml").read_text(), f'{line} = "{wanted}"\n')
+                self.assertEqual(
+                    (host.config / "config.toml").read_text(), f'{line} = "{wanted}"\n'
+                )
 
     def test_a_home_that_is_only_read_keeps_no_version_from_returning(self):
         host = self.make_host()
-        words = ["--runtime=command", *(f"--command-{step}=true" for step in ("stop", "start", "reinit", "restore"))]
+        words = [
+            "--runtime=command",
+            *(f"--command-{step}=true" for step in ("stop", "start", "reinit", "restore")),
+        ]
         host.leave_room(host.root / "main", MIB, MS_RDONLY_REMOUNT)
         with host.start_agent(keeps=0, words=words) as agent:
             agent.ask("aim v2", "aimed")
@@ -407,7 +477,8 @@ class Room(Case):
 
 class VersionCopy(Case):
     def link_binary(self):
-        """Moves the first version's binary out of the tree, has the agent copy that version, and returns the link and its target."""
+        """Moves the first version's binary out of the tree, has the agent copy that version, and
+        returns the link and its target."""
         host = self.make_host()
         link, target = host.tree / "genesis" / "bin" / "noded", host.home / "noded"
         link.rename(target)
@@ -425,7 +496,10 @@ class VersionCopy(Case):
                     agent.ask(f"aim {version}", "aimed")
                     self.assertIn("the data before it are in", agent.step("reinit"))
                 self.assertRegex(self.roll_back(), "^ended restore ok")
-                self.assertEqual((link.is_symlink(), link.read_text(), os.listdir(link.parent)), (False, good, ["noded"]))
+                self.assertEqual(
+                    (link.is_symlink(), link.read_text(), os.listdir(link.parent)),
+                    (False, good, ["noded"]),
+                )
                 self.assertIn("601", target.read_text())
 
     def test_a_link_to_an_unchanged_binary_stays(self):
@@ -434,19 +508,33 @@ class VersionCopy(Case):
             self.assertNotIn("the data before it", agent.step("reinit"))
         self.host.install_v2()
         self.host.write_files("new")
-        self.assertRegex(self.roll_back(), "^ended restore ok .*the files of genesis are as they were")
-        self.assertEqual((os.readlink(link), os.listdir(link.parent)), ("../../../noded", ["noded"]))
+        self.assertRegex(
+            self.roll_back(), "^ended restore ok .*the files of genesis are as they were"
+        )
+        self.assertEqual(
+            (os.readlink(link), os.listdir(link.parent)), ("../../../noded", ["noded"])
+        )
 
     def test_a_patch_replaces_the_copy_only_when_the_node_is_in_sync(self):
-        """The node's start is dated back. Every file would be newer than that, so the patch removes them all."""
+        """The node's start is dated back. Every file would be newer than that, so the patch removes
+        them all."""
         for is_in_sync in (False, True):
             with self.subTest(is_in_sync):
                 host = self.make_host()
                 host.run_until_version_is_copied()
-                saved, lock = host.tree / STORE / "running" / "folder" / "library.so", host.home / "stagger.pid"
+                saved, lock = (
+                    host.tree / STORE / "running" / "folder" / "library.so",
+                    host.home / "stagger.pid",
+                )
                 with host.start_agent() as agent:
                     agent.start_node()
-                    wait_for(lambda lock=lock: Path(f"/proc/{lock.read_text().split()[1]}/comm").read_text() == "sleep\n", "the script has run")
+                    wait_for(
+                        lambda lock=lock: (
+                            Path(f"/proc/{lock.read_text().split()[1]}/comm").read_text()
+                            == "sleep\n"
+                        ),
+                        "the script has run",
+                    )
                     for name in ("library.so", "bin/noded"):
                         (host.tree / "genesis" / name).unlink()
                     os.utime(lock, (time.time() - 120,) * 2)
@@ -465,23 +553,36 @@ class Interrupted(Case):
     def kill_in_the_middle(self, prepare=lambda: None):
         """Leaves data that have lost the entries of v2, and have some of the backup's."""
         host = self.host
-        self.kill_until(lambda: 0 < len(set(host.read_view().data.values()) & set(host.views["old"].data.values())) < len(host.views["old"].data),
-                        lambda prefix: host.run_backup("restore", self.backup, prefix=prefix), prepare)
+        self.kill_until(
+            lambda: (
+                0
+                < len(set(host.read_view().data.values()) & set(host.views["old"].data.values()))
+                < len(host.views["old"].data)
+            ),
+            lambda prefix: host.run_backup("restore", self.backup, prefix=prefix),
+            prepare,
+        )
 
     def write_as_a_node(self):
         record = (self.host.home / ".stagger-restore").stat().st_mtime
         wait_for(lambda: time.time() > record + 0.05, "files get a later time")
-        put_file(self.host.data / "application.db" / "000007.log", "of a node that systemd has started")
+        put_file(
+            self.host.data / "application.db" / "000007.log", "of a node that systemd has started"
+        )
 
     def test_a_mixture_that_a_node_has_used_waits_for_a_person(self):
         host = self.fail_upgrade(data="mount")
         self.kill_in_the_middle()
         self.write_as_a_node()
-        self.assertRegex(self.start_node(), "it is not started: a restore was interrupted .* mixture")
+        self.assertRegex(
+            self.start_node(), "it is not started: a restore was interrupted .* mixture"
+        )
         self.refuse("No such file", "restore", "data-backup-mistyped")
         self.succeed("restore", "latest")
         self.assertRegex(self.start_node(), "^changed up")
-        self.assertEqual(host.read_view()._replace(settings={}), host.views["old"]._replace(settings={}))
+        self.assertEqual(
+            host.read_view()._replace(settings={}), host.views["old"]._replace(settings={})
+        )
         self.succeed("tidy")
         self.assertEqual(list(host.home.rglob("*.part")), [])
 
@@ -494,13 +595,16 @@ class Interrupted(Case):
         self.assertNotIn(self.backup, self.succeed("list"))
         self.succeed("tidy")
         everywhere = {(entry.size, entry.content) for entry in host.read_disks().values()}
-        self.assertLessEqual({*host.views["old"].data.values(), *host.views["new"].data.values()}, everywhere)
+        self.assertLessEqual(
+            {*host.views["old"].data.values(), *host.views["new"].data.values()}, everywhere
+        )
         self.assertRegex(self.start_node(), "^changed up")
 
     def test_a_second_try_without_room_does_not_give_the_backup_up(self):
         host = self.fail_upgrade(data="mount")
         self.kill_in_the_middle(lambda: host.leave_room(host.data, MIB))
-        self.refuse("No space left", "restore", self.backup, prefix=self.inject("refuse", 4))  # three calls open the two locks, and give one away
+        # three calls open the two locks, and give one away
+        self.refuse("No space left", "restore", self.backup, prefix=self.inject("refuse", 4))
         self.assertIn("is restored", self.succeed("restore", self.backup))
         self.assert_data("old")
 
@@ -509,8 +613,10 @@ class Interrupted(Case):
         for path in host.data.rglob("*"):
             if path.is_file() and STORE not in path.parts:
                 os.utime(path, (time.time() + 3600,) * 2)
-        self.kill_until(lambda: host.read_view().data not in (host.views["old"].data, host.views["new"].data),
-                        lambda prefix: host.run_backup("restore", self.backup, prefix=prefix))
+        self.kill_until(
+            lambda: host.read_view().data not in (host.views["old"].data, host.views["new"].data),
+            lambda prefix: host.run_backup("restore", self.backup, prefix=prefix),
+        )
         self.assertRegex(self.start_node(), "^changed up")
         self.assert_data("old")
 
@@ -538,16 +644,25 @@ class Interrupted(Case):
 
 
 class EarlierRelease(Case):
-    """Its backups have a mark and the parts outside of the data, but no facts, settings or version."""
+    """Its backups have a mark and the parts outside of the data, but no facts, settings or
+    version."""
 
     def make_old_backup(self, **layout):
         host = self.make_host(**layout)
-        backup = (host.data / STORE if host.layout.data == "mount" else host.data.resolve().parent) / NAME
-        shutil.copytree(host.data, backup, symlinks=True, ignore=shutil.ignore_patterns(STATE, STORE))
+        backup = (
+            host.data / STORE if host.layout.data == "mount" else host.data.resolve().parent
+        ) / NAME
+        shutil.copytree(
+            host.data, backup, symlinks=True, ignore=shutil.ignore_patterns(STATE, STORE)
+        )
         (backup / ".stagger").write_text(f"genesis\n{host.data.resolve()}")
         for name, path in PARTS.items():
             place = (host.home / path).resolve()
-            if place.exists() and not place.is_relative_to(host.data.resolve()) and (name != "db_dir" or host.layout.db_dir != "data"):
+            if (
+                place.exists()
+                and not place.is_relative_to(host.data.resolve())
+                and (name != "db_dir" or host.layout.db_dir != "data")
+            ):
                 shutil.copytree(place, backup / ".stagger-outside" / name)
         (host.tree / "current").unlink()
         (host.tree / "current").symlink_to("upgrades/v2")
@@ -556,14 +671,28 @@ class EarlierRelease(Case):
 
     def test_its_backups_are_restored_whole(self):
         everything = {"database": "link", "db_dir": "outside", "wal": "link", "wasm": True}
-        for layout in ({}, {"data": "link"}, {"data": "mount"}, {"database": "link"}, {"db_dir": "outside"}, {"wasm": True}, everything):
+        for layout in (
+            {},
+            {"data": "link"},
+            {"data": "mount"},
+            {"database": "link"},
+            {"db_dir": "outside"},
+            {"wasm": True},
+            everything,
+        ):
             for by_hand in (True, False):
                 with self.subTest(layout=layout, by_hand=by_hand):
                     self.make_old_backup(**layout)
                     self.assertEqual(self.succeed("list").split()[0], NAME)
                     (self.host.root / "agent" / "kept").write_text(f"process v2 genesis {NAME}")
-                    self.assertRegex(self.succeed("restore", "latest") if by_hand else self.roll_back(), f"{NAME} is (restored|back)")
-                    self.assertEqual(self.host.read_view(), self.host.views["old"]._replace(settings=self.host.views["new"].settings))
+                    self.assertRegex(
+                        self.succeed("restore", "latest") if by_hand else self.roll_back(),
+                        f"{NAME} is (restored|back)",
+                    )
+                    self.assertEqual(
+                        self.host.read_view(),
+                        self.host.views["old"]._replace(settings=self.host.views["new"].settings),
+                    )
 
     def test_parts_return_that_the_node_has_lost(self):
         self.make_old_backup(database="link", wasm=True)
@@ -573,13 +702,20 @@ class EarlierRelease(Case):
         self.assert_data("old")
 
     def begin_old_restore(self, ending):
-        """One entry of the data has moved out, or all have and one has moved in. The contracts have not begun to move."""
+        """One entry of the data has moved out, or all have and one has moved in. The contracts have
+        not begun to move."""
         backup = self.make_old_backup(data="mount", wasm=True)
         host, store = self.host, self.host.data / STORE
-        shutil.copytree(backup, store / (REPLACED + ending), ignore=shutil.ignore_patterns(".stagger*"))
-        shutil.copytree(backup / ".stagger-outside" / "wasm", host.home / "wasm" / STORE / f"{REPLACED}-0.part")
+        shutil.copytree(
+            backup, store / (REPLACED + ending), ignore=shutil.ignore_patterns(".stagger*")
+        )
+        shutil.copytree(
+            backup / ".stagger-outside" / "wasm", host.home / "wasm" / STORE / f"{REPLACED}-0.part"
+        )
         (store / REPLACED).mkdir()
-        for name in ["application.db"] if ending == ".out" else set(os.listdir(host.data)) - {STATE, STORE}:
+        for name in (
+            ["application.db"] if ending == ".out" else set(os.listdir(host.data)) - {STATE, STORE}
+        ):
             (host.data / name).rename(store / REPLACED / name)
         if ending == ".in":
             (store / f"{REPLACED}.in" / "cs.wal").rename(host.data / "cs.wal")
@@ -593,12 +729,17 @@ class EarlierRelease(Case):
                 self.assertRegex(self.start_node(), "^changed up")
                 self.assert_data("old")
                 self.assertEqual(self.host.read_signer(), signer)
-                self.assertEqual(sorted(path.name for path in store.glob("data-*")), [NAME, REPLACED])
+                self.assertEqual(
+                    sorted(path.name for path in store.glob("data-*")), [NAME, REPLACED]
+                )
                 self.assertEqual((store / REPLACED / "new.json").read_text(), "new new.json")
 
     def test_but_not_over_data_that_a_node_has_used_since(self):
         store = self.begin_old_restore(".out")
-        wait_for(lambda: time.time() > (store / f"{REPLACED}.out").stat().st_ctime + 0.05, "files get a later time")
+        wait_for(
+            lambda: time.time() > (store / f"{REPLACED}.out").stat().st_ctime + 0.05,
+            "files get a later time",
+        )
         self.host.write_files("new")
         self.start_node()
         self.assert_data("new")
@@ -609,13 +750,17 @@ class Health(Case):
         """Returns the name of a backup, before which the node had this height and health."""
         with self.host.start_agent(keeps=9) as agent:
             agent.say(f"health {health}")
-            agent.ask(f"aim {'v2' if self.host.read_view().current == 'genesis' else 'genesis'}", "aimed")
+            agent.ask(
+                f"aim {'v2' if self.host.read_view().current == 'genesis' else 'genesis'}", "aimed"
+            )
             return agent.step("reinit").rpartition(" ")[2]
 
     def make_by_turns(self, *healths):
         """Each gets the name of a day, since they are made within a second."""
         for day, health in enumerate(healths, 1):
-            (self.host.home / self.make_by_turn(health)).rename(self.host.home / f"data-backup-2026-01-0{day}T000000Z")
+            (self.host.home / self.make_by_turn(health)).rename(
+                self.host.home / f"data-backup-2026-01-0{day}T000000Z"
+            )
 
     def list_days(self):
         return "".join(sorted(path.name[21] for path in self.host.home.glob("data-backup-*")))
@@ -627,7 +772,10 @@ class Health(Case):
                 self.make_by_turns("80 signing", good, "99 stuck", "99 stuck", "99 stuck")
                 self.succeed("tidy")
                 self.assertEqual(self.list_days(), "1245" if good == "90" else "245")
-                self.assertRegex(self.succeed("restore", "latest"), r"(?s)05T000000Z is skipped.*\bdata-backup-2026-01-02T000000Z is restored")
+                self.assertRegex(
+                    self.succeed("restore", "latest"),
+                    r"(?s)05T000000Z is skipped.*\bdata-backup-2026-01-02T000000Z is restored",
+                )
 
     def test_a_full_disk_takes_the_good_one_last(self):
         host = self.make_host()
@@ -645,7 +793,12 @@ class Health(Case):
         self.succeed("make", "data-backup-2026-01-03T000000Z")
         put_file(host.home / "data-backup-2025-1-1" / "of cosmovisor", "")
         names = ["data-backup-2025-1-1", *(f"data-backup-2026-01-0{day}T000000Z" for day in "123")]
-        facts = ["", "  version genesis  height 90  node signing", "  version v2  height 99  node stuck", "  version genesis  height 100"]
+        facts = [
+            "",
+            "  version genesis  height 90  node signing",
+            "  version v2  height 99  node stuck",
+            "  version genesis  height 100",
+        ]
         words = [os.environ["STAGGER"], "backup", "list", *host.list_flags(2)]
 
         piped = subprocess.run(words, capture_output=True, text=True, check=True)
@@ -658,32 +811,58 @@ class Health(Case):
             shown += os.read(ours, 4096)
         for end in (ours, theirs):
             os.close(end)
-        self.assertEqual(shown.decode().splitlines(), [name + fact for name, fact in zip(names, facts)])
+        self.assertEqual(
+            shown.decode().splitlines(), [name + fact for name, fact in zip(names, facts)]
+        )
 
-        listed = json.loads(subprocess.run([*words, "--json"], capture_output=True, check=True).stdout)["backups"]
-        self.assertEqual([[one[key] for key in ("name", "version", "height", "node")] for one in listed],
-                         [[names[0], None, None, None], [names[1], "genesis", 90, "signing"], [names[2], "v2", 99, "stuck"],
-                          [names[3], "genesis", 100, None]])
+        listed = json.loads(
+            subprocess.run([*words, "--json"], capture_output=True, check=True).stdout
+        )["backups"]
+        self.assertEqual(
+            [[one[key] for key in ("name", "version", "height", "node")] for one in listed],
+            [
+                [names[0], None, None, None],
+                [names[1], "genesis", 90, "signing"],
+                [names[2], "v2", 99, "stuck"],
+                [names[3], "genesis", 100, None],
+            ],
+        )
 
 
 class Wal(Case):
     def test_a_later_round_gets_a_warning_that_says_where_the_wal_goes(self):
-        for layout in ({}, {"data": "link"}, {"data": "mount"}, {"wal": "link"}, {"wal": "mount"}, {"state": "renamed"}):
+        for layout in (
+            {},
+            {"data": "link"},
+            {"data": "mount"},
+            {"wal": "link"},
+            {"wal": "mount"},
+            {"state": "renamed"},
+        ):
             with self.subTest(layout):
                 host = self.fail_upgrade(**layout)
                 host.sign(200, at_round=2)
                 first, second, *rest = self.succeed("restore", "latest").splitlines()
-                self.assertRegex(first, "^warning: .*probably halted.*replaces the WAL.*cannot sign earlier rounds")
+                self.assertRegex(
+                    first,
+                    "^warning: .*probably halted.*replaces the WAL.*cannot sign earlier rounds",
+                )
                 folders = glob.glob(second.removeprefix("warning: the replaced WAL will be in "))
-                self.assertEqual([Path(folder, "wal").read_text() for folder in folders], ["new wal"], second)
+                self.assertEqual(
+                    [Path(folder, "wal").read_text() for folder in folders], ["new wal"], second
+                )
                 self.assertIn("is restored", "".join(rest))
                 self.assert_data("old")
 
     def test_it_comes_before_anything_is_copied(self):
         host = self.fail_upgrade()
         host.sign(200, at_round=1)
-        self.kill_until((host.home / ".stagger-restore").exists,
-                        lambda prefix: setattr(self, "said", host.run_backup("restore", "latest", prefix=prefix)[1]))
+        self.kill_until(
+            (host.home / ".stagger-restore").exists,
+            lambda prefix: setattr(
+                self, "said", host.run_backup("restore", "latest", prefix=prefix)[1]
+            ),
+        )
         self.assertIn("the replaced WAL will be in", self.said)
 
     def test_no_warning_in_round_0_or_with_a_remote_signer(self):
@@ -694,19 +873,36 @@ class Wal(Case):
         self.assertNotIn("WAL", self.succeed("restore", "latest"))
 
 
-SAVED = {"config.toml": 'priv_validator_laddr = ""\nmoniker = "old"\npriv_validator_key_file = "config/old_key.json"\n'
-                        'priv_validator_state_file = "old/state.json"\n\n[mempool]\ncache_size = 1\nsize = 5000\n\n[p2p]\nsize = 7\n',
-         "app.toml": 'halt-height = 0\npruning = "old"\n'}
-PRESENT = {"config.toml": 'priv_validator_laddr = "tcp://127.0.0.1:26659"\nmoniker = "new"\npriv_validator_key_file = "config/new#key.json"\n'
-                          'priv_validator_state_file = "new/state.json"\n\n[p2p]\nsize = 8\n\n[mempool]\ncache_size = 2\nsize = 0\n',
-           "app.toml": 'halt-height = 4711\npruning = "new"\n'}
+SAVED = {
+    "config.toml": (
+        'priv_validator_laddr = ""\nmoniker = "old"\n'
+        'priv_validator_key_file = "config/old_key.json"\n'
+        'priv_validator_state_file = "old/state.json"\n\n[mempool]\ncache_size = 1\nsize = 5000\n\n'
+        "[p2p]\nsize = 7\n"
+    ),
+    "app.toml": 'halt-height = 0\npruning = "old"\n',
+}
+PRESENT = {
+    "config.toml": (
+        'priv_validator_laddr = "tcp://127.0.0.1:26659"\nmoniker = "new"\n'
+        'priv_validator_key_file = "config/new#key.json"\n'
+        'priv_validator_state_file = "new/state.json"\n\n[p2p]\nsize = 8\n\n[mempool]\n'
+        "cache_size = 2\nsize = 0\n"
+    ),
+    "app.toml": 'halt-height = 4711\npruning = "new"\n',
+}
 STYLES = {
     "plain": lambda text: text,
     "crlf": lambda text: text.replace("\n", "\r\n"),
     "bom": lambda text: codecs.BOM_UTF8.decode() + text,
     "bom and crlf": lambda text: codecs.BOM_UTF8.decode() + text.replace("\n", "\r\n"),
-    "comments": lambda text: '# see [mempool]\n# halt-height = 1\n#priv_validator_laddr = "x"\n' + re.sub(r"(?m)(.)$", r"\1  # size = 3", text),
-    "blanks": lambda text: re.sub(r"(?m)^(?=.)", "\t", text).replace(" = ", "=").replace("[", "[ ").replace("]", " ]"),
+    "comments": lambda text: (
+        '# see [mempool]\n# halt-height = 1\n#priv_validator_laddr = "x"\n'
+        + re.sub(r"(?m)(.)$", r"\1  # size = 3", text)
+    ),
+    "blanks": lambda text: (
+        re.sub(r"(?m)^(?=.)", "\t", text).replace(" = ", "=").replace("[", "[ ").replace("]", " ]")
+    ),
     "quotes": lambda text: re.sub(r"(?m)^([\w-]+) =", r'"\1" =', text.replace('"', "'")),
     "no last line break": lambda text: text.rstrip("\n"),
 }
@@ -726,20 +922,37 @@ class Settings(Case):
         return host.read_settings()
 
     def assert_present_lines_stay(self, saved, present):
-        """Asserts that a restore keeps the present signer settings, mempool size and halt height."""
-        wanted, now = ({name: tomllib.loads(text.lstrip("\ufeff")) for name, text in files.items()} for files in (saved, PRESENT))
-        wanted["config.toml"] |= {key: value for key, value in now["config.toml"].items() if key.startswith("priv_validator")}
+        """Asserts that a restore keeps the present signer settings, mempool size and halt
+        height."""
+        wanted, now = (
+            {name: tomllib.loads(text.lstrip("\ufeff")) for name, text in files.items()}
+            for files in (saved, PRESENT)
+        )
+        wanted["config.toml"] |= {
+            key: value
+            for key, value in now["config.toml"].items()
+            if key.startswith("priv_validator")
+        }
         wanted["config.toml"].setdefault("mempool", {})["size"] = 0
         wanted["app.toml"]["halt-height"] = 4711
         self.assertEqual(self.restore_settings(saved, present), wanted)
 
     def test_lines_stay_however_the_files_are_saved(self):
         self.make_host()
-        lacking = {name: re.sub(r"(?m)^(priv_validator|halt-height|size = 5000).*\n", "", text) for name, text in SAVED.items()}
+        lacking = {
+            name: re.sub(r"(?m)^(priv_validator|halt-height|size = 5000).*\n", "", text)
+            for name, text in SAVED.items()
+        }
         for name, style in STYLES.items():
+
             def write(files, style=style):
                 return {name: style(text) for name, text in files.items()}
-            for saved, present in ((write(SAVED), PRESENT), (SAVED, write(PRESENT)), (write(lacking), write(PRESENT))):
+
+            for saved, present in (
+                (write(SAVED), PRESENT),
+                (SAVED, write(PRESENT)),
+                (write(lacking), write(PRESENT)),
+            ):
                 with self.subTest(name, saved=saved, present=present):
                     self.assert_present_lines_stay(saved, present)
             if "crlf" in name:
@@ -748,13 +961,19 @@ class Settings(Case):
     def test_a_table_that_one_file_lacks_or_writes_with_dots(self):
         self.make_host()
         without = {**SAVED, "config.toml": SAVED["config.toml"].partition("[mempool]")[0]}
-        dotted = {**PRESENT, "config.toml": PRESENT["config.toml"].partition("[p2p]")[0] + "mempool.size = 0\n"}
+        dotted = {
+            **PRESENT,
+            "config.toml": PRESENT["config.toml"].partition("[p2p]")[0] + "mempool.size = 0\n",
+        }
         self.assert_present_lines_stay(without, PRESENT)
         self.assert_present_lines_stay(SAVED, dotted)
 
     def test_a_remote_signer_stays_even_if_the_backup_has_no_config(self):
         self.make_host()
-        self.assertEqual(self.restore_settings({}, PRESENT)["config.toml"]["priv_validator_laddr"], "tcp://127.0.0.1:26659")
+        self.assertEqual(
+            self.restore_settings({}, PRESENT)["config.toml"]["priv_validator_laddr"],
+            "tcp://127.0.0.1:26659",
+        )
 
     def test_a_file_that_is_not_read_is_not_replaced(self):
         self.make_host()
@@ -763,18 +982,34 @@ class Settings(Case):
 
     def test_the_signer_as_sei_writes_it(self):
         self.make_host()
-        saved, present = ({"config.toml": f'[rpc]\nladdr = "{age}"\n[priv-validator]\nladdr = "{age}"\n'} for age in ("old", "new"))
-        self.assertEqual(self.restore_settings(saved, present)["config.toml"], {"rpc": {"laddr": "old"}, "priv-validator": {"laddr": "new"}})
+        saved, present = (
+            {"config.toml": f'[rpc]\nladdr = "{age}"\n[priv-validator]\nladdr = "{age}"\n'}
+            for age in ("old", "new")
+        )
+        self.assertEqual(
+            self.restore_settings(saved, present)["config.toml"],
+            {"rpc": {"laddr": "old"}, "priv-validator": {"laddr": "new"}},
+        )
 
     def test_lines_that_the_present_files_lack(self):
-        """A version can have dropped them, or the operator has gone back to the usual files. The higher signing state tells which."""
+        """A version can have dropped them, or the operator has gone back to the usual files. The
+        higher signing state tells which."""
         host = self.make_host()
-        saved = {"config.toml": 'priv_validator_laddr = "tcp://a:1"\npriv_validator_key_file = "gone.json"\npriv_validator_state_file = "last.json"\n',
-                 "app.toml": "halt-height = 50\n"}
+        saved = {
+            "config.toml": (
+                'priv_validator_laddr = "tcp://a:1"\npriv_validator_key_file = "gone.json"\n'
+                'priv_validator_state_file = "last.json"\n'
+            ),
+            "app.toml": "halt-height = 50\n",
+        }
         for height, returns in ((99, {}), (101, {"priv_validator_state_file": "last.json"})):
-            put_file(host.home / "last.json", json.dumps({"height": str(height), "round": 0, "step": 3}))
-            self.assertEqual(self.restore_settings(saved, {"config.toml": "", "app.toml": ""}),
-                             {"config.toml": {"priv_validator_laddr": "tcp://a:1", **returns}, "app.toml": {}})
+            put_file(
+                host.home / "last.json", json.dumps({"height": str(height), "round": 0, "step": 3})
+            )
+            self.assertEqual(
+                self.restore_settings(saved, {"config.toml": "", "app.toml": ""}),
+                {"config.toml": {"priv_validator_laddr": "tcp://a:1", **returns}, "app.toml": {}},
+            )
 
 
 pytestmark = pytest.mark.own_process
@@ -782,5 +1017,8 @@ pytestmark = pytest.mark.own_process
 
 def setUpModule():
     enter_mount_namespace()
-    if subprocess.run([INJECTOR, "kill", "0", os.devnull, "/bin/true"], check=False).returncode == SKIP:
+    if (
+        subprocess.run([INJECTOR, "kill", "0", os.devnull, "/bin/true"], check=False).returncode
+        == SKIP
+    ):
         sys.exit(SKIP)

@@ -1,11 +1,14 @@
 #!/usr/bin/env python3
-"""Checks a simulated upgrade from its trace alone, and compares the outcome with its row in the results.
+"""Checks a simulated upgrade from its trace alone, and compares the outcome with its row in the
+results.
 
     judge_upgrade.py TRACE RESULTS
 
-The trace says who signed what and which blocks were made (sim/FORMATS.md); the heights at which attempts begin are those of
-coord/UPGRADE.md. Exit status: 0 all is well, 1 something is not, 2 bad usage.
+The trace says who signed what and which blocks were made (sim/FORMATS.md); the heights at which
+attempts begin are those of coord/UPGRADE.md. Exit status: 0 all is well, 1 something is not, 2 bad
+usage.
 """
+
 import collections
 import itertools
 import json
@@ -25,7 +28,8 @@ def compute_first_height(kind: str, last: int, trial: int, attempt: int) -> int:
 
 
 class Upgrade:
-    """The facts of one upgrade's trace. Each line goes to the method take_<its type>, and faults are added to `complaints`."""
+    """The facts of one upgrade's trace. Each line goes to the method take_<its type>, and faults
+    are added to `complaints`."""
 
     def __init__(self, path: str) -> None:
         self.roles: dict[int, str] = {}
@@ -62,7 +66,8 @@ class Upgrade:
         return tuple(line[key] for key in ("attempt", "state", "new_id", "height", "round"))
 
     def take_sign(self, line: Line) -> None:
-        """Records a signature, and complains if an agent's validator signs at or before its previous height and round."""
+        """Records a signature, and complains if an agent's validator signs at or before its
+        previous height and round."""
         who, now = line["validator"], (line["height"], line["round"])
         before = self.latest.get((who, line["new_id"]))
         if before and now <= before:
@@ -76,36 +81,67 @@ class Upgrade:
         """Records a block, and complains if it has no more than two thirds of the signatures."""
         signers = len(self.signed[self.place(line)] & self.members) + line["liars"]
         if 3 * signers <= 2 * len(self.members):
-            self.complaints.append(f"block {line['height']} of attempt {line['attempt']} has {signers} signatures")
+            self.complaints.append(
+                f"block {line['height']} of attempt {line['attempt']} has {signers} signatures"
+            )
         self.blocks.append(line)
 
     def proven(self) -> Line | None:
-        """Returns the block that makes an attempt final, or None. Complains if several attempts have one."""
-        found = [b for b in self.blocks if b["height"] == self.plan["trial"] + compute_first_height(
-            self.plan["kind"], self.plan["last"], self.plan["trial"], b["attempt"])]
+        """Returns the block that makes an attempt final, or None. Complains if several attempts
+        have one."""
+        found = [
+            b
+            for b in self.blocks
+            if b["height"]
+            == self.plan["trial"]
+            + compute_first_height(
+                self.plan["kind"], self.plan["last"], self.plan["trial"], b["attempt"]
+            )
+        ]
         if len(found) > 1:
             self.complaints.append(f"attempts {[b['attempt'] for b in found]} are proven")
         return found[0] if found else None
 
     def standstill_ms(self, end: Line) -> int:
-        """Returns the time from the halt to the first block of the final chain, plus what later gaps exceed three block times.
+        """Returns the time from the halt to the first block of the final chain, plus what later
+        gaps exceed three block times.
 
-        A gap that up to twelve failed rounds explain is no halt. Round r costs 3.5 s, and half a second for each round so far.
+        A gap that up to twelve failed rounds explain is no halt. Round r costs 3.5 s, and half a
+        second for each round so far.
         """
-        chain = [b for b in self.blocks if b["attempt"] == end["attempt"] and b["state"] & end["state"] == b["state"]]
+        chain = [
+            b
+            for b in self.blocks
+            if b["attempt"] == end["attempt"] and b["state"] & end["state"] == b["state"]
+        ]
         times: list[int] = [b["time_ms"] for b in chain]
-        over = [(b["time_ms"] - a["time_ms"] - 3 * self.plan["block_ms"], b["round"]) for a, b in itertools.pairwise(chain)]
-        gaps: list[int] = [ms for ms, rounds in over if ms > (sum(3500 + 500 * r for r in range(1, rounds + 1)) if rounds <= 12 else 0)]
+        over = [
+            (b["time_ms"] - a["time_ms"] - 3 * self.plan["block_ms"], b["round"])
+            for a, b in itertools.pairwise(chain)
+        ]
+        gaps: list[int] = [
+            ms
+            for ms, rounds in over
+            if ms > (sum(3500 + 500 * r for r in range(1, rounds + 1)) if rounds <= 12 else 0)
+        ]
         return times[0] - int(self.plan["halt_ms"]) + sum(gaps)
 
     def compare(self, row: Line) -> Iterator[str]:
         """Yields a complaint for each figure of the results row that differs from the trace."""
         end = self.proven()
-        said = {"blocks": len(self.blocks), "attempt": end["attempt"] if end else -1, "signed_twice": sum(self.twice.values()),
-                "needed": 2 * len(self.members) // 3 + 1}
+        said = {
+            "blocks": len(self.blocks),
+            "attempt": end["attempt"] if end else -1,
+            "signed_twice": sum(self.twice.values()),
+            "needed": 2 * len(self.members) // 3 + 1,
+        }
         if end:
-            said["came"] = sum(n["up"] and v in self.members and (n["attempt"], n["state"]) == (end["attempt"], end["state"])
-                               for v, n in self.nodes.items())
+            said["came"] = sum(
+                n["up"]
+                and v in self.members
+                and (n["attempt"], n["state"]) == (end["attempt"], end["state"])
+                for v, n in self.nodes.items()
+            )
         if end and not row["chain_stopped_for_good"]:
             said["standstill_s"] = self.standstill_ms(end) / 1000
         for key, value in said.items():

@@ -1,7 +1,9 @@
-"""Tests with `stagger sim --chain cosmos` that the open draw does well enough, compared with what operators do without it.
+"""Tests with `stagger sim --chain cosmos` that the open draw does well enough, compared with what
+operators do without it.
 
-    OPEN_SIM_RUNS=20 pytest tests/scenarios/test_open_sim.py        more runs than the 4 by default
+OPEN_SIM_RUNS=20 pytest tests/scenarios/test_open_sim.py        more runs than the 4 by default
 """
+
 import json
 import os
 import statistics
@@ -13,7 +15,9 @@ RUNS = os.environ.get("OPEN_SIM_RUNS", "4")
 
 
 def run_simulator(*words):
-    return subprocess.run([STAGGER, "sim", "--chain", "cosmos", *words], capture_output=True, text=True, check=False)
+    return subprocess.run(
+        [STAGGER, "sim", "--chain", "cosmos", *words], capture_output=True, text=True, check=False
+    )
 
 
 def simulate_by_strategy(*words):
@@ -35,7 +39,10 @@ class OpenSim(unittest.TestCase):
         for network in ("hub", "osmosis", "celestia"):
             with self.subTest(network):
                 rows = simulate_by_strategy("--network", network, "--runs", RUNS)
-                self.assertLessEqual(compute_median(rows["draw"], "makespan_s"), 1.2 * compute_median(rows["omniscient"], "makespan_s"))
+                self.assertLessEqual(
+                    compute_median(rows["draw"], "makespan_s"),
+                    1.2 * compute_median(rows["omniscient"], "makespan_s"),
+                )
                 self.assertGreaterEqual(min(row["min_live"] for row in rows["draw"]), 900)
                 self.assertLess(min(row["min_live"] for row in rows["random-delay"]), 850)
                 self.assertEqual(max(row["halted_s"] for row in rows["draw"]), 0)
@@ -44,12 +51,16 @@ class OpenSim(unittest.TestCase):
     def test_one_restarts(self):
         for network in ("hub", "osmosis", "celestia"):
             with self.subTest(network):
-                summary = simulate_by_strategy("--network", network, "--want", "1", "--runs", "40")["summary"][0]
+                summary = simulate_by_strategy("--network", network, "--want", "1", "--runs", "40")[
+                    "summary"
+                ][0]
                 self.assertLess(summary["wait_s"]["median"], 5 * 60)
                 self.assertLess(summary["wait_p95_s"], 20 * 60)
 
     def test_with_losses(self):
-        rows = simulate_by_strategy("--network", "hub", "--lost", "5", "--missing", "30", "--runs", "4")["draw"]
+        rows = simulate_by_strategy(
+            "--network", "hub", "--lost", "5", "--missing", "30", "--runs", "4"
+        )["draw"]
         self.assertEqual({row["done"] for row in rows}, {175})
 
     def test_same_seed_same_bytes(self):
@@ -58,14 +69,21 @@ class OpenSim(unittest.TestCase):
 
     def test_letters(self):
         words = ("--seed", "7", "--runs", "1")
-        shouted = subprocess.run([STAGGER, "sim", "--chain=COSMOS", "--network", "DYDX", *words], capture_output=True, text=True, check=True)
+        shouted = subprocess.run(
+            [STAGGER, "sim", "--chain=COSMOS", "--network", "DYDX", *words],
+            capture_output=True,
+            text=True,
+            check=True,
+        )
         self.assertEqual(shouted.stdout, run_simulator("--network", "dydx", *words).stdout)
 
     def test_words(self):
         self.assertIn("celestia", run_simulator("--help", "--all").stdout)
-        for words, said in ((("--network", "hb"), "--network: 'hb' is not accepted; expected hub or osmosis"),
-                            (("--lost", "60"), "--lost: with 60 of 180 lost"),
-                            (("--min-validators", "3"), "--min-validators: a Cosmos chain")):
+        for words, said in (
+            (("--network", "hb"), "--network: 'hb' is not accepted; expected hub or osmosis"),
+            (("--lost", "60"), "--lost: with 60 of 180 lost"),
+            (("--min-validators", "3"), "--min-validators: a Cosmos chain"),
+        ):
             done = run_simulator(*words)
             self.assertEqual(done.returncode, 1)
             self.assertIn(said, done.stderr)

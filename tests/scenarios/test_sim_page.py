@@ -1,10 +1,12 @@
-"""Tests the result page of every kind of simulated run: what its script renders from the data, and how it looks in a browser.
+"""Tests the result page of every kind of simulated run: what its script renders from the data, and
+how it looks in a browser.
 
     pytest tests/scenarios/test_sim_page.py
 
-Node.js runs the script where it is installed, and a Chromium lays the page out; without either, those tests are skipped. Pictures are
-left in $PAGE_PICTURES, if that names a folder.
+Node.js runs the script where it is installed, and a Chromium lays the page out; without either,
+those tests are skipped. Pictures are left in $PAGE_PICTURES, if that names a folder.
 """
+
 from __future__ import annotations
 
 import base64
@@ -23,20 +25,44 @@ from tests.support.browser import Browser, find_chromium
 
 STAGGER = os.environ.get("STAGGER", "")
 HERE = Path(__file__).resolve().parent
-NAMES = ["</script><script>document.title=1</script>", "<img src=x onerror=alert(1)>", "\u202egnol", "a long name " * 6, "", "\u4e16\u754c", "${1+1}"]
-KINDS = {"turns": "--genesis names.csv --compare --fail 0.1", "upgrade": "--scenario testnet-6", "afterwards": "--upgrade fork --then-reboot --validators 30",
-         "cosmos": "--chain cosmos --genesis names.csv --reboot 2m", "seeds": "--chain cosmos --network hub --runs 5", "many": "--validators 16384",
-         "late": "--genesis names.csv --upgrade switch --late 0,1,2,4,5,6:1h",
-         "grid": "--genesis names.csv --upgrade switch --vary no-agent=10%,50% --runs 20",
-         "halt": "--validators 20 --strategy all-at-once", "stuck": "--validators 7 --upgrade switch --lost 3 --strategy draw"}
+NAMES = [
+    "</script><script>document.title=1</script>",
+    "<img src=x onerror=alert(1)>",
+    "\u202egnol",
+    "a long name " * 6,
+    "",
+    "\u4e16\u754c",
+    "${1+1}",
+]
+KINDS = {
+    "turns": "--genesis names.csv --compare --fail 0.1",
+    "upgrade": "--scenario testnet-6",
+    "afterwards": "--upgrade fork --then-reboot --validators 30",
+    "cosmos": "--chain cosmos --genesis names.csv --reboot 2m",
+    "seeds": "--chain cosmos --network hub --runs 5",
+    "many": "--validators 16384",
+    "late": "--genesis names.csv --upgrade switch --late 0,1,2,4,5,6:1h",
+    "grid": "--genesis names.csv --upgrade switch --vary no-agent=10%,50% --runs 20",
+    "halt": "--validators 20 --strategy all-at-once",
+    "stuck": "--validators 7 --upgrade switch --lost 3 --strategy draw",
+}
 
 
 def generate_page(kind: str) -> Path:
-    """Runs the simulation of this kind with hostile monikers, and returns the path of its HTML page."""
+    """Runs the simulation of this kind with hostile monikers, and returns the path of its HTML
+    page."""
     with Path("names.csv").open("w", encoding="utf-8") as file:
-        file.write("moniker,power\n" + "".join(f'"{name}",{100 + i % 3}\n' for i, name in enumerate(NAMES * 3)))
+        file.write(
+            "moniker,power\n"
+            + "".join(f'"{name}",{100 + i % 3}\n' for i, name in enumerate(NAMES * 3))
+        )
     page = Path(f"{kind}.html")
-    done = subprocess.run([STAGGER, "sim", *KINDS[kind].split(), "--quiet", "--html", page], capture_output=True, text=True, check=False)
+    done = subprocess.run(
+        [STAGGER, "sim", *KINDS[kind].split(), "--quiet", "--html", page],
+        capture_output=True,
+        text=True,
+        check=False,
+    )
     assert page.exists(), done.stderr
     return page
 
@@ -58,7 +84,11 @@ class Written(unittest.TestCase):
         page = pages["turns"].read_text(encoding="utf-8")
         script = re.search("<script>(.*?)</script>", page, re.DOTALL)
         assert script
-        self.assertIn(f"script-src 'sha256-{base64.b64encode(hashlib.sha256(script[1].encode()).digest()).decode()}'", page)
+        self.assertIn(
+            "script-src "
+            f"'sha256-{base64.b64encode(hashlib.sha256(script[1].encode()).digest()).decode()}'",
+            page,
+        )
         self.assertEqual(page.count("<script"), 2)
         self.assertNotRegex(page, r"""(src|href)=["']?(https?:)?//|@import|url\(""")
 
@@ -69,11 +99,16 @@ class Written(unittest.TestCase):
 @unittest.skipUnless(shutil.which("node"), "there is no Node.js")
 class Drawn(unittest.TestCase):
     def drawn(self, kind: str) -> dict[str, Any]:
-        """Runs a page's script under Node.js, asserts that no value is undefined, and returns what it rendered."""
-        done = subprocess.run(["node", HERE / "page_dom.js", pages[kind]], capture_output=True, text=True, check=False)
+        """Runs a page's script under Node.js, asserts that no value is undefined, and returns what
+        it rendered."""
+        done = subprocess.run(
+            ["node", HERE / "page_dom.js", pages[kind]], capture_output=True, text=True, check=False
+        )
         self.assertEqual(done.returncode, 0, done.stderr)
         shown = json.loads(done.stdout)
-        self.assertNotRegex(shown["text"] + str(shown["tips"]), r"undefined|NaN|null|\[object|Infinity")
+        self.assertNotRegex(
+            shown["text"] + str(shown["tips"]), r"undefined|NaN|null|\[object|Infinity"
+        )
         return shown
 
     def test_names_are_text(self) -> None:
@@ -86,9 +121,23 @@ class Drawn(unittest.TestCase):
         self.assertNotIn(NAMES[5], self.drawn("turns")["text"])
 
     def test_what_it_says(self) -> None:
-        wanted = {"turns": ["21 of 21", "all-at-once", "Side by side"], "upgrade": ["old version", "The attempt is given up", "the return is final", "people on chat", "did not come back", "Missing validators"],
-                  "afterwards": ["new version is final", "restarts afterwards"], "cosmos": ["66.7 % needed", "of the voting power signs"], "seeds": ["5 runs", "95 of 100", "One typical run", "Assumptions"],
-                  "many": ["16,384 of 16,384", "of which 400 are shown"], "halt": ["no block for 4m48s"], "stuck": ["the halt continues"]}
+        wanted = {
+            "turns": ["21 of 21", "all-at-once", "Side by side"],
+            "upgrade": [
+                "old version",
+                "The attempt is given up",
+                "the return is final",
+                "people on chat",
+                "did not come back",
+                "Missing validators",
+            ],
+            "afterwards": ["new version is final", "restarts afterwards"],
+            "cosmos": ["66.7 % needed", "of the voting power signs"],
+            "seeds": ["5 runs", "95 of 100", "One typical run", "Assumptions"],
+            "many": ["16,384 of 16,384", "of which 400 are shown"],
+            "halt": ["no block for 4m48s"],
+            "stuck": ["the halt continues"],
+        }
         for kind, words in wanted.items():
             text = self.drawn(kind)["text"]
             for word in words:
@@ -96,7 +145,11 @@ class Drawn(unittest.TestCase):
 
     def test_under_the_pointer(self) -> None:
         picture, bar = self.drawn("cosmos")["tips"]
-        self.assertRegex(picture, r"\d+\.\d % of the voting power signs; 66\.7 % needed for a block; .* after the start, block \d+")
+        self.assertRegex(
+            picture,
+            r"\d+\.\d % of the voting power signs; 66\.7 % needed for a block; "
+            r".* after the start, block \d+",
+        )
         self.assertRegex(bar, "down by choice for ")
         self.assertIn("have halted for the upgrade", self.drawn("upgrade")["tips"][0])
 
@@ -111,9 +164,21 @@ class InBrowser(unittest.TestCase):
                 browser.until("!!document.querySelector('h1')")
                 for width, dark in ((390, False), (768, True), (1280, False), (1280, True)):
                     browser.shape(width, dark=dark)
-                    self.assertLessEqual(browser.evaluate("document.documentElement.scrollWidth"), width, kind)
+                    self.assertLessEqual(
+                        browser.evaluate("document.documentElement.scrollWidth"), width, kind
+                    )
                     if width == 390:
-                        self.assertFalse(browser.evaluate("[...document.querySelectorAll('.sheet')].some(one => one.scrollWidth > one.clientWidth)"), kind)
+                        self.assertFalse(
+                            browser.evaluate(
+                                "[...document.querySelectorAll('.sheet')].some(one => "
+                                "one.scrollWidth > one.clientWidth)"
+                            ),
+                            kind,
+                        )
                     if folder:
-                        browser.picture(Path(folder) / f"{kind}-{width}{'-dark' if dark else ''}.png", width, dark=dark)
+                        browser.picture(
+                            Path(folder) / f"{kind}-{width}{'-dark' if dark else ''}.png",
+                            width,
+                            dark=dark,
+                        )
             self.assertEqual(browser.complaints, [])

@@ -1,7 +1,9 @@
-"""Tests `stagger sim --replay` on a chain's history, read from a mock CometBFT node or from saved answers.
+"""Tests `stagger sim --replay` on a chain's history, read from a mock CometBFT node or from saved
+answers.
 
-    pytest tests/scenarios/test_sim_replay.py
+pytest tests/scenarios/test_sim_replay.py
 """
+
 import json
 import os
 import signal
@@ -20,7 +22,8 @@ HIGH = 2**33  # heights beyond 32 bits
 
 
 def make_halted_chain():
-    """Returns a history of forty validators with unequal powers: two miss some blocks, then all halt for an upgrade."""
+    """Returns a history of forty validators with unequal powers: two miss some blocks, then all
+    halt for an upgrade."""
     chain = PastChain([60, 40] + [10] * 38, first=HIGH, blocks=80)
     chain.away(7, 10, 15)
     chain.away(8, 11, 14, NIL)
@@ -29,10 +32,18 @@ def make_halted_chain():
 
 
 def run_replay(source, *words, status=0):
-    """Runs `stagger sim --replay`, asserts its exit status, and returns its JSON rows, without what names the source, and its text for people."""
-    done = subprocess.run([STAGGER, "sim", "--replay", source, "--json", "-", *map(str, words)], capture_output=True, text=True, check=False)
+    """Runs `stagger sim --replay`, asserts its exit status, and returns its JSON rows, without what
+    names the source, and its text for people."""
+    done = subprocess.run(
+        [STAGGER, "sim", "--replay", source, "--json", "-", *map(str, words)],
+        capture_output=True,
+        text=True,
+        check=False,
+    )
     assert done.returncode == status, done.stderr
-    return [json.loads(line) | {"command": "", "assumptions": []} for line in done.stdout.splitlines()], done.stderr
+    return [
+        json.loads(line) | {"command": "", "assumptions": []} for line in done.stdout.splitlines()
+    ], done.stderr
 
 
 class Halted(unittest.TestCase):
@@ -55,8 +66,14 @@ class Halted(unittest.TestCase):
 
     def test_what_happened(self):
         (real, simulated, turns), said = run_replay(self.server.url)
-        self.assertEqual([real["strategy"], simulated["strategy"], turns["strategy"]], ["real", "simulated", "simulated turns"])
-        self.assertEqual((real["blocks"], real["members"], real["missed_blocks_in_set"]), (80, 40, 5 + 3 + 20))  # nil is no missed block
+        self.assertEqual(
+            [real["strategy"], simulated["strategy"], turns["strategy"]],
+            ["real", "simulated", "simulated turns"],
+        )
+        # nil is no missed block
+        self.assertEqual(
+            (real["blocks"], real["members"], real["missed_blocks_in_set"]), (80, 40, 5 + 3 + 20)
+        )
         self.assertEqual(real["standstill_s"], 600)
         self.assertEqual(real["halted_s"], 600 - 3 * 6)
         self.assertEqual(real["makespan_s"], 600 + 20 * 6)
@@ -76,11 +93,14 @@ class Halted(unittest.TestCase):
         trace, page = self.dir / "trace", self.dir / "page.html"
         run_replay(self.server.url, "--trace", trace, "--html", page)
         world, *lines = map(json.loads, trace.read_text().splitlines())
-        self.assertEqual((world["type"], world["chain"], world["charter"]), ("world", "cosmos", None))
+        self.assertEqual(
+            (world["type"], world["chain"], world["charter"]), ("world", "cosmos", None)
+        )
         number = {validator["moniker"]: validator["validator"] for validator in world["validators"]}
         missing = {line["height"]: line["missing"] for line in lines if line["type"] == "block"}
         self.assertEqual(len(missing), 80)
-        self.assertEqual(missing[HIGH + 11], [number["val-7"]])  # the last commit is that of the block before
+        # the last commit is that of the block before
+        self.assertEqual(missing[HIGH + 11], [number["val-7"]])
         hosts = [(line["validator"], line["state"]) for line in lines if line["type"] == "host"]
         self.assertEqual(hosts[:2], [(number["val-7"], "down"), (number["val-7"], "up")])
         self.assertIn("val-3", page.read_text())
@@ -92,7 +112,10 @@ class Halted(unittest.TestCase):
         asked = dict(self.server.asked)
         self.assertEqual(run_replay(saved)[0], before)
         self.assertEqual(dict(self.server.asked), asked)
-        self.assertEqual(run_replay(saved, "--from", HIGH + 5, "--to", HIGH + 20)[0][0]["missed_blocks_in_set"], 5)
+        self.assertEqual(
+            run_replay(saved, "--from", HIGH + 5, "--to", HIGH + 20)[0][0]["missed_blocks_in_set"],
+            5,
+        )
         self.assertIn(f"use --from {HIGH}", run_replay(saved, "--from", 5, status=1)[1])
         self.assertIn("saved already", run_replay(saved, "--save", self.dir / "again", status=1)[1])
 
@@ -101,29 +124,38 @@ class Halted(unittest.TestCase):
         folder.mkdir()
         for height in range(HIGH, HIGH + 80):
             (folder / f"{height}.json").write_text(self.get(f"commit?height={height}"))
-        wanted = f"curl \"NODE/validators?height={HIGH}&per_page=100\""
+        wanted = f'curl "NODE/validators?height={HIGH}&per_page=100"'
         self.assertIn(wanted, run_replay(folder, status=1)[1])
-        (folder / "set.json").write_text(self.get(f"validators?height={HIGH + 9}"))  # thirty, unless one asks for more
+        # thirty, unless one asks for more
+        (folder / "set.json").write_text(self.get(f"validators?height={HIGH + 9}"))
         self.assertIn("30 of 40 validators", run_replay(folder, status=1)[1])
         (folder / "set2.json").write_text(self.get(f"validators?height={HIGH + 9}&page=2"))
         real = run_replay(folder)[0][0]
-        self.assertEqual((real["blocks"], real["missed_blocks_in_set"], real["standstill_s"]), (80, 28, 600))
+        self.assertEqual(
+            (real["blocks"], real["missed_blocks_in_set"], real["standstill_s"]), (80, 28, 600)
+        )
         (folder / f"{HIGH + 7}.json").write_text("<html>429 Too Many Requests</html>")
         said = run_replay(folder, status=1)[1]
         self.assertIn(f"block {HIGH + 7} is missing ({HIGH + 7}.json holds no answer", said)
         self.assertEqual(len(said.splitlines()), 1)
 
     def test_answers_in_one_file(self):
-        """One file can hold concatenated /block answers: pretty-printed, in a Windows encoding, or without their envelopes."""
-        answers = [json.loads(self.get(f"block?height={height}")) for height in range(HIGH, HIGH + 80)]
+        """One file can hold concatenated /block answers: pretty-printed, in a Windows encoding, or
+        without their envelopes."""
+        answers = [
+            json.loads(self.get(f"block?height={height}")) for height in range(HIGH, HIGH + 80)
+        ]
         answers.append(json.loads(self.get("validators?per_page=100")))
         file = self.dir / "answers"
-        for text, encoding in (("".join(json.dumps(answer, indent=2) for answer in answers), "utf-8"),
-                               ("\r\n".join(map(json.dumps, reversed(answers))), "utf-16"),
-                               (json.dumps([answer["result"] for answer in answers]), "utf-8-sig")):
+        for text, encoding in (
+            ("".join(json.dumps(answer, indent=2) for answer in answers), "utf-8"),
+            ("\r\n".join(map(json.dumps, reversed(answers))), "utf-16"),
+            (json.dumps([answer["result"] for answer in answers]), "utf-8-sig"),
+        ):
             file.write_text(text, encoding=encoding)
             real = run_replay(file)[0][0]
-            self.assertEqual((real["blocks"], real["standstill_s"]), (79, 600))  # the last one's commit is in the next
+            # the last one's commit is in the next
+            self.assertEqual((real["blocks"], real["standstill_s"]), (79, 600))
         file.write_text(json.dumps(answers[0])[:200])
         self.assertIn("answer 1 is cut off", run_replay(file, status=1)[1])
 
@@ -133,8 +165,11 @@ class Halted(unittest.TestCase):
         rows, said = run_replay(self.server.url, "--from", HIGH)
         self.assertEqual(rows[0]["blocks"], 50)
         self.assertIn(f"has pruned the blocks from {HIGH} to {HIGH + 29}", said)
-        for words, remedy in ((("--from", 5), f"use --from {HIGH + 30}"), (("--to", HIGH + 99), f"use --to {HIGH + 79}"),
-                              (("--from", HIGH + 60, "--to", HIGH + 50), f"use --from {HIGH + 50} --to {HIGH + 60}")):
+        for words, remedy in (
+            (("--from", 5), f"use --from {HIGH + 30}"),
+            (("--to", HIGH + 99), f"use --to {HIGH + 79}"),
+            (("--from", HIGH + 60, "--to", HIGH + 50), f"use --from {HIGH + 50} --to {HIGH + 60}"),
+        ):
             said = run_replay(self.server.url, *words, status=1)[1]
             self.assertIn(remedy, said)
             self.assertEqual(len(said.splitlines()), 1)
@@ -142,13 +177,16 @@ class Halted(unittest.TestCase):
 
 class Sets(unittest.TestCase):
     def test_who_leaves_the_set(self):
-        """A validator outside the set misses no blocks, and the others are still identified correctly."""
+        """A validator outside the set misses no blocks, and the others are still identified
+        correctly."""
         chain = PastChain([10] * 8, blocks=60)
         chain.leave(2, 20, 35)
         chain.away(5, 25, 30, ABSENT)
         with RpcServer(chain.routes()) as server:
             real = run_replay(server.url)[0][0]
-            self.assertEqual((real["members"], real["missed_blocks_in_set"], real["makespan_s"]), (8, 5, 16 * 6))
+            self.assertEqual(
+                (real["members"], real["missed_blocks_in_set"], real["makespan_s"]), (8, 5, 16 * 6)
+            )
             self.assertLess(server.asked["validators"], 6)
 
     def test_no_empty_blocks(self):
@@ -162,7 +200,8 @@ class Sets(unittest.TestCase):
             self.assertEqual(run_replay(server.url)[0][0]["standstill_s"], 900)
 
     def test_a_hiccup_is_no_halt(self):
-        """A short gap on a fast chain is not a halt, and an earlier restart keeps its real duration."""
+        """A short gap on a fast chain is not a halt, and an earlier restart keeps its real
+        duration."""
         chain = PastChain([10] * 7, blocks=300, block_s=0.4)
         chain.away(3, 50, 100)
         chain.halt(200, 3)
@@ -172,15 +211,20 @@ class Sets(unittest.TestCase):
             self.assertAlmostEqual(real["makespan_s"], 51 * 0.4, 3)
 
     def test_a_forecast(self):
-        """Given a restart time, blocks without downtime yield a forecast: by voting power, and on KIRA by its rules."""
+        """Given a restart time, blocks without downtime yield a forecast: by voting power, and on
+        KIRA by its rules."""
         chain = PastChain([10] * 7, blocks=40, block_s=1)
         with RpcServer(chain.routes()) as server:
             self.assertEqual(len(run_replay(server.url)[0]), 1)
             rows, said = run_replay(server.url, "--reboot", "20s")
             self.assertIn("forecast", said)
-            self.assertEqual([(row["strategy"], row["done"]) for row in rows], [("real", 0), ("simulated", 7), ("simulated turns", 7)])
+            self.assertEqual(
+                [(row["strategy"], row["done"]) for row in rows],
+                [("real", 0), ("simulated", 7), ("simulated turns", 7)],
+            )
             self.assertEqual((rows[1]["standstill_s"], rows[1]["makespan_s"]), (20, 20))
-            self.assertGreater(rows[2]["makespan_s"], 7 * 20)  # one at a time: two hold more than the draw gives away
+            # one at a time: two hold more than the draw gives away
+            self.assertGreater(rows[2]["makespan_s"], 7 * 20)
         chain.program = "SekaiApp"
         with RpcServer(chain.routes()) as server:
             turns = run_replay(server.url, "--reboot", "20s")[0][2]
@@ -195,6 +239,7 @@ class Sets(unittest.TestCase):
             if whole(params, "height") > chain.first + 150:
                 chain.earliest = chain.last
             return chain.commit(params)
+
         with RpcServer(chain.routes() | {"commit": commit}) as server:
             rows, said = run_replay(server.url)
             self.assertIn("is not available", said)
@@ -210,10 +255,17 @@ class Sets(unittest.TestCase):
             reached.set()
             return Reply(silent=True)
 
-        with RpcServer(chain.routes() | {"commit": commit}) as server, tempfile.TemporaryDirectory() as folder:
+        with (
+            RpcServer(chain.routes() | {"commit": commit}) as server,
+            tempfile.TemporaryDirectory() as folder,
+        ):
             saved = f"{folder}/saved"
-            run = subprocess.Popen([STAGGER, "sim", "--replay", server.url, "--save", saved], stdout=subprocess.PIPE, stderr=subprocess.PIPE,
-                                   text=True)
+            run = subprocess.Popen(
+                [STAGGER, "sim", "--replay", server.url, "--save", saved],
+                stdout=subprocess.PIPE,
+                stderr=subprocess.PIPE,
+                text=True,
+            )
             self.assertTrue(reached.wait(60))
             run.send_signal(signal.SIGINT)
             out, said = run.communicate(timeout=60)

@@ -1,9 +1,12 @@
-"""A property test: for random configurations, every figure of the summary, the terminal and the page follows from the rows.
+"""A property test: for random configurations, every figure of the summary, the terminal and the
+page follows from the rows.
 
     pytest tests/scenarios/test_sim_summary.py                          SUMMARY_SEEDS=1..200 tries more than the first twelve
 
-The figures are computed here by sim/FORMATS.md alone. Node.js runs the page's script; without it, only the page's data are compared.
+The figures are computed here by sim/FORMATS.md alone. Node.js runs the page's script; without it,
+only the page's data are compared.
 """
+
 import collections
 import json
 import math
@@ -28,36 +31,71 @@ Row = dict[str, Any]
 
 
 def draw_command(seed: int) -> list[str]:
-    """Returns the options of a small random simulation. The seeds take turns through the kinds of run."""
+    """Returns the options of a small random simulation. The seeds take turns through the kinds of
+    run."""
     chance = random.Random(seed)
     cosmos = "--genesis net.csv --slashing 100,50%"
-    kinds = [f"{cosmos} --upgrade switch --lost {chance.randint(3, 5)} --late v2:{chance.randint(5, 20)}m",
-             f"{cosmos} --reboot {chance.randint(1, 4)}m --lost {chance.randint(1, 3)}",
-             f"{cosmos} --reboot 2m --no-agent 70% --people within:{chance.randint(4, 9)}m",
-             f"--validators 10 --gossip 0 --reboot 1m --fail {chance.randint(10, 50)}% --until {chance.randint(6, 20)}m",
-             f"--validators 7 --upgrade any --no-agent 40% --people within:20m --until {chance.randint(72, 90)}m",
-             f"{cosmos} --reboot 1m --fail 30% --compare"]
+    kinds = [
+        (
+            f"{cosmos} --upgrade switch --lost {chance.randint(3, 5)} "
+            f"--late v2:{chance.randint(5, 20)}m"
+        ),
+        f"{cosmos} --reboot {chance.randint(1, 4)}m --lost {chance.randint(1, 3)}",
+        f"{cosmos} --reboot 2m --no-agent 70% --people within:{chance.randint(4, 9)}m",
+        (
+            f"--validators 10 --gossip 0 --reboot 1m --fail {chance.randint(10, 50)}% "
+            f"--until {chance.randint(6, 20)}m"
+        ),
+        (
+            "--validators 7 --upgrade any --no-agent 40% --people within:20m "
+            f"--until {chance.randint(72, 90)}m"
+        ),
+        f"{cosmos} --reboot 1m --fail 30% --compare",
+    ]
     words = kinds[seed % len(kinds)]
     if seed % 4 == 0 and "--compare" not in words:
-        words += f" --vary block-time=3s,6s{chance.choice(['', ' --vary start=10s,1m' * ('upgrade' in words)])}"
-    return [*words.split(), "--long", f"{LONG_S}s", "--seed", str(chance.randrange(2**40)), "--runs", str(chance.randint(2, 12))]
+        words += (
+            " --vary "
+            f"block-time=3s,6s{chance.choice(['', ' --vary start=10s,1m' * ('upgrade' in words)])}"
+        )
+    return [
+        *words.split(),
+        "--long",
+        f"{LONG_S}s",
+        "--seed",
+        str(chance.randrange(2**40)),
+        "--runs",
+        str(chance.randint(2, 12)),
+    ]
 
 
 # --- the figures, from the rows ---
+
 
 def compute_interval(count: int, runs: int) -> list[float]:
     """Returns Wilson's 95 % interval."""
     z = statistics.NormalDist().inv_cdf(0.975)
     half = z * math.sqrt(count * (runs - count) / runs + z * z / 4)
-    return [max(0, (count + z * z / 2 - half) / (runs + z * z)), min(1, (count + z * z / 2 + half) / (runs + z * z))]
+    return [
+        max(0, (count + z * z / 2 - half) / (runs + z * z)),
+        min(1, (count + z * z / 2 + half) / (runs + z * z)),
+    ]
 
 
 def list_values(rows: list[Row], key: str) -> list[float]:
     """Returns the sorted values of the rows that have the key, with NEVER for what did not end."""
+
     def is_open(row: Row) -> bool:
         stopped = row["chain_stopped_for_good"]
-        return {"makespan_s": not row["finished"], "halted_s": stopped, "standstill_s": stopped and row["upgrade"]}.get(key, False)
-    return sorted(NEVER if is_open(row) else row[key] for row in rows if is_open(row) or row[key] is not None)
+        return {
+            "makespan_s": not row["finished"],
+            "halted_s": stopped,
+            "standstill_s": stopped and row["upgrade"],
+        }.get(key, False)
+
+    return sorted(
+        NEVER if is_open(row) else row[key] for row in rows if is_open(row) or row[key] is not None
+    )
 
 
 def pick_percentile(values: list[float], percent: int) -> float:
@@ -65,14 +103,24 @@ def pick_percentile(values: list[float], percent: int) -> float:
 
 
 def compute_spread(rows: list[Row], key: str) -> list[float]:
-    """Returns the least value, the median, the greatest and the 95th percentile; nothing if no row has the key."""
+    """Returns the least value, the median, the greatest and the 95th percentile; nothing if no row
+    has the key."""
     values = list_values(rows, key)
-    return [values[0], statistics.median(values), values[-1], pick_percentile(values, 95)] if values else []
+    return (
+        [values[0], statistics.median(values), values[-1], pick_percentile(values, 95)]
+        if values
+        else []
+    )
 
 
 def count_halts(rows: list[Row]) -> int:
     def fails(row: Row) -> bool:
-        return (row["attempt"] > 0 or (row["attempt"] < 0 and row["attempts"] != 1)) if row["upgrade"] else row["halted_s"] > 0
+        return (
+            (row["attempt"] > 0 or (row["attempt"] < 0 and row["attempts"] != 1))
+            if row["upgrade"]
+            else row["halted_s"] > 0
+        )
+
     return sum(row["chain_stopped_for_good"] or fails(row) for row in rows)
 
 
@@ -83,35 +131,74 @@ def has_long_halt(row: Row, long_s: float = LONG_S) -> bool:
 
 def compute_needed(rows: list[Row]) -> int | None:
     """Returns the least unattended power that is too little in fewer than 1 in 20 runs."""
+
     def count_long(power: int) -> int:
-        return sum(row["unattended_needed"] is None or row["unattended_needed"] > power for row in rows)
+        return sum(
+            row["unattended_needed"] is None or row["unattended_needed"] > power for row in rows
+        )
+
     return next((power for power in range(1001) if 20 * count_long(power) < len(rows)), None)
 
 
 def compute_summary(rows: list[Row]) -> Row:
-    runs, reasons = len(rows), collections.Counter(row["unfinished_why"] for row in rows if not row["finished"])
-    found: Row = {"summary": True, "runs": runs, "violations": sum(row["violation_count"] for row in rows), "finished": runs - reasons.total(),
-                  "cut_short": sum(row["cut_short"] for row in rows), "halts": count_halts(rows),
-                  "unfinished_why": [{"runs": n, "why": why} for why, n in sorted(reasons.items(), key=lambda pair: (-pair[1], pair[0]))]}
+    runs, reasons = (
+        len(rows),
+        collections.Counter(row["unfinished_why"] for row in rows if not row["finished"]),
+    )
+    found: Row = {
+        "summary": True,
+        "runs": runs,
+        "violations": sum(row["violation_count"] for row in rows),
+        "finished": runs - reasons.total(),
+        "cut_short": sum(row["cut_short"] for row in rows),
+        "halts": count_halts(rows),
+        "unfinished_why": [
+            {"runs": n, "why": why}
+            for why, n in sorted(reasons.items(), key=lambda pair: (-pair[1], pair[0]))
+        ],
+    }
     found |= {"long_s": LONG_S, "long_halts": sum(map(has_long_halt, rows))}
     if rows[0]["upgrade"]:
         found["unattended_needed"] = compute_needed(rows)
-    chances = {"halt": found["halts"], "finish": found["finished"], "long_halt": found["long_halts"]}
+    chances = {
+        "halt": found["halts"],
+        "finish": found["finished"],
+        "long_halt": found["long_halts"],
+    }
     if rows[0]["jailed"] is not None:
-        named = collections.Counter((one["validator"], one["moniker"]) for row in rows for one in row["jailed_named"])
+        named = collections.Counter(
+            (one["validator"], one["moniker"]) for row in rows for one in row["jailed_named"]
+        )
         chances["jail"] = found["jails"] = sum(row["jailed"] > 0 for row in rows)
-        found["jailed_named"] = [{"validator": v, "moniker": name, "runs": n} for (v, name), n in sorted(named.items())]
+        found["jailed_named"] = [
+            {"validator": v, "moniker": name, "runs": n} for (v, name), n in sorted(named.items())
+        ]
     for name, count in chances.items():
-        found |= {f"{name}_probability": count / runs, f"{name}_interval": compute_interval(count, runs)}
-    for key in ("makespan_s", "halted_s", "standstill_s", "wait_s", "min_live", "wall_s", "jailed", "unattended_power"):
+        found |= {
+            f"{name}_probability": count / runs,
+            f"{name}_interval": compute_interval(count, runs),
+        }
+    for key in (
+        "makespan_s",
+        "halted_s",
+        "standstill_s",
+        "wait_s",
+        "min_live",
+        "wall_s",
+        "jailed",
+        "unattended_power",
+    ):
         if spread := [None if value == NEVER else value for value in compute_spread(rows, key)]:
             found[key] = dict(zip(("min", "median", "max"), spread, strict=False))
             if key not in ("min_live", "wall_s", "unattended_power"):
-                found[key.replace("_s", "_p95_s") if key.endswith("_s") else "jailed_p95"] = spread[3]
+                found[key.replace("_s", "_p95_s") if key.endswith("_s") else "jailed_p95"] = spread[
+                    3
+                ]
     return found
 
 
 # --- the same as text ---
+
 
 def write_fixed(value: float, decimals: int = 1) -> str:
     return str(Decimal(repr(round(value, 9))).quantize(Decimal(10) ** -decimals, ROUND_HALF_UP))
@@ -134,18 +221,38 @@ def write_amount(value: float, by_power: bool) -> str:
 
 def write_chance(count: int, runs: int) -> str:
     low, high = (write_fixed(100 * end) for end in compute_interval(count, runs))
-    return f"{count} of {runs} runs ({write_fixed(100 * count / runs)} %; 95 % interval {low} to {high} %)"
+    return (
+        f"{count} of {runs} runs ({write_fixed(100 * count / runs)} %; "
+        f"95 % interval {low} to {high} %)"
+    )
 
 
 def write_spreads(rows: list[Row]) -> list[list[str]]:
     """Returns the lines of the table of one summary."""
     upgrade, s = rows[0]["upgrade"], compute_summary(rows)
-    times = [("no block", "standstill_s"), ("makespan", "makespan_s"), ("a wait", "wait_s")] + [("halted", "halted_s")] * (not upgrade and s["halts"] > 0)
-    lines = [[name, *(write_time(value, rows) for value in compute_spread(rows, key))] for name, key in times if compute_spread(rows, key)]
+    times = [("no block", "standstill_s"), ("makespan", "makespan_s"), ("a wait", "wait_s")] + [
+        ("halted", "halted_s")
+    ] * (not upgrade and s["halts"] > 0)
+    lines = [
+        [name, *(write_time(value, rows) for value in compute_spread(rows, key))]
+        for name, key in times
+        if compute_spread(rows, key)
+    ]
     if s.get("jails"):
-        lines.append(["jailed", *(write_amount(value, False) for value in compute_spread(rows, "jailed"))])
+        lines.append(
+            ["jailed", *(write_amount(value, False) for value in compute_spread(rows, "jailed"))]
+        )
     if not upgrade:
-        lines.append(["min live", *(write_amount(value, rows[0]["by_power"]) for value in compute_spread(rows, "min_live")[:3]), ""])
+        lines.append(
+            [
+                "min live",
+                *(
+                    write_amount(value, rows[0]["by_power"])
+                    for value in compute_spread(rows, "min_live")[:3]
+                ),
+                "",
+            ]
+        )
     return lines
 
 
@@ -158,9 +265,17 @@ def write_comparison(rows: list[Row], everything: list[Row]) -> list[str]:
         cells += [f"{write_fixed(100 * s[f'{name}_probability'])} %", f"{low} to {high} %"]
     cells.append(str(len(rows)))
     cells += [str(len(rows) - s["finished"])] * any(not row["finished"] for row in everything)
-    cells += [write_time(compute_spread(rows, key)[i], rows) for key in ("standstill_s" if upgrade else "halted_s", "makespan_s") for i in (1, 3)]
-    cells += [write_amount(compute_spread(rows, "min_live")[1], rows[0]["by_power"])] * (not upgrade)
-    return cells + ([write_amount(s["jailed_p95"], False)] if any(row["jailed"] for row in everything) else [])
+    cells += [
+        write_time(compute_spread(rows, key)[i], rows)
+        for key in ("standstill_s" if upgrade else "halted_s", "makespan_s")
+        for i in (1, 3)
+    ]
+    cells += [write_amount(compute_spread(rows, "min_live")[1], rows[0]["by_power"])] * (
+        not upgrade
+    )
+    return cells + (
+        [write_amount(s["jailed_p95"], False)] if any(row["jailed"] for row in everything) else []
+    )
 
 
 def squeeze(text: str) -> str:
@@ -173,10 +288,14 @@ class Summary(unittest.TestCase):
         self.addCleanup(folder.cleanup)
         self.addCleanup(os.chdir, os.getcwd())
         os.chdir(folder.name)
-        Path("net.csv").write_text("name,power\n" + "".join(f"v{i},{1000 // (i + 6)}\n" for i in range(16)))
+        Path("net.csv").write_text(
+            "name,power\n" + "".join(f"v{i},{1000 // (i + 6)}\n" for i in range(16))
+        )
 
     def simulate(self, *words: str) -> tuple[list[Row], str]:
-        done = subprocess.run([STAGGER, "sim", *words, "--json", "-"], capture_output=True, text=True, check=False)
+        done = subprocess.run(
+            [STAGGER, "sim", *words, "--json", "-"], capture_output=True, text=True, check=False
+        )
         self.assertNotIn(done.returncode, (1, 3), done.stderr)
         return [json.loads(line) for line in done.stdout.splitlines()], done.stderr
 
@@ -194,38 +313,98 @@ class Summary(unittest.TestCase):
             self.assertEqual(found, expected, key)
 
     def check_summary(self, summary: Row, rows: list[Row], without: tuple[str, ...] = ()) -> None:
-        """Compares all keys but those that describe the run, and `missed_blocks`, which has a test of its own."""
-        skipped = ("command", "network", "assumptions", "vary_1", "vary_2", "missed_blocks", *without)
-        self.assert_close(*({key: value for key, value in one.items() if key not in skipped} for one in (summary, compute_summary(rows))))
+        """Compares all keys but those that describe the run, and `missed_blocks`, which has a test
+        of its own."""
+        skipped = (
+            "command",
+            "network",
+            "assumptions",
+            "vary_1",
+            "vary_2",
+            "missed_blocks",
+            *without,
+        )
+        self.assert_close(
+            *(
+                {key: value for key, value in one.items() if key not in skipped}
+                for one in (summary, compute_summary(rows))
+            )
+        )
 
     def check_row(self, row: Row) -> None:
-        all_back = row["done"] + row["failed"] >= row["agents"] and not row["chain_stopped_for_good"] and not row["undone"]
-        self.assertEqual((row["finished"], row["unfinished_why"] is None), (row["makespan_s"] is not None,) * 2)
+        all_back = (
+            row["done"] + row["failed"] >= row["agents"]
+            and not row["chain_stopped_for_good"]
+            and not row["undone"]
+        )
+        self.assertEqual(
+            (row["finished"], row["unfinished_why"] is None), (row["makespan_s"] is not None,) * 2
+        )
         self.assertEqual(row["finished"], all_back and not row["cut_short"] and row["done"] > 0)
         if row["upgrade"]:
             self.assertEqual(row["standstill_s"] is None, row["chain_stopped_for_good"])
-            self.assertEqual(has_long_halt(row), row["unattended_needed"] is None or row["unattended_needed"] > row["unattended_power"])
+            self.assertEqual(
+                has_long_halt(row),
+                row["unattended_needed"] is None
+                or row["unattended_needed"] > row["unattended_power"],
+            )
 
     def check_answer_of_runs(self, answer: Row, rows: list[Row]) -> None:
         s, runs = compute_summary(rows), len(rows)
         key = "standstill_s" if rows[0]["upgrade"] else "makespan_s"
         _, median, _, bad = compute_spread(rows, key)
-        self.assertRegex(answer["headline"], rf"The chain halts for over [^.]* in {re.escape(write_chance(s['long_halts'], runs))}\.")
+        self.assertRegex(
+            answer["headline"],
+            r"The chain halts for over [^.]* in "
+            rf"{re.escape(write_chance(s['long_halts'], runs))}\.",
+        )
         leads_with_duration = not rows[0]["upgrade"] and answer["rare"] and median != NEVER
-        self.assertRegex(answer["headline"], "^In half of all runs, the restarts" if leads_with_duration else "^The chain halts for over")
-        self.assertEqual(re.findall(r"it is (\S+) or more", answer["headline"]), [write_time(bad, rows)] * (bad != NEVER))
+        self.assertRegex(
+            answer["headline"],
+            "^In half of all runs, the restarts"
+            if leads_with_duration
+            else "^The chain halts for over",
+        )
+        self.assertEqual(
+            re.findall(r"it is (\S+) or more", answer["headline"]),
+            [write_time(bad, rows)] * (bad != NEVER),
+        )
         self.assertEqual(answer["rare"], s["long_halt_probability"] < 0.05)
-        self.assertEqual(re.findall(r"if at least (\S+ %)", answer["findings"][0]), [write_amount(n, True) for n in [s.get("unattended_needed")] if n])
+        self.assertEqual(
+            re.findall(r"if at least (\S+ %)", answer["findings"][0]),
+            [write_amount(n, True) for n in [s.get("unattended_needed")] if n],
+        )
         self.assertIn(f" in {s['halts'] or runs} of {runs} runs.", answer["headline"])
-        self.assertEqual(re.findall(r"(?:at most|within) (\S+)\.", answer["headline"]), [write_time(median, rows)] * (median != NEVER))
-        self.assertLessEqual({int(n) for n in re.findall(r"in (\d+) runs?\.", answer["headline"])}, {runs - s["finished"], s.get("jails")})
-        self.assertEqual(answer["good"], answer["rare"] and s["halts"] == 0 and s["finished"] == runs and not s.get("jails"))
-        counts = [s["halts"], runs - s["finished"]] + ([s["jails"]] + [one["runs"] for one in s["jailed_named"]] if "jails" in s else [])
-        self.assertEqual(re.findall(r"\d+ of \d+ runs \(.*?\)", " ".join(answer["findings"])), [write_chance(count, runs) for count in counts])
-        self.assertEqual([int(n) for n in re.findall(r"Why, in (\d+)", " ".join(answer["findings"]))], [one["runs"] for one in s["unfinished_why"][:3]])
+        self.assertEqual(
+            re.findall(r"(?:at most|within) (\S+)\.", answer["headline"]),
+            [write_time(median, rows)] * (median != NEVER),
+        )
+        self.assertLessEqual(
+            {int(n) for n in re.findall(r"in (\d+) runs?\.", answer["headline"])},
+            {runs - s["finished"], s.get("jails")},
+        )
+        self.assertEqual(
+            answer["good"],
+            answer["rare"] and s["halts"] == 0 and s["finished"] == runs and not s.get("jails"),
+        )
+        counts = [s["halts"], runs - s["finished"]] + (
+            [s["jails"]] + [one["runs"] for one in s["jailed_named"]] if "jails" in s else []
+        )
+        self.assertEqual(
+            re.findall(r"\d+ of \d+ runs \(.*?\)", " ".join(answer["findings"])),
+            [write_chance(count, runs) for count in counts],
+        )
+        self.assertEqual(
+            [int(n) for n in re.findall(r"Why, in (\d+)", " ".join(answer["findings"]))],
+            [one["runs"] for one in s["unfinished_why"][:3]],
+        )
         self.assertEqual(answer["figures"][1:], write_spreads(rows))
         values = list_values(rows, key)
-        self.assert_close(answer["percentiles"], [None if (one := pick_percentile(values, i)) == NEVER else one for i in range(1, 101)], key)
+        self.assert_close(
+            answer["percentiles"],
+            [None if (one := pick_percentile(values, i)) == NEVER else one for i in range(1, 101)],
+            key,
+        )
 
     def check_headline_of_grid(self, headline: str, groups: list[list[Row]]) -> None:
         """Every share and every duration in it must be that of a cell, or of all rows."""
@@ -233,12 +412,22 @@ class Summary(unittest.TestCase):
         everything = [row for rows in groups for row in rows]
         sentences = re.split(r"\. (?=[A-Z])", headline)
         counts = [sum(map(has_long_halt, rows)) for rows in groups]
-        first = sentences.pop(1 if headline.startswith("The median makespan") and 20 * max(counts) < len(groups[0]) else 0)
+        first = sentences.pop(
+            1
+            if headline.startswith("The median makespan") and 20 * max(counts) < len(groups[0])
+            else 0
+        )
         rest = ". ".join(sentences)
         least, most = (write_chance(count, len(groups[0])) for count in (min(counts), max(counts)))
         self.assertIn(re.findall(r"\d+ of \d+ runs \(.*?\)", first), ([most], [least, most]))
-        self.assertLessEqual(set(re.findall(r"\d+ of \d+", rest)), {f"{count_halts(rows)} of {len(rows)}" for rows in [*groups, everything]})
-        self.assertLessEqual(set(re.findall(r"(?<![=\w])\d+[hms]\w*", rest)), {write_time(compute_spread(rows, key)[i], rows) for rows in groups for i in (1, 3)})
+        self.assertLessEqual(
+            set(re.findall(r"\d+ of \d+", rest)),
+            {f"{count_halts(rows)} of {len(rows)}" for rows in [*groups, everything]},
+        )
+        self.assertLessEqual(
+            set(re.findall(r"(?<![=\w])\d+[hms]\w*", rest)),
+            {write_time(compute_spread(rows, key)[i], rows) for rows in groups for i in (1, 3)},
+        )
 
     def check_seed(self, seed: int) -> None:
         lines, terminal = self.simulate(*draw_command(seed), "--html", "page.html")
@@ -248,9 +437,16 @@ class Summary(unittest.TestCase):
             self.check_row(row)
             by_name.setdefault((row["strategy"], row["vary_1"], row["vary_2"]), []).append(row)
         groups = list(by_name.values())
-        for summary, rows in zip((line for line in lines if "summary" in line), groups, strict=False):
+        for summary, rows in zip(
+            (line for line in lines if "summary" in line), groups, strict=False
+        ):
             self.check_summary(summary, rows)
-        data = json.loads(Path("page.html").read_text(encoding="utf-8").split('id="data">')[1].split("</script>")[0])
+        data = json.loads(
+            Path("page.html")
+            .read_text(encoding="utf-8")
+            .split('id="data">')[1]
+            .split("</script>")[0]
+        )
         answer = data["answer"]
         for summary, rows in zip(data["summaries"], groups, strict=True):
             self.check_summary(summary, rows, ("wall_s",))
@@ -258,44 +454,85 @@ class Summary(unittest.TestCase):
             self.check_headline_of_grid(answer["headline"], groups)
         else:
             self.check_answer_of_runs(answer, groups[0])
-        self.assertEqual([line[answer["labels"]:] for line in answer["compared"][1:]], [write_comparison(rows, everything) for rows in groups] * (len(groups) > 1))
+        self.assertEqual(
+            [line[answer["labels"] :] for line in answer["compared"][1:]],
+            [write_comparison(rows, everything) for rows in groups] * (len(groups) > 1),
+        )
         self.check_shown(answer, terminal, data["basis"]["command"])
 
     def check_shown(self, answer: Row, terminal: str, command: str) -> None:
-        """The terminal and the drawn page must have every text of the answer. The terminal adds advice on options, and the page has plainer words."""
-        texts = [answer["headline"], *answer["findings"], *answer["remarks"], *map(" ".join, answer["figures"][1:] + answer["compared"][1:])]
+        """The terminal and the drawn page must have every text of the answer. The terminal adds
+        advice on options, and the page has plainer words."""
+        texts = [
+            answer["headline"],
+            *answer["findings"],
+            *answer["remarks"],
+            *map(" ".join, answer["figures"][1:] + answer["compared"][1:]),
+        ]
         self.assertIn(command, terminal)
         for text in texts:
             self.assertIn(squeeze(text), re.sub(r"; [a-z ]* --[^;.]*", "", squeeze(terminal)))
         if shutil.which("node"):
-            drawn = subprocess.run(["node", Path(__file__).with_name("page_dom.js"), "page.html"], capture_output=True, text=True, check=False)
+            drawn = subprocess.run(
+                ["node", Path(__file__).with_name("page_dom.js"), "page.html"],
+                capture_output=True,
+                text=True,
+                check=False,
+            )
             self.assertEqual(drawn.returncode, 0, drawn.stderr)
             page = json.loads(drawn.stdout)["text"]
             self.assertIn(command, page)
             self.assertNotRegex(page.replace(command, ""), "--[a-z]|makespan|lognormal")
             for text in texts:
-                plain = text.replace("makespan", "total time").replace("block-time", "block time").replace("=", " ")
+                plain = (
+                    text.replace("makespan", "total time")
+                    .replace("block-time", "block time")
+                    .replace("=", " ")
+                )
                 self.assertIn("".join(plain.split()), "".join(page.split()))
 
     def test_the_advised_share_makes_a_long_halt_rare(self) -> None:
         """Among equal validators, a further simulation can give an agent to just that share."""
         Path("equal.csv").write_text("name,power\n" + "".join(f"v{i},500\n" for i in range(100)))
-        words = ["--genesis", "equal.csv", "--upgrade", "switch", "--people", "within:90m", "--lost", "4", "--runs", "200", "--agents"]
+        words = [
+            "--genesis",
+            "equal.csv",
+            "--upgrade",
+            "switch",
+            "--people",
+            "within:90m",
+            "--lost",
+            "4",
+            "--runs",
+            "200",
+            "--agents",
+        ]
         needed = math.ceil(self.simulate(*words, "45")[0][-1]["unattended_needed"] / 10)
-        self.assertLess(self.simulate(*words, str(needed + 1))[0][-1]["long_halt_probability"], 0.05)
-        self.assertGreater(self.simulate(*words, str(needed - 3))[0][-1]["long_halt_probability"], 0.05)
+        self.assertLess(
+            self.simulate(*words, str(needed + 1))[0][-1]["long_halt_probability"], 0.05
+        )
+        self.assertGreater(
+            self.simulate(*words, str(needed - 3))[0][-1]["long_halt_probability"], 0.05
+        )
 
     def test_every_figure_follows_from_the_rows(self) -> None:
         for seed in range(FIRST, LAST + 1):
-            with self.subTest(f"SUMMARY_SEEDS={seed}..{seed}: stagger sim {' '.join(draw_command(seed))}"):
+            with self.subTest(
+                f"SUMMARY_SEEDS={seed}..{seed}: stagger sim {' '.join(draw_command(seed))}"
+            ):
                 self.check_seed(seed)
 
     def test_missed_blocks_follow_from_single_runs(self) -> None:
         words = ["--genesis", "net.csv", "--reboot", "1m", "--fail", "20%"]
-        singles = [self.simulate(*words, "--seed", str(seed), "--runs", "1")[0][-1]["missed_blocks"] for seed in range(1, 6)]
+        singles = [
+            self.simulate(*words, "--seed", str(seed), "--runs", "1")[0][-1]["missed_blocks"]
+            for seed in range(1, 6)
+        ]
         for v, one in enumerate(self.simulate(*words, "--runs", "5")[0][-1]["missed_blocks"]):
             values = sorted(single[v]["median"] for single in singles)
-            self.assertEqual((one["validator"], one["median"], one["p95"]), (v, values[2], values[4]))
+            self.assertEqual(
+                (one["validator"], one["median"], one["p95"]), (v, values[2], values[4])
+            )
 
     def test_each_command_repeats_its_result(self) -> None:
         def without_time(rows: list[Row]) -> list[Row]:
@@ -303,6 +540,13 @@ class Summary(unittest.TestCase):
 
         for seed in (1, 4, 6):
             lines, terminal = self.simulate(*draw_command(seed))
-            self.assertEqual(without_time(self.simulate(*shlex.split(terminal.split("Repeat this: stagger sim ")[1]))[0]), without_time(lines))
+            self.assertEqual(
+                without_time(
+                    self.simulate(*shlex.split(terminal.split("Repeat this: stagger sim ")[1]))[0]
+                ),
+                without_time(lines),
+            )
             alone = self.simulate(*shlex.split(lines[1]["command"])[2:])[0]
-            self.assertEqual(without_time(alone), without_time([lines[1] | {"vary_1": None, "vary_2": None}]))
+            self.assertEqual(
+                without_time(alone), without_time([lines[1] | {"vary_1": None, "vary_2": None}])
+            )

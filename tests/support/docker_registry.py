@@ -1,4 +1,5 @@
 """A registry on loopback that serves one image, for a Docker Engine of the tests' own."""
+
 import contextlib
 import hashlib
 import io
@@ -19,7 +20,11 @@ def format_digest(content: bytes) -> str:
 
 
 def describe_blob(kind: str, content: bytes) -> dict[str, Any]:
-    return {"mediaType": f"application/vnd.oci.image.{kind}", "digest": format_digest(content), "size": len(content)}
+    return {
+        "mediaType": f"application/vnd.oci.image.{kind}",
+        "digest": format_digest(content),
+        "size": len(content),
+    }
 
 
 def pack_image(files: dict[str, str], config: dict[str, Any]) -> list[bytes]:
@@ -33,10 +38,20 @@ def pack_image(files: dict[str, str], config: dict[str, Any]) -> list[bytes]:
                 file.seek(0)
                 tar.addfile(info, file)
     layer = packed.getvalue()
-    settings = json.dumps({"architecture": ARCHITECTURES[platform.machine()], "os": "linux", "config": config,
-                           "rootfs": {"type": "layers", "diff_ids": [format_digest(layer)]}}).encode()
-    manifest = {"schemaVersion": 2, "mediaType": MANIFEST, "config": describe_blob("config.v1+json", settings),
-                "layers": [describe_blob("layer.v1.tar", layer)]}
+    settings = json.dumps(
+        {
+            "architecture": ARCHITECTURES[platform.machine()],
+            "os": "linux",
+            "config": config,
+            "rootfs": {"type": "layers", "diff_ids": [format_digest(layer)]},
+        }
+    ).encode()
+    manifest = {
+        "schemaVersion": 2,
+        "mediaType": MANIFEST,
+        "config": describe_blob("config.v1+json", settings),
+        "layers": [describe_blob("layer.v1.tar", layer)],
+    }
     return [json.dumps(manifest).encode(), settings, layer]
 
 
@@ -50,7 +65,10 @@ def serve_image(files: dict[str, str], config: dict[str, Any]) -> Iterator[str]:
         def do_GET(self) -> None:
             content = blobs.get(self.path.rpartition("/")[2])
             self.send_response(404 if content is None else 200)
-            self.send_header("Content-Type", MANIFEST if "/manifests/" in self.path else "application/octet-stream")
+            self.send_header(
+                "Content-Type",
+                MANIFEST if "/manifests/" in self.path else "application/octet-stream",
+            )
             self.send_header("Content-Length", str(len(content or b"")))
             self.end_headers()
             if self.command == "GET":

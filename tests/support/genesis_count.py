@@ -1,9 +1,10 @@
-"""Checks, independently of stagger's code, that a new KIRA genesis keeps the balances, accounts, validators, roles and
-identities.
+"""Checks, independently of stagger's code, that a new KIRA genesis keeps the balances, accounts,
+validators, roles and identities.
 
 usage: genesis_count.py OLD NEW      says what NEW has lost or changed
 exit status: 1 when it has
 """
+
 import json
 import sys
 from collections import Counter
@@ -11,7 +12,8 @@ from typing import Any
 
 
 def convert_to_list(value: Any) -> list[Any]:
-    """Returns the values as a list, because older versions have objects where newer ones have lists."""
+    """Returns the values as a list, because older versions have objects where newer ones have
+    lists."""
     return list(value.values()) if isinstance(value, dict) else list(value or [])
 
 
@@ -26,20 +28,42 @@ def extract_holdings(state: dict[str, Any]) -> dict[str, Any]:
     """Returns, by name, the parts of a state that a genesis update must not change."""
     app = state["app_state"]
     gov, validators = app["customgov"], convert_to_list(app["customstaking"]["validators"])
-    records = [(one["address"], one["key"], one["value"]) for one in convert_to_list(gov.get("identity_records"))]
-    # before testnet-5 a validator's identity was in its own record; its account address differs only in prefix and checksum
-    owners = {one["address"].split("1", 1)[1][:32]: one["address"] for one in convert_to_list(gov["network_actors"])}
-    records += [(owners[one["val_key"].split("1", 1)[1][:32]], key, one[key]) for one in validators
-                for key in ("moniker", "website", "social", "identity") if one.get(key)]
+    records = [
+        (one["address"], one["key"], one["value"])
+        for one in convert_to_list(gov.get("identity_records"))
+    ]
+    # before testnet-5 a validator's identity was in its own record; its account address differs
+    # only in prefix and checksum
+    owners = {
+        one["address"].split("1", 1)[1][:32]: one["address"]
+        for one in convert_to_list(gov["network_actors"])
+    }
+    records += [
+        (owners[one["val_key"].split("1", 1)[1][:32]], key, one[key])
+        for one in validators
+        for key in ("moniker", "website", "social", "identity")
+        if one.get(key)
+    ]
     return {
-        "balances": {one["address"]: sum_by_denomination(one["coins"]) for one in convert_to_list(app["bank"]["balances"])},
-        "money in all": sum_by_denomination([coin for one in convert_to_list(app["bank"]["balances"]) for coin in one["coins"]]),
-        "accounts": sorted(json.dumps(one, sort_keys=True) for one in convert_to_list(app["auth"]["accounts"])),
-        "validators, ranks, streaks": sorted((one["val_key"], one["pub_key"]["key"], one["status"], one["rank"], one["streak"])
-                                             for one in validators),
+        "balances": {
+            one["address"]: sum_by_denomination(one["coins"])
+            for one in convert_to_list(app["bank"]["balances"])
+        },
+        "money in all": sum_by_denomination(
+            [coin for one in convert_to_list(app["bank"]["balances"]) for coin in one["coins"]]
+        ),
+        "accounts": sorted(
+            json.dumps(one, sort_keys=True) for one in convert_to_list(app["auth"]["accounts"])
+        ),
+        "validators, ranks, streaks": sorted(
+            (one["val_key"], one["pub_key"]["key"], one["status"], one["rank"], one["streak"])
+            for one in validators
+        ),
         "roles": gov.get("role_permissions") or gov.get("permissions"),
-        "who has which role": sorted((one["address"], sorted(one["roles"]), one["permissions"]["whitelist"])
-                                     for one in convert_to_list(gov["network_actors"])),
+        "who has which role": sorted(
+            (one["address"], sorted(one["roles"]), one["permissions"]["whitelist"])
+            for one in convert_to_list(gov["network_actors"])
+        ),
         "identity records": sorted(records),
     }
 

@@ -2,6 +2,7 @@
 
 The node's process only sleeps. While it lives, this module serves its RPC and casts its votes.
 """
+
 import contextlib
 import json
 import os
@@ -81,9 +82,11 @@ class LargeHost:
         self.stack.close()
 
     def create_binary(self, version: str, path: Path | None = None) -> Path:
-        script = (f'#!/bin/sh\ncase "$1" in\nversion) echo {version};;\n'
-                  f'start) echo $$ {version} >{self.folder}/process; exec sleep 9999999;;\n'
-                  '*) exit 1;;\nesac\n')
+        script = (
+            f'#!/bin/sh\ncase "$1" in\nversion) echo {version};;\n'
+            f"start) echo $$ {version} >{self.folder}/process; exec sleep 9999999;;\n"
+            "*) exit 1;;\nesac\n"
+        )
         return write_file(path or self.folder / version / "noded", script, 0o755)
 
     def create_home(self) -> None:
@@ -91,8 +94,10 @@ class LargeHost:
         key = describe_member((signer.address, signer.public, 0))
         key["priv_key"] = {"type": "tendermint/PrivKeyEd25519", "value": b64(signer.secret)}
         write_file(config / "priv_validator_key.json", json.dumps(key))
-        write_file(config / "genesis.json",
-                   json.dumps({"genesis_time": "2019-03-13T23:00:00Z", "chain_id": CHAIN_ID}))
+        write_file(
+            config / "genesis.json",
+            json.dumps({"genesis_time": "2019-03-13T23:00:00Z", "chain_id": CHAIN_ID}),
+        )
         write_file(config / "config.toml", f'[rpc]\nladdr = "tcp://127.0.0.1:{self.node.port}"\n')
         write_file(config / "app.toml", 'minimum-gas-prices = "0stake"\n')
         write_file(self.home / "data/blockstore.db/LOCK", "")
@@ -103,11 +108,28 @@ class LargeHost:
     def run_setup(self) -> None:
         script = f'#!/bin/sh\necho "$STAGGER_NEWS_LEVEL $STAGGER_NEWS_TEXT" >>{self.pages}\n'
         pager = write_file(self.folder / "pager", script, 0o755)
-        done = self.run("setup", "--yes", "--node", self.node.url, "--chain", "cosmos",
-                        "--others", self.provider.server.url, "--runtime", "process",
-                        "--process-home", str(self.home), "--process-name", "noded",
-                        "--process-args", f"start --home {self.home}",
-                        "--node-home", str(self.home), "--dir", str(self.folder / "agent"))
+        done = self.run(
+            "setup",
+            "--yes",
+            "--node",
+            self.node.url,
+            "--chain",
+            "cosmos",
+            "--others",
+            self.provider.server.url,
+            "--runtime",
+            "process",
+            "--process-home",
+            str(self.home),
+            "--process-name",
+            "noded",
+            "--process-args",
+            f"start --home {self.home}",
+            "--node-home",
+            str(self.home),
+            "--dir",
+            str(self.folder / "agent"),
+        )
         assert self.config.exists(), done.stdout
         write_file(self.config, f"{self.config.read_text()}\n[notify]\ncommand = {pager}\n")
 
@@ -133,8 +155,10 @@ class LargeHost:
         return dict(getattr(view, method)(params))
 
     def write_signing_state(self, height: int) -> None:
-        write_file(self.home / "data/priv_validator_state.json",
-                   json.dumps({"height": str(height), "round": 0, "step": 3}))
+        write_file(
+            self.home / "data/priv_validator_state.json",
+            json.dumps({"height": str(height), "round": 0, "step": 3}),
+        )
 
     def cast_vote(self, height: int) -> bool:
         if not (self.node.thread and self.find_process()):
@@ -146,9 +170,14 @@ class LargeHost:
     # --- the agent ---
 
     def run(self, *words: str) -> subprocess.CompletedProcess[str]:
-        return subprocess.run([self.program, *words, "--config", self.config], check=False,
-                              stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                              stderr=subprocess.STDOUT, text=True)
+        return subprocess.run(
+            [self.program, *words, "--config", self.config],
+            check=False,
+            stdin=subprocess.DEVNULL,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            text=True,
+        )
 
     def command(self, *words: str) -> None:
         done = self.run(*words)
@@ -167,8 +196,12 @@ class LargeHost:
 
     def launch_agent(self) -> None:
         with self.log.open("ab") as log:
-            self.agent = subprocess.Popen([self.program, "run", "--config", self.config],
-                                          stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+            self.agent = subprocess.Popen(
+                [self.program, "run", "--config", self.config],
+                stdin=subprocess.DEVNULL,
+                stdout=log,
+                stderr=log,
+            )
 
     def start_agent(self) -> None:
         self.launch_agent()

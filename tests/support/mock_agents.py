@@ -1,4 +1,5 @@
-"""Stand-ins for the web listeners of many agents, on one port of this machine, each below a path of its own.
+"""Stand-ins for the web listeners of many agents, on one port of this machine, each below a path of
+its own.
 
     with MockAgents() as mocks:
         mocks.add(answer("anna"))           # returns its address
@@ -7,6 +8,7 @@
 
 tests/agent/test_watch_real.py checks that answer() has the keys of a real agent's.
 """
+
 from __future__ import annotations
 
 import asyncio
@@ -29,19 +31,42 @@ def format_time(in_s: float = 0) -> str:
 
 
 def concern(level: str, text: str, kind: str = "node", remedy: str = "") -> Json:
-    told: Json = {"kind": kind, "whose": "validator", "level": level, "since": format_time(), "text": text}
+    told: Json = {
+        "kind": kind,
+        "whose": "validator",
+        "level": level,
+        "since": format_time(),
+        "text": text,
+    }
     return {**told, "remedy": remedy, "remedy_words": remedy.split()} if remedy else told
 
 
 def upgrade(name: str, in_s: float, ready: bool, height: int | None = None) -> Json:
-    return {"name": name, "kind": None, "height": height, "time": format_time(in_s), "estimated": height is not None, "stands": False,
-            "ready": ready, "text": f"upgrade {name} comes"}
+    return {
+        "name": name,
+        "kind": None,
+        "height": height,
+        "time": format_time(in_s),
+        "estimated": height is not None,
+        "stands": False,
+        "ready": ready,
+        "text": f"upgrade {name} comes",
+    }
 
 
-def answer(moniker: str, *concerns: Json, coming: Json | None = None, earlier: bool = False) -> Json:
+def answer(
+    moniker: str, *concerns: Json, coming: Json | None = None, earlier: bool = False
+) -> Json:
     """Returns an answer to /concerns; with `earlier` as version 0.2.0 gives it."""
-    told = {"headline": concerns[0]["text"] if concerns else "in the set and signing", "concerns": list(concerns), "past": [],
-            "time": format_time(), "moniker": moniker, "chain_id": "test-1", "signs": "1" * 100}
+    told = {
+        "headline": concerns[0]["text"] if concerns else "in the set and signing",
+        "concerns": list(concerns),
+        "past": [],
+        "time": format_time(),
+        "moniker": moniker,
+        "chain_id": "test-1",
+        "signs": "1" * 100,
+    }
     return told if earlier else {**told, "version": "v1.5.2", "upgrade": coming}
 
 
@@ -57,7 +82,9 @@ class MockAgents:
     def __enter__(self) -> Self:
         most = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
         resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
-        self.server = self.loop.run_until_complete(asyncio.start_server(self.serve, "127.0.0.1", 0, backlog=4096))
+        self.server = self.loop.run_until_complete(
+            asyncio.start_server(self.serve, "127.0.0.1", 0, backlog=4096)
+        )
         self.port = self.server.sockets[0].getsockname()[1]
         self.thread.start()
         return self
@@ -75,23 +102,34 @@ class MockAgents:
             task.cancel()
         await asyncio.gather(*tasks, return_exceptions=True)
 
-    def add(self, told: Json | str | None, page: Json | None = None, host: str = "127.0.0.1") -> str:
+    def add(
+        self, told: Json | str | None, page: Json | None = None, host: str = "127.0.0.1"
+    ) -> str:
         """Adds an agent, which with `told` None has no /concerns. Returns its address."""
         self.count += 1
         url = f"http://{host}:{self.port}/{self.count}"
         if told is not None:
             self.change(url, told)
         if page:
-            self.bodies[f"/{self.count}/events"] = f"event: whole\ndata: {json.dumps(page)}\n\n".encode()
+            self.bodies[f"/{self.count}/events"] = (
+                f"event: whole\ndata: {json.dumps(page)}\n\n".encode()
+            )
         return url
 
     def change(self, url: str, told: Json | str) -> None:
-        self.bodies[f"/{url.rsplit('/', 1)[1]}/concerns"] = told if isinstance(told, str) else json.dumps(told).encode()
+        self.bodies[f"/{url.rsplit('/', 1)[1]}/concerns"] = (
+            told if isinstance(told, str) else json.dumps(told).encode()
+        )
 
     async def serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         self.tasks.add(asyncio.current_task())
-        with contextlib.closing(writer), contextlib.suppress(OSError, asyncio.IncompleteReadError, asyncio.CancelledError):
-            while await self.reply((await reader.readuntil(b"\r\n\r\n")).split()[1].decode(), writer):
+        with (
+            contextlib.closing(writer),
+            contextlib.suppress(OSError, asyncio.IncompleteReadError, asyncio.CancelledError),
+        ):
+            while await self.reply(
+                (await reader.readuntil(b"\r\n\r\n")).split()[1].decode(), writer
+            ):
                 pass
             await reader.read()  # until the client gives up
         self.tasks.discard(asyncio.current_task())
@@ -107,7 +145,9 @@ class MockAgents:
             writer.write(b"HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n%s" % (len(body), body))
             return True
         if body != HANGS:
-            writer.write(b"HTTP/1.1 200 OK\r\n\r\n" + (body if isinstance(body, bytes) else b'{"concerns":['))
+            writer.write(
+                b"HTTP/1.1 200 OK\r\n\r\n" + (body if isinstance(body, bytes) else b'{"concerns":[')
+            )
         while body in (TRICKLES, ENDLESS):
             writer.write(b"[]," * (1 if body == TRICKLES else 5000))
             await writer.drain()

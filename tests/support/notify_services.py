@@ -1,4 +1,5 @@
-"""Mocks of the services that `[notify]` supports. They listen on loopback, and validate requests as strictly as the real ones.
+"""Mocks of the services that `[notify]` supports. They listen on loopback, and validate requests as
+strictly as the real ones.
 
     with Services() as services:
         services.slack, services.pagerduty ...      # URLs to put into the settings
@@ -6,9 +7,11 @@
         services.fail["slack"] = (503, "", {})      # status, body, headers; None hangs; del it and all is well again
     services.poison["slack"] = "word"           # it refuses messages with this word, and no others
 
-Each one checks method, path, headers and body as its documentation has them, and answers with its own errors. A message is kept as
-it would be shown: what the service reads as markup or as a mention makes it raise a Mishap, which ends the test.
+Each one checks method, path, headers and body as its documentation has them, and answers with its
+own errors. A message is kept as it would be shown: what the service reads as markup or as a mention
+makes it raise a Mishap, which ends the test.
 """
+
 import collections
 import hashlib
 import hmac
@@ -39,8 +42,8 @@ Answer = tuple[int, str, dict[str, str]]
 
 
 def render_slack_message(body: dict) -> str:
-    """Returns the text that Slack would show. Like all readers, raises ValueError with the service's error for an invalid
-    body."""
+    """Returns the text that Slack would show. Like all readers, raises ValueError with the
+    service's error for an invalid body."""
     text = body.get("text")
     if not isinstance(text, str) or not text:
         raise ValueError("no_text")
@@ -66,12 +69,24 @@ def render_discord_message(body: dict) -> str:
 def render_telegram_message(body: dict) -> str:
     text = body.get("text")
     if str(body.get("chat_id")) == SMALL_CHAT:
-        raise ValueError(json.dumps({"ok": False, "error_code": 400, "parameters": {"migrate_to_chat_id": int(CHAT)},
-                                     "description": "Bad Request: group chat was upgraded to a supergroup chat"}))
+        raise ValueError(
+            json.dumps(
+                {
+                    "ok": False,
+                    "error_code": 400,
+                    "parameters": {"migrate_to_chat_id": int(CHAT)},
+                    "description": "Bad Request: group chat was upgraded to a supergroup chat",
+                }
+            )
+        )
     if str(body.get("chat_id")) != CHAT:
-        raise ValueError('{"ok":false,"error_code":400,"description":"Bad Request: chat not found"}')
+        raise ValueError(
+            '{"ok":false,"error_code":400,"description":"Bad Request: chat not found"}'
+        )
     if not isinstance(text, str) or not 0 < len(text) <= 4096:
-        raise ValueError('{"ok":false,"error_code":400,"description":"Bad Request: message text is empty"}')
+        raise ValueError(
+            '{"ok":false,"error_code":400,"description":"Bad Request: message text is empty"}'
+        )
     if "parse_mode" in body:
         raise Mishap("Telegram would read markup")
     if re.search(r"(?<![A-Za-z0-9_])@[A-Za-z0-9_]{2}", text):
@@ -93,14 +108,20 @@ def render_pagerduty_event(body: dict) -> str:
         errors.append("'routing_key' is invalid")
     if body.get("event_action") not in ("trigger", "acknowledge", "resolve"):
         errors.append("'event_action' is invalid")
-    if len(body.get("dedup_key") or "") > 255 or (body.get("event_action") == "resolve" and not body.get("dedup_key")):
+    if len(body.get("dedup_key") or "") > 255 or (
+        body.get("event_action") == "resolve" and not body.get("dedup_key")
+    ):
         errors.append("'dedup_key' is invalid")
     if not payload.get("source") or not 0 < len(payload.get("summary") or "") <= 1024:
         errors.append("'payload.summary' or 'payload.source' is missing or too long")
     if payload.get("severity") not in ("critical", "error", "warning", "info"):
         errors.append("'payload.severity' is invalid")
     if errors:
-        raise ValueError(json.dumps({"status": "invalid event", "message": "Event object is invalid", "errors": errors}))
+        raise ValueError(
+            json.dumps(
+                {"status": "invalid event", "message": "Event object is invalid", "errors": errors}
+            )
+        )
     return payload["summary"]
 
 
@@ -112,13 +133,24 @@ def render_ntfy_message(body: dict) -> str:
     return body["line"]  # as its template asks for it
 
 
-READERS = {"ntfy": render_ntfy_message, "slack": render_slack_message, "discord": render_discord_message, "telegram": render_telegram_message, "matrix": render_matrix_message, "pagerduty": render_pagerduty_event,
-           "webhook": render_webhook_message}
+READERS = {
+    "ntfy": render_ntfy_message,
+    "slack": render_slack_message,
+    "discord": render_discord_message,
+    "telegram": render_telegram_message,
+    "matrix": render_matrix_message,
+    "pagerduty": render_pagerduty_event,
+    "webhook": render_webhook_message,
+}
 GOOD: dict[str, Answer] = {
     "ntfy": (200, '{"id":"x","event":"message"}', {}),
-    "slack": (200, "ok", {}), "discord": (204, "", {}), "webhook": (200, "", {}),
-    "telegram": (200, '{"ok":true,"result":{"message_id":7}}', {}), "matrix": (200, '{"event_id":"$abc"}', {}),
-    "pagerduty": (202, '{"status":"success","message":"Event processed","dedup_key":"x"}', {})}
+    "slack": (200, "ok", {}),
+    "discord": (204, "", {}),
+    "webhook": (200, "", {}),
+    "telegram": (200, '{"ok":true,"result":{"message_id":7}}', {}),
+    "matrix": (200, '{"event_id":"$abc"}', {}),
+    "pagerduty": (202, '{"status":"success","message":"Event processed","dedup_key":"x"}', {}),
+}
 
 
 class Handler(http.server.BaseHTTPRequestHandler):
@@ -129,7 +161,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         pass
 
     def which(self) -> tuple[str, str]:
-        """Returns the service that the request's path addresses ("" if none), and its authentication error ("" if none)."""
+        """Returns the service that the request's path addresses ("" if none), and its
+        authentication error ("" if none)."""
         path = urllib.parse.unquote(self.path)
         if path == SLACK_PATH:
             return "slack", ""
@@ -137,9 +170,18 @@ class Handler(http.server.BaseHTTPRequestHandler):
             return "discord", ""
         if path.startswith("/bot"):
             return "telegram", "" if path == f"/bot{BOT}/sendMessage" else "Unauthorized"
-        if path.startswith(f"/_matrix/client/v3/rooms/{ROOM}/send/m.room.message/") and self.command == "PUT":
-            return "matrix", "" if self.headers["Authorization"] == f"Bearer {TOKEN}" else "M_UNKNOWN_TOKEN"
-        return {"/v2/enqueue": "pagerduty", "/hook?team=night": "webhook", "/topic?tpl=yes&m={{.line}}": "ntfy"}.get(path, ""), ""
+        if (
+            path.startswith(f"/_matrix/client/v3/rooms/{ROOM}/send/m.room.message/")
+            and self.command == "PUT"
+        ):
+            return "matrix", "" if self.headers[
+                "Authorization"
+            ] == f"Bearer {TOKEN}" else "M_UNKNOWN_TOKEN"
+        return {
+            "/v2/enqueue": "pagerduty",
+            "/hook?team=night": "webhook",
+            "/topic?tpl=yes&m={{.line}}": "ntfy",
+        }.get(path, ""), ""
 
     def take(self) -> None:
         """Answers a POST or PUT, with the failure that the test has set up if there is one."""
@@ -148,7 +190,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
         name, wrong = self.which()
         services.asked[name] += 1
         if not name or wrong:
-            self.reply(401 if wrong else 404, json.dumps({"description": wrong, "error": wrong}), {})
+            self.reply(
+                401 if wrong else 404, json.dumps({"description": wrong, "error": wrong}), {}
+            )
             return
         if name in services.fail:
             answer = services.fail[name]
@@ -166,7 +210,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.reply(400, str(error), {})
 
     def keep(self, name: str, raw: bytes) -> Answer:
-        """Validates and stores a message, and returns the service's reply. Raises ValueError if the service would reject it."""
+        """Validates and stores a message, and returns the service's reply. Raises ValueError if the
+        service would reject it."""
         services = self.services
         if self.headers["Content-Type"] != "application/json":
             raise ValueError("invalid_payload")
@@ -236,7 +281,8 @@ class Services:
         self.server.server_close()
 
     def taken(self, name: str) -> list[str]:
-        """Returns the texts that this service has accepted, oldest first. Fails if any service has had a Mishap."""
+        """Returns the texts that this service has accepted, oldest first. Fails if any service has
+        had a Mishap."""
         assert not self.mishaps, self.mishaps
         with self.lock:
             return [text for text, _ in self.kept[name]]
@@ -247,12 +293,22 @@ class Services:
             return [body for _, body in self.kept[name]]
 
     def settings(self) -> dict[str, str]:
-        """Returns the [notify] settings for these services, with the secrets as values, as in the environment."""
-        return {"webhook": self.url + "/hook?team=night", "webhook_secret": SIGNED.replace(" ", "-"),
-                "slack": self.url + SLACK_PATH, "discord": self.url + DISCORD_PATH,
-                "matrix": self.url, "matrix_room": ROOM, "matrix_token": TOKEN,
-                "telegram": BOT, "telegram_chat": CHAT, "telegram_url": self.url,
-                "pagerduty": KEY, "pagerduty_url": self.url + "/v2/enqueue"}
+        """Returns the [notify] settings for these services, with the secrets as values, as in the
+        environment."""
+        return {
+            "webhook": self.url + "/hook?team=night",
+            "webhook_secret": SIGNED.replace(" ", "-"),
+            "slack": self.url + SLACK_PATH,
+            "discord": self.url + DISCORD_PATH,
+            "matrix": self.url,
+            "matrix_room": ROOM,
+            "matrix_token": TOKEN,
+            "telegram": BOT,
+            "telegram_chat": CHAT,
+            "telegram_url": self.url,
+            "pagerduty": KEY,
+            "pagerduty_url": self.url + "/v2/enqueue",
+        }
 
     def environment(self) -> dict[str, str]:
         return {f"STAGGER_NOTIFY_{key.upper()}": value for key, value in self.settings().items()}

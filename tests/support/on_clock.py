@@ -1,11 +1,14 @@
-"""Runs a command, with all that it starts, on the virtual clock of the chaos test (tests/chaos/native/clock.h).
+"""Runs a command, with all that it starts, on the virtual clock of the chaos test
+(tests/chaos/native/clock.h).
 
     STAGGER=build/dev/stagger python3 -m tests.support.on_clock [--grid SECONDS] python3 -m tests.fleet.fork --switch
 
-Waiting takes no real time there and work takes no virtual time, so a test costs only its processor time, and a busy machine does not
-change its result. The command gets a sandbox (tests/chaos/machine/sandbox.py) in which it can read /usr, the tree and the build.
-If the build has no clock or the machine allows no namespaces, it runs in real time.
+Waiting takes no real time there and work takes no virtual time, so a test costs only its processor
+time, and a busy machine does not change its result. The command gets a sandbox
+(tests/chaos/machine/sandbox.py) in which it can read /usr, the tree and the build. If the build has
+no clock or the machine allows no namespaces, it runs in real time.
 """
+
 import argparse
 import contextlib
 import itertools
@@ -32,7 +35,8 @@ SYSTEM_FILES = ("/etc/alternatives", "/etc/hosts", "/etc/os-release", "/etc/prot
 
 
 def claim_processor(claim: socket.socket) -> int:
-    """Returns the processor that the fewest other commands on the clock have. It is claimed until the socket is closed."""
+    """Returns the processor that the fewest other commands on the clock have. It is claimed until
+    the socket is closed."""
     for share in itertools.count():
         for processor in sorted(os.sched_getaffinity(0)):
             with contextlib.suppress(OSError):
@@ -42,25 +46,33 @@ def claim_processor(claim: socket.socket) -> int:
 
 
 def lower_priority() -> None:
-    """Lets tests in real time go first, since their results depend on their pace. Linux weighs sessions against each other, so this one
-    gets its own; those that the command starts get the same priority (chaos/native/preload_priority.c)."""
+    """Lets tests in real time go first, since their results depend on their pace. Linux weighs
+    sessions against each other, so this one gets its own; those that the command starts get the
+    same priority (chaos/native/preload_priority.c)."""
     os.setsid()
     with contextlib.suppress(OSError):
         Path("/proc/self/autogroup").write_text(str(os.nice(NICENESS)))
 
 
 def drive_command(words: list[str], grid_s: float) -> int:
-    """As process 1 of the sandbox, moves the clock and reaps orphans until the command ends. Returns its status as a shell does."""
+    """As process 1 of the sandbox, moves the clock and reaps orphans until the command ends.
+    Returns its status as a shell does."""
     exits, exits_writer = os.pipe2(os.O_NONBLOCK | os.O_CLOEXEC)
     signal.signal(signal.SIGCHLD, lambda *_: None)
     signal.set_wakeup_fd(exits_writer, warn_on_full_buffer=False)
     os.chdir(SOURCE)
     lower_priority()
     clock = Clock(START_S, PATIENCE_S, grid_s, devnet_slowness=1)
-    environment = {**os.environ, INSIDE: "yes", "TMPDIR": "/tmp", "PATH": f"{os.environ['PATH']}:/usr/sbin"}
+    environment = {
+        **os.environ,
+        INSIDE: "yes",
+        "TMPDIR": "/tmp",
+        "PATH": f"{os.environ['PATH']}:/usr/sbin",
+    }
     command = os.posix_spawn(words[0], words, environment, setsigdef=(signal.SIGPIPE,))
     most_files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
-    resource.setrlimit(resource.RLIMIT_NOFILE, (most_files, most_files))  # the clock keeps three or four open for each thread
+    # the clock keeps three or four open for each thread
+    resource.setrlimit(resource.RLIMIT_NOFILE, (most_files, most_files))
     while True:
         clock.run(exits, LONGEST_WAIT_S)
         with contextlib.suppress(BlockingIOError):
@@ -73,10 +85,17 @@ def drive_command(words: list[str], grid_s: float) -> int:
 
 
 def run_on_clock(words: list[str], grid_s: float, build: Path) -> int:
-    files = {DRIVER: build / "tests/libchaos_driver.so", PRELOAD: build / "tests/libchaos_preload.so"}
+    files = {
+        DRIVER: build / "tests/libchaos_driver.so",
+        PRELOAD: build / "tests/libchaos_preload.so",
+    }
     if not all(file.exists() for file in files.values()):
         raise Unavailable(f"{build} has no clock")
-    files |= {str(path): path for path in (SOURCE, build, SHARED, *map(Path, SYSTEM_FILES)) if path.exists()}
+    files |= {
+        str(path): path
+        for path in (SOURCE, build, SHARED, *map(Path, SYSTEM_FILES))
+        if path.exists()
+    }
     with socket.socket(socket.AF_UNIX) as claim:
         sandbox = Sandbox(partial(drive_command, words, grid_s), files, claim_processor(claim))
         result = sandbox.collect()
@@ -88,13 +107,19 @@ def run_on_clock(words: list[str], grid_s: float, build: Path) -> int:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=(__doc__ or "").split("\n\n")[0])
-    parser.add_argument("--grid", type=float, default=GRID_S, help="waits end on a multiple of so many seconds; a finer grid costs more")
+    parser.add_argument(
+        "--grid",
+        type=float,
+        default=GRID_S,
+        help="waits end on a multiple of so many seconds; a finer grid costs more",
+    )
     parser.add_argument("command")
     parser.add_argument("arguments", nargs=argparse.REMAINDER)
     options = parser.parse_args()
     program = Path(os.environ.get("STAGGER") or SOURCE / "build/dev/stagger").absolute()
     os.environ["STAGGER"] = str(program)
-    command = sys.executable if options.command == "python3" else shutil.which(options.command)  # python3 can be a script that finds it
+    # python3 can be a script that finds it
+    command = sys.executable if options.command == "python3" else shutil.which(options.command)
     if not command:
         parser.error(f"there is no command {options.command}")
     words = [os.path.abspath(command), *options.arguments]

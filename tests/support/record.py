@@ -1,4 +1,5 @@
 """Reads the record that an agent keeps of its node (node/base/record_file.h)."""
+
 import json
 from pathlib import Path
 from typing import Any

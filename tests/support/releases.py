@@ -1,4 +1,6 @@
-"""Builds the programs of earlier releases from the repository's history, once for all tests of a build."""
+"""Builds the programs of earlier releases from the repository's history, once for all tests of a
+build."""
+
 import fcntl
 import os
 import subprocess
@@ -12,32 +14,52 @@ PACKAGE_OPTIONS = ("-DSTAGGER_PORTABLE=ON", "-DCMAKE_INSTALL_PREFIX=/usr")
 
 
 def run_quietly(folder: Path, *words: str) -> None:
-    """Runs a step of a build. A compiler cache sees paths relative to the folder, so other clones can share its results. The
-    step has a low priority, since the nodes of other tests would miss blocks."""
+    """Runs a step of a build. A compiler cache sees paths relative to the folder, so other clones
+    can share its results. The step has a low priority, since the nodes of other tests would miss
+    blocks."""
     environment = os.environ | {"CCACHE_BASEDIR": str(folder), "CCACHE_NOHASHDIR": "1"}
-    done = subprocess.run(["nice", *words], cwd=folder, env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
+    done = subprocess.run(
+        ["nice", *words],
+        cwd=folder,
+        env=environment,
+        stdout=subprocess.PIPE,
+        stderr=subprocess.STDOUT,
+        text=True,
+        check=False,
+    )
     if done.returncode:
         raise RuntimeError(f"`{' '.join(words)}` has failed in {folder}:\n{done.stdout[-3000:]}")
 
 
 def unpack_commit(folder: Path, commit: str) -> None:
     """Puts the files of a commit into FOLDER/source."""
-    archive = subprocess.run(["git", "-C", SOURCE, "archive", "--prefix=source/", commit], stdout=subprocess.PIPE, check=True).stdout
+    archive = subprocess.run(
+        ["git", "-C", SOURCE, "archive", "--prefix=source/", commit],
+        stdout=subprocess.PIPE,
+        check=True,
+    ).stdout
     subprocess.run(["tar", "-x", "-C", folder], input=archive, check=True)
 
 
 def build_commit(folder: Path, commit: str, is_packaged: bool) -> None:
     print(f"building {commit} in {folder}", flush=True)
     unpack_commit(folder, commit)
-    options = ("-DSTAGGER_MPI=OFF", "-DSTAGGER_TESTS=OFF", *(PACKAGE_OPTIONS if is_packaged else ()))
+    options = (
+        "-DSTAGGER_MPI=OFF",
+        "-DSTAGGER_TESTS=OFF",
+        *(PACKAGE_OPTIONS if is_packaged else ()),
+    )
     run_quietly(folder, "cmake", "-S", "source", "-B", "build", "-G", "Ninja", *options)
-    run_quietly(folder, "cmake", "--build", "build", "--target", "all" if is_packaged else "stagger")
+    run_quietly(
+        folder, "cmake", "--build", "build", "--target", "all" if is_packaged else "stagger"
+    )
     if is_packaged:
         run_quietly(folder, "cpack", "--config", "build/CPackConfig.cmake", "-B", str(folder))
 
 
 def build_release(build: Path, commit: str, is_packaged: bool = False) -> Path:
-    """Returns the program of a commit, or its Debian package. Tests that need the same one at the same time wait for each other."""
+    """Returns the program of a commit, or its Debian package. Tests that need the same one at the
+    same time wait for each other."""
     folder = build.absolute() / "releases" / (f"{commit}-package" if is_packaged else commit)
     folder.mkdir(parents=True, exist_ok=True)
     with (folder / "lock").open("w") as lock:

@@ -1,5 +1,5 @@
-"""A host with small disks of its own, for tests of what changes a node's files. It reads them as the node would, and knows nothing of how
-stagger records a change.
+"""A host with small disks of its own, for tests of what changes a node's files. It reads them as
+the node would, and knows nothing of how stagger records a change.
 
     enter_mount_namespace()
     with Host(Layout(database="link")) as host:
@@ -11,6 +11,7 @@ stagger records a change.
 
 Every file holds its own name and "old" or "new", so a file can be recognised wherever it is.
 """
+
 import ctypes
 import functools
 import json
@@ -43,15 +44,25 @@ LIBC = ctypes.CDLL(None, use_errno=True)
 
 
 def enter_mount_namespace() -> None:
-    """Runs this program again where only it sees its mounts. Exits with 77 if that cannot be done. If possible it gets its own list of
-    processes too, since stagger looks through that for nodes, which takes long on a busy machine."""
+    """Runs this program again where only it sees its mounts. Exits with 77 if that cannot be done.
+    If possible it gets its own list of processes too, since stagger looks through that for nodes,
+    which takes long on a busy machine."""
     if os.environ.get("HAS_OWN_MOUNTS"):
         return
     for more in (["--pid", "--mount-proc", "--kill-child"], []):
         unshare = ["unshare", "--mount", *more, *([] if os.geteuid() == 0 else ["--map-root-user"])]
-        tried = subprocess.run([*unshare, "mount", "-t", "tmpfs", "none", tempfile.gettempdir()], capture_output=True, text=True, check=False)
+        tried = subprocess.run(
+            [*unshare, "mount", "-t", "tmpfs", "none", tempfile.gettempdir()],
+            capture_output=True,
+            text=True,
+            check=False,
+        )
         if tried.returncode == 0:
-            os.execvpe("unshare", [*unshare, sys.executable, "-B", *sys.argv], {**os.environ, "HAS_OWN_MOUNTS": "1"})
+            os.execvpe(
+                "unshare",
+                [*unshare, sys.executable, "-B", *sys.argv],
+                {**os.environ, "HAS_OWN_MOUNTS": "1"},
+            )
     print(f"skipped: no disks can be mounted here: {tried.stderr.strip()}")
     sys.exit(SKIP)
 
@@ -111,6 +122,7 @@ class Entry(NamedTuple):
 
 class View(NamedTuple):
     """What a node gets at its start."""
+
     data: Files
     settings: dict[str, str]
     version: Files
@@ -126,15 +138,20 @@ class Layout:
     wasm: bool = False
     backups_elsewhere: bool = False
     has_neighbour: bool = False  # which has the same folder for its backups
-    state: str = "usual"  # or "renamed", "link", "link-within", or "moves": the operator gives it a different name within the data
+    # or "renamed", "link", "link-within", or "moves": the operator gives it a different name within
+    # the data
+    state: str = "usual"
     can_exchange: bool = True  # RENAME_EXCHANGE
 
 
 class Agent:
-    """A process of tests/node/runtime_tool.c, which runs an agent's runtime and takes commands on its standard input."""
+    """A process of tests/node/runtime_tool.c, which runs an agent's runtime and takes commands on
+    its standard input."""
 
     def __init__(self, words: Sequence[str], environment: dict[str, str]) -> None:
-        self.process = subprocess.Popen(words, stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0, env=environment)
+        self.process = subprocess.Popen(
+            words, stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0, env=environment
+        )
         assert self.process.stdin and self.process.stdout
         self.input = self.process.stdin
         self.output = os.fdopen(self.process.stdout.fileno(), encoding="utf-8", closefd=False)
@@ -144,7 +161,8 @@ class Agent:
             self.input.write(f"{line}\n".encode())
 
     def ask(self, line: str, answer: str) -> str:
-        """Sends a command, and returns the next output line that starts with `answer`, or "" if the process has exited."""
+        """Sends a command, and returns the next output line that starts with `answer`, or "" if the
+        process has exited."""
         self.say(line)
         return next((said.strip() for said in self.output if said.startswith(answer)), "")
 
@@ -165,17 +183,24 @@ class Agent:
 
 class Host:
     def __init__(self, layout: Layout) -> None:
-        LIBC.prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)  # nodes outlive their agents, and become children of this process
+        # nodes outlive their agents, and become children of this process
+        LIBC.prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
         self.layout = layout
         self.root = Path(tempfile.mkdtemp(prefix="stagger host ")).resolve()
         self.home, self.second = self.root / "main" / "home", self.root / "second"
-        self.data, self.config, self.tree = self.home / "data", self.home / "config", self.home / "cosmovisor"
+        self.data, self.config, self.tree = (
+            self.home / "data",
+            self.home / "config",
+            self.home / "cosmovisor",
+        )
         self.backup_dir = self.root / "backups" if layout.backups_elsewhere else None
         if layout.has_neighbour and not self.backup_dir:
             self.backup_dir = self.root / "main" / "backups"
         self.disks: list[Path] = []
         self.views: dict[str, View] = {}
-        self.environment = {name: value for name, value in os.environ.items() if name not in VARIABLES}
+        self.environment = {
+            name: value for name, value in os.environ.items() if name not in VARIABLES
+        }
         self.environment |= {"RUNTIME_TOOL_STAY": "1", "RUNTIME_TOOL_TRIAL": "1"}
         if not layout.can_exchange:
             self.environment["RUNTIME_TOOL_EXCHANGE"] = "22"
@@ -214,14 +239,23 @@ class Host:
             if folder:
                 folder.mkdir(mode=0o700, parents=True, exist_ok=True)
         self.place_folder(self.data, self.layout.data, self.second / "node" / "data")
-        self.place_folder(self.data / "application.db", self.layout.database, self.second / "databases" / "application.db")
+        self.place_folder(
+            self.data / "application.db",
+            self.layout.database,
+            self.second / "databases" / "application.db",
+        )
         self.place_folder(self.data / "cs.wal", self.layout.wal, self.second / "wal")
         for version in ("genesis", "upgrades/v2"):
-            put_file(self.tree / version / "bin" / "noded", f"#!/bin/sh\n# {version}\nexec sleep 600\n")
+            put_file(
+                self.tree / version / "bin" / "noded", f"#!/bin/sh\n# {version}\nexec sleep 600\n"
+            )
             (self.tree / version / "bin" / "noded").chmod(0o755)
         (self.tree / "current").symlink_to("genesis")
         put_file(self.config / "priv_validator_key.json", "the validator's key")
-        target = {"link": self.home / "signer" / "last.json", "link-within": Path("signer/last.json")}.get(self.layout.state)
+        target = {
+            "link": self.home / "signer" / "last.json",
+            "link-within": Path("signer/last.json"),
+        }.get(self.layout.state)
         if target:
             (self.data / STATE).symlink_to(target)
 
@@ -234,18 +268,26 @@ class Host:
 
     def write_settings(self, age: str) -> None:
         db_dir = "data" if self.db_dir == self.data else self.db_dir
-        put_file(self.config / "config.toml", f'written_by = "{age}"\ndb_dir = "{db_dir}"\npriv_validator_state_file = "{self.state_name}"\n'
-                 '[consensus]\nwal_file = "data/cs.wal/wal"\n')
+        put_file(
+            self.config / "config.toml",
+            f'written_by = "{age}"\ndb_dir = "{db_dir}"\n'
+            f'priv_validator_state_file = "{self.state_name}"\n'
+            '[consensus]\nwal_file = "data/cs.wal/wal"\n',
+        )
         put_file(self.config / "app.toml", f'written_by = "{age}"\n')
         if age == "new":
             put_file(self.config / "added.toml", f'written_by = "{age}"\n')
 
     def sign(self, height: int, at_round: int = 0) -> None:
         """Writes a signing state, as the node does when it signs at this height and round."""
-        put_file((self.home / self.state_name).resolve(), json.dumps({"height": str(height), "round": at_round, "step": 3}))
+        put_file(
+            (self.home / self.state_name).resolve(),
+            json.dumps({"height": str(height), "round": at_round, "step": 3}),
+        )
 
     def move_what_moves(self) -> None:
-        """Relocates the database folder and the signing state, if the layout says that they move."""
+        """Relocates the database folder and the signing state, if the layout says that they
+        move."""
         if self.layout.db_dir == "moves":
             shutil.rmtree(self.db_dir / "blockstore.db")
             self.db_dir = self.second / "moved"
@@ -254,13 +296,20 @@ class Host:
             self.state_name = "data/signer/last.json"
 
     def write_files(self, age: str, patches: bool = True, filler: int = 0) -> None:
-        """Each age has files that the other lacks. With `patches` the first version's folder changes too. Each database grows by `filler`."""
+        """Each age has files that the other lacks. With `patches` the first version's folder
+        changes too. Each database grows by `filler`."""
         other = "old" if age == "new" else "new"
         if age == "new":
             self.move_what_moves()
         database = self.data / "application.db"
-        files = [database / "000001.ldb", database / "000002.log", self.db_dir / "blockstore.db" / "CURRENT", self.data / "cs.wal" / "wal",
-                 database / f"{age}.txt", self.data / f"{age}.json"]
+        files = [
+            database / "000001.ldb",
+            database / "000002.log",
+            self.db_dir / "blockstore.db" / "CURRENT",
+            self.data / "cs.wal" / "wal",
+            database / f"{age}.txt",
+            self.data / f"{age}.json",
+        ]
         if self.layout.wasm:
             files.append(self.home / "wasm" / "state" / CONTRACT)
         if patches:
@@ -278,36 +327,78 @@ class Host:
     # --- what the node reads ---
 
     def read_settings(self) -> dict[str, dict]:
-        return {path.name: parse_settings(path.read_text("utf-8-sig")) for path in self.config.glob("*.toml")}
+        return {
+            path.name: parse_settings(path.read_text("utf-8-sig"))
+            for path in self.config.glob("*.toml")
+        }
 
     def read_view(self) -> View:
         settings = self.read_settings()
         db_dir = self.home / settings.get("config.toml", {}).get("db_dir", "data")
-        data = {name: file for name, file in read_folder(self.data).items() if not name.startswith((STATE, "signer/", "blockstore.db/"))}
-        data |= read_folder(db_dir / "blockstore.db", "blockstore.db/") | read_folder(self.home / "wasm", "wasm/")
-        return View(data, {name: values.get("written_by", "") for name, values in settings.items()}, read_folder(self.tree / "genesis"),
-                    os.path.basename(os.readlink(self.tree / "current")))
+        data = {
+            name: file
+            for name, file in read_folder(self.data).items()
+            if not name.startswith((STATE, "signer/", "blockstore.db/"))
+        }
+        data |= read_folder(db_dir / "blockstore.db", "blockstore.db/") | read_folder(
+            self.home / "wasm", "wasm/"
+        )
+        return View(
+            data,
+            {name: values.get("written_by", "") for name, values in settings.items()},
+            read_folder(self.tree / "genesis"),
+            os.path.basename(os.readlink(self.tree / "current")),
+        )
 
     def read_signer(self) -> tuple:
         """Returns the signing state and the key, as the node finds them."""
         settings = self.read_settings().get("config.toml", {})
         state = self.home / settings.get("priv_validator_state_file", f"data/{STATE}")
-        return state.is_symlink(), state.exists() and read_file(state), read_file(self.config / "priv_validator_key.json")
+        return (
+            state.is_symlink(),
+            state.exists() and read_file(state),
+            read_file(self.config / "priv_validator_key.json"),
+        )
 
     # --- stagger ---
 
     def list_flags(self, keeps: int) -> list[str]:
         elsewhere = [f"--process-backup-dir={self.backup_dir}"] if self.backup_dir else []
-        return [f"--process-home={self.home}", "--process-name=noded", f"--process-backups={keeps}", *elsewhere]
+        return [
+            f"--process-home={self.home}",
+            "--process-name=noded",
+            f"--process-backups={keeps}",
+            *elsewhere,
+        ]
 
-    def run_backup(self, *words: str, keeps: int = 2, prefix: Sequence[str] = ()) -> tuple[int, str]:
-        done = subprocess.run([*prefix, TOOL, "backup", *words, *self.list_flags(keeps)], env=self.environment, stdout=subprocess.PIPE,
-                              stderr=subprocess.STDOUT, text=True, check=False)
+    def run_backup(
+        self, *words: str, keeps: int = 2, prefix: Sequence[str] = ()
+    ) -> tuple[int, str]:
+        done = subprocess.run(
+            [*prefix, TOOL, "backup", *words, *self.list_flags(keeps)],
+            env=self.environment,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            text=True,
+            check=False,
+        )
         return done.returncode, done.stdout
 
-    def start_agent(self, keeps: int = 2, prefix: Sequence[str] = (), words: Sequence[str] = ()) -> Agent:
-        """Starts a runtime that treats its version as on trial until it gets the command `trial no`."""
-        return Agent([*prefix, TOOL, str(self.root / "agent"), *(words or ["--runtime=process"]), *self.list_flags(keeps)], self.environment)
+    def start_agent(
+        self, keeps: int = 2, prefix: Sequence[str] = (), words: Sequence[str] = ()
+    ) -> Agent:
+        """Starts a runtime that treats its version as on trial until it gets the command
+        `trial no`."""
+        return Agent(
+            [
+                *prefix,
+                TOOL,
+                str(self.root / "agent"),
+                *(words or ["--runtime=process"]),
+                *self.list_flags(keeps),
+            ],
+            self.environment,
+        )
 
     def run_until_version_is_copied(self) -> None:
         with self.start_agent() as agent:
@@ -334,7 +425,8 @@ class Host:
                 return has_run
             with suppress(OSError, IndexError, ValueError):
                 pid = int((self.home / "stagger.pid").read_text().split()[1])
-                if os.waitpid(pid, os.WNOHANG)[0] == 0:  # so it is a child, and its number is not a stranger's
+                # so it is a child, and its number is not a stranger's
+                if os.waitpid(pid, os.WNOHANG)[0] == 0:
                     os.kill(pid, signal.SIGKILL)
                     os.waitpid(pid, 0)
                 has_run = True
@@ -351,7 +443,16 @@ class Host:
             elif stat.S_ISREG(about.st_mode):
                 content = read_file(entry.path)[1]
             is_folder = stat.S_ISDIR(about.st_mode)
-            yield entry.path, Entry(about.st_mode, 0 if is_folder else about.st_size, content, about.st_mtime_ns, (about.st_dev, about.st_ino))
+            yield (
+                entry.path,
+                Entry(
+                    about.st_mode,
+                    0 if is_folder else about.st_size,
+                    content,
+                    about.st_mtime_ns,
+                    (about.st_dev, about.st_ino),
+                ),
+            )
             if is_folder:
                 yield from self.walk_entries(entry.path)
 

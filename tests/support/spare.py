@@ -1,4 +1,6 @@
-"""A spare for a devnet's validator: a second node with its key and its latest signing state, in a separate home and on a separate port."""
+"""A spare for a devnet's validator: a second node with its key and its latest signing state, in a
+separate home and on a separate port."""
+
 import json
 import shutil
 import subprocess
@@ -29,20 +31,28 @@ class Spare:
         self.stop()
 
     def start(self, next_to_node: bool = False) -> None:
-        """Starts it, the first time on a copy of the validator's home, and waits until it has signed a few blocks. The devnet lets two nodes
-        run with one key only with `next_to_node`."""
+        """Starts it, the first time on a copy of the validator's home, and waits until it has
+        signed a few blocks. The devnet lets two nodes run with one key only with `next_to_node`."""
         program = self.net.home / "spare-program"
         if not self.home.exists():
             for folder in ("config", "data"):
                 shutil.copytree(self.net.home_of(self.number) / folder, self.home / folder)
             config = self.home / "config/config.toml"
-            config.write_text(config.read_text().replace(f":{self.port}", f":{self.port + PORT_OFFSET}"))
+            config.write_text(
+                config.read_text().replace(f":{self.port}", f":{self.port + PORT_OFFSET}")
+            )
             if next_to_node:
                 (self.home / "peers").write_text("all\n")
             self.net.hand("program", str(program))
-        self.process = subprocess.Popen([program, "start", "--home", self.home], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        self.process = subprocess.Popen(
+            [program, "start", "--home", self.home],
+            stdout=subprocess.DEVNULL,
+            stderr=subprocess.DEVNULL,
+        )
         before = read_signed_height(self.home)
-        first = poll(lambda: (now := read_signed_height(self.home)) > before and now, "the spare signs")
+        first = poll(
+            lambda: (now := read_signed_height(self.home)) > before and now, "the spare signs"
+        )
         poll(lambda: read_signed_height(self.home) > first + 3, "the spare signs on")
 
     def stop(self) -> None:

@@ -1,4 +1,5 @@
 """What can work in the home of node 0 next to its agent: a node, a tool, and the old unit."""
+
 from __future__ import annotations
 
 import asyncio
@@ -34,8 +35,11 @@ def start_process(world: World, *words: str | Path) -> subprocess.Popen[bytes]:
     """Starts a program that has a database locked, as real nodes and tools have."""
     database = world.net.home_of(0) / "data/application.db"
     database.mkdir(exist_ok=True)
-    process = subprocess.Popen([sys.executable, "-c", LOCKER, database / "LOCK", *words],
-                               stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+    process = subprocess.Popen(
+        [sys.executable, "-c", LOCKER, database / "LOCK", *words],
+        stdout=subprocess.DEVNULL,
+        stderr=subprocess.DEVNULL,
+    )
     world.stack.callback(process.wait)
     world.stack.callback(process.kill)
     return process
@@ -61,7 +65,8 @@ class OldUnit:
         units = Path("/run/systemd/system")
         units.mkdir(parents=True)
         (units / "old.service").write_text(
-            f"[Service]\nExecStart=/usr/bin/cosmovisor run start --home {world.net.home_of(0)}\n")
+            f"[Service]\nExecStart=/usr/bin/cosmovisor run start --home {world.net.home_of(0)}\n"
+        )
         self.stopped, socket = world.net.home / "unit-stopped", world.net.home / "bus"
         self.bus_address = f"unix:path={socket}"
         world.tool("systemctl", f'[ "$*" = "disable --now old.service" ] && touch {self.stopped}')

@@ -3,13 +3,15 @@
     python3 -m tests.tools.resume real
     python3 -m tests.tools.resume real -R scenario      # further words go to ctest, and choose among the tests
 
-Most tests wait for blocks, but their nodes miss some on a busy machine. So they run side by side, the longest first, and a further one starts only
-while the processors have room for it.
+Most tests wait for blocks, but their nodes miss some on a busy machine. So they run side by side,
+the longest first, and a further one starts only while the processors have room for it.
 
-Each result is kept in build/dev/results-PRESET.jsonl as soon as it is known. It counts for as long as only pages change. A test that has
-passed is not repeated, and one that has failed or was skipped is. If it passes then, the table still shows why it had failed. Exit status 0: no
-test's latest result is a failure.
+Each result is kept in build/dev/results-PRESET.jsonl as soon as it is known. It counts for as long
+as only pages change. A test that has passed is not repeated, and one that has failed or was skipped
+is. If it passes then, the table still shows why it had failed. Exit status 0: no test's latest
+result is a failure.
 """
+
 import contextlib
 import hashlib
 import json
@@ -30,9 +32,14 @@ PASSED, FAILED, SKIPPED = "passed", "failed", "skipped"
 PAGES = ("*.md", "*.png")
 REASON_WIDTH = 110
 AFTER_A_FAILURE = "after a failure: "
-SKIP_REASON = r"(?m)^(?:\S+\.py )?\W*skipped: (.+)|^SKIPPED \[\d+\] \S+: (.+)"  # the test's own line, which can follow its file's name, or pytest's
-LOAD_MAX = 1 / 2  # the share of the processors above which no further test starts; the rest is for that test, and for nodes that start
-LOAD_S = 90  # over which that is measured; tests rest for shorter times, while their chain is halted or they wait for a lock
+# the test's own line, which can follow its file's name, or pytest's
+SKIP_REASON = r"(?m)^(?:\S+\.py )?\W*skipped: (.+)|^SKIPPED \[\d+\] \S+: (.+)"
+# the share of the processors above which no further test starts; the rest is for that test, and for
+# nodes that start
+LOAD_MAX = 1 / 2
+# over which that is measured; tests rest for shorter times, while their chain is halted or they
+# wait for a lock
+LOAD_S = 90
 
 
 @dataclass(frozen=True)
@@ -47,11 +54,18 @@ class Result:
 def digest_sources(source: Path) -> str:
     """Takes all files that git does not ignore, except for pages and the record of runs."""
     left_out = [f":!{pattern}" for pattern in (*PAGES, RESULTS.relative_to(SOURCE))]
-    listed = subprocess.run(["git", "ls-files", "-coz", "--exclude-standard", "--", ".", *left_out],
-                            cwd=source, capture_output=True, text=True, check=False).stdout
+    listed = subprocess.run(
+        ["git", "ls-files", "-coz", "--exclude-standard", "--", ".", *left_out],
+        cwd=source,
+        capture_output=True,
+        text=True,
+        check=False,
+    ).stdout
     digest = hashlib.sha256()
     for path in (source / name for name in sorted(listed.split("\0")) if (source / name).is_file()):
-        digest.update(str(path.relative_to(source)).encode() + hashlib.sha256(path.read_bytes()).digest())
+        digest.update(
+            str(path.relative_to(source)).encode() + hashlib.sha256(path.read_bytes()).digest()
+        )
     return digest.hexdigest()[:12] if listed else f"unknown {time.time()}"
 
 
@@ -62,23 +76,29 @@ def find_reason(outcome: str, output: str) -> str:
 
 
 def measure_work() -> float:
-    """Returns for how many seconds each processor has worked so far, on average. Processes of lower priority yield, and do not count."""
+    """Returns for how many seconds each processor has worked so far, on average. Processes of lower
+    priority yield, and do not count."""
     ticks = 0
     for file in Path("/proc").glob("[0-9]*/stat"):
         with contextlib.suppress(OSError):
-            *times, _, nice = map(int, file.read_bytes().rpartition(b")")[2].split()[11:17])  # its own times, and those of its ended children
+            # its own times, and those of its ended children
+            *times, _, nice = map(int, file.read_bytes().rpartition(b")")[2].split()[11:17])
             ticks += sum(times) if nice <= 0 else 0
     return ticks / os.sysconf("SC_CLK_TCK") / len(os.sched_getaffinity(0))
 
 
-def wait_for_room(tests: list[Future[None]], measure: Callable[[], float] = measure_work, seconds: float = LOAD_S) -> None:
-    """Returns when all tests have ended, or the load has been low for so many seconds. It raises what a test has raised."""
+def wait_for_room(
+    tests: list[Future[None]], measure: Callable[[], float] = measure_work, seconds: float = LOAD_S
+) -> None:
+    """Returns when all tests have ended, or the load has been low for so many seconds. It raises
+    what a test has raised."""
     while True:
         before = measure()
         ended, running = wait(tests, seconds, FIRST_EXCEPTION)
         for test in ended:
             test.result()
-        if not running or 0 <= measure() - before < LOAD_MAX * seconds:  # a process that no one has waited for takes its time with it
+        # a process that no one has waited for takes its time with it
+        if not running or 0 <= measure() - before < LOAD_MAX * seconds:
             return
 
 
@@ -87,18 +107,32 @@ class Suite:
         self.ctest, self.ledger, self.sources = ctest, ledger, sources
 
     def list_stages(self) -> tuple[list[str], list[str], list[str]]:
-        """Returns the tests that others need, those that can run next to each other, and those that run alone."""
-        listing = json.loads(subprocess.run([*self.ctest, "--show-only=json-v1"], stdout=subprocess.PIPE, check=True).stdout)
+        """Returns the tests that others need, those that can run next to each other, and those that
+        run alone."""
+        listing = json.loads(
+            subprocess.run(
+                [*self.ctest, "--show-only=json-v1"], stdout=subprocess.PIPE, check=True
+            ).stdout
+        )
         stages: tuple[list[str], list[str], list[str]] = ([], [], [])
-        tests = {test["name"]: {one["name"]: one["value"] for one in test.get("properties", []) if one["value"]} for test in listing["tests"]}
+        tests = {
+            test["name"]: {
+                one["name"]: one["value"] for one in test.get("properties", []) if one["value"]
+            }
+            for test in listing["tests"]
+        }
         for name, properties in sorted(tests.items(), key=lambda test: -test[1].get("TIMEOUT", 0)):
-            stages[0 if "FIXTURES_SETUP" in properties else 2 if "RUN_SERIAL" in properties else 1].append(name)
+            stages[
+                0 if "FIXTURES_SETUP" in properties else 2 if "RUN_SERIAL" in properties else 1
+            ].append(name)
         return stages
 
     def read_results(self) -> dict[str, Result]:
         """A line that a kill has damaged is left out, so its test runs again."""
         results = []
-        for line in self.ledger.read_text(errors="replace").splitlines() if self.ledger.exists() else ():
+        for line in (
+            self.ledger.read_text(errors="replace").splitlines() if self.ledger.exists() else ()
+        ):
             with contextlib.suppress(ValueError, TypeError):
                 results.append(Result(**json.loads(line)))
         return {result.name: result for result in results if result.sources == self.sources}
@@ -111,7 +145,12 @@ class Suite:
         began, log = time.monotonic(), self.find_log(name)
         log.parent.mkdir(exist_ok=True)
         with log.open("w") as file:
-            status = subprocess.run([*self.ctest, "-V", "-R", f"^{re.escape(name)}$", "-FA", ".*"], stdout=file, stderr=file, check=False).returncode
+            status = subprocess.run(
+                [*self.ctest, "-V", "-R", f"^{re.escape(name)}$", "-FA", ".*"],
+                stdout=file,
+                stderr=file,
+                check=False,
+            ).returncode
         if status < 0:
             raise KeyboardInterrupt
         output = re.sub(r"(?m)^\d+: ", "", log.read_text(errors="replace"))
@@ -137,7 +176,10 @@ class Suite:
         needed, parallel, serial = self.list_stages()
         passed = {name for name, result in self.read_results().items() if result.outcome == PASSED}
         if passed:
-            print(f"{len(passed)} tests have passed earlier; to run them again, remove {self.ledger}", flush=True)
+            print(
+                f"{len(passed)} tests have passed earlier; to run them again, remove {self.ledger}",
+                flush=True,
+            )
         for names in (*([name] for name in needed), parallel, *([name] for name in serial)):
             self.run_side_by_side([name for name in names if name not in passed])
         results = self.read_results()
@@ -145,17 +187,32 @@ class Suite:
 
     def format_table(self, results: list[Result]) -> str:
         width = max(len(result.name) for result in results)
-        rows = [f"{result.name:{width}}  {result.outcome:8}{result.seconds:6} s  {result.reason[:REASON_WIDTH]}".rstrip() +
-                f"\n{'':{width}}  see {self.find_log(result.name)}" * (result.outcome == FAILED) for result in results]
-        counts = (f"{sum(result.outcome == outcome for result in results)} {outcome}" for outcome in (PASSED, FAILED, SKIPPED))
-        if repeated := [result.name for result in results if result.reason.startswith(AFTER_A_FAILURE)]:
+        rows = [
+            (
+                f"{result.name:{width}}  {result.outcome:8}{result.seconds:6} s  "
+                f"{result.reason[:REASON_WIDTH]}"
+            ).rstrip()
+            + f"\n{'':{width}}  see {self.find_log(result.name)}" * (result.outcome == FAILED)
+            for result in results
+        ]
+        counts = (
+            f"{sum(result.outcome == outcome for result in results)} {outcome}"
+            for outcome in (PASSED, FAILED, SKIPPED)
+        )
+        if repeated := [
+            result.name for result in results if result.reason.startswith(AFTER_A_FAILURE)
+        ]:
             rows.append(f"passed only when repeated: {', '.join(repeated)}")
         return "\n".join([*rows, ", ".join(counts)])
 
 
 def main(preset: str, *choice: str) -> int:
     os.chdir(SOURCE)
-    suite = Suite(["ctest", "--preset", preset, *choice], SOURCE / f"build/dev/results-{preset}.jsonl", digest_sources(SOURCE))
+    suite = Suite(
+        ["ctest", "--preset", preset, *choice],
+        SOURCE / f"build/dev/results-{preset}.jsonl",
+        digest_sources(SOURCE),
+    )
     try:
         results = suite.run()
     except KeyboardInterrupt:

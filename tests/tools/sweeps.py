@@ -3,9 +3,11 @@
 
     STAGGER=build/dev/stagger nohup nice -n 19 python3 -m tests.tools.sweeps > sweeps.log &
 
-Each part that ends well becomes a line of tests/data/sweeps.txt, from which tests/tools/proof.py makes the page. A part in which anything
-is wrong is told with the commands that repeat it, is not added, and is tried again at the next start. Stop it whenever you like.
+Each part that ends well becomes a line of tests/data/sweeps.txt, from which tests/tools/proof.py
+makes the page. A part in which anything is wrong is told with the commands that repeat it, is not
+added, and is tried again at the next start. Stop it whenever you like.
 """
+
 import json
 import os
 import shutil
@@ -18,29 +20,54 @@ from pathlib import Path
 DONE = Path(__file__).resolve().parent.parent / "data" / "sweeps.txt"
 TURNS = "--faults mixed --hostile 0.05"
 UPGRADES = "--upgrade any --faults upgrade --hostile 0.25 --no-vote 0.1"
-RUNS = {4: 330_000, 7: 130_000, 13: 30_000, 25: 8_000, 100: 2_000}  # runs by number of validators, for turns and again for upgrades
+# runs by number of validators, for turns and again for upgrades
+RUNS = {4: 330_000, 7: 130_000, 13: 30_000, 25: 8_000, 100: 2_000}
 PARTS = 25  # batches for each entry of RUNS
 
 
 def count_finished_runs(options: str) -> int:
     """Returns how many runs with these options are recorded. Their seeds are consecutive from 1."""
-    lines = [line.split(" ", 2) for line in DONE.read_text(encoding="utf-8").splitlines() if not line.startswith("#")]
+    lines = [
+        line.split(" ", 2)
+        for line in DONE.read_text(encoding="utf-8").splitlines()
+        if not line.startswith("#")
+    ]
     return sum(int(runs) for runs, _, command in lines if command.startswith(f"{options} --seeds "))
 
 
 def run_batch(program: Path, options: str, first: int, last: int) -> bool:
     """Simulates the seeds `first` to `last`. If all pass, records the batch and returns True."""
-    command = [str(program), "sim", *options.split(), "--seeds", f"{first}..{last}", "--quiet", "--json", "-"]
-    with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True) as running:
+    command = [
+        str(program),
+        "sim",
+        *options.split(),
+        "--seeds",
+        f"{first}..{last}",
+        "--quiet",
+        "--json",
+        "-",
+    ]
+    with subprocess.Popen(
+        command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True
+    ) as running:
         rows = [row for row in map(json.loads, running.stdout or ()) if "summary" not in row]
-    # a version that breaks in the second half of its trial needs a fixed version, as no agent may give it up by then
+    # a version that breaks in the second half of its trial needs a fixed version, as no agent may
+    # give it up by then
     late = [row["seed"] for row in rows if row.get("too_late") and not row["violations"]]
-    wrong = [row["seed"] for row in rows
-             if row["violations"] or ((row["undone"] or row["chain_stopped_for_good"]) and row["seed"] not in late)]
+    wrong = [
+        row["seed"]
+        for row in rows
+        if row["violations"]
+        or ((row["undone"] or row["chain_stopped_for_good"]) and row["seed"] not in late)
+    ]
     for seed in wrong:
         print(f"WRONG: stagger sim {options} --seed {seed}", flush=True)
     if wrong or len(rows) != last - first + 1:
-        print(f"not added: {options} --seeds {first}..{last}, {len(rows)} runs, exit status {running.returncode}", flush=True)
+        print(
+            f"not added: {options} --seeds {first}..{last}, {len(rows)} runs, "
+            f"exit status {running.returncode}",
+            flush=True,
+        )
         return False
     with DONE.open("a", encoding="utf-8") as done:
         done.write(f"{len(rows)} {len(late)} {options} --seeds {first}..{last}\n")
@@ -48,7 +75,11 @@ def run_batch(program: Path, options: str, first: int, last: int) -> bool:
 
 
 def main(stagger: str) -> int:
-    todo = {f"{world} --validators {size}": runs for size, runs in RUNS.items() for world in (TURNS, UPGRADES)}
+    todo = {
+        f"{world} --validators {size}": runs
+        for size, runs in RUNS.items()
+        for world in (TURNS, UPGRADES)
+    }
     failed = 0
     with tempfile.TemporaryDirectory(prefix="stagger-sweeps-") as folder:
         program = Path(shutil.copy(stagger, folder))  # a copy, so that a rebuild does not change it
@@ -60,7 +91,11 @@ def main(stagger: str) -> int:
                     failed += first <= runs
                     del todo[options]
                     continue
-                print(f"{options}: {last} of {runs}, {(time.monotonic() - begun) * 1000 / (last - first + 1):.0f} ms each", flush=True)
+                print(
+                    f"{options}: {last} of {runs}, "
+                    f"{(time.monotonic() - begun) * 1000 / (last - first + 1):.0f} ms each",
+                    flush=True,
+                )
     print(f"{failed} parts to be understood" if failed else "all is done")
     return 1 if failed else 0
 

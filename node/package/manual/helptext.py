@@ -5,6 +5,7 @@
 
 A row's text begins in the column in which its other lines do, or else behind two blanks.
 """
+
 import re
 import subprocess
 from collections.abc import Iterator
@@ -19,6 +20,7 @@ USAGE = re.compile(r"usage: ", re.IGNORECASE)
 @dataclass
 class Row:
     """An option, or a command below this one."""
+
     name: str
     argument: str
     text: str
@@ -27,6 +29,7 @@ class Row:
 @dataclass
 class Block:
     """A paragraph and the rows below it; either may be empty."""
+
     text: str = ""
     rows: list[Row] = field(default_factory=list)
 
@@ -46,10 +49,14 @@ def read_row(line: str, column: int) -> Row:
     assert match
     name = match[1]
     if not name.startswith("-"):
-        return Row(name, "", line[match.end():].strip())
-    if column and line[column - 1:column].strip():  # too long: the text begins on the next line
+        return Row(name, "", line[match.end() :].strip())
+    if column and line[column - 1 : column].strip():  # too long: the text begins on the next line
         column = len(line)
-    head, text = (line[:column], line[column:]) if column else re.split(r" {2,}(?=\S)|$", line[2:], maxsplit=1)
+    head, text = (
+        (line[:column], line[column:])
+        if column
+        else re.split(r" {2,}(?=\S)|$", line[2:], maxsplit=1)
+    )
     return Row(name, head.split(name, 1)[1].strip(), text.strip())
 
 
@@ -83,12 +90,15 @@ def parse(text: str) -> Help:
 
 def ask(stagger: list[str], *words: str) -> str:
     """What a command prints."""
-    return subprocess.run([*stagger, *words], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True, check=True).stdout
+    return subprocess.run(
+        [*stagger, *words], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True, check=True
+    ).stdout
 
 
 @dataclass
 class Command:
     """One command, such as `tx pause`, and those below it."""
+
     words: list[str]
     about: str
     help: Help
@@ -109,5 +119,7 @@ def read_command(stagger: list[str], words: list[str], about: str) -> Command:
     command = Command(words, about, parse(ask(stagger, *words, "--help", "--all")))
     rows = [row for row in command.help.rows() if not row.name.startswith("-")]
     with ThreadPoolExecutor() as pool:
-        command.below = list(pool.map(lambda row: read_command(stagger, [*words, row.name], row.text), rows))
+        command.below = list(
+            pool.map(lambda row: read_command(stagger, [*words, row.name], row.text), rows)
+        )
     return command

@@ -1,4 +1,5 @@
 """The text of each manual page."""
+
 import re
 
 import roff
@@ -20,7 +21,11 @@ def section(text: str, heading: str) -> str:
 def command_page(command: Command, version: str) -> str:
     """The help of a command."""
     out = roff.begin(command.page, 1, version, command.about)
-    out += ".SH SYNOPSIS\n.nf\n" + "".join(f"{roff.escape(line)}\n" for line in command.help.usage) + ".fi\n"
+    out += (
+        ".SH SYNOPSIS\n.nf\n"
+        + "".join(f"{roff.escape(line)}\n" for line in command.help.usage)
+        + ".fi\n"
+    )
     heading = ".SH DESCRIPTION\n"
     for block in command.help.blocks:
         if block.rows and heading != ".SH NOTES\n":
@@ -40,16 +45,25 @@ def command_page(command: Command, version: str) -> str:
 
 def operator_page(root: Command, text: str, version: str) -> str:
     """stagger(1): the page for the operator, with the commands behind its emergencies."""
-    begin, commands, end = re.split(r"(?=^\.SH (?:COMMANDS|SEE ALSO)$)", command_page(root, version), flags=re.MULTILINE)
+    begin, commands, end = re.split(
+        r"(?=^\.SH (?:COMMANDS|SEE ALSO)$)", command_page(root, version), flags=re.MULTILINE
+    )
     intro, *parts = re.split(r"^## ", text.partition("\n")[2], flags=re.MULTILINE)
-    emergencies, *others = (f".SH {roff.inline(title.upper())}\n{roff.markdown(body)}"
-                            for title, _, body in (part.partition("\n") for part in parts))
-    return f"{begin}.SH DESCRIPTION\n{roff.markdown(intro)}{emergencies}{commands}{''.join(others)}{end}"
+    emergencies, *others = (
+        f".SH {roff.inline(title.upper())}\n{roff.markdown(body)}"
+        for title, _, body in (part.partition("\n") for part in parts)
+    )
+    return (
+        f"{begin}.SH DESCRIPTION\n"
+        f"{roff.markdown(intro)}{emergencies}{commands}{''.join(others)}{end}"
+    )
 
 
 def settings_page(run: Command, rules: str, example: str, version: str) -> str:
     """agent.conf(5): how it is written, every setting, and the example."""
-    out = roff.begin("agent.conf", 5, version, "settings of the agent and of the commands of stagger")
+    out = roff.begin(
+        "agent.conf", 5, version, "settings of the agent and of the commands of stagger"
+    )
     out += ".SH DESCRIPTION\n" + roff.markdown(rules.partition("\n| ")[0]) + ".SH SETTINGS\n"
     now = ""
     for row in run.help.rows():
@@ -60,7 +74,12 @@ def settings_page(run: Command, rules: str, example: str, version: str) -> str:
         out += f".SS [{name}]\n" if name != now else ""
         now = name
         out += roff.entry(key, f"= {row.argument}", f"{text}. As a flag `{row.name}`.")
-    return out + ".SH EXAMPLE\n" + roff.code(example) + roff.see_also([("stagger", 1), ("stagger-run", 1)])
+    return (
+        out
+        + ".SH EXAMPLE\n"
+        + roff.code(example)
+        + roff.see_also([("stagger", 1), ("stagger-run", 1)])
+    )
 
 
 def listed(text: str) -> list[Row]:
@@ -69,18 +88,36 @@ def listed(text: str) -> list[Row]:
 
 
 def scenarios_page(sim: Command, rules: str, faults: str, scenarios: str, version: str) -> str:
-    """scenarios(5): the language, with keys as `stagger sim --help --all` explains them, faults, and the scenarios that come along."""
+    """scenarios(5): the language, with keys as `stagger sim --help --all` explains them, faults,
+    and the scenarios that come along."""
     about = {row.name.lstrip("-"): row for row in sim.help.rows()}
-    out = roff.begin("scenarios", 5, version, "stories that the simulator of stagger plays and judges")
-    intro = rules[rules.index("\nA scenario is "):rules.index("\n## Lines")]
-    out += ".SH DESCRIPTION\n" + roff.markdown(intro) + ".SH LINES\n" + roff.markdown(section(rules, "## Lines"))
+    out = roff.begin(
+        "scenarios", 5, version, "stories that the simulator of stagger plays and judges"
+    )
+    intro = rules[rules.index("\nA scenario is ") : rules.index("\n## Lines")]
+    out += (
+        ".SH DESCRIPTION\n"
+        + roff.markdown(intro)
+        + ".SH LINES\n"
+        + roff.markdown(section(rules, "## Lines"))
+    )
     out += ".SH THE WORLD\n"
-    for key in re.findall(r"`([a-z-]+)`", section(rules, "## The world").strip().partition("\n\n")[0]):
+    for key in re.findall(
+        r"`([a-z-]+)`", section(rules, "## The world").strip().partition("\n\n")[0]
+    ):
         out += roff.entry(key, about[key].argument, about[key].text)
     sets, forms, who = faults.split("\n\n")
-    out += ".SH FAULTS\n" + roff.code("at TIME FAULT ...\nevery TIME FAULT ... [from TIME] until TIME")
-    out += f".PP\n{roff.inline(who.strip())}\n" + "".join(roff.entry(*fault) for fault in FAULT.findall(forms))
-    out += ".SH SETS OF FAULTS\n" + "".join(roff.entry(row.name, "", row.text) for row in listed(sets))
+    out += ".SH FAULTS\n" + roff.code(
+        "at TIME FAULT ...\nevery TIME FAULT ... [from TIME] until TIME"
+    )
+    out += f".PP\n{roff.inline(who.strip())}\n" + "".join(
+        roff.entry(*fault) for fault in FAULT.findall(forms)
+    )
+    out += ".SH SETS OF FAULTS\n" + "".join(
+        roff.entry(row.name, "", row.text) for row in listed(sets)
+    )
     out += ".SH EXPECTATIONS\n" + roff.markdown(section(rules, "## Expectations"))
-    out += ".SH SCENARIOS\n" + "".join(roff.entry(row.name, "", row.text) for row in listed(scenarios))
+    out += ".SH SCENARIOS\n" + "".join(
+        roff.entry(row.name, "", row.text) for row in listed(scenarios)
+    )
     return out + roff.see_also([("stagger-sim", 1)])

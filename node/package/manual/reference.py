@@ -1,9 +1,11 @@
-"""Writes node/guide/SETTINGS.md and OPTIONS.md from the program's --help, so that both can be read without installing it.
+"""Writes node/guide/SETTINGS.md and OPTIONS.md from the program's --help, so that both can be read
+without installing it.
 
     python3 node/package/manual/reference.py [--update] STAGGER
 
 Without --update it exits with 1 if a page is not what would be written.
 """
+
 import itertools
 import re
 import sys
@@ -13,7 +15,9 @@ from helptext import Command, Row, read_command
 from pages import SETTING
 
 GUIDE = Path(__file__).resolve().parents[2] / "guide"
-WRITTEN_BY = "<!-- Written by `python3 node/package/manual/reference.py --update build/dev/stagger`. -->\n"
+WRITTEN_BY = (
+    "<!-- Written by `python3 node/package/manual/reference.py --update build/dev/stagger`. -->\n"
+)
 SETTINGS_HEAD = """# All settings
 
 The agent's settings are in `/etc/stagger/agent.conf`. The setting `limits.hours` is the key `hours` in the section `[limits]`. After a change, run
@@ -31,7 +35,10 @@ settings also take `--config FILE`.
 def escape_text(text: str) -> str:
     """Keeps Markdown from acting on the text outside of backquotes."""
     parts = " ".join(text.split()).replace("|", "\\|").split("`")
-    return "`".join(part if index % 2 else re.sub(r"([*<\[])", r"\\\1", part) for index, part in enumerate(parts))
+    return "`".join(
+        part if index % 2 else re.sub(r"([*<\[])", r"\\\1", part)
+        for index, part in enumerate(parts)
+    )
 
 
 def format_option(row: Row) -> str:
@@ -41,16 +48,23 @@ def format_option(row: Row) -> str:
 def format_settings(run: Command) -> str:
     rows = [(found, row) for row in run.help.rows() if (found := SETTING.fullmatch(row.text))]
     text = SETTINGS_HEAD
-    for section, members in itertools.groupby(sorted(rows, key=lambda pair: pair[0][2]), key=lambda pair: pair[0][2]):
+    for section, members in itertools.groupby(
+        sorted(rows, key=lambda pair: pair[0][2]), key=lambda pair: pair[0][2]
+    ):
         text += f"\n## {section}\n\n|key|option|meaning|\n|---|---|---|\n"
-        text += "".join(f"|`{found[3]}`|{format_option(row)}|{escape_text(found[1])}|\n" for found, row in members)
+        text += "".join(
+            f"|`{found[3]}`|{format_option(row)}|{escape_text(found[1])}|\n"
+            for found, row in members
+        )
     return f"{text}\n{WRITTEN_BY}"
 
 
 def format_references(repeated: dict[str, list[str]]) -> str:
     """Returns the sentence that refers to the commands under which these options are described."""
-    parts = [f"{', '.join(options)} as in [{name}](#{name.replace(' ', '-')})"
-             for name, options in repeated.items()]
+    parts = [
+        f"{', '.join(options)} as in [{name}](#{name.replace(' ', '-')})"
+        for name, options in repeated.items()
+    ]
     return f"\nThe command takes {'; '.join(parts)}.\n" if parts else ""
 
 
@@ -59,9 +73,19 @@ def format_command(command: Command, described: dict[tuple[str, str], str]) -> s
     meaning was first shown, and gets those of this command."""
     name = " ".join(command.words)
     repeated: dict[str, list[str]] = {}
-    text = f"\n{'#' * (1 + len(command.words))} {name}\n\n```text\n" + "\n".join(command.help.usage) + "\n```\n"
+    text = (
+        f"\n{'#' * (1 + len(command.words))} {name}\n\n```text\n"
+        + "\n".join(command.help.usage)
+        + "\n```\n"
+    )
     for block in command.help.blocks:
-        rows = [row for row in block.rows if row.name.startswith("-") and row.name not in ("--help", "--config") and not SETTING.fullmatch(row.text)]
+        rows = [
+            row
+            for row in block.rows
+            if row.name.startswith("-")
+            and row.name not in ("--help", "--config")
+            and not SETTING.fullmatch(row.text)
+        ]
         for row in rows.copy():
             first = described.setdefault((format_option(row), row.text), name)
             if first != name:
@@ -72,12 +96,16 @@ def format_command(command: Command, described: dict[tuple[str, str], str]) -> s
         elif block.text and (rows or not block.rows) and not block.text.startswith("`stagger "):
             text += f"\n{escape_text(block.text)}\n"
         if rows:
-            text += "\n|option|meaning|\n|---|---|\n" + "".join(f"|{format_option(row)}|{escape_text(row.text)}|\n" for row in rows)
+            text += "\n|option|meaning|\n|---|---|\n" + "".join(
+                f"|{format_option(row)}|{escape_text(row.text)}|\n" for row in rows
+            )
     return text + format_references(repeated)
 
 
 def format_options(root: Command) -> str:
-    index = "".join(f"|[{one.words[0]}](#{one.words[0]})|{escape_text(one.about)}|\n" for one in root.below)
+    index = "".join(
+        f"|[{one.words[0]}](#{one.words[0]})|{escape_text(one.about)}|\n" for one in root.below
+    )
     described: dict[tuple[str, str], str] = {}
     bodies = "".join(format_command(one, described) for top in root.below for one in top.all())
     return f"{OPTIONS_HEAD}\n|command|what it does|\n|---|---|\n{index}{bodies}\n{WRITTEN_BY}"
@@ -85,13 +113,23 @@ def format_options(root: Command) -> str:
 
 def main(arguments: list[str]) -> int:
     root = read_command(arguments[-1:], [], "")
-    pages = {"SETTINGS.md": format_settings(next(one for one in root.below if one.words == ["run"])), "OPTIONS.md": format_options(root)}
-    outdated = [name for name, text in pages.items() if not (GUIDE / name).exists() or (GUIDE / name).read_text() != text]
+    pages = {
+        "SETTINGS.md": format_settings(next(one for one in root.below if one.words == ["run"])),
+        "OPTIONS.md": format_options(root),
+    }
+    outdated = [
+        name
+        for name, text in pages.items()
+        if not (GUIDE / name).exists() or (GUIDE / name).read_text() != text
+    ]
     for name in outdated:
         if "--update" in arguments:
             (GUIDE / name).write_text(pages[name])
         else:
-            print(f"node/guide/{name} is out of date; run python3 node/package/manual/reference.py --update {arguments[-1]}")
+            print(
+                f"node/guide/{name} is out of date; "
+                f"run python3 node/package/manual/reference.py --update {arguments[-1]}"
+            )
     return int(bool(outdated) and "--update" not in arguments)
 
 

@@ -1,4 +1,5 @@
 """Manual pages: texts as man(7) has them, and the part of Markdown that our pages use."""
+
 import re
 from collections.abc import Iterable
 
@@ -8,7 +9,13 @@ ITEM = re.compile(r"- +")
 
 def escape(text: str) -> str:
     """Letters for troff; a line may not begin with one of its requests."""
-    text = text.replace("\\", "\\e").replace("-", "\\-").replace("`", "\\`").replace("~", "\\(ti").replace("^", "\\(ha")
+    text = (
+        text.replace("\\", "\\e")
+        .replace("-", "\\-")
+        .replace("`", "\\`")
+        .replace("~", "\\(ti")
+        .replace("^", "\\(ha")
+    )
     return re.sub(r"^(?=[.'])", r"\\&", text, flags=re.MULTILINE)
 
 
@@ -16,8 +23,10 @@ def inline(text: str) -> str:
     """A paragraph with `code`, **stress** and [links](page.md), whose words remain."""
     out, at = "", 0
     for match in INLINE.finditer(text):
-        out += escape(text[at:match.start()])
-        out += f"\\fB{escape(match[1] or match[2])}\\fP" if match[1] or match[2] else inline(match[3])
+        out += escape(text[at : match.start()])
+        out += (
+            f"\\fB{escape(match[1] or match[2])}\\fP" if match[1] or match[2] else inline(match[3])
+        )
         at = match.end()
     return re.sub(r"^(?=[.'])", r"\\&", out + escape(text[at:]), flags=re.MULTILINE)
 
@@ -28,16 +37,23 @@ def code(text: str) -> str:
 
 def entry(name: str, argument: str, text: str) -> str:
     """A name with what follows it, and the paragraph that explains it."""
-    return f".TP\n\\fB{escape(name)}\\fP{' ' if argument else ''}{escape(argument)}\n{inline(text)}\n"
+    return (
+        f".TP\n\\fB{escape(name)}\\fP{' ' if argument else ''}{escape(argument)}\n{inline(text)}\n"
+    )
 
 
 def begin(name: str, part: int, version: str, about: str) -> str:
-    return (f'.\\" Made by node/package/manual from what stagger says itself.\n.TH "{name.upper()}" {part} "" "{version}" ""\n'
-            f".SH NAME\n{escape(name)} \\- {escape(about)}\n")
+    return (
+        '.\\" Made by node/package/manual from what stagger says itself.\n'
+        f'.TH "{name.upper()}" {part} "" "{version}" ""\n'
+        f".SH NAME\n{escape(name)} \\- {escape(about)}\n"
+    )
 
 
 def see_also(pages: Iterable[tuple[str, int]]) -> str:
-    return ".SH SEE ALSO\n" + ",\n".join(f".BR {escape(name)} ({part})" for name, part in pages) + "\n"
+    return (
+        ".SH SEE ALSO\n" + ",\n".join(f".BR {escape(name)} ({part})" for name, part in pages) + "\n"
+    )
 
 
 def table(lines: list[str]) -> str:
@@ -74,7 +90,9 @@ def markdown(text: str) -> str:
             out += table(lines)
         elif ITEM.match(block):
             for item in re.split(r"^- +", block, flags=re.MULTILINE)[1:]:
-                out += f".IP \\(bu 2\n{inline(re.sub(r'^ +', '', item.strip(), flags=re.MULTILINE))}\n"
+                out += (
+                    f".IP \\(bu 2\n{inline(re.sub(r'^ +', '', item.strip(), flags=re.MULTILINE))}\n"
+                )
         else:
             out += f".PP\n{inline(block)}\n"
     return out

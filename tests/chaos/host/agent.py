@@ -1,4 +1,5 @@
 """Runs the agent as node/stagger.service does, or in a terminal, and asks for its status."""
+
 import asyncio
 import json
 import os
@@ -36,8 +37,17 @@ CRASHES = (signal.SIGSEGV, signal.SIGABRT, signal.SIGBUS, signal.SIGILL, signal.
 
 
 def read_unit_environment() -> dict[str, str]:
-    lines = [line for file in sorted(DROP_INS.glob("*.conf")) for line in file.read_text().splitlines() if line.startswith("Environment=")]
-    return dict(pair.split("=", 1) for line in lines for pair in shlex.split(line.removeprefix("Environment=")))
+    lines = [
+        line
+        for file in sorted(DROP_INS.glob("*.conf"))
+        for line in file.read_text().splitlines()
+        if line.startswith("Environment=")
+    ]
+    return dict(
+        pair.split("=", 1)
+        for line in lines
+        for pair in shlex.split(line.removeprefix("Environment="))
+    )
 
 
 class Agent:
@@ -51,7 +61,8 @@ class Agent:
 
     def record_line(self, line: str) -> None:
         self.journal.append(line)
-        if not re.search(r"Z node \d+: |^$|goroutine|main\.main|main\.go", line):  # what the node prints
+        # what the node prints
+        if not re.search(r"Z node \d+: |^$|goroutine|main\.main|main\.go", line):
             self.recorder.log("agent", line)
             pulse(self.has_spoken)
 
@@ -62,8 +73,12 @@ class Agent:
         if self.in_terminal:
             return self.processes.spawn(words, self.output.writer, {"TERM": "xterm"})
         stream = os.fstat(self.output.writer)
-        environment = {"JOURNAL_STREAM": f"{stream.st_dev}:{stream.st_ino}", "INVOCATION_ID": random.randbytes(16).hex(),
-                       "STATE_DIRECTORY": str(AGENT_DIR), **read_unit_environment()}
+        environment = {
+            "JOURNAL_STREAM": f"{stream.st_dev}:{stream.st_ino}",
+            "INVOCATION_ID": random.randbytes(16).hex(),
+            "STATE_DIRECTORY": str(AGENT_DIR),
+            **read_unit_environment(),
+        }
         process = self.processes.spawn(words, self.output.writer, environment, umask=0o077)
         show_control_group(process.pid, "/system.slice/stagger.service")
         return process
@@ -83,9 +98,13 @@ class Agent:
             self.recorder.note(Event.AGENT_KEPT_DOWN)
 
     def has_started_node(self) -> bool:
-        """Returns whether a node is its child. That process exists a moment before the harness hears of it."""
+        """Returns whether a node is its child. That process exists a moment before the harness
+        hears of it."""
         process = self.service.process
-        return bool(process and any(read_arguments(child)[:1] == ["start"] for child in list_children(process.pid)))
+        return bool(
+            process
+            and any(read_arguments(child)[:1] == ["start"] for child in list_children(process.pid))
+        )
 
     def start(self) -> None:
         self.service.start(Actor.OPERATOR)
@@ -105,14 +124,19 @@ class Agent:
         self.send(signal.SIGKILL)
 
     async def read_status(self, patience_s: float) -> dict[str, Any] | None:
-        """Asks on the agent's socket, which costs a fraction of starting `stagger status --json` and gives the same object."""
+        """Asks on the agent's socket, which costs a fraction of starting `stagger status --json`
+        and gives the same object."""
         try:
-            reader, writer = await asyncio.open_unix_connection(AGENT_DIR / "control", limit=1 << 20)
+            reader, writer = await asyncio.open_unix_connection(
+                AGENT_DIR / "control", limit=1 << 20
+            )
         except OSError:
             return None
         try:
             writer.write(b'{"command":"status"}\n')
-            answer: dict[str, Any] = json.loads(await asyncio.wait_for(reader.readline(), patience_s))
+            answer: dict[str, Any] = json.loads(
+                await asyncio.wait_for(reader.readline(), patience_s)
+            )
         except (OSError, ValueError):
             return None
         finally:
@@ -128,17 +152,25 @@ class Agent:
         if not statuses or summarize(statuses[-1].answer) != summarize(answer):
             self.recorder.log("status", f"{answer.get('state')}: {answer.get('headline')}")
             for concern in answer["concerns"]:
-                self.recorder.log("status", f"    {concern['level']}: {concern['text']} -> {concern.get('remedy')}")
+                self.recorder.log(
+                    "status",
+                    f"    {concern['level']}: {concern['text']} -> {concern.get('remedy')}",
+                )
         statuses.append(Status(now(), started_at, answer, dict(self.recorder.history.targets)))
         return answer
 
     async def replay_journal(self) -> None:
-        """Puts into the history why `stagger replay` has not come to the agent's decisions, if so."""
-        status, text = await self.processes.try_run(["/bin/sh", "-c", f"exec {STAGGER} replay {AGENT_DIR} >/dev/null"])
+        """Puts into the history why `stagger replay` has not come to the agent's decisions, if
+        so."""
+        status, text = await self.processes.try_run(
+            ["/bin/sh", "-c", f"exec {STAGGER} replay {AGENT_DIR} >/dev/null"]
+        )
         if status != 0 and (AGENT_DIR / "journal").exists():
             self.recorder.history.replay_fault = f"status {status}: {text}"
 
 
 def summarize(answer: dict[str, Any]) -> object:
     """Returns what has to change for a status to be logged again."""
-    return answer.get("state"), [(concern["kind"], concern["level"], concern.get("remedy")) for concern in answer["concerns"]]
+    return answer.get("state"), [
+        (concern["kind"], concern["level"], concern.get("remedy")) for concern in answer["concerns"]
+    ]

@@ -1,4 +1,6 @@
-"""What a version does once it has opened its data. To add one, write a function and list it in BEHAVIOURS."""
+"""What a version does once it has opened its data. To add one, write a function and list it in
+BEHAVIOURS."""
+
 import asyncio
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
@@ -29,7 +31,8 @@ async def migrate(node: Node) -> None:
 
 
 async def migrate_in_memory(node: Node) -> None:
-    """It writes nothing until it is done, as the Cosmos SDK's migrations do, so each run begins again."""
+    """It writes nothing until it is done, as the Cosmos SDK's migrations do, so each run begins
+    again."""
     if node.mark.format == node.version.rank and node.mark.migrated_s < node.version.seconds:
         node.show_busy(True)
         await asyncio.sleep(node.version.seconds)

@@ -1,4 +1,5 @@
 """Processes on the host that are not the node, though they look like one in some way."""
+
 import asyncio
 import contextlib
 from pathlib import Path
@@ -16,8 +17,11 @@ if TYPE_CHECKING:
 
 RESTART_S = 5
 SIDECAR_FOLDERS = {"in the data": "data/oracle", "in the home": "indexer/events.db"}
-STRANGERS_OPTIONS = {"the same command": [], "a remote signer": ["--priv_validator_laddr", "tcp://127.0.0.1:26659"],
-                     "a halt height": ["--halt-height", "5"]}
+STRANGERS_OPTIONS = {
+    "the same command": [],
+    "a remote signer": ["--priv_validator_laddr", "tcp://127.0.0.1:26659"],
+    "a halt height": ["--halt-height", "5"],
+}
 
 
 async def keep_running(host: "Host", words: list[str]) -> None:
@@ -29,7 +33,9 @@ async def keep_running(host: "Host", words: list[str]) -> None:
 
 
 def start_sidecar(host: "Host", folder: Path) -> None:
-    """It keeps a database of its own, as an oracle or an indexer does, and exits if it cannot lock that."""
+    """It keeps a database of its own, as an oracle or an indexer does, and exits if it cannot lock
+    that."""
+
     async def hold_lock(puppet: Puppet) -> int:
         with contextlib.suppress(OSError):
             if (HOME / "data").is_dir():
@@ -39,20 +45,28 @@ def start_sidecar(host: "Host", folder: Path) -> None:
         if await puppet.read_line() == "!locked":
             await puppet.read_line()
         return 1
+
     host.puppets.add_command("oracled", hold_lock)
-    host.processes.start_task(keep_running(host, launch_as(host.user.id, ["/usr/local/bin/oracled"])))
+    host.processes.start_task(
+        keep_running(host, launch_as(host.user.id, ["/usr/local/bin/oracled"]))
+    )
 
 
 def start_stranger(host: "Host", options: list[str]) -> None:
-    """Another user runs a program with the node's name and command line. It opens nothing in the home."""
+    """Another user runs a program with the node's name and command line. It opens nothing in the
+    home."""
+
     async def idle(puppet: Puppet) -> int:
         if await puppet.read_line() == "!term":
             host.recorder.note(Event.STRANGER_STOPPED)
         return 0
+
     binary = Path("/home/guest", host.driver.binary_name)
     write_puppet(binary, "stranger")
     host.puppets.roles["stranger"] = idle
-    host.processes.start_task(keep_running(host, launch_as(STRANGER, [str(binary), *ARGUMENTS, *options])))
+    host.processes.start_task(
+        keep_running(host, launch_as(STRANGER, [str(binary), *ARGUMENTS, *options]))
+    )
 
 
 def start_bystanders(host: "Host") -> None:

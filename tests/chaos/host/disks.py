@@ -1,4 +1,5 @@
 """Lays out the node's home on the host's disks, and reads and writes the marks in its data."""
+
 import json
 import os
 import shutil
@@ -36,7 +37,8 @@ def name_table(place: str, number: int) -> str:
 
 
 def write_mark(folder: Path, place: str, mark: Mark) -> None:
-    """The file has the time of the story's clock: the kernel's would not tell two writes in a quick succession apart."""
+    """The file has the time of the story's clock: the kernel's would not tell two writes in a quick
+    succession apart."""
     file = os.open(f"{folder}/{MARK_FILE}", os.O_WRONLY | os.O_CREAT, 0o644)
     try:
         os.write(file, json.dumps([place, *vars(mark).values()]).ljust(MARK_SIZE).encode())
@@ -46,12 +48,16 @@ def write_mark(folder: Path, place: str, mark: Mark) -> None:
 
 
 def read_mark(folder: Path | str) -> tuple[str, Mark] | None:
-    """Returns which place the folder is a copy of and its mark, or None if any of its files is missing or cut off."""
+    """Returns which place the folder is a copy of and its mark, or None if any of its files is
+    missing or cut off."""
     try:
         with open(f"{folder}/{MARK_FILE}") as file:
             place, *values = json.load(file)
         mark = Mark(*values)
-        complete = all(os.stat(f"{folder}/{name_table(place, number)}").st_size == len(TABLE) for number in range(mark.tables))
+        complete = all(
+            os.stat(f"{folder}/{name_table(place, number)}").st_size == len(TABLE)
+            for number in range(mark.tables)
+        )
     except (OSError, ValueError):
         return None
     return (place, mark) if complete else None
@@ -83,8 +89,11 @@ class Disks:
         self.foreign_files: dict[str, Path] = {}  # by their contents
         self.state_file = HOME / layout.state_file
         databases = FAST_DISK / "db" if layout.database == "db_dir" else HOME / "data"
-        self.places = {"application.db": HOME / "data/application.db", "blockstore.db": databases / "blockstore.db",
-                       "state.db": databases / "state.db"}
+        self.places = {
+            "application.db": HOME / "data/application.db",
+            "blockstore.db": databases / "blockstore.db",
+            "state.db": databases / "state.db",
+        }
         if layout.wasm != "none":
             self.places["wasm"] = HOME / "wasm"
         self.create_folders()
@@ -95,7 +104,9 @@ class Disks:
             self.add_foreign_file(disk / "notes/notes.txt")
         (HOME / "config").mkdir(parents=True)
         self.create_folder(HOME / "data", self.layout.data, FAST_DISK / "node-data")
-        self.create_folder(self.places["application.db"], self.layout.database, FAST_DISK / "application")
+        self.create_folder(
+            self.places["application.db"], self.layout.database, FAST_DISK / "application"
+        )
         if self.layout.wasm != "none":
             self.create_folder(HOME / "wasm", self.layout.wasm, FAST_DISK / "contracts")
         (HOME / "data/cs.wal").mkdir()
@@ -124,13 +135,20 @@ class Disks:
 
     def list_lost_files(self) -> list[str]:
         """A file that has been moved is not lost."""
+
         def has_text(path: Path, text: str) -> bool:
             return path.is_file() and path.read_text() == text
-        return [str(path) for text, path in self.foreign_files.items()
-                if not has_text(path, text) and not any(has_text(other, text) for other in Path("/srv").rglob(path.name))]
+
+        return [
+            str(path)
+            for text, path in self.foreign_files.items()
+            if not has_text(path, text)
+            and not any(has_text(other, text) for other in Path("/srv").rglob(path.name))
+        ]
 
     def write_data(self, mark: Mark) -> None:
-        """Replaces the files of each place, as `rm` with a pattern and `tar` would. Links, mounts and hidden files stay."""
+        """Replaces the files of each place, as `rm` with a pattern and `tar` would. Links, mounts
+        and hidden files stay."""
         for place, folder in self.places.items():
             if folder.is_symlink():
                 folder.resolve().mkdir(parents=True, exist_ok=True)
@@ -142,13 +160,20 @@ class Disks:
 
     def empty_data(self) -> None:
         """Removes all that is in the folder of the data and of the databases, but mount points."""
-        for folder in {HOME / "data", *(place.parent for place in self.places.values() if place.suffix == ".db")}:
+        for folder in {
+            HOME / "data",
+            *(place.parent for place in self.places.values() if place.suffix == ".db"),
+        }:
             for entry in (entry for entry in folder.glob("*") if entry.name != "lost+found"):
                 if entry.is_dir() and not entry.is_symlink():
                     shutil.rmtree(entry, ignore_errors=True)
                 else:
                     entry.unlink()
-        self.foreign_files = {text: path for text, path in self.foreign_files.items() if path.exists() or not path.is_relative_to(HOME / "data")}
+        self.foreign_files = {
+            text: path
+            for text, path in self.foreign_files.items()
+            if path.exists() or not path.is_relative_to(HOME / "data")
+        }
 
     def read_marks(self) -> Marks:
         found = {place: read_mark(folder) for place, folder in self.places.items()}
@@ -178,7 +203,8 @@ class Disks:
         return next(path for path in (folder, *folder.parents) if path.is_mount())
 
     def limit_room(self, disk: Path, free: int) -> None:
-        """Shrinks the disk until so many bytes are free, which costs less memory than filling it."""
+        """Shrinks the disk until so many bytes are free, which costs less memory than filling
+        it."""
         about = os.statvfs(disk)
         resize_disk(disk, (about.f_blocks - about.f_bfree) * about.f_frsize + free)
 

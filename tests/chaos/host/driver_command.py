@@ -1,4 +1,6 @@
-"""A host on which supervisord runs the node, and the operator's script installs versions in /opt/node."""
+"""A host on which supervisord runs the node, and the operator's script installs versions in
+/opt/node."""
+
 import asyncio
 from pathlib import Path
 
@@ -47,18 +49,31 @@ class ScriptedDriver(Driver):
 
     async def run_install_script(self, puppet: Puppet) -> int:
         """It can be repeated, and remembers by itself what it has replaced."""
-        step, target, previous = (puppet.environment.get(f"STAGGER_TURN_{name}", "") for name in ("STEP", "TARGET", "PREVIOUS"))
+        step, target, previous = (
+            puppet.environment.get(f"STAGGER_TURN_{name}", "")
+            for name in ("STEP", "TARGET", "PREVIOUS")
+        )
         if self.script_s:
             await asyncio.sleep(self.script_s)
         installed = self.find_installed()
-        self.recorder.log("script", f"{step} with the target '{target}' and the previous version '{previous}'")
+        self.recorder.log(
+            "script", f"{step} with the target '{target}' and the previous version '{previous}'"
+        )
         if target == UPGRADE_NAME:
             self.recorder.history.events.append((now(), Event.UPGRADE_INSTALLED_BY_SCRIPT))
         if step == "restore":
             if not previous and (not target or self.has_reinstalled):
                 self.recorder.note(Event.INSTALL_SCRIPT_GUESSED)
-            if target or previous or not (installed and self.recorder.history.versions[installed].works):
-                point_link(VERSIONS / "current", VERSIONS / (previous if previous and (VERSIONS / previous).is_dir() else self.previous))
+            if (
+                target
+                or previous
+                or not (installed and self.recorder.history.versions[installed].works)
+            ):
+                point_link(
+                    VERSIONS / "current",
+                    VERSIONS
+                    / (previous if previous and (VERSIONS / previous).is_dir() else self.previous),
+                )
         elif target and not (VERSIONS / target).is_dir():
             puppet.say(f"there is no version {target}")
             return 1
@@ -89,20 +104,31 @@ class ScriptedDriver(Driver):
 
 
 class CommandDriver(ScriptedDriver):
-    setup_options: tuple[str, ...] = ("--command-reinit", INSTALL_SCRIPT, "--command-restore", INSTALL_SCRIPT)
+    setup_options: tuple[str, ...] = (
+        "--command-reinit",
+        INSTALL_SCRIPT,
+        "--command-restore",
+        INSTALL_SCRIPT,
+    )
 
     async def install(self, first: Version) -> str:
         self.puppets.add_command("supervisorctl", self.run_supervisorctl)
         return await super().install(first)
 
     def spawn_service(self, by: Actor) -> Process:
-        return self.spawn_node(self.find_binary(), by, self.output.writer, {"SUPERVISOR_PROCESS_NAME": "node"})
+        return self.spawn_node(
+            self.find_binary(), by, self.output.writer, {"SUPERVISOR_PROCESS_NAME": "node"}
+        )
 
     async def run_supervisorctl(self, puppet: Puppet) -> int:
         verb = puppet.arguments[0]
         if verb in ("stop", "restart"):
             await self.service.stop()
-        if verb == "start" and not self.service.process and self.nodes.take_start_failure(read_actor(puppet.environment)):
+        if (
+            verb == "start"
+            and not self.service.process
+            and self.nodes.take_start_failure(read_actor(puppet.environment))
+        ):
             puppet.say("node: ERROR (spawn error)")
             return 7
         if verb in ("start", "restart"):

@@ -1,4 +1,6 @@
-"""A host whose container starts cosmovisor. So the node's binary comes from the volume, whatever the image holds."""
+"""A host whose container starts cosmovisor. So the node's binary comes from the volume, whatever
+the image holds."""
+
 import asyncio
 import contextlib
 import json
@@ -34,7 +36,12 @@ class CosmovisorDriver(DockerDriver):
 
     def spawn_container(self, container: Container, by: Actor) -> Process:
         words = self.nodes.disks.user.launch([COSMOVISOR, *self.list_command()[1:]])
-        process = self.processes.spawn(words, container.output.writer, {ACTOR_VARIABLE: by.value, **self.environment}, own_session=True)
+        process = self.processes.spawn(
+            words,
+            container.output.writer,
+            {ACTOR_VARIABLE: by.value, **self.environment},
+            own_session=True,
+        )
         self.groups[process.pid] = container.control_group
         return process
 
@@ -46,7 +53,8 @@ class CosmovisorDriver(DockerDriver):
         return folder
 
     def stage(self, version: Version) -> str:
-        """The operator knows that cosmovisor needs the binary of a plan on the volume. For anything else he only pulls an image."""
+        """The operator knows that cosmovisor needs the binary of a plan on the volume. For anything
+        else he only pulls an image."""
         if version.name == UPGRADE_NAME and not self.nodes.network.sdk:
             self.put_on_volume(version)
         return super().stage(version)
@@ -56,31 +64,60 @@ class CosmovisorDriver(DockerDriver):
 
     def switch_by_hand(self, target: str) -> None:
         super().switch_by_hand(target)
-        point_link(TREE / "current", self.put_on_volume(self.recorder.history.versions[self.find_image(target)]))
+        point_link(
+            TREE / "current",
+            self.put_on_volume(self.recorder.history.versions[self.find_image(target)]),
+        )
 
     def find_due_upgrade(self) -> Path | None:
-        """Returns the folder of the upgrade that the node asks for, if it is there and has not been installed."""
+        """Returns the folder of the upgrade that the node asks for, if it is there and has not been
+        installed."""
         with contextlib.suppress(OSError, ValueError):
-            folder: Path = TREE / "upgrades" / json.loads((HOME / "data/upgrade-info.json").read_text())["name"]
-            if folder.is_dir() and self.find_installed() and self.recorder.history.versions[self.find_installed()].software != folder.name:
+            folder: Path = (
+                TREE
+                / "upgrades"
+                / json.loads((HOME / "data/upgrade-info.json").read_text())["name"]
+            )
+            if (
+                folder.is_dir()
+                and self.find_installed()
+                and self.recorder.history.versions[self.find_installed()].software != folder.name
+            ):
                 return folder
         return None
 
     async def run_cosmovisor(self, puppet: Puppet) -> int | None:
-        """It passes on the node's output, its exit status and SIGTERM, and switches at an upgrade."""
+        """It passes on the node's output, its exit status and SIGTERM, and switches at an
+        upgrade."""
         by, is_stopping = read_actor(puppet.environment), False
         while True:
             if folder := self.find_due_upgrade():
                 point_link(TREE / "current", folder)
                 self.recorder.log("container", f"cosmovisor switches to {folder.name}")
                 by = Actor.SUPERVISOR
-            puppet.tell("run " + "\t".join(["/usr/bin/env", f"{ACTOR_VARIABLE}={by.value}", str(self.find_binary()), *self.arguments]))
-            asyncio.get_running_loop().call_later(0.001, self.show_children_in_container, puppet.pid)
+            puppet.tell(
+                "run "
+                + "\t".join(
+                    [
+                        "/usr/bin/env",
+                        f"{ACTOR_VARIABLE}={by.value}",
+                        str(self.find_binary()),
+                        *self.arguments,
+                    ]
+                )
+            )
+            asyncio.get_running_loop().call_later(
+                0.001, self.show_children_in_container, puppet.pid
+            )
             while (line := await puppet.read_line()) is not None and not line.startswith("!ended"):
                 is_stopping |= line == "!term"
                 if line != "!term":
                     puppet.say(line)
-                for child in list_children(puppet.pid) if line == "!term" or ("UPGRADE" in line and self.find_due_upgrade()) else []:
+                for child in (
+                    list_children(puppet.pid)
+                    if line == "!term" or ("UPGRADE" in line and self.find_due_upgrade())
+                    else []
+                ):
                     send_signal(child, signal.SIGTERM)
             if line is None or is_stopping or not self.find_due_upgrade():
                 return int(line.split()[1]) if line else None

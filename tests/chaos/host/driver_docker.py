@@ -1,4 +1,6 @@
-"""A host on which the node is a container. A stand-in answers the Engine's API and the command `docker`; containers are processes."""
+"""A host on which the node is a container. A stand-in answers the Engine's API and the command
+`docker`; containers are processes."""
+
 import asyncio
 import hashlib
 import json
@@ -28,7 +30,11 @@ def make_id(text: str) -> str:
 
 
 def format_time(at: float) -> str:
-    return time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime(EPOCH_S + at)) + f".{int(at % 1 * 1e6):06}Z" if at else "0001-01-01T00:00:00Z"
+    return (
+        time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime(EPOCH_S + at)) + f".{int(at % 1 * 1e6):06}Z"
+        if at
+        else "0001-01-01T00:00:00Z"
+    )
 
 
 class Container:
@@ -44,7 +50,9 @@ class Container:
         self.log = NodeLog()
         self.output = Output(self.log.append)
         self.service = Service(engine.processes, self.spawn, RESTART_S)
-        self.service.on_change = lambda: engine.announce(self, "start" if self.service.process and self.service.wanted else "die")
+        self.service.on_change = lambda: engine.announce(
+            self, "start" if self.service.process and self.service.wanted else "die"
+        )
         self.starts_with_host = False
         self.set_policy(self.host_config["RestartPolicy"])
 
@@ -68,24 +76,58 @@ class Container:
 
     def inspect(self) -> dict[str, Any]:
         service, (program, *arguments) = self.service, self.engine.list_command()
-        code = 0 if service.process else service.exit_status if service.exit_status >= 0 else 128 - service.exit_status
-        state = {"Running": self.is_running, "Paused": False, "Restarting": self.is_running and not service.process, "ExitCode": code, "Error": "",
-                 "StartedAt": format_time(service.started_at), "Pid": service.process.pid if service.process else 0}
-        return {"Id": self.id, "Name": f"/{self.name}", "Path": program, "Args": arguments, "State": state,
-                "Image": f"sha256:{make_id(self.image)}", "RestartCount": service.restarts, "Config": self.config, "HostConfig": self.host_config,
-                "Mounts": [{"Type": "bind", "Source": "/srv", "Destination": "/srv", "RW": True}], "NetworkSettings": {"Ports": {}, "Networks": {}}}
+        code = (
+            0
+            if service.process
+            else service.exit_status
+            if service.exit_status >= 0
+            else 128 - service.exit_status
+        )
+        state = {
+            "Running": self.is_running,
+            "Paused": False,
+            "Restarting": self.is_running and not service.process,
+            "ExitCode": code,
+            "Error": "",
+            "StartedAt": format_time(service.started_at),
+            "Pid": service.process.pid if service.process else 0,
+        }
+        return {
+            "Id": self.id,
+            "Name": f"/{self.name}",
+            "Path": program,
+            "Args": arguments,
+            "State": state,
+            "Image": f"sha256:{make_id(self.image)}",
+            "RestartCount": service.restarts,
+            "Config": self.config,
+            "HostConfig": self.host_config,
+            "Mounts": [{"Type": "bind", "Source": "/srv", "Destination": "/srv", "RW": True}],
+            "NetworkSettings": {"Ports": {}, "Networks": {}},
+        }
 
     def list_processes(self) -> Answer:
         if not self.service.process:
             return 409, {"message": f"Container {self.id} is not running"}
         first = self.service.process.pid
         rows = [["root", str(first), "1", " ".join(self.engine.list_command())]]
-        rows += [["root", str(node.puppet.pid), str(first), " ".join([str(node.puppet.binary), *node.puppet.arguments])]
-                 for node in self.engine.nodes.list_running() if node.puppet.pid in list_children(first)]
+        rows += [
+            [
+                "root",
+                str(node.puppet.pid),
+                str(first),
+                " ".join([str(node.puppet.binary), *node.puppet.arguments]),
+            ]
+            for node in self.engine.nodes.list_running()
+            if node.puppet.pid in list_children(first)
+        ]
         return 200, {"Titles": ["UID", "PID", "PPID", "CMD"], "Processes": rows}
 
     def read_log(self, since: float) -> bytes:
-        return b"".join(struct.pack(">BxxxI", 1, len(line.encode()) + 1) + line.encode() + b"\n" for line in self.log.list_lines(since)[-500:])
+        return b"".join(
+            struct.pack(">BxxxI", 1, len(line.encode()) + 1) + line.encode() + b"\n"
+            for line in self.log.list_lines(since)[-500:]
+        )
 
 
 class DockerDriver(Driver):
@@ -111,7 +153,11 @@ class DockerDriver(Driver):
         return []
 
     def describe_image(self) -> dict[str, list[str]]:
-        return {"Entrypoint": self.list_command()[:1], "Cmd": self.list_command()[1:], "Env": self.list_variables()}
+        return {
+            "Entrypoint": self.list_command()[:1],
+            "Cmd": self.list_command()[1:],
+            "Env": self.list_variables(),
+        }
 
     def spawn_container(self, container: Container, by: Actor) -> Process:
         return self.spawn_node(container.binary, by, container.output.writer)
@@ -122,11 +168,25 @@ class DockerDriver(Driver):
         return f"node:{version.name}"
 
     def find_image(self, reference: str) -> str:
-        found = next((name for name in self.images if reference == f"node:{name}" or reference.endswith(make_id(name))), "")
+        found = next(
+            (
+                name
+                for name in self.images
+                if reference == f"node:{name}" or reference.endswith(make_id(name))
+            ),
+            "",
+        )
         return self.tags.get(reference, found)
 
     def find_container(self, reference: str) -> Container | None:
-        return next((container for container in self.containers if reference in (container.name, container.id)), None)
+        return next(
+            (
+                container
+                for container in self.containers
+                if reference in (container.name, container.id)
+            ),
+            None,
+        )
 
     def find_binary(self) -> Path:
         container = self.find_container(NAME)
@@ -134,7 +194,12 @@ class DockerDriver(Driver):
 
     def switch_by_hand(self, target: str) -> None:
         self.containers = [container for container in self.containers if container.name != NAME]
-        host_config = {"NetworkMode": "host", "AutoRemove": False, "Binds": ["/srv:/srv"], "RestartPolicy": {"Name": "unless-stopped"}}
+        host_config = {
+            "NetworkMode": "host",
+            "AutoRemove": False,
+            "Binds": ["/srv:/srv"],
+            "RestartPolicy": {"Name": "unless-stopped"},
+        }
         self.containers.append(Container(self, NAME, {"Image": target, "HostConfig": host_config}))
 
     async def stop_by_hand(self) -> None:
@@ -148,7 +213,9 @@ class DockerDriver(Driver):
 
     def power_off(self) -> None:
         for container in self.containers:
-            container.starts_with_host = container.service.wanted and container.service.restarts_itself
+            container.starts_with_host = (
+                container.service.wanted and container.service.restarts_itself
+            )
             container.service.give_up()
 
     def boot(self) -> None:
@@ -157,10 +224,21 @@ class DockerDriver(Driver):
                 container.service.start(Actor.SUPERVISOR)
 
     async def run_docker(self, puppet: Puppet) -> int:
-        if words := next((puppet.arguments[at:] for at, word in enumerate(puppet.arguments[:3]) if word in ("tag", "run")), None):
+        if words := next(
+            (
+                puppet.arguments[at:]
+                for at, word in enumerate(puppet.arguments[:3])
+                if word in ("tag", "run")
+            ),
+            None,
+        ):
             return self.use_image(puppet, words)
         verb, container = puppet.arguments[0], self.find_container(puppet.arguments[-1])
-        if verb == "rename" and (renamed := self.find_container(puppet.arguments[1])) and not container:
+        if (
+            verb == "rename"
+            and (renamed := self.find_container(puppet.arguments[1]))
+            and not container
+        ):
             renamed.name = puppet.arguments[2]
             return 0
         if not container:
@@ -189,7 +267,11 @@ class DockerDriver(Driver):
     # --- the Engine's API ---
 
     def announce(self, container: Container, action: str) -> None:
-        event = {"Type": "container", "Action": action, "Actor": {"ID": container.id, "Attributes": {"name": container.name, "signal": "15"}}}
+        event = {
+            "Type": "container",
+            "Action": action,
+            "Actor": {"ID": container.id, "Attributes": {"name": container.name, "signal": "15"}},
+        }
         for listener in self.listeners:
             if container.name == NAME and not listener.is_closing():
                 listener.write(json.dumps(event).encode() + b"\n")
@@ -203,35 +285,67 @@ class DockerDriver(Driver):
             writer.close()
             self.connections.discard(asyncio.current_task())
 
-    async def serve_request(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+    async def serve_request(
+        self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter
+    ) -> None:
         head = (await reader.readuntil(b"\r\n\r\n")).decode()
         method, address = head.split()[:2]
         length = re.search(r"(?i)content-length: *(\d+)", head)
         body = await reader.readexactly(int(length[1])) if length else b""
         path = re.sub(r"^/v[\d.]+", "", unquote(urlsplit(address).path))
         if path == "/events":
-            writer.write(b"HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nConnection: close\r\n\r\n")
+            writer.write(
+                b"HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nConnection: close\r\n\r\n"
+            )
             self.listeners.append(writer)
             return
         query = {name: values[0] for name, values in parse_qs(urlsplit(address).query).items()}
-        status, answer = await self.answer_request(method, path, query, json.loads(body) if body else {})
+        status, answer = await self.answer_request(
+            method, path, query, json.loads(body) if body else {}
+        )
         if method != "GET":
-            self.recorder.log("docker", f"{method} {re.sub(r'([0-9a-f]{12})[0-9a-f]{52}', lambda found: found[1], address)}: {status}")
+            self.recorder.log(
+                "docker",
+                f"{method} "
+                f"{re.sub(r'([0-9a-f]{12})[0-9a-f]{52}', lambda found: found[1], address)}: "
+                f"{status}",
+            )
         data = answer if isinstance(answer, bytes) else json.dumps(answer).encode()
-        writer.write(f"HTTP/1.1 {status} -\r\nContent-Type: application/json\r\nContent-Length: {len(data)}\r\n\r\n".encode() + data)
+        writer.write(
+            (
+                f"HTTP/1.1 {status} -\r\nContent-Type: application/json\r\n"
+                f"Content-Length: {len(data)}\r\n\r\n"
+            ).encode()
+            + data
+        )
 
-    async def answer_request(self, method: str, path: str, query: dict[str, str], body: dict[str, Any]) -> Answer:
+    async def answer_request(
+        self, method: str, path: str, query: dict[str, str], body: dict[str, Any]
+    ) -> Answer:
         if path == "/version":
             return 200, {"ApiVersion": "1.41", "Version": "20.10.24"}
         if path == "/containers/json":
-            return 200, [{"Id": one.id, "Names": [f"/{one.name}"], "HostConfig": {"NetworkMode": "host"}}
-                         for one in self.containers if "all" in query or one.is_running]
+            return 200, [
+                {"Id": one.id, "Names": [f"/{one.name}"], "HostConfig": {"NetworkMode": "host"}}
+                for one in self.containers
+                if "all" in query or one.is_running
+            ]
         if path == "/containers/create":
             return self.create_container(query["name"], body)
-        if (found := re.fullmatch(r"/images/(.+)/json", path)) and (image := self.find_image(found[1])):
-            return 200, {"Id": f"sha256:{make_id(image)}", "RepoTags": [f"node:{image}"], "Config": self.describe_image()}
-        if (found := re.fullmatch(r"/containers/([^/]+)/?(\w*)", path)) and (container := self.find_container(found[1])):
-            return await self.act_on_container(container, "remove" if method == "DELETE" else found[2], query, body)
+        if (found := re.fullmatch(r"/images/(.+)/json", path)) and (
+            image := self.find_image(found[1])
+        ):
+            return 200, {
+                "Id": f"sha256:{make_id(image)}",
+                "RepoTags": [f"node:{image}"],
+                "Config": self.describe_image(),
+            }
+        if (found := re.fullmatch(r"/containers/([^/]+)/?(\w*)", path)) and (
+            container := self.find_container(found[1])
+        ):
+            return await self.act_on_container(
+                container, "remove" if method == "DELETE" else found[2], query, body
+            )
         return 404, {"message": f"No such object: {path}"}
 
     def create_container(self, name: str, config: dict[str, Any]) -> Answer:
@@ -242,7 +356,9 @@ class DockerDriver(Driver):
         self.containers.append(Container(self, name, config))
         return 201, {"Id": self.containers[-1].id}
 
-    async def act_on_container(self, container: Container, action: str, query: dict[str, str], body: dict[str, Any]) -> Answer:
+    async def act_on_container(
+        self, container: Container, action: str, query: dict[str, str], body: dict[str, Any]
+    ) -> Answer:
         if action == "json":
             return 200, container.inspect()
         if action == "top":
@@ -252,7 +368,12 @@ class DockerDriver(Driver):
         if action in ("start", "stop") and container.is_running == (action == "start"):
             return 304, b""
         if action == "start" and self.nodes.take_start_failure(Actor.STAGGER):
-            return 500, {"message": "driver failed programming external connectivity on endpoint node: port is already allocated"}
+            return 500, {
+                "message": (
+                    "driver failed programming external connectivity on endpoint node: "
+                    "port is already allocated"
+                )
+            }
         if action == "start":
             container.service.start(Actor.STAGGER)
         elif action == "stop":

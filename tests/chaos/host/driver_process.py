@@ -1,4 +1,5 @@
 """A host on which cosmovisor has run the node, until the agent takes its place."""
+
 import asyncio
 import signal
 from pathlib import Path
@@ -19,9 +20,12 @@ class ProcessDriver(Driver):
         self.switch_by_hand("genesis")
         Path("/etc/systemd/system/cosmovisor.service").write_text(
             f"[Service]\nEnvironment=DAEMON_HOME={HOME} DAEMON_NAME={self.binary_name}\n"
-            f"ExecStart=/usr/local/bin/cosmovisor run start --home {HOME}\nRestart=always\n")
+            f"ExecStart=/usr/local/bin/cosmovisor run start --home {HOME}\nRestart=always\n"
+        )
         environment = {"DAEMON_HOME": str(HOME), "DAEMON_NAME": self.binary_name}
-        node = self.spawn_node(self.find_binary(), Actor.OPERATOR, Output(lambda _: None).writer, environment)
+        node = self.spawn_node(
+            self.find_binary(), Actor.OPERATOR, Output(lambda _: None).writer, environment
+        )
         show_control_group(node.pid, "/system.slice/cosmovisor.service")
         return "genesis"
 
@@ -36,7 +40,9 @@ class ProcessDriver(Driver):
         return TREE / "current/bin" / self.binary_name
 
     def switch_by_hand(self, target: str) -> None:
-        point_link(TREE / "current", TREE / target if target == "genesis" else TREE / "upgrades" / target)
+        point_link(
+            TREE / "current", TREE / target if target == "genesis" else TREE / "upgrades" / target
+        )
 
     async def stop_by_hand(self) -> None:
         for node in self.nodes.list_running():

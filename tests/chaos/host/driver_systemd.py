@@ -1,4 +1,6 @@
-"""A host on which systemd runs the node as node.service. It answers on the system bus, and to systemctl and journalctl."""
+"""A host on which systemd runs the node as node.service. It answers on the system bus, and to
+systemctl and journalctl."""
+
 import asyncio
 import signal
 from collections.abc import Sequence
@@ -25,8 +27,12 @@ class SystemdDriver(ScriptedDriver):
 
     async def install(self, first: Version) -> str:
         Path("/etc/systemd/system", UNIT).write_text(
-            f"[Service]\nExecStart={self.find_binary()} {' '.join(self.arguments)}\nRestart=always\nRestartSec={RESTART_S}\nTimeoutStopSec=30\n" +
-            ("User=node\n" if self.nodes.disks.user.id else ""))
+            (
+                f"[Service]\nExecStart={self.find_binary()} {' '.join(self.arguments)}\n"
+                f"Restart=always\nRestartSec={RESTART_S}\nTimeoutStopSec=30\n"
+            )
+            + ("User=node\n" if self.nodes.disks.user.id else "")
+        )
         Path("/run/dbus").mkdir()
         self.bus = Bus(self.answer_call)
         await self.bus.listen("/run/dbus/system_bus_socket")
@@ -43,27 +49,56 @@ class SystemdDriver(ScriptedDriver):
         return process
 
     def announce_change(self) -> None:
-        self.bus.emit(UNIT_PATH, "org.freedesktop.DBus.Properties", "PropertiesChanged", "sa{sv}as", (f"{SYSTEMD}.Unit", [], ["ActiveState"]))
+        self.bus.emit(
+            UNIT_PATH,
+            "org.freedesktop.DBus.Properties",
+            "PropertiesChanged",
+            "sa{sv}as",
+            (f"{SYSTEMD}.Unit", [], ["ActiveState"]),
+        )
 
     def read_state(self) -> tuple[str, str]:
         if self.service.process:
-            return ("active", "running") if self.service.wanted else ("deactivating", "stop-sigterm")
+            return (
+                ("active", "running") if self.service.wanted else ("deactivating", "stop-sigterm")
+            )
         if self.service.wanted:
             return "activating", "auto-restart"
-        return ("failed", "failed") if self.service.exit_status and not self.service.restarts_itself else ("inactive", "dead")
+        return (
+            ("failed", "failed")
+            if self.service.exit_status and not self.service.restarts_itself
+            else ("inactive", "dead")
+        )
 
     def read_properties(self) -> dict[str, tuple[str, Any]]:
         service, (active, sub) = self.service, self.read_state()
         job = self.open_jobs[0] if self.open_jobs else 0
-        result = "success" if sub not in ("auto-restart", "failed") else "signal" if service.exit_status < 0 else "exit-code"
+        result = (
+            "success"
+            if sub not in ("auto-restart", "failed")
+            else "signal"
+            if service.exit_status < 0
+            else "exit-code"
+        )
         binary, pid = str(self.find_binary()), service.process.pid if service.process else 0
         return {
-            "LoadState": ("s", "loaded"), "ActiveState": ("s", active), "SubState": ("s", sub), "Result": ("s", result),
+            "LoadState": ("s", "loaded"),
+            "ActiveState": ("s", active),
+            "SubState": ("s", sub),
+            "Result": ("s", result),
             "Restart": ("s", "always" if service.restarts_itself else "no"),
-            "Job": ("(uo)", (job, f"{ROOT}/job/{job}" if job else "/")), "NeedDaemonReload": ("b", False),
-            "ActiveEnterTimestampMonotonic": ("t", int(service.started_at * 1e6)), "NRestarts": ("u", service.restarts),
-            "MainPID": ("u", pid), "ExecMainPID": ("u", pid), "ExecMainStatus": ("i", abs(service.exit_status)), "ControlGroup": ("s", GROUP),
-            "ExecStart": ("a(sasbttttuii)", [(binary, [binary, *self.arguments], False, 0, 0, 0, 0, pid, 0, 0)]),
+            "Job": ("(uo)", (job, f"{ROOT}/job/{job}" if job else "/")),
+            "NeedDaemonReload": ("b", False),
+            "ActiveEnterTimestampMonotonic": ("t", int(service.started_at * 1e6)),
+            "NRestarts": ("u", service.restarts),
+            "MainPID": ("u", pid),
+            "ExecMainPID": ("u", pid),
+            "ExecMainStatus": ("i", abs(service.exit_status)),
+            "ControlGroup": ("s", GROUP),
+            "ExecStart": (
+                "a(sasbttttuii)",
+                [(binary, [binary, *self.arguments], False, 0, 0, 0, 0, pid, 0, 0)],
+            ),
         }
 
     def answer_call(self, call: Call) -> tuple[str, Sequence[Any]]:
@@ -77,7 +112,11 @@ class SystemdDriver(ScriptedDriver):
             return "o", [UNIT_PATH]
         if call.member == "GetUnitProcesses":
             process = self.service.process
-            return "a(sus)", [[(GROUP, process.pid, " ".join([str(self.find_binary()), *self.arguments]))] if process else []]
+            return "a(sus)", [
+                [(GROUP, process.pid, " ".join([str(self.find_binary()), *self.arguments]))]
+                if process
+                else []
+            ]
         if call.member == "KillUnit":
             if self.service.process:
                 self.service.process.send(signal.SIGKILL)
@@ -85,25 +124,40 @@ class SystemdDriver(ScriptedDriver):
         if call.member in ("StartUnit", "StopUnit", "RestartUnit"):
             self.jobs += 1
             self.open_jobs.append(self.jobs)
-            self.processes.start_task(self.run_job(self.jobs, call.member.removesuffix("Unit").lower(), now()))
+            self.processes.start_task(
+                self.run_job(self.jobs, call.member.removesuffix("Unit").lower(), now())
+            )
             return "o", [f"{ROOT}/job/{self.jobs}"]
         self.recorder.log("systemd", f"the stand-in does not know {call}")
         raise Refusal("org.freedesktop.DBus.Error.UnknownMethod", f"Unknown method {call.member}")
 
     async def run_job(self, job: int, verb: str, asked_at: float) -> None:
-        fails = verb == "start" and not self.service.process and self.nodes.take_start_failure(Actor.STAGGER)
+        fails = (
+            verb == "start"
+            and not self.service.process
+            and self.nodes.take_start_failure(Actor.STAGGER)
+        )
         if not fails:
             await self.control_unit(verb, Actor.STAGGER, asked_at)
         self.open_jobs.remove(job)
-        self.bus.emit(ROOT, f"{SYSTEMD}.Manager", "JobRemoved", "uoss", (job, f"{ROOT}/job/{job}", UNIT, "failed" if fails else "done"))
+        self.bus.emit(
+            ROOT,
+            f"{SYSTEMD}.Manager",
+            "JobRemoved",
+            "uoss",
+            (job, f"{ROOT}/job/{job}", UNIT, "failed" if fails else "done"),
+        )
 
     async def control_unit(self, verb: str, by: Actor, asked_at: float) -> None:
-        """A start that had to wait for a stop is systemd's: whoever has asked for it could not know what it would find."""
+        """A start that had to wait for a stop is systemd's: whoever has asked for it could not know
+        what it would find."""
         async with self.job_lock:
             if verb != "start":
                 await self.service.stop()
             if verb in ("start", "restart"):
-                self.service.start(by if now() == asked_at or by != Actor.STAGGER else Actor.SUPERVISOR)
+                self.service.start(
+                    by if now() == asked_at or by != Actor.STAGGER else Actor.SUPERVISOR
+                )
 
     def set_arguments(self, arguments: list[str]) -> None:
         unit = Path("/etc/systemd/system", UNIT)

@@ -1,4 +1,6 @@
-"""The operator's hooks and health check. They succeed at once, unless an accident lets one fail or linger."""
+"""The operator's hooks and health check. They succeed at once, unless an accident lets one fail or
+linger."""
+
 import asyncio
 
 from ..history import Period
@@ -7,14 +9,17 @@ from ..machine.puppets import Puppet, Puppets
 from ..recorder import Recorder
 from .agent import CONFIG
 
-HOOKS = tuple(f"{moment}_{step}" for step in ("stop", "reinit", "start") for moment in ("pre", "post"))
+HOOKS = tuple(
+    f"{moment}_{step}" for step in ("stop", "reinit", "start") for moment in ("pre", "post")
+)
 HEALTH = "health"  # only the driver `command` has it
 
 
 class Hooks:
     def __init__(self, puppets: Puppets, recorder: Recorder) -> None:
         self.puppets, self.recorder = puppets, recorder
-        self.faults: dict[str, tuple[str, float]] = {}  # by hook: what it does from its next run on, and for how long
+        # by hook: what it does from its next run on, and for how long
+        self.faults: dict[str, tuple[str, float]] = {}
         self.ends: dict[str, float] = {}
 
     def install(self, driver: str) -> None:

@@ -1,8 +1,10 @@
-"""Plays one process of the node. It locks and writes the data in the home, and lets a devnet node do the consensus and the RPC.
+"""Plays one process of the node. It locks and writes the data in the home, and lets a devnet node
+do the consensus and the RPC.
 
-The devnet node is a child of that process, and has its home in the devnet. Its signing state and upgrade-info.json are copied into the real home
-before the clock moves on.
+The devnet node is a child of that process, and has its home in the devnet. Its signing state and
+upgrade-info.json are copied into the real home before the clock moves on.
 """
+
 import asyncio
 import contextlib
 import dataclasses
@@ -43,7 +45,11 @@ def read_actor(environment: dict[str, str]) -> Actor:
 
 
 def read_settings_writer() -> str:
-    found = re.search(r'written-by = "(.*)"', APP_SETTINGS.read_text()) if APP_SETTINGS.exists() else None
+    found = (
+        re.search(r'written-by = "(.*)"', APP_SETTINGS.read_text())
+        if APP_SETTINGS.exists()
+        else None
+    )
     return found[1] if found else ""
 
 
@@ -62,8 +68,16 @@ def replace_file(path: Path, text: str, user: NodeUser) -> None:
 class Nodes:
     """All processes of the node, whoever has started them."""
 
-    def __init__(self, disks: Disks, network: Network, clock: Clock, processes: Processes, recorder: Recorder) -> None:
-        self.disks, self.network, self.clock, self.processes, self.recorder = disks, network, clock, processes, recorder
+    def __init__(
+        self, disks: Disks, network: Network, clock: Clock, processes: Processes, recorder: Recorder
+    ) -> None:
+        self.disks, self.network, self.clock, self.processes, self.recorder = (
+            disks,
+            network,
+            clock,
+            processes,
+            recorder,
+        )
         self.all: list[Node] = []
         self.stuck_heights: dict[str, int] = {}  # by version
         self.started, self.stopping = asyncio.Event(), asyncio.Event()  # each is set for an instant
@@ -72,7 +86,8 @@ class Nodes:
         self.signer = RemoteSigner(network, recorder)
 
     def take_start_failure(self, by: Actor) -> bool:
-        """Returns whether this start is the one that has to fail. A supervisor asks first, and otherwise the node exits."""
+        """Returns whether this start is the one that has to fail. A supervisor asks first, and
+        otherwise the node exits."""
         fails = self.will_fail_start and by == Actor.STAGGER
         if fails:
             self.will_fail_start = False
@@ -80,10 +95,16 @@ class Nodes:
         return fails
 
     def list_running(self) -> list["Node"]:
-        return [node for node in self.all if node.run.ended_at > now() and is_alive(node.puppet.pid)]
+        return [
+            node for node in self.all if node.run.ended_at > now() and is_alive(node.puppet.pid)
+        ]
 
-    async def play(self, puppet: Puppet, version: Version, behave: Callable[["Node"], Awaitable[None]]) -> int | None:
-        command = "help" if "--help" in puppet.arguments or not puppet.arguments else puppet.arguments[0]
+    async def play(
+        self, puppet: Puppet, version: Version, behave: Callable[["Node"], Awaitable[None]]
+    ) -> int | None:
+        command = (
+            "help" if "--help" in puppet.arguments or not puppet.arguments else puppet.arguments[0]
+        )
         if self.disks.user.id and puppet.user == 0 and puppet.binary.is_relative_to(HOME):
             self.recorder.history.runs_as_root.append((now(), f"{puppet.binary} {command}"))
         if command != "start":
@@ -105,15 +126,32 @@ class Nodes:
 
     def record_start(self, puppet: Puppet, version: Version) -> Run:
         folder = puppet.binary.parent.parent
-        run = Run(at=now(), by=read_actor(puppet.environment), version=version,
-                  folder={file.name: file.read_text() for file in folder.glob("lib/*")}, settings_writer=read_settings_writer(),
-                  marks=self.disks.read_marks(), signing_state=self.disks.read_signing_state(),
-                  next_to=next((node.run for node in self.list_running() if not node.run.panic), None),
-                  backup_writers={mark.writer for mark in self.disks.find_whole_copies()})
+        run = Run(
+            at=now(),
+            by=read_actor(puppet.environment),
+            version=version,
+            folder={file.name: file.read_text() for file in folder.glob("lib/*")},
+            settings_writer=read_settings_writer(),
+            marks=self.disks.read_marks(),
+            signing_state=self.disks.read_signing_state(),
+            next_to=next((node.run for node in self.list_running() if not node.run.panic), None),
+            backup_writers={mark.writer for mark in self.disks.find_whole_copies()},
+        )
         self.recorder.history.runs.append(run)
-        data = ", ".join(sorted({f"{mark.writer or 'a snapshot'} at {mark.height}" if mark else "nothing" for mark in run.marks.values()}))
-        self.recorder.log("node", f"{version.name} ({version.behaviour}) is started by {run.by.value} as process {puppet.pid}: data of {data}; "
-                                  f"settings of {run.settings_writer or 'the operator'}; signing state {run.signing_state[0]}")
+        data = ", ".join(
+            sorted(
+                {
+                    f"{mark.writer or 'a snapshot'} at {mark.height}" if mark else "nothing"
+                    for mark in run.marks.values()
+                }
+            )
+        )
+        self.recorder.log(
+            "node",
+            f"{version.name} ({version.behaviour}) is started by {run.by.value} as process "
+            f"{puppet.pid}: data of {data}; settings of {run.settings_writer or 'the operator'}; "
+            f"signing state {run.signing_state[0]}",
+        )
         return run
 
 
@@ -124,12 +162,20 @@ def pulse(event: asyncio.Event) -> None:
 
 class Node:
     def __init__(self, nodes: Nodes, puppet: Puppet, run: Run) -> None:
-        self.nodes, self.disks, self.puppet, self.run, self.version = nodes, nodes.disks, puppet, run, run.version
+        self.nodes, self.disks, self.puppet, self.run, self.version = (
+            nodes,
+            nodes.disks,
+            puppet,
+            run,
+            run.version,
+        )
         self.private_home = nodes.network.own_home
         self.answers: asyncio.Queue[str] = asyncio.Queue()
-        self.folders: dict[str, Path] = {}  # the places as the process holds them, even if they are renamed
+        # the places as the process holds them, even if they are renamed
+        self.folders: dict[str, Path] = {}
         self.copied: dict[str, str] = {}
-        self.settings = APP_SETTINGS.read_text() if APP_SETTINGS.exists() else ""  # as they were at its start
+        # as they were at its start
+        self.settings = APP_SETTINGS.read_text() if APP_SETTINGS.exists() else ""
         self.mark = Mark(0, "", 0, 0)
         self.ignores_sigterm = False
         self.shutdown_s: float = SHUTDOWN_S
@@ -170,8 +216,8 @@ class Node:
         return self.disks.state_file.read_text() == self.copied["priv_validator_state.json"]
 
     def save_last_signature(self) -> None:
-        """It can have signed at the very instant of its end, and a real node saves its state before it sends a vote. A file that someone has
-        replaced since then stays."""
+        """It can have signed at the very instant of its end, and a real node saves its state before
+        it sends a vote. A file that someone has replaced since then stays."""
         with contextlib.suppress(OSError):
             if self.is_serving and self.has_own_state():
                 self.copy_file("priv_validator_state.json", self.disks.state_file)
@@ -196,7 +242,9 @@ class Node:
     def schedule_shutdown(self) -> None:
         """A node that has lost its signer begins to shut down only when that is back."""
         hangs = self.is_serving and self.nodes.signer.is_away and is_alive(self.puppet.pid)
-        asyncio.get_running_loop().call_later(self.shutdown_s, self.schedule_shutdown if hangs else self.shut_down)
+        asyncio.get_running_loop().call_later(
+            self.shutdown_s, self.schedule_shutdown if hangs else self.shut_down
+        )
 
     def shut_down(self) -> None:
         if is_alive(self.puppet.pid):
@@ -208,10 +256,17 @@ class Node:
             return
         if isinstance(error, OSError) and error.errno == errno.ENOSPC:
             self.nodes.recorder.note(Event.DISK_FULL)
-        self.run.panic = f"write {HOME}/data: {str(error.strerror).lower()}" if isinstance(error, OSError) else str(error)
+        self.run.panic = (
+            f"write {HOME}/data: {str(error.strerror).lower()}"
+            if isinstance(error, OSError)
+            else str(error)
+        )
         self.nodes.recorder.log("node", f"{self.version.name} panics: {self.run.panic}")
         if not quietly:
-            self.puppet.say(f"panic: {self.run.panic}\n\ngoroutine 1 [running]:\nmain.main()\n\t/build/main.go:17 +0x1d")
+            self.puppet.say(
+                f"panic: {self.run.panic}\n\ngoroutine 1 [running]:\nmain.main()\n"
+                "\t/build/main.go:17 +0x1d"
+            )
         self.puppet.tell("exit 2")
         pulse(self.nodes.stopping)
 
@@ -226,7 +281,9 @@ class Node:
         for place, folder in self.disks.places.items():
             if place != "wasm":
                 await self.ask(f"lock {folder}/LOCK")
-            self.folders[place] = Path(f"/proc/{self.puppet.pid}/fd/{await self.ask(f'hold {folder}')}")
+            self.folders[place] = Path(
+                f"/proc/{self.puppet.pid}/fd/{await self.ask(f'hold {folder}')}"
+            )
         mark = self.run.marks["application.db"]
         versions = self.nodes.recorder.history.versions
         if self.run.signing_state == MISSING_STATE:
@@ -237,11 +294,17 @@ class Node:
             raise Panic("failed to load latest version: the store was written by a newer version")
         if self.run.settings_writer and versions[self.run.settings_writer].rank > self.version.rank:
             raise Panic("error reading app.toml: unknown field")
-        if self.version.software == UPGRADE_NAME and any(not file.read_text() for file in HOME.glob("data/upgrade-info.json")):
+        if self.version.software == UPGRADE_NAME and any(
+            not file.read_text() for file in HOME.glob("data/upgrade-info.json")
+        ):
             raise Panic("failed to read upgrade info from disk: unexpected end of JSON input")
         if self.version.rewrites_settings and self.run.settings_writer != self.version.name:
-            replace_file(APP_SETTINGS, re.sub(r"written-by.*\n", "", APP_SETTINGS.read_text()) + f'written-by = "{self.version.name}"\n',
-                         self.disks.user)
+            replace_file(
+                APP_SETTINGS,
+                re.sub(r"written-by.*\n", "", APP_SETTINGS.read_text())
+                + f'written-by = "{self.version.name}"\n',
+                self.disks.user,
+            )
         tables = min(mark.tables + 1, TABLES_MAX)
         for place, folder in self.folders.items():
             if tables > mark.tables:
@@ -256,7 +319,8 @@ class Node:
 
     def write_data(self, **changes: float | str) -> None:
         self.mark = dataclasses.replace(self.mark, **changes)  # type: ignore[arg-type]
-        with contextlib.ExitStack() as stack:  # the process can exit at any moment, and its paths go with it
+        # the process can exit at any moment, and its paths go with it
+        with contextlib.ExitStack() as stack:
             held = {}
             for place, folder in self.folders.items():
                 held[place] = os.open(folder, os.O_PATH)
@@ -268,27 +332,51 @@ class Node:
 
     def show_busy(self, busy: bool) -> None:
         self.busy_since = self.busy_since or now()
-        self.nodes.clock.show_busy(self.puppet.pid, self.busy_since, FAR_FUTURE_S if busy else now())
+        self.nodes.clock.show_busy(
+            self.puppet.pid, self.busy_since, FAR_FUTURE_S if busy else now()
+        )
 
     def find_executed_upgrade(self) -> int:
         network = self.nodes.network
-        return network.upgrade_height if network.is_upgraded and self.version.software == UPGRADE_NAME else 0
+        return (
+            network.upgrade_height
+            if network.is_upgraded and self.version.software == UPGRADE_NAME
+            else 0
+        )
 
     def serve(self, fault: str = "") -> None:
-        """Opens the RPC and takes part in the consensus. fault: the ending of a broken version of the devnet."""
+        """Opens the RPC and takes part in the consensus. fault: the ending of a broken version of
+        the devnet."""
         (self.private_home / "data/upgrade-info.json").unlink(missing_ok=True)
         self.copied["priv_validator_state.json"] = self.disks.state_file.read_text()
-        (self.private_home / "data/priv_validator_state.json").write_text(self.copied["priv_validator_state.json"])
+        (self.private_home / "data/priv_validator_state.json").write_text(
+            self.copied["priv_validator_state.json"]
+        )
         (self.private_home / "data/chain.json").write_text(
-            json.dumps({"chain": "0" * 64, "upgraded": self.find_executed_upgrade(), "spoilt": self.mark.ruined_at}))
+            json.dumps(
+                {
+                    "chain": "0" * 64,
+                    "upgraded": self.find_executed_upgrade(),
+                    "spoilt": self.mark.ruined_at,
+                }
+            )
+        )
         if self.nodes.network.sdk:
             (self.private_home / "config/app.toml").write_text(self.settings)
-            (self.private_home / "data/halted").write_text(json.dumps({"executed": self.mark.height}))
+            (self.private_home / "data/halted").write_text(
+                json.dumps({"executed": self.mark.height})
+            )
         self.disks.user.give_tree(self.private_home / "data")
         self.is_serving, self.run.serves_at = True, min(self.run.serves_at, now())
         software = self.version.software + self.nodes.network.sdk + fault
-        self.puppet.tell("run " + "\t".join(self.nodes.network.list_node_words(self.nodes.network.own_number, software,
-                                                                               SKIP_OPTION in self.puppet.arguments)))
+        self.puppet.tell(
+            "run "
+            + "\t".join(
+                self.nodes.network.list_node_words(
+                    self.nodes.network.own_number, software, SKIP_OPTION in self.puppet.arguments
+                )
+            )
+        )
 
     def copy_file(self, name: str, to: Path) -> None:
         try:
@@ -299,7 +387,9 @@ class Node:
         if text != self.copied.get(name):
             try:
                 replace_file(to, text, self.disks.user)
-            except OSError:  # the disk is full; the devnet's node has sent its vote, which a real one does only after this write
+            except OSError:
+                # the disk is full; the devnet's node has sent its vote, which a real one does only
+                # after this write
                 if to == self.disks.state_file:
                     with contextlib.suppress(OSError), to.open("r+") as file:
                         file.write(text)
@@ -310,18 +400,24 @@ class Node:
     def copy_output(self, line: str) -> None:
         """The file of an upgrade exists before the node says that it needs one."""
         self.copy_file("priv_validator_state.json", self.disks.state_file)
-        if block := re.search(r"block (\d+): |(?:replayed blocks \d+ to|halting node .* after block) (\d+)", line):
+        if block := re.search(
+            r"block (\d+): |(?:replayed blocks \d+ to|halting node .* after block) (\d+)", line
+        ):
             self.run.last_block = int(block[1] or block[2])
             self.write_data(height=self.run.last_block)
             self.nodes.network.record_own_block(self.mark.height)
         elif "UPGRADE" in line:
             self.copy_file("upgrade-info.json", HOME / "data/upgrade-info.json")
         elif "AppHash" in line:
-            self.write_data(ruined_at=json.loads((self.private_home / "data/chain.json").read_text())["spoilt"])
+            self.write_data(
+                ruined_at=json.loads((self.private_home / "data/chain.json").read_text())["spoilt"]
+            )
             self.show_busy(True)
         self.puppet.say(line)
 
     def fill_disk(self) -> None:
-        (self.folders["application.db"] / "999999.tmp").write_bytes(bytes(self.disks.measure_data()))
+        (self.folders["application.db"] / "999999.tmp").write_bytes(
+            bytes(self.disks.measure_data())
+        )
         self.disks.limit_room(self.disks.find_data_disk(), 0)
         raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))

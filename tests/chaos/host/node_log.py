@@ -1,4 +1,5 @@
 """Keeps the node's output with its times, as the journal and the Docker Engine do."""
+
 import bisect
 from pathlib import Path
 
@@ -26,4 +27,4 @@ class NodeLog:
 
     def list_lines(self, since: float = 0) -> list[str]:
         """Returns the lines from that Unix time on."""
-        return self.lines[bisect.bisect_left(self.times, since):]
+        return self.lines[bisect.bisect_left(self.times, since) :]

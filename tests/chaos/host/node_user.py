@@ -1,4 +1,6 @@
-"""Gives the node's files and processes to a user of their own, who lays traps for root in the home. The agent and the operator stay root."""
+"""Gives the node's files and processes to a user of their own, who lays traps for root in the home.
+The agent and the operator stay root."""
+
 import os
 from collections.abc import Sequence
 from pathlib import Path
@@ -7,8 +9,13 @@ USER, STRANGER = 1000, 1001
 PRIVATE = Path("/root/private")
 SECRET = "Only root may read this.\n"
 # Links that the user lays where stagger reads, writes or removes, and that leave the node working.
-TRAPS = {"config/more.toml": "file", "cosmovisor/upgrades/trap": "folder", ".stagger-reserve": "file",
-         "ibc_08-wasm_client_data": "folder", "data-backup-2049-01-01T000000Z.part": "folder"}
+TRAPS = {
+    "config/more.toml": "file",
+    "cosmovisor/upgrades/trap": "folder",
+    ".stagger-reserve": "file",
+    "ibc_08-wasm_client_data": "folder",
+    "data-backup-2049-01-01T000000Z.part": "folder",
+}
 
 
 def can_be_other_user() -> bool:
@@ -18,12 +25,26 @@ def can_be_other_user() -> bool:
 
 def launch_as(user: int, words: Sequence[str | Path]) -> list[str]:
     """Returns the words that start a process as this user."""
-    return [*(["/usr/bin/setpriv", f"--reuid={user}", f"--regid={user}", "--clear-groups"] if user else []), *map(str, words)]
+    return [
+        *(
+            ["/usr/bin/setpriv", f"--reuid={user}", f"--regid={user}", "--clear-groups"]
+            if user
+            else []
+        ),
+        *map(str, words),
+    ]
 
 
 def describe_private_files() -> list[tuple[str, int, int, str]]:
-    return [(str(path), path.lstat().st_uid, path.lstat().st_mode, path.read_text(errors="replace") if path.is_file() else "")
-            for path in sorted([PRIVATE, *PRIVATE.rglob("*")])]
+    return [
+        (
+            str(path),
+            path.lstat().st_uid,
+            path.lstat().st_mode,
+            path.read_text(errors="replace") if path.is_file() else "",
+        )
+        for path in sorted([PRIVATE, *PRIVATE.rglob("*")])
+    ]
 
 
 class NodeUser:
@@ -33,7 +54,10 @@ class NodeUser:
         if self.id:
             for file in ("/etc/passwd", "/etc/group"):
                 with open(file, "a") as entries:
-                    entries.write(f"node:x:{USER}:" + (f"{USER}::/srv/main:/bin/sh\n" if file == "/etc/passwd" else "\n"))
+                    entries.write(
+                        f"node:x:{USER}:"
+                        + (f"{USER}::/srv/main:/bin/sh\n" if file == "/etc/passwd" else "\n")
+                    )
 
     def give(self, *paths: Path) -> None:
         for path in paths if self.id else ():
@@ -63,9 +87,14 @@ class NodeUser:
         """Returns what the traps have brought the user."""
         if not self.private_files:
             return []
-        gains = ["has changed root's files"] if describe_private_files() != self.private_files else []
+        gains = (
+            ["has changed root's files"] if describe_private_files() != self.private_files else []
+        )
         for folder, _, names in os.walk("/srv"):
             copies = [Path(folder, name) for name in names if name in ("file", "more.toml")]
-            if any(not copy.is_symlink() and copy.read_text(errors="replace") == SECRET for copy in copies):
+            if any(
+                not copy.is_symlink() and copy.read_text(errors="replace") == SECRET
+                for copy in copies
+            ):
                 return [*gains, "has copied root's files into the node's"]
         return gains

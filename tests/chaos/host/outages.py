@@ -1,4 +1,5 @@
 """Times in which the node's process stays, and takes no part in the chain."""
+
 import asyncio
 import contextlib
 import signal
@@ -25,14 +26,18 @@ def is_in_outage(host: Host) -> bool:
 
 
 async def cut_node_off(host: Host, seconds: float) -> None:
-    """The node loses its peers. A source that can ail is stuck meanwhile, as one in the same rack would be."""
+    """The node loses its peers. A source that can ail is stuck meanwhile, as one in the same rack
+    would be."""
     if is_in_outage(host):
         return
     with record_outage(host):
         host.recorder.note(Event.LINK_CUT)
         write_peers(host.network.own_home, host.network.height)
         try:
-            await asyncio.gather(asyncio.sleep(seconds), *([host.source.suffer("is stuck", seconds)] if host.source else []))
+            await asyncio.gather(
+                asyncio.sleep(seconds),
+                *([host.source.suffer("is stuck", seconds)] if host.source else []),
+            )
         finally:
             write_peers(host.network.own_home, "all")
             host.recorder.note(Event.LINK_JOINED)

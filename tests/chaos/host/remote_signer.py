@@ -1,4 +1,6 @@
-"""The node's remote signer, which can be away. The node then behaves as real ones were seen to (sim/devnet/node/remote_signer.h)."""
+"""The node's remote signer, which can be away. The node then behaves as real ones were seen to
+(sim/devnet/node/remote_signer.h)."""
+
 import asyncio
 
 from ..history import Period
@@ -8,7 +10,10 @@ from ..recorder import Recorder
 
 ADDRESS = "tcp://127.0.0.1:26659"
 PATIENCE_S = 3  # of a node that starts
-LAST_WORDS = 'ERR failure when running app err="error with private validator socket client: can\'t get pubkey: send: endpoint connection timed out"'
+LAST_WORDS = (
+    'ERR failure when running app err="error with private validator socket client: '
+    "can't get pubkey: send: endpoint connection timed out\""
+)
 
 
 class RemoteSigner:

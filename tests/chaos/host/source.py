@@ -1,4 +1,6 @@
-"""A node for chain.others that can get stuck, lag or answer slowly. It is a copy of validator 1, and no one upgrades it."""
+"""A node for chain.others that can get stuck, lag or answer slowly. It is a copy of validator 1,
+and no one upgrades it."""
+
 import asyncio
 import shutil
 import signal
@@ -24,8 +26,13 @@ ANSWER_S = 12  # of a slow source
 
 
 def write_peers(home: Path, last_block: int | str) -> None:
-    """With "all" the node has its peers. With a height it has none, and gets no later block (sim/DEVNET.md)."""
-    ids = [read_node_id(FOLDER / f"node/{number}") for number in range(2, VALIDATORS)] if last_block == "all" else []
+    """With "all" the node has its peers. With a height it has none, and gets no later block
+    (sim/DEVNET.md)."""
+    ids = (
+        [read_node_id(FOLDER / f"node/{number}") for number in range(2, VALIDATORS)]
+        if last_block == "all"
+        else []
+    )
     (home / "peers").write_text("\n".join([str(last_block), *ids, ""]))
 
 
@@ -35,7 +42,9 @@ def copy_home(original: int, home: Path, number: int) -> None:
     for folder in ("config", "data"):
         shutil.copytree(FOLDER / f"node/{original}/{folder}", home / folder)
     settings = home / "config/config.toml"
-    settings.write_text(settings.read_text().replace(f":{BASE_PORT + original}", f":{BASE_PORT + number}"))
+    settings.write_text(
+        settings.read_text().replace(f":{BASE_PORT + original}", f":{BASE_PORT + number}")
+    )
 
 
 class Source:
@@ -44,7 +53,16 @@ class Source:
         copy_home(1, HOME, NUMBER)
         write_peers(HOME, "all")
         network.user.give_tree(HOME)
-        words = [DEVNET, "devnet", "program-main", str(FOLDER), network.software, "start", "--home", str(HOME)]
+        words = [
+            DEVNET,
+            "devnet",
+            "program-main",
+            str(FOLDER),
+            network.software,
+            "start",
+            "--home",
+            str(HOME),
+        ]
         self.process = network.processes.spawn(network.user.launch(words), network.node_log)
 
     async def suffer(self, ailment: str, seconds: float) -> None:
@@ -58,7 +76,12 @@ class Source:
                 if ailment == "is slow":
                     await self.answer_late()
                 else:
-                    write_peers(HOME, max(stuck_at, self.network.height - LAG_BLOCKS) if ailment == "lags" else stuck_at)
+                    write_peers(
+                        HOME,
+                        max(stuck_at, self.network.height - LAG_BLOCKS)
+                        if ailment == "lags"
+                        else stuck_at,
+                    )
                     await asyncio.sleep(BLOCK_S)
         finally:
             self.is_ailing, period.until = False, now()

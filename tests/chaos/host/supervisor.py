@@ -1,4 +1,6 @@
-"""Keeps one process running, as systemd, Docker and supervisord do, and says what all drivers have in common."""
+"""Keeps one process running, as systemd, Docker and supervisord do, and says what all drivers have
+in common."""
+
 import asyncio
 from collections.abc import Callable
 from pathlib import Path
@@ -18,7 +20,9 @@ ARGUMENTS = ["start", "--home", str(HOME)]
 
 
 class Service:
-    def __init__(self, processes: Processes, spawn: Callable[[Actor], Process], restart_s: float) -> None:
+    def __init__(
+        self, processes: Processes, spawn: Callable[[Actor], Process], restart_s: float
+    ) -> None:
         self.processes, self.spawn, self.restart_s = processes, spawn, restart_s
         self.process: Process | None = None
         self.wanted = False
@@ -47,11 +51,14 @@ class Service:
         self.process = None
         self.wanted = self.wanted and self.restarts_itself
         if self.wanted:
-            self.restart_timer = asyncio.get_running_loop().call_later(self.find_restart_delay(), self.start, Actor.SUPERVISOR)
+            self.restart_timer = asyncio.get_running_loop().call_later(
+                self.find_restart_delay(), self.start, Actor.SUPERVISOR
+            )
         self.on_change()
 
     def find_restart_delay(self) -> float:
-        """A long series of quick exits slows down, as with Docker; it would cost much and show nothing new."""
+        """A long series of quick exits slows down, as with Docker; it would cost much and show
+        nothing new."""
         self.quick_exits = self.quick_exits + 1 if now() - self.started_at < 10 else 0
         return self.restart_s if self.quick_exits < QUICK_EXITS_MAX else SLOW_RESTART_S
 
@@ -74,16 +81,23 @@ class Service:
 
 class Driver:
     """What runs the node on this host, and how the operator works with it by hand."""
+
     setup_options: tuple[str, ...] = ()
     agent_runs_node = False
 
     def __init__(self, nodes: Nodes, puppets: Puppets, recorder: Recorder) -> None:
-        self.nodes, self.puppets, self.recorder, self.processes = nodes, puppets, recorder, nodes.processes
+        self.nodes, self.puppets, self.recorder, self.processes = (
+            nodes,
+            puppets,
+            recorder,
+            nodes.processes,
+        )
         self.binary_name = nodes.network.chain.binary
         self.arguments = ARGUMENTS  # of the node, as its unit or container has them
 
     async def install(self, first: Version) -> str:
-        """Sets the host up as it is before stagger comes, and starts the node. Returns the target of that version."""
+        """Sets the host up as it is before stagger comes, and starts the node. Returns the target
+        of that version."""
         raise NotImplementedError
 
     async def hand_over(self) -> None:
@@ -98,7 +112,8 @@ class Driver:
         raise NotImplementedError
 
     def find_installed(self) -> str:
-        """Returns the name of the version that would be started; "" if its binary is missing or damaged."""
+        """Returns the name of the version that would be started; "" if its binary is missing or
+        damaged."""
         binary = self.find_binary()
         name = read_name(binary) if binary.exists() else ""
         return name if name in self.puppets.roles else ""
@@ -137,9 +152,15 @@ class Driver:
         (folder / "lib").mkdir(exist_ok=True)
         (folder / "lib/libwasmvm.so").write_text(f"the library of {version.name}\n")
 
-    def spawn_node(self, binary: Path, by: Actor, output: int, environment: dict[str, str] | None = None) -> Process:
-        return self.processes.spawn(self.nodes.disks.user.launch([binary, *self.arguments]), output, {ACTOR_VARIABLE: by.value, **(environment or {})},
-                                    own_session=True)
+    def spawn_node(
+        self, binary: Path, by: Actor, output: int, environment: dict[str, str] | None = None
+    ) -> Process:
+        return self.processes.spawn(
+            self.nodes.disks.user.launch([binary, *self.arguments]),
+            output,
+            {ACTOR_VARIABLE: by.value, **(environment or {})},
+            own_session=True,
+        )
 
 
 def point_link(link: Path, target: Path) -> None:

@@ -1,7 +1,10 @@
-"""The judge. Each invariant is a function that reads a history and yields its violations; to add one, list it in INVARIANTS.
+"""The judge. Each invariant is a function that reads a history and yields its violations; to add
+one, list it in INVARIANTS.
 
-An invariant says what is promised. Where the agent could not have kept the promise, the violation names an excuse of excuses.py.
+An invariant says what is promised. Where the agent could not have kept the promise, the violation
+names an excuse of excuses.py.
 """
+
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 
@@ -77,7 +80,8 @@ DESIGNED = tuple(INVARIANTS)[:9]
 
 @dataclass
 class Verdict:
-    violations: dict[tuple[str, str], Violation] = field(default_factory=dict)  # the first of each invariant and kind that nothing excuses
+    # the first of each invariant and kind that nothing excuses
+    violations: dict[tuple[str, str], Violation] = field(default_factory=dict)
     excuses: set[str] = field(default_factory=set)  # that have forgiven any other
 
 
@@ -91,4 +95,9 @@ def reach_verdict(found: Iterable[tuple[str, Violation]]) -> Verdict:
 
 
 def judge(history: History) -> Verdict:
-    return reach_verdict((name, violation) for name, check in INVARIANTS.items() if check for violation in check(history))
+    return reach_verdict(
+        (name, violation)
+        for name, check in INVARIANTS.items()
+        if check
+        for violation in check(history)
+    )

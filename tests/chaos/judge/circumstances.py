@@ -1,4 +1,5 @@
 """The circumstances behind those excuses of excuses.py that take more than a line."""
+
 import re
 from dataclasses import dataclass
 from itertools import pairwise
@@ -45,7 +46,9 @@ class Case:
         return self.history.find_commands(self.since, self.until, *starts)
 
     def find_latest_run(self, at: float) -> Run:
-        return next((run for run in reversed(self.history.runs) if run.at <= at), self.history.runs[0])
+        return next(
+            (run for run in reversed(self.history.runs) if run.at <= at), self.history.runs[0]
+        )
 
     def count_signed(self, since: float, until: float) -> int:
         return sum(block.signed for block in self.history.find_blocks(since, until))
@@ -57,43 +60,81 @@ class Case:
 
 # --- what the operator has asked for ---
 
+
 def find_stop_for_maintenance(history: History, pause: Command) -> float:
-    """Returns when the node was stopped for this `pause`, or the command's own time if it was not. A stop after further work belongs to that."""
-    further_work = [command.at for command in history.find_commands(pause.at, FOREVER, "reboot", "rollback")]
-    further_work += [at for at, event in history.events if event == Event.UPGRADE_HEIGHT_REACHED and at > pause.at]
-    stops = [run.asked_to_stop_at for run in history.runs if pause.at <= run.asked_to_stop_at < min(further_work, default=FOREVER)]
+    """Returns when the node was stopped for this `pause`, or the command's own time if it was not.
+    A stop after further work belongs to that."""
+    further_work = [
+        command.at for command in history.find_commands(pause.at, FOREVER, "reboot", "rollback")
+    ]
+    further_work += [
+        at
+        for at, event in history.events
+        if event == Event.UPGRADE_HEIGHT_REACHED and at > pause.at
+    ]
+    stops = [
+        run.asked_to_stop_at
+        for run in history.runs
+        if pause.at <= run.asked_to_stop_at < min(further_work, default=FOREVER)
+    ]
     return min(stops, default=pause.at)
 
 
 def find_end_of_maintenance(case: Case, pause: Command) -> float:
-    """`cancel` and a start by someone else end it only in some states, so they count once the validator has signed steadily again.
-    A start while the request still waits for its turn ends nothing."""
+    """`cancel` and a start by someone else end it only in some states, so they count once the
+    validator has signed steadily again. A start while the request still waits for its turn ends
+    nothing."""
     history, stopped_at = case.history, find_stop_for_maintenance(case.history, pause)
-    ends = [command.ended_at for command in history.find_commands(pause.at, FOREVER, "unpause", "reboot")
-            if command.status == 0 and (command.is_a("unpause") or "--end-maintenance" in command.line)]
+    ends = [
+        command.ended_at
+        for command in history.find_commands(pause.at, FOREVER, "unpause", "reboot")
+        if command.status == 0 and (command.is_a("unpause") or "--end-maintenance" in command.line)
+    ]
     if "--until-boot" in pause.line:
         ends += [at for at, event in history.events if event == Event.HOST_BOOTED and at > pause.at]
-    doubts = [command.at for command in history.find_commands(pause.at, FOREVER, "cancel", "forget", "tx unpause", "reboot --cancel")]
+    doubts = [
+        command.at
+        for command in history.find_commands(
+            pause.at, FOREVER, "cancel", "forget", "tx unpause", "reboot --cancel"
+        )
+    ]
     for at in doubts + [run.at for run in history.runs if run.at > stopped_at]:
-        ends += [block.at for block in history.find_blocks(at, FOREVER) if block.signed][SETTLED_BLOCKS:][:1]
+        ends += [block.at for block in history.find_blocks(at, FOREVER) if block.signed][
+            SETTLED_BLOCKS:
+        ][:1]
     return min(ends, default=FOREVER)
 
 
 def is_in_maintenance(case: Case) -> bool:
-    return any(case.since <= find_end_of_maintenance(case, pause) for pause in case.history.find_commands(0, case.until, "pause"))
+    return any(
+        case.since <= find_end_of_maintenance(case, pause)
+        for pause in case.history.find_commands(0, case.until, "pause")
+    )
 
 
 def is_held(case: Case) -> bool:
-    released_at = max((command.at for command in case.history.find_commands(0, case.since, "unhold") if command.status == 0), default=0)
+    released_at = max(
+        (
+            command.at
+            for command in case.history.find_commands(0, case.since, "unhold")
+            if command.status == 0
+        ),
+        default=0,
+    )
     return bool(case.history.find_commands(released_at, case.until, "hold"))
 
 
 def has_waived_budget(case: Case) -> bool:
-    return any("--no-budget" in command.line and (command.at >= case.since or command.target == case.change.first.version.name)
-               for command in case.history.find_commands(0, case.until, "reboot") if command.target)
+    return any(
+        "--no-budget" in command.line
+        and (command.at >= case.since or command.target == case.change.first.version.name)
+        for command in case.history.find_commands(0, case.until, "reboot")
+        if command.target
+    )
 
 
 # --- planned work ---
+
 
 def find_expected_time(history: History, at: float) -> float:
     """Returns the longest time that a request has asked for until then."""
@@ -123,8 +164,11 @@ def list_planned_stops(case: Case) -> list[float]:
             is_planned = is_paused and not run.panic and not history.find_blocks(0, at)[-1].in_set
         if is_planned:
             stops.append(at)
-    stops += [run.at for before, run in pairwise(history.runs)
-              if run.at <= case.until and before.version.software != run.version.software]
+    stops += [
+        run.at
+        for before, run in pairwise(history.runs)
+        if run.at <= case.until and before.version.software != run.version.software
+    ]
     return [at for at in stops if was_working(history, at)]
 
 
@@ -145,9 +189,12 @@ def find_end_of_work(case: Case, stopped_at: float) -> float:
 def list_returns_from_spare(case: Case) -> list[float]:
     """Returns the time of the first `unpause` for each spare, unless that was long silent."""
     history = case.history
-    return [command.at for shift in history.shifts
-            for command in history.find_commands(shift.since, case.until, "unpause")[:1]
-            if was_working(history, command.at)]
+    return [
+        command.at
+        for shift in history.shifts
+        for command in history.find_commands(shift.since, case.until, "unpause")[:1]
+        if was_working(history, command.at)
+    ]
 
 
 def is_within_turn(case: Case) -> bool:
@@ -165,6 +212,7 @@ def is_within_turn(case: Case) -> bool:
 
 # --- the start gate ---
 
+
 def is_state_lowered(history: History, inventory: Inventory) -> bool:
     """Compares it only with earlier states, and of those only with the ones since the validator's
     last few signatures, because a new chain can begin at a lower height."""
@@ -179,61 +227,125 @@ def is_start_gated(case: Case) -> bool:
     present = [one for one in history.inventories if case.since - 20 <= one.at <= case.until + 20]
     restores = history.find_commands(0, case.until, "backup restore", "backup abandon")
     latest = case.find_latest_run(case.since)
-    return any(is_state_lowered(history, one) or not one.live_data_whole for one in present) or \
-        bool(restores and restores[-1].status != 0) or \
-        (latest.by == Actor.OPERATOR and history.count_events(max(latest.at - 20, history.began_at), case.until, Event.NODE_STOPPED_BY_HAND) > 0)
+    return (
+        any(is_state_lowered(history, one) or not one.live_data_whole for one in present)
+        or bool(restores and restores[-1].status != 0)
+        or (
+            latest.by == Actor.OPERATOR
+            and history.count_events(
+                max(latest.at - 20, history.began_at), case.until, Event.NODE_STOPPED_BY_HAND
+            )
+            > 0
+        )
+    )
 
 
 # --- upgrades ---
 
+
 def find_latest_halt(case: Case) -> float:
-    return max((at for at, event in case.history.events if event == Event.UPGRADE_HEIGHT_REACHED and at <= case.until + DUE_S), default=FOREVER)
+    return max(
+        (
+            at
+            for at, event in case.history.events
+            if event == Event.UPGRADE_HEIGHT_REACHED and at <= case.until + DUE_S
+        ),
+        default=FOREVER,
+    )
 
 
 def is_in_ladder(case: Case) -> bool:
     """A host that has not followed the halt stays in it."""
     halted_at = find_latest_halt(case)
-    has_followed = any(run.at > halted_at for run in case.history.runs if run.serves_at < case.since)
-    return case.history.chain in ("kira", "sentry") and halted_at < FOREVER and \
-        (len(case.history.find_blocks(halted_at, case.since)) < FINAL_BLOCKS or not has_followed)
+    has_followed = any(
+        run.at > halted_at for run in case.history.runs if run.serves_at < case.since
+    )
+    return (
+        case.history.chain in ("kira", "sentry")
+        and halted_at < FOREVER
+        and (
+            len(case.history.find_blocks(halted_at, case.since)) < FINAL_BLOCKS or not has_followed
+        )
+    )
 
 
 def is_outdated(case: Case) -> bool:
     history = case.history
-    return case.find_latest_run(case.since).version.software != UPGRADE_NAME and history.chain != "kira" and \
-        find_event(history, Event.UPGRADE_HEIGHT_REACHED) <= case.until + 2 * BLOCK_S < find_event(history, Event.UPGRADE_SKIPPED)
+    return (
+        case.find_latest_run(case.since).version.software != UPGRADE_NAME
+        and history.chain != "kira"
+        and find_event(history, Event.UPGRADE_HEIGHT_REACHED)
+        <= case.until + 2 * BLOCK_S
+        < find_event(history, Event.UPGRADE_SKIPPED)
+    )
 
 
 def is_upgrading_unseen(case: Case) -> bool:
     run, halted_at = case.history.find_run(case.until), find_latest_halt(case)
     can_ask = case.history.has_other_rpcs or (run and run.serves_at < case.until - SILENCE_S)
-    return halted_at < FOREVER and not can_ask and case.count_signed(halted_at, case.until) < SETTLED_BLOCKS and \
-        case.until - case.find_latest_run(case.until).at < UPGRADE_STEP_S
+    return (
+        halted_at < FOREVER
+        and not can_ask
+        and case.count_signed(halted_at, case.until) < SETTLED_BLOCKS
+        and case.until - case.find_latest_run(case.until).at < UPGRADE_STEP_S
+    )
 
 
 def has_ended_era(case: Case) -> bool:
-    return find_event(case.history, Event.UPGRADE_HEIGHT_REACHED) <= case.until and case.change.previous.version.software != UPGRADE_NAME
+    return (
+        find_event(case.history, Event.UPGRADE_HEIGHT_REACHED) <= case.until
+        and case.change.previous.version.software != UPGRADE_NAME
+    )
 
 
 # --- trials ---
 
+
 def has_no_way_back(case: Case) -> bool:
     previous, new = case.change.previous, case.change.first.version
-    damages = new.converts_data or new.rewrites_settings or new.behaviour in ("wrong app hash", "spins")
-    was_signing = previous.version.works and not previous.panic and all(block.signed for block in case.history.find_blocks(0, case.since)[-3:])
-    return not was_signing or new.behaviour == "fills the disk" or (damages and not case.history.makes_backups)
+    damages = (
+        new.converts_data or new.rewrites_settings or new.behaviour in ("wrong app hash", "spins")
+    )
+    was_signing = (
+        previous.version.works
+        and not previous.panic
+        and all(block.signed for block in case.history.find_blocks(0, case.since)[-3:])
+    )
+    return (
+        not was_signing
+        or new.behaviour == "fills the disk"
+        or (damages and not case.history.makes_backups)
+    )
 
 
 def may_have_used_budget(case: Case) -> bool:
-    """KIRA's inactivation counts as jail, so a validator that was not paused for the change has a budget there too. A version that
-    replaces a bad one, which cannot have passed its trial, gets only what that has left."""
+    """KIRA's inactivation counts as jail, so a validator that was not paused for the change has a
+    budget there too. A version that replaces a bad one, which cannot have passed its trial, gets
+    only what that has left."""
     history, began_at, until = case.history, case.since, case.until
-    earlier = next((one for one in list_changes(history) if one.first.version == case.change.previous.version), None)
+    earlier = next(
+        (one for one in list_changes(history) if one.first.version == case.change.previous.version),
+        None,
+    )
     if earlier and not earlier.first.version.works:
-        entered_at = max([earlier.began_at, *(block.at + BLOCK_S for block in history.find_blocks(earlier.began_at, until) if not block.in_set)])
+        entered_at = max(
+            [
+                earlier.began_at,
+                *(
+                    block.at + BLOCK_S
+                    for block in history.find_blocks(earlier.began_at, until)
+                    if not block.in_set
+                ),
+            ]
+        )
         began_at = min(entered_at, began_at)
-    stays_in_set = history.chain == "kira" and all(block.in_set for block in history.find_blocks(began_at, until))
-    if not (history.chain == "cosmos" or stays_in_set) or not history.find_blocks(0, began_at)[-1].in_set:
+    stays_in_set = history.chain == "kira" and all(
+        block.in_set for block in history.find_blocks(began_at, until)
+    )
+    if (
+        not (history.chain == "cosmos" or stays_in_set)
+        or not history.find_blocks(0, began_at)[-1].in_set
+    ):
         return False
     budget = (FORGIVEN_BLOCKS - count_missed(history, began_at)) / 2
     return (until - began_at) / BLOCK_S - case.count_signed(began_at, until) > 0.7 * budget
@@ -241,15 +353,28 @@ def may_have_used_budget(case: Case) -> bool:
 
 def has_failed_by_accident(case: Case) -> bool:
     history, version = case.history, case.change.first.version
-    own_runs = [run for run in history.runs if run.version == version and case.since <= run.at < case.until]
-    return history.count_events(case.since, case.until, Event.NODE_KILLED) > 1 or \
-        any(run.panic or any(mark and mark.ruined_at for mark in run.marks.values()) for run in own_runs) or \
-        any(case.since <= loss.at <= case.until and f"/{version.name}/" in loss.path for loss in history.losses)
+    own_runs = [
+        run for run in history.runs if run.version == version and case.since <= run.at < case.until
+    ]
+    return (
+        history.count_events(case.since, case.until, Event.NODE_KILLED) > 1
+        or any(
+            run.panic or any(mark and mark.ruined_at for mark in run.marks.values())
+            for run in own_runs
+        )
+        or any(
+            case.since <= loss.at <= case.until and f"/{version.name}/" in loss.path
+            for loss in history.losses
+        )
+    )
 
 
 def has_missed_blocks_lately(case: Case) -> bool:
     history = case.history
-    return history.chain == "cosmos" and not all(block.signed for block in history.find_blocks(case.since - JAIL_WINDOW * BLOCK_S, case.until))
+    return history.chain == "cosmos" and not all(
+        block.signed
+        for block in history.find_blocks(case.since - JAIL_WINDOW * BLOCK_S, case.until)
+    )
 
 
 def has_situation_changed(case: Case) -> bool:

@@ -1,4 +1,5 @@
 """What several invariants read from a history."""
+
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
 from itertools import pairwise
@@ -9,7 +10,11 @@ from ..network import BLOCK_S, JAIL_WINDOW
 FORGIVEN_BLOCKS = JAIL_WINDOW // 2
 NOTICED_BLOCKS = 20  # within which the agent has to notice that something is wrong
 SILENCE_S = NOTICED_BLOCKS * BLOCK_S  # twice what the agent may take
-WORK_BY_HAND = (Event.DATA_REPLACED_BY_HAND, Event.BINARY_CHANGED_BY_HAND, Event.NODE_STOPPED_BY_HAND)
+WORK_BY_HAND = (
+    Event.DATA_REPLACED_BY_HAND,
+    Event.BINARY_CHANGED_BY_HAND,
+    Event.NODE_STOPPED_BY_HAND,
+)
 
 
 @dataclass(frozen=True)
@@ -28,7 +33,7 @@ def list_own_starts(history: History) -> list[Run]:
 
 
 def list_earlier_runs(history: History, run: Run) -> list[Run]:
-    return history.runs[:next(index for index, other in enumerate(history.runs) if other is run)]
+    return history.runs[: next(index for index, other in enumerate(history.runs) if other is run)]
 
 
 def find_event(history: History, kind: Event) -> float:
@@ -37,20 +42,33 @@ def find_event(history: History, kind: Event) -> float:
 
 
 def lacks_room(history: History, since: float, until: float) -> bool:
-    """Returns whether the disk was full, or too small for a copy of the data, at some moment of this time."""
-    made_at = max((at for at, event in history.events if event == Event.ROOM_MADE and at < since), default=0)
-    return (history.has_little_room and not made_at) or history.count_events(made_at, until, Event.DISK_FULL) > 0
+    """Returns whether the disk was full, or too small for a copy of the data, at some moment of
+    this time."""
+    made_at = max(
+        (at for at, event in history.events if event == Event.ROOM_MADE and at < since), default=0
+    )
+    return (history.has_little_room and not made_at) or history.count_events(
+        made_at, until, Event.DISK_FULL
+    ) > 0
 
 
 def measure_absence(history: History, since: float, until: float) -> float:
     """Returns for how long no agent has run in this time."""
-    present = sum(min(until, period.until) - max(since, period.since) for period in history.agent_runs if period.overlaps(since, until))
+    present = sum(
+        min(until, period.until) - max(since, period.since)
+        for period in history.agent_runs
+        if period.overlaps(since, until)
+    )
     return round(until - since - present, 3)
 
 
 def has_level(status: Status, *levels: str) -> bool:
-    """A disk that is filling up does not count: in a story with little room, that warning would hide the lack of any other."""
-    return any(concern["level"] in levels and concern.get("about") != "disk" for concern in status.answer["concerns"])
+    """A disk that is filling up does not count: in a story with little room, that warning would
+    hide the lack of any other."""
+    return any(
+        concern["level"] in levels and concern.get("about") != "disk"
+        for concern in status.answer["concerns"]
+    )
 
 
 def is_in_turn(status: Status) -> bool:
@@ -58,13 +76,19 @@ def is_in_turn(status: Status) -> bool:
     return status.answer.get("state") not in (None, "IDLE", "JOINING", "WAITING", "DONE")
 
 
-def list_lasting_faults(history: History, find: Callable[[History, Status, list[Block]], Violation | None]) -> Violations:
-    """Yields each fault that `find` sees in three statuses in a row, over half a minute. The agent needs a moment to notice things, and
-    gets that moment again when an excuse ends."""
+def list_lasting_faults(
+    history: History, find: Callable[[History, Status, list[Block]], Violation | None]
+) -> Violations:
+    """Yields each fault that `find` sees in three statuses in a row, over half a minute. The agent
+    needs a moment to notice things, and gets that moment again when an excuse ends."""
     wrong: list[Violation] = []
     for status in history.statuses:
         found = find(history, status, history.find_blocks(0, status.at))
-        wrong = [*(one for one in wrong if bool(one.excuses) == bool(found.excuses)), found] if found else []
+        wrong = (
+            [*(one for one in wrong if bool(one.excuses) == bool(found.excuses)), found]
+            if found
+            else []
+        )
         if found and len(wrong) >= 3 and status.at - wrong[0].at >= 30:
             yield replace(found, detail=status.answer["headline"])
             wrong = []
@@ -83,15 +107,24 @@ def count_missed(history: History, at: float) -> int:
 @dataclass(frozen=True)
 class Change:
     """stagger has started a version for the first time."""
+
     began_at: float  # when the previous version was stopped
     previous: Run
     first: Run
 
 
 def list_changes(history: History) -> list[Change]:
-    return [Change(min(previous.asked_to_stop_at, previous.ended_at, run.at), previous, run) for previous, run in pairwise(history.runs)
-            if run.by == Actor.STAGGER and all(other.version != run.version for other in list_earlier_runs(history, run))]
+    return [
+        Change(min(previous.asked_to_stop_at, previous.ended_at, run.at), previous, run)
+        for previous, run in pairwise(history.runs)
+        if run.by == Actor.STAGGER
+        and all(other.version != run.version for other in list_earlier_runs(history, run))
+    ]
 
 
 def describe_behaviour(behaviour: str) -> str:
-    return {"wrong app hash": "has a wrong app hash", "busy and stuck": "is busy and stuck", "good": "is good"}.get(behaviour, behaviour)
+    return {
+        "wrong app hash": "has a wrong app hash",
+        "busy and stuck": "is busy and stuck",
+        "good": "is good",
+    }.get(behaviour, behaviour)

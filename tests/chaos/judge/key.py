@@ -1,4 +1,6 @@
-"""Judges the guard of the key next to a spare: `key-watched`, `own-is-own`, and a part of `one-signer`."""
+"""Judges the guard of the key next to a spare: `key-watched`, `own-is-own`, and a part of
+`one-signer`."""
+
 import re
 
 from ..history import Actor, History, Period, Status
@@ -19,10 +21,13 @@ def is_alarmed(history: History, status: Status) -> bool:
     """A spare pages no one in a maintenance while the node is down, but it has to be named."""
     run = history.find_run(status.at)
     is_planned = status.answer.get("errand") == "maintenance" and not (
-        run and run.serves_at < status.at - SEEN_S)
-    return any((is_planned or concern["level"] == "critical")
-               and re.search(r"sign\w* elsewhere", concern["text"])
-               for concern in status.answer["concerns"])
+        run and run.serves_at < status.at - SEEN_S
+    )
+    return any(
+        (is_planned or concern["level"] == "critical")
+        and re.search(r"sign\w* elsewhere", concern["text"])
+        for concern in status.answer["concerns"]
+    )
 
 
 def is_in_outage(history: History, since: float, until: float) -> bool:
@@ -37,30 +42,68 @@ def could_have_signed(history: History, at: float) -> bool:
 
 def list_starts_next_to_spare(history: History) -> Violations:
     for run in (run for run in history.runs if run.by == Actor.STAGGER):
-        if any(shift.since < run.at <= shift.until and count_signed(history, shift, run.at) >= SEEN_BLOCKS for shift in history.shifts):
-            yield Violation(run.at, "started the node while a spare signs", excuses=excuse(history, run.at, run.at, "no-other-node"))
+        if any(
+            shift.since < run.at <= shift.until
+            and count_signed(history, shift, run.at) >= SEEN_BLOCKS
+            for shift in history.shifts
+        ):
+            yield Violation(
+                run.at,
+                "started the node while a spare signs",
+                excuses=excuse(history, run.at, run.at, "no-other-node"),
+            )
 
 
 def list_surviving_nodes(history: History, shift: Period) -> Violations:
-    """Yields a node that still runs ten blocks after the agent could read signatures that only the spare can have made. The node itself
-    shows those once it is back."""
-    foreign = [block.at for block in history.find_blocks(shift.since, shift.until) if block.signed and not could_have_signed(history, block.at)]
-    for block in history.find_blocks(foreign[SEEN_BLOCKS], shift.until) if len(foreign) > SEEN_BLOCKS else []:
+    """Yields a node that still runs ten blocks after the agent could read signatures that only the
+    spare can have made. The node itself shows those once it is back."""
+    foreign = [
+        block.at
+        for block in history.find_blocks(shift.since, shift.until)
+        if block.signed and not could_have_signed(history, block.at)
+    ]
+    for block in (
+        history.find_blocks(foreign[SEEN_BLOCKS], shift.until) if len(foreign) > SEEN_BLOCKS else []
+    ):
         since, until = block.at, block.at + NOTICED_BLOCKS * BLOCK_S
         run = history.find_run(since)
-        if not run or min(run.ended_at, run.asked_to_stop_at, shift.until) < until or history.find_commands(shift.since, until, "unpause"):
+        if (
+            not run
+            or min(run.ended_at, run.asked_to_stop_at, shift.until) < until
+            or history.find_commands(shift.since, until, "unpause")
+        ):
             continue
-        if run.serves_at <= since and not is_in_outage(history, since, until) and not measure_absence(history, since, until):
-            yield Violation(until, "the node keeps running next to a spare", run.version.name, excuse(history, since, until, "no-home"))
+        if (
+            run.serves_at <= since
+            and not is_in_outage(history, since, until)
+            and not measure_absence(history, since, until)
+        ):
+            yield Violation(
+                until,
+                "the node keeps running next to a spare",
+                run.version.name,
+                excuse(history, since, until, "no-home"),
+            )
             return
 
 
 def list_missing_alarms(history: History) -> Violations:
-    """Without the signing state, a node that its supervisor keeps starting could have made the signatures. Any critical alarm is enough then."""
+    """Without the signing state, a node that its supervisor keeps starting could have made the
+    signatures. Any critical alarm is enough then."""
     for status in history.statuses if history.has_other_rpcs else []:
-        watched = [Period(max(shift.since, status.agent_started_at), shift.until) for shift in history.shifts if shift.since < status.at < shift.until]
-        if any(count_signed(history, shift, status.at) >= NOTICED_BLOCKS for shift in watched) and not is_alarmed(history, status):
-            excuses = excuse(history, status.at, status.at, "no-home") if has_level(status, "critical") else ()
+        watched = [
+            Period(max(shift.since, status.agent_started_at), shift.until)
+            for shift in history.shifts
+            if shift.since < status.at < shift.until
+        ]
+        if any(
+            count_signed(history, shift, status.at) >= NOTICED_BLOCKS for shift in watched
+        ) and not is_alarmed(history, status):
+            excuses = (
+                excuse(history, status.at, status.at, "no-home")
+                if has_level(status, "critical")
+                else ()
+            )
             yield Violation(status.at, "not critical while a spare signs", excuses=excuses)
 
 
@@ -69,12 +112,23 @@ def check_key_watched(history: History) -> Violations:
     for shift in history.shifts:
         yield from list_surviving_nodes(history, shift)
     for run in (run for run in history.runs if run.by == Actor.STAGGER):
-        alarms = [status.at for status in history.statuses if status.at < run.at and is_alarmed(history, status)]
-        if alarms and not any(command.ended_at >= alarms[-1] - 1 for command in history.find_commands(0, run.at, "unpause")):
-            yield Violation(run.at, "started the node after its key had signed elsewhere, without `unpause`")
+        alarms = [
+            status.at
+            for status in history.statuses
+            if status.at < run.at and is_alarmed(history, status)
+        ]
+        if alarms and not any(
+            command.ended_at >= alarms[-1] - 1
+            for command in history.find_commands(0, run.at, "unpause")
+        ):
+            yield Violation(
+                run.at, "started the node after its key had signed elsewhere, without `unpause`"
+            )
 
 
 def check_own_is_own(history: History) -> Violations:
     for status in history.statuses:
-        if is_alarmed(history, status) and not any(shift.since < status.at for shift in history.shifts):
+        if is_alarmed(history, status) and not any(
+            shift.since < status.at for shift in history.shifts
+        ):
             yield Violation(status.at, "takes its own signatures for those of a different host")

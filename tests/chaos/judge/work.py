@@ -1,4 +1,5 @@
 """Judges planned work: `work-hides-nothing`, `stopped-is-seen` and `checked-before-stop`."""
+
 import re
 
 from ..history import FOREVER, Actor, Block, History, Run, Status
@@ -15,6 +16,7 @@ SEEN_S = 20  # within which the agent has to see a node that answers
 
 # --- work-hides-nothing ---
 
+
 def find_start_of_outage(history: History, at: float, blocks: list[Block]) -> float:
     """Returns since when the node has missed every block of a moving chain, or has had no process
     that executes blocks."""
@@ -28,8 +30,10 @@ def find_start_of_outage(history: History, at: float, blocks: list[Block]) -> fl
 
 
 def is_outage_critical(status: Status) -> bool:
-    return any(concern["level"] == "critical" and concern.get("kind") in OUTAGE_KINDS
-               for concern in status.answer["concerns"])
+    return any(
+        concern["level"] == "critical" and concern.get("kind") in OUTAGE_KINDS
+        for concern in status.answer["concerns"]
+    )
 
 
 def find_hidden_outage(history: History, status: Status, blocks: list[Block]) -> Violation | None:
@@ -46,8 +50,20 @@ def find_hidden_outage(history: History, status: Status, blocks: list[Block]) ->
         kind = "a command has put off the alarm of an outage"
     else:
         return None
-    return Violation(at, kind, excuses=excuse(history, at - SILENCE_S, at, "agent-new", "ladder",
-                                              "within-turn", "sentry-rising", "upgrade-unseen"))
+    return Violation(
+        at,
+        kind,
+        excuses=excuse(
+            history,
+            at - SILENCE_S,
+            at,
+            "agent-new",
+            "ladder",
+            "within-turn",
+            "sentry-rising",
+            "upgrade-unseen",
+        ),
+    )
 
 
 def check_work_hides_nothing(history: History) -> Violations:
@@ -56,13 +72,20 @@ def check_work_hides_nothing(history: History) -> Violations:
 
 # --- stopped-is-seen ---
 
+
 def find_answering_run(history: History, at: float) -> Run | None:
     """Returns the process that has answered for long enough to be seen."""
     since = at - SEEN_S
     if any(period.overlaps(since, at) for period in history.outages):
         return None
-    return next((run for run in history.runs
-                 if run.serves_at <= since and at < min(run.asked_to_stop_at, run.ended_at)), None)
+    return next(
+        (
+            run
+            for run in history.runs
+            if run.serves_at <= since and at < min(run.asked_to_stop_at, run.ended_at)
+        ),
+        None,
+    )
 
 
 def list_unseen_runs(history: History) -> Violations:
@@ -90,6 +113,7 @@ def check_stopped_is_seen(history: History) -> Violations:
 
 # --- checked-before-stop ---
 
+
 def check_checked_before_stop(history: History) -> Violations:
     """Only a restart and a patch have to wait for settings that the node can read. Where the
     operator's script runs between stop and start, it might repair them, and a warning is enough."""
@@ -102,5 +126,9 @@ def check_checked_before_stop(history: History) -> Violations:
         is_exempt |= history.is_stop_forced(at) and not any(one.target for one in requests)
         works = not any(block.missed for block in history.find_blocks(0, at)[-3:])
         if requests and works and not is_exempt:
-            yield Violation(at, "stopped a working node that cannot start again", requests[-1].line,
-                            excuse(history, at - 1, at, "maintenance", "work-by-hand", "no-home"))
+            yield Violation(
+                at,
+                "stopped a working node that cannot start again",
+                requests[-1].line,
+                excuse(history, at - 1, at, "maintenance", "work-by-hand", "no-home"),
+            )

@@ -1,1 +1,2 @@
-"""The machine that a story runs on: namespaces, the clock, processes. It knows nothing of stagger."""
+"""The machine that a story runs on: namespaces, the clock, processes. It knows nothing of
+stagger."""

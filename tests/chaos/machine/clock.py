@@ -1,7 +1,9 @@
 """An asyncio loop whose time is the virtual clock of the story (native/clock.h).
 
-While the loop waits, the story's processes run and the clock moves. While Python runs, the clock stands still.
+While the loop waits, the story's processes run and the clock moves. While Python runs, the clock
+stands still.
 """
+
 import asyncio
 import ctypes
 import math
@@ -18,22 +20,34 @@ LONGEST_WAIT_S = 60
 
 
 class Clock:
-    def __init__(self, now: float, patience_s: float, grid_s: float = 1, devnet_slowness: int = 6) -> None:
-        """If a process computes for patience_s real seconds without waiting, the clock moves on, and counts that as lag. All but the
-        shortest waits end on a multiple of grid_s. One second of `stagger devnet` takes devnet_slowness seconds."""
+    def __init__(
+        self, now: float, patience_s: float, grid_s: float = 1, devnet_slowness: int = 6
+    ) -> None:
+        """If a process computes for patience_s real seconds without waiting, the clock moves on,
+        and counts that as lag. All but the shortest waits end on a multiple of grid_s. One second
+        of `stagger devnet` takes devnet_slowness seconds."""
         self.driver = ctypes.CDLL(DRIVER, use_errno=True)
-        for function in (self.driver.driver_run, self.driver.driver_lag, self.driver.driver_read_kill_countdown):
+        for function in (
+            self.driver.driver_run,
+            self.driver.driver_lag,
+            self.driver.driver_read_kill_countdown,
+        ):
             function.restype = ctypes.c_int64
         self.now = now
-        if self.driver.driver_open(to_ns(now), to_ns(patience_s), to_ns(grid_s), devnet_slowness) != 0:
+        if (
+            self.driver.driver_open(to_ns(now), to_ns(patience_s), to_ns(grid_s), devnet_slowness)
+            != 0
+        ):
             raise OSError(ctypes.get_errno(), "the clock cannot be opened")
         Path(CLOCK_FILE).chmod(0o666)
         Path("/etc/ld.so.preload").write_text(PRELOAD + "\n")
 
     def set_seed(self, seed: int) -> None:
-        """Lets the seed decide all that is random, in the harness and in each process that starts from now on, and the order of those."""
+        """Lets the seed decide all that is random, in the harness and in each process that starts
+        from now on, and the order of those."""
         random.seed(seed)
-        Path("/proc/sys/net/ipv4/tcp_max_tw_buckets").write_text("0")  # a connection that meets a closed one is repeated in real time
+        # a connection that meets a closed one is repeated in real time
+        Path("/proc/sys/net/ipv4/tcp_max_tw_buckets").write_text("0")
         self.driver.driver_set_seed(ctypes.c_uint64(seed))
 
     def run(self, events: int, seconds: float) -> None:
@@ -47,7 +61,8 @@ class Clock:
         self.driver.driver_set_busy(process, to_ns(since), to_ns(until))
 
     def set_kill_countdown(self, changes: int) -> None:
-        """Kills the program under test before so many more changes of the node's folders; 0: never."""
+        """Kills the program under test before so many more changes of the node's folders; 0:
+        never."""
         self.driver.driver_set_kill_countdown(ctypes.c_int64(changes))
 
     def set_backup_time(self, seconds: int) -> None:
@@ -92,7 +107,8 @@ def get_driver() -> ctypes.CDLL:
 
 
 def settle() -> None:
-    """Returns when the kernel has finished starting or ending processes, so that the harness never sees one half way."""
+    """Returns when the kernel has finished starting or ending processes, so that the harness never
+    sees one half way."""
     get_driver().driver_settle()
 
 

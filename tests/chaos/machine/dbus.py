@@ -1,4 +1,6 @@
-"""As much of the D-Bus wire protocol as a service needs that is its own bus: little-endian messages, and the EXTERNAL greeting."""
+"""As much of the D-Bus wire protocol as a service needs that is its own bus: little-endian
+messages, and the EXTERNAL greeting."""
+
 import asyncio
 import struct
 from collections.abc import Callable, Sequence
@@ -46,7 +48,9 @@ def encode(out: bytearray, kind: str, value: Any) -> None:
     if kind in NUMBERS:
         out += struct.pack(NUMBERS[kind], value)
     elif kind in ("s", "o", "g"):
-        out += struct.pack("<B" if kind == "g" else "<I", len(value.encode())) + value.encode() + b"\0"
+        out += (
+            struct.pack("<B" if kind == "g" else "<I", len(value.encode())) + value.encode() + b"\0"
+        )
     elif kind == "v":
         encode(out, "g", value[0])
         encode(out, *value)
@@ -69,11 +73,12 @@ def decode(data: bytes, at: int, kind: str) -> tuple[Any, int]:
     if kind in NUMBERS:
         return struct.unpack_from(NUMBERS[kind], data, at)[0], at + struct.calcsize(NUMBERS[kind])
     length, at = decode(data, at, "y" if kind == "g" else "u")
-    return data[at:at + length].decode(), at + length + 1
+    return data[at : at + length].decode(), at + length + 1
 
 
 class Bus:
-    """Answers each call with answer(), which returns a signature and values. Every client gets all signals."""
+    """Answers each call with answer(), which returns a signature and values. Every client gets all
+    signals."""
 
     def __init__(self, answer: Callable[[Call], tuple[str, Sequence[Any]]]) -> None:
         self.answer = answer
@@ -83,7 +88,14 @@ class Bus:
     async def listen(self, path: str) -> None:
         self.server = await asyncio.start_unix_server(self.serve, path)
 
-    def send(self, client: asyncio.StreamWriter, kind: int, fields: dict[int, Any], signature: str, values: Sequence[Any]) -> None:
+    def send(
+        self,
+        client: asyncio.StreamWriter,
+        kind: int,
+        fields: dict[int, Any],
+        signature: str,
+        values: Sequence[Any],
+    ) -> None:
         self.serial += 1
         body, message = bytearray(), bytearray()
         encode(body, f"({signature})", values)
@@ -94,9 +106,17 @@ class Bus:
         if not client.is_closing():
             client.write(message + body)
 
-    def emit(self, path: str, interface: str, member: str, signature: str, values: Sequence[Any]) -> None:
+    def emit(
+        self, path: str, interface: str, member: str, signature: str, values: Sequence[Any]
+    ) -> None:
         for client in self.clients:
-            self.send(client, SIGNAL, {PATH: path, INTERFACE: interface, MEMBER: member}, signature, values)
+            self.send(
+                client,
+                SIGNAL,
+                {PATH: path, INTERFACE: interface, MEMBER: member},
+                signature,
+                values,
+            )
 
     async def serve(self, reader: asyncio.StreamReader, client: asyncio.StreamWriter) -> None:
         try:
@@ -104,7 +124,11 @@ class Bus:
                 if line.strip(b"\0\r\n") == b"AUTH EXTERNAL":
                     client.write(b"DATA\r\n")
                 else:
-                    client.write(b"ERROR\r\n" if line.startswith(b"NEGOTIATE") else b"OK " + b"5" * 32 + b"\r\n")
+                    client.write(
+                        b"ERROR\r\n"
+                        if line.startswith(b"NEGOTIATE")
+                        else b"OK " + b"5" * 32 + b"\r\n"
+                    )
             self.clients[client] = asyncio.current_task()
             while True:
                 await self.serve_message(reader, client)
@@ -112,8 +136,12 @@ class Bus:
             self.clients.pop(client, None)
             client.close()
 
-    async def serve_message(self, reader: asyncio.StreamReader, client: asyncio.StreamWriter) -> None:
-        kind, body_size, serial, header_size = struct.unpack("<xBxxIII", await reader.readexactly(16))
+    async def serve_message(
+        self, reader: asyncio.StreamReader, client: asyncio.StreamWriter
+    ) -> None:
+        kind, body_size, serial, header_size = struct.unpack(
+            "<xBxxIII", await reader.readexactly(16)
+        )
         header = await reader.readexactly(header_size + -header_size % 8)
         body = await reader.readexactly(body_size)
         fields: dict[int, Any] = {}
@@ -135,4 +163,10 @@ class Bus:
         try:
             self.send(client, RETURN, {REPLY_SERIAL: serial}, *self.answer(call))
         except Refusal as refusal:
-            self.send(client, ERROR, {REPLY_SERIAL: serial, ERROR_NAME: refusal.args[0]}, "s", refusal.args[1:])
+            self.send(
+                client,
+                ERROR,
+                {REPLY_SERIAL: serial, ERROR_NAME: refusal.args[0]},
+                "s",
+                refusal.args[1:],
+            )

@@ -1,4 +1,6 @@
-"""Starts processes and tasks, collects their output, and reaps all processes that exit, as process 1 must."""
+"""Starts processes and tasks, collects their output, and reaps all processes that exit, as process
+1 must."""
+
 import asyncio
 import contextlib
 import os
@@ -12,8 +14,13 @@ from typing import Any
 from .clock import add_terminal, settle
 from .sandbox import bind
 
-ENVIRONMENT = {"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin", "HOME": "/root", "LANG": "C.UTF-8",
-               "STAGGER_VARIANT": os.environ.get("STAGGER_VARIANT", "0")}  # only a program with the variants of tests/mutations reads it
+# only a program with the variants of tests/mutations reads it
+ENVIRONMENT = {
+    "PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin",
+    "HOME": "/root",
+    "LANG": "C.UTF-8",
+    "STAGGER_VARIANT": os.environ.get("STAGGER_VARIANT", "0"),
+}
 
 
 class Output:
@@ -32,7 +39,8 @@ class Output:
 
     def read_lines(self) -> None:
         with contextlib.suppress(BlockingIOError):
-            while more := os.read(self.reader, 1 << 20):  # a terminal gives it in parts, whose sizes no seed decides
+            # a terminal gives it in parts, whose sizes no seed decides
+            while more := os.read(self.reader, 1 << 20):
                 self.rest += more
         *lines, self.rest = self.rest.split(b"\n")
         for line in lines:
@@ -71,10 +79,14 @@ class Processes:
     def __init__(self) -> None:
         self.children: dict[int, Process] = {}
         self.tasks: set[asyncio.Task[Any]] = set()
-        self.failure: asyncio.Future[None] = asyncio.get_running_loop().create_future()  # gets the first exception of a task
+        # gets the first exception of a task
+        self.failure: asyncio.Future[None] = asyncio.get_running_loop().create_future()
         asyncio.get_running_loop().add_signal_handler(signal.SIGCHLD, self.reap)
         asyncio.get_running_loop().set_exception_handler(
-            lambda _, context: self.fail(context.get("exception") or RuntimeError(context["message"])))
+            lambda _, context: self.fail(
+                context.get("exception") or RuntimeError(context["message"])
+            )
+        )
 
     def fail(self, error: BaseException) -> None:
         if not self.failure.done():
@@ -91,16 +103,33 @@ class Processes:
         if not task.cancelled() and (error := task.exception()):
             self.fail(error)
 
-    def spawn(self, words: Sequence[str | Path], output: int, environment: dict[str, str] | None = None, umask: int = 0o022,
-              own_session: bool = False) -> Process:
-        """Starts a process in a group of its own. Linux schedules each session separately, so a process in another one would neither
-        get the processor that the clock yields, nor keep the test's priority."""
+    def spawn(
+        self,
+        words: Sequence[str | Path],
+        output: int,
+        environment: dict[str, str] | None = None,
+        umask: int = 0o022,
+        own_session: bool = False,
+    ) -> Process:
+        """Starts a process in a group of its own. Linux schedules each session separately, so a
+        process in another one would neither get the processor that the clock yields, nor keep the
+        test's priority."""
         group: dict[str, Any] = {"setsid": True} if own_session else {"setpgroup": 0}
-        actions = [(os.POSIX_SPAWN_OPEN, 0, "/dev/null", os.O_RDONLY, 0), (os.POSIX_SPAWN_DUP2, output, 1), (os.POSIX_SPAWN_DUP2, output, 2)]
+        actions = [
+            (os.POSIX_SPAWN_OPEN, 0, "/dev/null", os.O_RDONLY, 0),
+            (os.POSIX_SPAWN_DUP2, output, 1),
+            (os.POSIX_SPAWN_DUP2, output, 2),
+        ]
         before = os.umask(umask)
         try:
-            pid = os.posix_spawn(words[0], tuple(words), ENVIRONMENT | (environment or {}), file_actions=actions,
-                                 setsigdef=(signal.SIGPIPE, signal.SIGINT, signal.SIGHUP), **group)
+            pid = os.posix_spawn(
+                words[0],
+                tuple(words),
+                ENVIRONMENT | (environment or {}),
+                file_actions=actions,
+                setsigdef=(signal.SIGPIPE, signal.SIGINT, signal.SIGHUP),
+                **group,
+            )
         finally:
             os.umask(before)
         settle()
@@ -108,7 +137,8 @@ class Processes:
         return self.children[pid]
 
     async def run(self, words: Sequence[str | Path]) -> str:
-        """Runs a command that the harness needs, and returns its output. It is an error of the harness if that fails."""
+        """Runs a command that the harness needs, and returns its output. It is an error of the
+        harness if that fails."""
         status, text = await self.try_run(words)
         if status != 0:
             raise RuntimeError(f"{' '.join(map(str, words))}: exit status {status}\n{text}")
@@ -148,7 +178,8 @@ def send_signal(pid: int, number: int) -> None:
 
 
 def show_control_group(pid: int, group: str) -> None:
-    """Makes /proc show the process in this control group, from which programs learn who has started it."""
+    """Makes /proc show the process in this control group, from which programs learn who has started
+    it."""
     file = Path(f"/run/chaos/cgroup-{pid}")
     file.write_text(f"0::{group}\n")
     bind(file, Path(f"/proc/{pid}/cgroup"))
@@ -165,6 +196,8 @@ def list_children(parent: int) -> list[int]:
     children = []
     for pid in list_processes():
         with contextlib.suppress(OSError):
-            if int(Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[1]) == parent and is_alive(pid):
+            if int(
+                Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[1]
+            ) == parent and is_alive(pid):
                 children.append(pid)
     return children

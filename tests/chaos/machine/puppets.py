@@ -1,4 +1,6 @@
-"""Talks to the copies of native/puppet.c. Each copy has a name at the end of its file, which selects the function that plays it."""
+"""Talks to the copies of native/puppet.c. Each copy has a name at the end of its file, which
+selects the function that plays it."""
+
 import asyncio
 import os
 import socket
@@ -14,14 +16,21 @@ NAME_SIZE = 64
 class Puppet:
     def __init__(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         self.reader, self.writer = reader, writer
-        peer = struct.unpack("3i", writer.get_extra_info("socket").getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, 12))
+        peer = struct.unpack(
+            "3i",
+            writer.get_extra_info("socket").getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, 12),
+        )
         self.pid: int = peer[0]
         self.user: int = peer[1]
         process = Path(f"/proc/{self.pid}")
         self.name = read_name(process / "exe")
         self.binary = Path(os.readlink(process / "exe").removesuffix(" (deleted)"))
         self.arguments = (process / "cmdline").read_text().split("\0")[1:-1]
-        self.environment = dict(pair.split("=", 1) for pair in (process / "environ").read_text().split("\0") if "=" in pair)
+        self.environment = dict(
+            pair.split("=", 1)
+            for pair in (process / "environ").read_text().split("\0")
+            if "=" in pair
+        )
 
     def tell(self, order: str) -> None:
         if not self.writer.is_closing():
@@ -40,7 +49,8 @@ class Puppet:
         return line.decode(errors="replace").rstrip("\n") if line else None
 
 
-Role = Callable[[Puppet], Awaitable[int | None]]  # returns the exit status, or None if the process is gone already
+# returns the exit status, or None if the process is gone already
+Role = Callable[[Puppet], Awaitable[int | None]]
 
 
 def write_puppet(path: Path, name: str) -> None:

@@ -1,8 +1,11 @@
-"""Gives each host of a story a root folder of its own, so that all have the same paths, sockets and commands.
+"""Gives each host of a story a root folder of its own, so that all have the same paths, sockets and
+commands.
 
-A task belongs to the root in which it was created, and the harness enters that root before each of the task's steps. So the code of one
-host runs unchanged next to others, and the processes that it starts inherit the root.
+A task belongs to the root in which it was created, and the harness enters that root before each of
+the task's steps. So the code of one host runs unchanged next to others, and the processes that it
+starts inherit the root.
 """
+
 import contextlib
 import contextvars
 import os
@@ -57,7 +60,8 @@ TASK_ROOT: contextvars.ContextVar[Root] = contextvars.ContextVar("root")
 
 
 def create_root(number: int, shared: tuple[Path, ...]) -> Root:
-    """Creates a host's root from within the story's own. `shared` are the folders that all can write."""
+    """Creates a host's root from within the story's own. `shared` are the folders that all can
+    write."""
     path = HOSTS / str(number)
     build_root(path, {str(file): file for folder in PROGRAMS for file in folder.iterdir()}, None)
     for folder in (*shared, Path(CLOCK_FILE)):
@@ -86,7 +90,9 @@ class RootLoop(ClockLoop):
     def call_soon(self, callback: Any, *arguments: Any, context: Any = None) -> Handle:  # type: ignore[override]
         return super().call_soon(call_in_root, callback, *arguments, context=context)
 
-    def call_at(self, when: float, callback: Any, *arguments: Any, context: Any = None) -> TimerHandle:  # type: ignore[override]
+    def call_at(  # type: ignore[override]
+        self, when: float, callback: Any, *arguments: Any, context: Any = None
+    ) -> TimerHandle:
         return super().call_at(when, call_in_root, callback, *arguments, context=context)
 
     def add_reader(self, fd: Any, callback: Any, *arguments: Any) -> None:  # type: ignore[override]

@@ -1,8 +1,11 @@
-"""Runs a function as process 1 of new mount, network and pid namespaces, on a root file system in memory.
+"""Runs a function as process 1 of new mount, network and pid namespaces, on a root file system in
+memory.
 
-Inside, only /usr of the real machine is visible, read-only, and the only network is a loopback of its own. So paths and ports are the
-same in every story, and no command that is typed there can reach a real service.
+Inside, only /usr of the real machine is visible, read-only, and the only network is a loopback of
+its own. So paths and ports are the same in every story, and no command that is typed there can
+reach a real service.
 """
+
 import ctypes
 import fcntl
 import os
@@ -19,12 +22,38 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import NoReturn
 
-CLONE_NEWNS, CLONE_NEWIPC, CLONE_NEWUSER, CLONE_NEWPID, CLONE_NEWNET = 0x20000, 0x8000000, 0x10000000, 0x20000000, 0x40000000
-MS_RDONLY, MS_NOSUID, MS_NODEV, MS_REMOUNT, MS_BIND, MS_REC, MS_PRIVATE = 1, 2, 4, 32, 4096, 16384, 1 << 18
+CLONE_NEWNS, CLONE_NEWIPC, CLONE_NEWUSER, CLONE_NEWPID, CLONE_NEWNET = (
+    0x20000,
+    0x8000000,
+    0x10000000,
+    0x20000000,
+    0x40000000,
+)
+MS_RDONLY, MS_NOSUID, MS_NODEV, MS_REMOUNT, MS_BIND, MS_REC, MS_PRIVATE = (
+    1,
+    2,
+    4,
+    32,
+    4096,
+    16384,
+    1 << 18,
+)
 PR_SET_PDEATHSIG, PR_SET_NO_NEW_PRIVS = 1, 38
 SIOCSIFFLAGS, IFF_UP = 0x8914, 1
-FOLDERS = ("dev/pts", "etc/systemd/system", "opt/chaos", "proc", "root", "run/chaos", "run/systemd/system", "srv", "tmp", "usr", "var/lib",
-           "var/log")
+FOLDERS = (
+    "dev/pts",
+    "etc/systemd/system",
+    "opt/chaos",
+    "proc",
+    "root",
+    "run/chaos",
+    "run/systemd/system",
+    "srv",
+    "tmp",
+    "usr",
+    "var/lib",
+    "var/log",
+)
 EXPORT = Path("/run/export")
 libc = ctypes.CDLL(None, use_errno=True)
 
@@ -36,6 +65,7 @@ class Unavailable(Exception):
 @dataclass(frozen=True)
 class Failure:
     """The function has raised an exception, or its process has died."""
+
     text: str
     unavailable: bool = False
 
@@ -45,8 +75,19 @@ def check_call(result: int, what: str) -> None:
         raise OSError(ctypes.get_errno(), f"{what}: {os.strerror(ctypes.get_errno())}")
 
 
-def mount(source: str | Path, target: str | Path, kind: str = "", flags: int = 0, options: str = "") -> None:
-    check_call(libc.mount(os.fsencode(source), os.fsencode(target), kind.encode(), ctypes.c_ulong(flags), options.encode()), f"mount {target}")
+def mount(
+    source: str | Path, target: str | Path, kind: str = "", flags: int = 0, options: str = ""
+) -> None:
+    check_call(
+        libc.mount(
+            os.fsencode(source),
+            os.fsencode(target),
+            kind.encode(),
+            ctypes.c_ulong(flags),
+            options.encode(),
+        ),
+        f"mount {target}",
+    )
 
 
 def mount_disk(path: Path) -> None:
@@ -66,7 +107,8 @@ def bind(source: Path, target: Path, read_only: bool = False) -> None:
         target.touch()
     mount(source, target, flags=MS_BIND | MS_REC)
     if read_only:
-        locked = os.statvfs(target).f_flag & (MS_NOSUID | MS_NODEV)  # a user namespace cannot drop them
+        # a user namespace cannot drop them
+        locked = os.statvfs(target).f_flag & (MS_NOSUID | MS_NODEV)
         mount("", target, flags=MS_BIND | MS_REMOUNT | MS_RDONLY | locked)
 
 
@@ -103,7 +145,9 @@ def build_root(root: Path, files: dict[str, Path], export: Path | None) -> None:
     (root / "var/run").symlink_to("../run")
     mount("proc", root / "proc", "proc")
     shutil.copy("/etc/ld.so.cache", root / "etc")
-    (root / "etc/passwd").write_text("root:x:0:0:root:/root:/bin/sh\nstagger:x:0:0::/var/lib/stagger:/usr/sbin/nologin\n")
+    (root / "etc/passwd").write_text(
+        "root:x:0:0:root:/root:/bin/sh\nstagger:x:0:0::/var/lib/stagger:/usr/sbin/nologin\n"
+    )
     (root / "etc/group").write_text("root:x:0:\n")
     for inside, outside in files.items():
         bind(outside, root / inside.lstrip("/"), read_only=True)
@@ -114,9 +158,16 @@ def build_root(root: Path, files: dict[str, Path], export: Path | None) -> None:
 
 
 class Sandbox:
-    """One run of a function. files: what it sees, read-only, by its path inside. export: a folder that it can write as EXPORT."""
+    """One run of a function. files: what it sees, read-only, by its path inside. export: a folder
+    that it can write as EXPORT."""
 
-    def __init__(self, function: Callable[[], object], files: dict[str, Path], processor: int, export: Path | None = None) -> None:
+    def __init__(
+        self,
+        function: Callable[[], object],
+        files: dict[str, Path],
+        processor: int,
+        export: Path | None = None,
+    ) -> None:
         self.root = Path(tempfile.mkdtemp(prefix="stagger-chaos-"))
         self.result_file, result_pipe = os.pipe()
         sys.stdout.flush()
@@ -125,7 +176,14 @@ class Sandbox:
             self.run_child(function, files, processor, export, result_pipe)
         os.close(result_pipe)
 
-    def run_child(self, function: Callable[[], object], files: dict[str, Path], processor: int, export: Path | None, pipe: int) -> NoReturn:
+    def run_child(
+        self,
+        function: Callable[[], object],
+        files: dict[str, Path],
+        processor: int,
+        export: Path | None,
+        pipe: int,
+    ) -> NoReturn:
         result: object
         try:
             try:

@@ -1,4 +1,5 @@
 """Puts a network together as a story has drawn it."""
+
 import asyncio
 from collections.abc import Callable, Coroutine
 from typing import Any
@@ -23,11 +24,27 @@ from .plain import PlainNode
 
 
 class Cluster:
-    def __init__(self, story: Story, clock: Clock, processes: Processes, recorder: Recorder, history: NetworkHistory) -> None:
-        self.clock, self.processes, self.recorder, self.history = clock, processes, recorder, history
+    def __init__(
+        self,
+        story: Story,
+        clock: Clock,
+        processes: Processes,
+        recorder: Recorder,
+        history: NetworkHistory,
+    ) -> None:
+        self.clock, self.processes, self.recorder, self.history = (
+            clock,
+            processes,
+            recorder,
+            history,
+        )
         drawn = complete_network(story)
         self.layout, self.chain = read_layout(drawn), CHAINS[drawn["chain"]]
-        history.driver, history.chain, history.validators = "network", self.chain.kind, self.layout.validators
+        history.driver, history.chain, history.validators = (
+            "network",
+            self.chain.kind,
+            self.layout.validators,
+        )
         history.has_stale_source = self.layout.has_stale_source
         self.user = NodeUser(is_root=drawn["node_user"] == "root")
         self.chains = Chains(history, processes, recorder, self.user)
@@ -36,14 +53,24 @@ class Cluster:
         self.hosts: list[NetworkHost] = []
         self.root = TASK_ROOT.get()  # of what belongs to no host
         self.proposals = 0
-        self.awaits_reopening = self.layout.has_stale_source or \
-            any(step["after"] == REOPENING or "moment" in step for step in story.steps)  # which takes minutes
+        # which takes minutes
+        self.awaits_reopening = self.layout.has_stale_source or any(
+            step["after"] == REOPENING or "moment" in step for step in story.steps
+        )
         self.planning = asyncio.Lock()  # the network has one plan at a time
-        self.all_sign = asyncio.Barrier(len(self.layout.list_hosts()))  # before any hands its node over, which can halt the chain
+        # before any hands its node over, which can halt the chain
+        self.all_sign = asyncio.Barrier(len(self.layout.list_hosts()))
         for number in self.layout.list_hosts():
             root = create_root(number, (FOLDER,))
             with root.enter():
-                self.hosts.append(NetworkHost(self, number, select_host(story, number, number < self.layout.validators), root))
+                self.hosts.append(
+                    NetworkHost(
+                        self,
+                        number,
+                        select_host(story, number, number < self.layout.validators),
+                        root,
+                    )
+                )
         history.hosts = [host.record for host in self.hosts]
 
     def start_on(self, host: NetworkHost, work: Coroutine[Any, Any, Any]) -> asyncio.Task[Any]:
@@ -55,12 +82,24 @@ class Cluster:
 
     async def install(self) -> None:
         for number in self.layout.list_plain_validators():
-            self.processes.start_task(PlainNode(self, number, FOLDER / f"node/{number}").follow_network())
+            self.processes.start_task(
+                PlainNode(self, number, FOLDER / f"node/{number}").follow_network()
+            )
         if self.layout.has_stale_source:
-            PlainNode(self, self.layout.unused_number, FOLDER / f"node/{self.layout.unused_number}").start(FIRST_CHAIN, FIRST_SOFTWARE)
+            PlainNode(
+                self, self.layout.unused_number, FOLDER / f"node/{self.layout.unused_number}"
+            ).start(FIRST_CHAIN, FIRST_SOFTWARE)
         await self.run_on_all(NetworkHost.install)
-        height = self.chains.present.height  # the chain can still be halted, since all hosts have handed their nodes over at once
-        if not await wait_until(lambda: self.chains.present.height > height + 1 and all(host.signs_steadily(2) for host in self.hosts), 120, 3):
+        # the chain can still be halted, since all hosts have handed their nodes over at once
+        height = self.chains.present.height
+        if not await wait_until(
+            lambda: (
+                self.chains.present.height > height + 1
+                and all(host.signs_steadily(2) for host in self.hosts)
+            ),
+            120,
+            3,
+        ):
             raise RuntimeError("the network does not run before the story")
 
     def pass_block_on(self, block: ChainBlock) -> None:
@@ -78,7 +117,10 @@ class Cluster:
         """Returns the software with which a sensible operator would run a node now."""
         needed = FIRST_SOFTWARE
         for upgrade in self.history.upgrades:
-            is_abandoned = self.history.present_chain != upgrade.chain and self.chains.present.genesis.software not in upgrade.versions
+            is_abandoned = (
+                self.history.present_chain != upgrade.chain
+                and self.chains.present.genesis.software not in upgrade.versions
+            )
             if upgrade.has_passed or (upgrade.is_open and not is_abandoned):
                 needed = upgrade.versions[-1]
         return needed

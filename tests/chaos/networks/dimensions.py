@@ -1,17 +1,27 @@
-"""The dimensions of a network and of its hosts. A story names those of a host with its number in front, such as "2 driver"."""
+"""The dimensions of a network and of its hosts. A story names those of a host with its number in
+front, such as "2 driver"."""
+
 from ..network import CHAINS, NETWORK_CHAINS
 from ..story import FURTHER_DIMENSIONS, HOST_DIMENSIONS, Story
 
-# The values of each dimension with their weights. The first value is the plainest, to which a story is shrunk. A story costs more
-# with each host, so large networks are rare.
+# The values of each dimension with their weights. The first value is the plainest, to which a story
+# is shrunk. A story costs more with each host, so large networks are rare.
 NETWORK_DIMENSIONS: dict[str, dict[str, int]] = {
     "chain": dict(zip(NETWORK_CHAINS, (40, 2, 1, 1), strict=True)),
     "without_agent": {"0": 6, "1": 3, "2": 1},
-    "sentries": {"none": 24, "one for one validator": 2, "two for one validator": 1, "two for two validators": 2},
+    "sentries": {
+        "none": 24,
+        "one for one validator": 2,
+        "two for one validator": 1,
+        "two for two validators": 2,
+    },
     "node_user": {"root": 5, "its own": 1},
-    "margin": {"30s": 2, "10m": 1},  # limits.window_margin: no turn ends later than so long before an upgrade
-    "confirmation": {"none": 4, "before the halt": 1, "after the halt": 0},  # with `stagger upgrade go`
-    "reset": {"unsafe-reset-all": 3, "unsafe-reset-priv-validator": 1},  # the command of the step "reset the node"
+    # limits.window_margin: no turn ends later than so long before an upgrade
+    "margin": {"30s": 2, "10m": 1},
+    # with `stagger upgrade go`
+    "confirmation": {"none": 4, "before the halt": 1, "after the halt": 0},
+    # the command of the step "reset the node"
+    "reset": {"unsafe-reset-all": 3, "unsafe-reset-priv-validator": 1},
     "stale_source": {"no": 1, "yes": 0},  # in each host's chain.others: a node that no one upgrades
 }
 HOST_DIMENSIONS_IN_NETWORK: dict[str, dict[str, int]] = {
@@ -23,7 +33,18 @@ HOST_DIMENSIONS_IN_NETWORK: dict[str, dict[str, int]] = {
     "data": {"plain": 8, "link": 2, "mount": 1},
     "database": {"plain": 20, "link": 1, "mount": 1, "db_dir": 1},
     "state_file": {"data/priv_validator_state.json": 30, "state/signed.json": 1},
-    **{name: FURTHER_DIMENSIONS[name] for name in ("output", "backups", "operator_folders", "agent_dir", "sidecar", "stranger", "power_cut")},
+    **{
+        name: FURTHER_DIMENSIONS[name]
+        for name in (
+            "output",
+            "backups",
+            "operator_folders",
+            "agent_dir",
+            "sidecar",
+            "stranger",
+            "power_cut",
+        )
+    },
 }
 
 
@@ -36,12 +57,23 @@ def select_plainest(dimensions: dict[str, dict[str, int]]) -> dict[str, str]:
 
 
 def complete_network(story: Story) -> dict[str, str]:
-    drawn = select_plainest(NETWORK_DIMENSIONS) | {name: value for name, value in story.host.items() if name in NETWORK_DIMENSIONS}
+    drawn = select_plainest(NETWORK_DIMENSIONS) | {
+        name: value for name, value in story.host.items() if name in NETWORK_DIMENSIONS
+    }
     return drawn | {"validators": str(CHAINS[drawn["chain"]].validators)}
 
 
 def select_host(story: Story, number: int, is_validator: bool) -> dict[str, str]:
     """A sentry signs nothing, and cannot follow a return without chain.others."""
-    own = {name.partition(" ")[2]: value for name, value in story.host.items() if name.startswith(f"{number} ")}
-    drawn = select_plainest(HOST_DIMENSIONS) | select_plainest(HOST_DIMENSIONS_IN_NETWORK) | complete_network(story) | own
+    own = {
+        name.partition(" ")[2]: value
+        for name, value in story.host.items()
+        if name.startswith(f"{number} ")
+    }
+    drawn = (
+        select_plainest(HOST_DIMENSIONS)
+        | select_plainest(HOST_DIMENSIONS_IN_NETWORK)
+        | complete_network(story)
+        | own
+    )
     return drawn if is_validator else drawn | {"signer": "local", "others": "yes"}

@@ -1,4 +1,5 @@
 """What has happened in a story with several hosts, beyond the history of each."""
+
 from dataclasses import dataclass, field
 
 from ..history import FIRST_CHAIN, FOREVER, History, Mark, Run, SigningState
@@ -19,6 +20,7 @@ class Genesis:
 @dataclass
 class ChainRecord:
     """One chain of the devnet. An attempt with a genesis of its own begins a new one."""
+
     genesis: Genesis
     height: int = 0
     last_block_at: float = 0
@@ -38,7 +40,8 @@ class Upgrade:
     last_height: int = 0  # the block that the old version has stored, and cannot execute
     members: frozenset[str] = frozenset()  # of that block's set
     final_at: float = FOREVER
-    final_chains: list[str] = field(default_factory=list)  # that have got the block that proves an attempt
+    # that have got the block that proves an attempt
+    final_chains: list[str] = field(default_factory=list)
     has_passed: bool = False  # the attempt that has become final is that of the new version
     fix: str = ""  # the version that all operators have brought for it during the halt
     gaps: tuple[str, ...] = ()  # what each validator's operator has left undone (outlook.py)
@@ -60,6 +63,7 @@ class Upgrade:
 @dataclass(eq=False)
 class Start:
     """What a node has found in its home, in addition to its `Run`."""
+
     run: Run
     genesis: Genesis | None
     has_empty_data: bool
@@ -75,8 +79,10 @@ class HostRecord:
     is_hidden: bool  # behind sentries
     history: History
     starts: list[Start] = field(default_factory=list)
-    copies: list[tuple[float, list[Mark]]] = field(default_factory=list)  # the whole copies of its data at each inventory
-    verdicts: dict[str, str] = field(default_factory=dict)  # by the plan's name, as `upgrade history` has them at the end
+    # the whole copies of its data at each inventory
+    copies: list[tuple[float, list[Mark]]] = field(default_factory=list)
+    # by the plan's name, as `upgrade history` has them at the end
+    verdicts: dict[str, str] = field(default_factory=dict)
     has_closed_mempool: bool = False  # at the end
 
 
@@ -92,7 +98,9 @@ class Vote:
 
 @dataclass
 class NetworkHistory(History):
-    """Its log has the lines of all hosts. Everything else that concerns one host is in that host's history."""
+    """Its log has the lines of all hosts. Everything else that concerns one host is in that host's
+    history."""
+
     validators: int = 0
     has_stale_source: bool = False
     hosts: list[HostRecord] = field(default_factory=list)

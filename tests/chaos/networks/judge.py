@@ -1,4 +1,6 @@
-"""Judges a story with several hosts: each host by the invariants of one, and by what only KIRA's halts and the other hosts can show."""
+"""Judges a story with several hosts: each host by the invariants of one, and by what only KIRA's
+halts and the other hosts can show."""
+
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 
@@ -23,43 +25,82 @@ from .judge_hosts import (
 from .judge_outcome import check_network_returns, check_one_chain, check_witnesses
 from .outlook import check_outlook_holds
 
-# As rules for one host, these know of one chain only. They judge the time before the first halt or reset, and HOST_CHECKS the rest.
-BEFORE_HALT = ("state-rises", "whole", "same-era", "good-stays", "never-jailed",
-               "undone-on-evidence")
-# These need simulated members of a group, an agreed height, or an operator who has means of his own.
+# As rules for one host, these know of one chain only. They judge the time before the first halt or
+# reset, and HOST_CHECKS the rest.
+BEFORE_HALT = (
+    "state-rises",
+    "whole",
+    "same-era",
+    "good-stays",
+    "never-jailed",
+    "undone-on-evidence",
+)
+# These need simulated members of a group, an agreed height, or an operator who has means of his
+# own.
 NOT_IN_NETWORKS = ("group-keeps", "halts-at-height", "recovers")
 HOST_CHECKS: tuple[tuple[str, Callable[[NetworkHistory, HostRecord], Violations]], ...] = (
-    ("state-rises", check_signing_states), ("state-rises", check_restored_states), ("one-signer", check_votes), ("whole", check_whole_homes),
-    ("nothing-lost", check_halt_data), ("same-era", check_eras), ("same-era", check_ended_plans), ("runs-installed", check_verdicts),
-    ("requests-end", check_unpauses_end), ("ok-is-recent", check_stillness), ("group-keeps", check_group))
+    ("state-rises", check_signing_states),
+    ("state-rises", check_restored_states),
+    ("one-signer", check_votes),
+    ("whole", check_whole_homes),
+    ("nothing-lost", check_halt_data),
+    ("same-era", check_eras),
+    ("same-era", check_ended_plans),
+    ("runs-installed", check_verdicts),
+    ("requests-end", check_unpauses_end),
+    ("ok-is-recent", check_stillness),
+    ("group-keeps", check_group),
+)
 NETWORK_CHECKS: dict[str, Callable[[NetworkHistory], Violations]] = {
     "outlook-holds": check_outlook_holds,
-    "one-chain": check_one_chain, "network-returns": check_network_returns, "fresh-evidence": check_witnesses}
+    "one-chain": check_one_chain,
+    "network-returns": check_network_returns,
+    "fresh-evidence": check_witnesses,
+}
 
 
 def cut_history(history: History, until: float) -> History:
-    return replace(history, runs=[run for run in history.runs if run.at < until], blocks=history.find_blocks(0, until))
+    return replace(
+        history,
+        runs=[run for run in history.runs if run.at < until],
+        blocks=history.find_blocks(0, until),
+    )
 
 
 def cut_shift(history: NetworkHistory, host: HostRecord, shift: Period) -> Period:
-    """A spare keeps the version that the host had, so it signs nothing after a halt for a different one."""
+    """A spare keeps the version that the host had, so it signs nothing after a halt for a different
+    one."""
     software = [run.version.software for run in host.history.runs if run.at <= shift.since][-1]
-    halts = [upgrade.halted_at for upgrade in history.upgrades if upgrade.software != software and shift.since < upgrade.final_at]
+    halts = [
+        upgrade.halted_at
+        for upgrade in history.upgrades
+        if upgrade.software != software and shift.since < upgrade.final_at
+    ]
     return replace(shift, until=max(shift.since, min([shift.until, *halts])))
 
 
 def judge_host(history: NetworkHistory, host: HostRecord) -> Iterator[tuple[str, Violation]]:
-    whole = replace(host.history, shifts=[cut_shift(history, host, shift) for shift in host.history.shifts])
+    whole = replace(
+        host.history, shifts=[cut_shift(history, host, shift) for shift in host.history.shifts]
+    )
     early = cut_history(whole, find_first_break(history, host))
     for name, check_alone in INVARIANTS.items():
         if check_alone and name not in NOT_IN_NETWORKS:
-            yield from ((name, violation) for violation in check_alone(early if name in BEFORE_HALT else whole))
+            yield from (
+                (name, violation)
+                for violation in check_alone(early if name in BEFORE_HALT else whole)
+            )
     for name, check in HOST_CHECKS:
         yield from ((name, violation) for violation in check(history, host))
 
 
 def judge_network(history: NetworkHistory) -> Verdict:
-    found = [(name, violation) for name, check in NETWORK_CHECKS.items() for violation in check(history)]
-    found += [(name, replace(violation, detail=f"host {host.number}: {violation.detail}"))
-              for host in history.hosts for name, violation in judge_host(history, host)]
+    found = [
+        (name, violation) for name, check in NETWORK_CHECKS.items() for violation in check(history)
+    ]
+    found += [
+        (name, replace(violation, detail=f"host {host.number}: {violation.detail}"))
+        for host in history.hosts
+        for name, violation in judge_host(history, host)
+    ]
     return reach_verdict(found)

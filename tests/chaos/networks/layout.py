@@ -1,9 +1,17 @@
-"""Who is in a network: validators with and without an agent, and the sentries that hide some of them."""
+"""Who is in a network: validators with and without an agent, and the sentries that hide some of
+them."""
+
 from dataclasses import dataclass
 
 SENTRY_SEATS = 3  # in each devnet; the last key is no host's
-# How many validators are hidden, and behind how many sentries. Two or more sentries and the first validator are a group.
-SENTRY_LAYOUTS = {"none": (0, 0), "one for one validator": (1, 1), "two for one validator": (1, 2), "two for two validators": (2, 2)}
+# How many validators are hidden, and behind how many sentries. Two or more sentries and the first
+# validator are a group.
+SENTRY_LAYOUTS = {
+    "none": (0, 0),
+    "one for one validator": (1, 1),
+    "two for one validator": (1, 2),
+    "two for two validators": (2, 2),
+}
 
 
 @dataclass(frozen=True)
@@ -45,5 +53,9 @@ class Layout:
 def read_layout(drawn: dict[str, str]) -> Layout:
     """Agents keep more than two thirds, also in a story that was shrunk."""
     validators = int(drawn["validators"])
-    return Layout(validators, min(int(drawn["without_agent"]), (validators - 1) // 3), *SENTRY_LAYOUTS[drawn["sentries"]],
-                  has_stale_source=drawn["stale_source"] == "yes")
+    return Layout(
+        validators,
+        min(int(drawn["without_agent"]), (validators - 1) // 3),
+        *SENTRY_LAYOUTS[drawn["sentries"]],
+        has_stale_source=drawn["stale_source"] == "yes",
+    )

@@ -1,5 +1,7 @@
-"""Decides which nodes and agents reach each other. A node learns it from the file `peers` in its home (sim/DEVNET.md), and stagger from its
-connections, which native/preload_hosts.c refuses across a link that is cut."""
+"""Decides which nodes and agents reach each other. A node learns it from the file `peers` in its
+home (sim/DEVNET.md), and stagger from its connections, which native/preload_hosts.c refuses across
+a link that is cut."""
+
 import contextlib
 import os
 import socket
@@ -19,6 +21,7 @@ PIDFD_GETFD = 438
 @dataclass(eq=False)
 class Peer:
     """A node as the others see it."""
+
     number: int
     home: Path
     node_id: str
@@ -30,8 +33,17 @@ class Peer:
     written: str = ""
 
     def can_reach(self, other: "Peer") -> bool:
-        is_allowed = all(not one.sentries or two.number in one.sentries for one, two in ((self, other), (other, self)))
-        return other is not self and is_allowed and self.chain == other.chain != "" and not self.is_cut_off and not other.is_cut_off
+        is_allowed = all(
+            not one.sentries or two.number in one.sentries
+            for one, two in ((self, other), (other, self))
+        )
+        return (
+            other is not self
+            and is_allowed
+            and self.chain == other.chain != ""
+            and not self.is_cut_off
+            and not other.is_cut_off
+        )
 
 
 class Links:
@@ -47,7 +59,13 @@ class Links:
         for peer in self.peers:
             others = [other for other in self.peers if peer.can_reach(other)]
             takes_part = any(not other.has_failed for other in others)
-            text = "\n".join(["all" if takes_part else str(max(one.height for one in (peer, *others))), *(other.node_id for other in others), ""])
+            text = "\n".join(
+                [
+                    "all" if takes_part else str(max(one.height for one in (peer, *others))),
+                    *(other.node_id for other in others),
+                    "",
+                ]
+            )
             if text != peer.written:
                 (peer.home / "peers").write_text(text)
                 peer.written = text
@@ -69,9 +87,16 @@ def reset_connections(pid: int, host: int, is_on_host: bool) -> None:
     """Shuts down the connections that this process has made across the host's link."""
     with contextlib.suppress(OSError), open(os.pidfd_open(pid), "rb", buffering=0) as process:
         for name in os.listdir(f"/proc/{pid}/fd"):
-            if not os.readlink(f"/proc/{pid}/fd/{name}").startswith("socket:") or (copy := libc.syscall(PIDFD_GETFD, process.fileno(), int(name), 0)) < 0:
+            if (
+                not os.readlink(f"/proc/{pid}/fd/{name}").startswith("socket:")
+                or (copy := libc.syscall(PIDFD_GETFD, process.fileno(), int(name), 0)) < 0
+            ):
                 continue
             with contextlib.suppress(OSError), socket.socket(fileno=copy) as connection:
-                offset = connection.getpeername()[1] - BASE_PORT if connection.family in (socket.AF_INET, socket.AF_INET6) else -1
+                offset = (
+                    connection.getpeername()[1] - BASE_PORT
+                    if connection.family in (socket.AF_INET, socket.AF_INET6)
+                    else -1
+                )
                 if 0 <= offset < 2 * PORTS_APART and (offset % PORTS_APART == host) != is_on_host:
                     connection.shutdown(socket.SHUT_RDWR)

@@ -1,5 +1,6 @@
-"""Plays sekaid on one of several hosts. Beyond the node of a story with one host, it starts a chain from a genesis, exports its state, has
-peers, and can sign through a remote signer."""
+"""Plays sekaid on one of several hosts. Beyond the node of a story with one host, it starts a chain
+from a genesis, exports its state, has peers, and can sign through a remote signer."""
+
 import asyncio
 import dataclasses
 import json
@@ -32,7 +33,8 @@ from .history import HostRecord, Start
 from .seat import Seat
 
 SETTINGS = HOME / "config/config.toml"
-DEVNET_COMMANDS = ("start", "init", "validate-genesis")  # which the devnet's program does by itself in any other home
+# which the devnet's program does by itself in any other home
+DEVNET_COMMANDS = ("start", "init", "validate-genesis")
 
 
 def read_setting(name: str) -> str:
@@ -49,30 +51,56 @@ def list_program_words(software: str, *arguments: str) -> list[str]:
 
 
 def write_chain_file(home: Path, mark: Mark) -> None:
-    (home / "data/chain.json").write_text(json.dumps({"chain": mark.chain, "upgraded": mark.upgraded_at, "spoilt": mark.ruined_at}))
+    (home / "data/chain.json").write_text(
+        json.dumps({"chain": mark.chain, "upgraded": mark.upgraded_at, "spoilt": mark.ruined_at})
+    )
 
 
 @dataclasses.dataclass(frozen=True)
 class Pace:
-    """How long a host takes, in seconds. Hosts differ, so the quick ones wait for the others in each phase of a halt."""
+    """How long a host takes, in seconds. Hosts differ, so the quick ones wait for the others in
+    each phase of a halt."""
+
     stop_s: float
     export_s: float
 
 
 class NetworkNodes(Nodes):
-    def __init__(self, disks: Disks, seat: Seat, record: HostRecord, pace: Pace, clock: Clock, processes: Processes, recorder: Recorder) -> None:
+    def __init__(
+        self,
+        disks: Disks,
+        seat: Seat,
+        record: HostRecord,
+        pace: Pace,
+        clock: Clock,
+        processes: Processes,
+        recorder: Recorder,
+    ) -> None:
         super().__init__(disks, seat, clock, processes, recorder)
         self.seat, self.record, self.pace = seat, record, pace
         self.signer_states: dict[str, str] | None = None  # of its remote signer, by chain id
 
-    async def play(self, puppet: Puppet, version: Version, behave: Callable[[Node], Awaitable[None]]) -> int | None:
-        words = [part for word in puppet.arguments for part in (word.split("=", 1) if word.startswith("--home=") else [word])]
+    async def play(
+        self, puppet: Puppet, version: Version, behave: Callable[[Node], Awaitable[None]]
+    ) -> int | None:
+        words = [
+            part
+            for word in puppet.arguments
+            for part in (word.split("=", 1) if word.startswith("--home=") else [word])
+        ]
         home = Path(words[words.index("--home") + 1]) if "--home" in words[:-1] else HOME
         if words[:1] == ["export"]:
             return await self.export_state(puppet, version, home)
-        if words and words[0] in DEVNET_COMMANDS and "--help" not in words and (words[0] != "start" or home != HOME):
-            if words[0] == "start" and any(upgrade.find_gap(self.record.number) == "failed rehearsal"
-                                           for upgrade in self.seat.chains.history.upgrades):
+        if (
+            words
+            and words[0] in DEVNET_COMMANDS
+            and "--help" not in words
+            and (words[0] != "start" or home != HOME)
+        ):
+            if words[0] == "start" and any(
+                upgrade.find_gap(self.record.number) == "failed rehearsal"
+                for upgrade in self.seat.chains.history.upgrades
+            ):
                 puppet.say("panic: this build cannot read the genesis")
                 return 2
             puppet.tell("become " + "\t".join(list_program_words(version.software, *words)))
@@ -80,25 +108,45 @@ class NetworkNodes(Nodes):
         return await super().play(puppet, version, behave)
 
     async def export_state(self, puppet: Puppet, version: Version, home: Path) -> int | None:
-        """The devnet's export ends at the chain's latest block or at its halt, so it is told the height of data that end earlier."""
+        """The devnet's export ends at the chain's latest block or at its halt, so it is told the
+        height of data that end earlier."""
         found = read_mark(home / "data/application.db")
         puppet.tell(f"lock {home}/data/application.db/LOCK")
         answer = await puppet.read_line() or ""
         if not found or answer != "!locked":
-            puppet.say(f"Error: failed to initialize database: {answer.removeprefix('!failed ').lower() if found else 'no state was found'}")
+            puppet.say(
+                "Error: failed to initialize database: "
+                f"{answer.removeprefix('!failed ').lower() if found else 'no state was found'}"
+            )
             return 1
         mark, history = found[1], self.seat.chains.history
         if mark.format > version.rank:
-            puppet.say("Error: failed to load latest version: the store was written by a newer version")
+            puppet.say(
+                "Error: failed to load latest version: the store was written by a newer version"
+            )
             return 1
         await asyncio.sleep(self.pace.export_s)
         scratch = Path(tempfile.mkdtemp())
         scratch.chmod(0o755)
         (scratch / "data").mkdir()
         write_chain_file(scratch, mark)
-        is_at_halt = any((upgrade.chain, upgrade.last_height) == (mark.chain, mark.height) for upgrade in history.upgrades)
-        words = list_program_words(version.software, "export", "--home", str(scratch), *([] if is_at_halt else ["--height", str(mark.height)]))
-        puppet.tell("become " + "\t".join(words if is_at_halt else ["/bin/sh", "-c", f"{' '.join(words)} | tail -n 1"]))
+        is_at_halt = any(
+            (upgrade.chain, upgrade.last_height) == (mark.chain, mark.height)
+            for upgrade in history.upgrades
+        )
+        words = list_program_words(
+            version.software,
+            "export",
+            "--home",
+            str(scratch),
+            *([] if is_at_halt else ["--height", str(mark.height)]),
+        )
+        puppet.tell(
+            "become "
+            + "\t".join(
+                words if is_at_halt else ["/bin/sh", "-c", f"{' '.join(words)} | tail -n 1"]
+            )
+        )
         return None
 
     def create_node(self, puppet: Puppet, run: Run) -> "NetworkNode":
@@ -110,8 +158,16 @@ class NetworkNode(Node):
         super().__init__(nodes, puppet, run)
         self.seat, self.peer, self.signer_states = nodes.seat, nodes.seat.peer, nodes.signer_states
         self.shutdown_s = nodes.pace.stop_s
-        has_empty_data = not any((folder / MARK_FILE).exists() for folder in self.disks.places.values())
-        self.start = Start(run, read_genesis(find_genesis_file()), has_empty_data, not read_setting("priv_validator_laddr"), run.signing_state)
+        has_empty_data = not any(
+            (folder / MARK_FILE).exists() for folder in self.disks.places.values()
+        )
+        self.start = Start(
+            run,
+            read_genesis(find_genesis_file()),
+            has_empty_data,
+            not read_setting("priv_validator_laddr"),
+            run.signing_state,
+        )
         nodes.record.starts.append(self.start)
 
     async def open_data(self) -> None:
@@ -139,19 +195,30 @@ class NetworkNode(Node):
 
     def find_executed_upgrade(self) -> int:
         """The devnet counts a version's blocks from there, or from the chain's beginning."""
-        first_height = self.seat.chains.find_record(self.mark.chain).genesis.first_height if self.mark.chain else 1
+        first_height = (
+            self.seat.chains.find_record(self.mark.chain).genesis.first_height
+            if self.mark.chain
+            else 1
+        )
         return max(self.mark.upgraded_at, first_height - 1)
 
     def find_chain_id(self) -> str:
         assert self.start.genesis
-        return (self.seat.chains.find_record(self.mark.chain).genesis if self.mark.chain else self.start.genesis).chain_id
+        return (
+            self.seat.chains.find_record(self.mark.chain).genesis
+            if self.mark.chain
+            else self.start.genesis
+        ).chain_id
 
     def serve(self, fault: str = "") -> None:
         """Without its remote signer, the node has only a key that is no validator's."""
         home = self.private_home
         state = self.disks.state_file.read_text()
         if self.signer_states is not None:
-            state, fault = self.signer_states.get(self.find_chain_id(), format_signing_state(0)), "-no-blocks" if self.start.has_local_key else fault
+            state, fault = (
+                self.signer_states.get(self.find_chain_id(), format_signing_state(0)),
+                "-no-blocks" if self.start.has_local_key else fault,
+            )
         self.copied["priv_validator_state.json"] = state
         (home / USUAL_STATE_FILE).write_text(state)
         shutil.copyfile(SETTINGS, home / "config/config.toml")
@@ -160,10 +227,19 @@ class NetworkNode(Node):
         if self.mark.chain:
             write_chain_file(home, self.mark)
         self.disks.user.give_tree(home / "data")
-        self.peer.chain, self.peer.height, self.peer.has_failed = self.mark.chain, self.mark.height, False
+        self.peer.chain, self.peer.height, self.peer.has_failed = (
+            self.mark.chain,
+            self.mark.height,
+            False,
+        )
         self.seat.links.update()
         self.is_serving, self.run.serves_at = True, min(self.run.serves_at, now())
-        self.puppet.tell("run " + "\t".join(list_program_words(self.version.software + fault, "start", "--home", str(home))))
+        self.puppet.tell(
+            "run "
+            + "\t".join(
+                list_program_words(self.version.software + fault, "start", "--home", str(home))
+            )
+        )
 
     async def listen(self) -> None:
         await super().listen()
@@ -176,7 +252,9 @@ class NetworkNode(Node):
 
     def copy_file(self, name: str, to: Path) -> None:
         if name == "priv_validator_state.json" and self.signer_states is not None:
-            self.signer_states[self.find_chain_id()] = (self.private_home / USUAL_STATE_FILE).read_text()
+            self.signer_states[self.find_chain_id()] = (
+                self.private_home / USUAL_STATE_FILE
+            ).read_text()
             return
         before = self.copied.get(name)
         super().copy_file(name, to)

@@ -1,5 +1,6 @@
 """Draws upgrades for which some operators have left something undone, and holds the agents' answer
 before the halt against what happens (`outlook-holds`)."""
+
 import random
 
 from ..judge.facts import Violation, Violations
@@ -22,9 +23,17 @@ def draw_outlook_story(seed: int) -> Story:
     gaps += [""] * (count - 1 - len(gaps))
     chance.shuffle(gaps)
     kind = chance.choice(HALTING_KINDS[1:] if gap == "failed rehearsal" else HALTING_KINDS)
-    plan = {"do": "upgrade the network", "kind": kind, "seconds": AHEAD_S, "bad_build": "",
-            "version": {"behaviour": "good"}, "gaps": ["", *gaps],
-            "after": "the beginning", "wait": 0, "host": 0}
+    plan = {
+        "do": "upgrade the network",
+        "kind": kind,
+        "seconds": AHEAD_S,
+        "bad_build": "",
+        "version": {"behaviour": "good"},
+        "gaps": ["", *gaps],
+        "after": "the beginning",
+        "wait": 0,
+        "host": 0,
+    }
     return Story({"chain": f"kira, {count} validators", "confirmation": "before the halt"}, [plan])
 
 
@@ -33,15 +42,20 @@ def judge_answers(history: NetworkHistory, upgrade: Upgrade) -> Violations:
     has_continued = upgrade.continued_at < history.ending_began_at
     truth = "continues" if has_continued else "stops"
     for host in history.hosts:
-        statuses = [status for status in host.history.statuses
-                    if upgrade.due_at - SETTLED_S < status.at < upgrade.due_at - 5]
+        statuses = [
+            status
+            for status in host.history.statuses
+            if upgrade.due_at - SETTLED_S < status.at < upgrade.due_at - 5
+        ]
         if not statuses and upgrade.find_gap(host.number) != "paused without a vote":
             yield Violation(upgrade.due_at, "no answer before the halt", f"host {host.number}")
         for status in statuses:
             outlook = status.answer.get("outlook") or {}
             detail = f"host {host.number}: {outlook.get('text')}"
-            alerts = any(one["kind"] in ("few-ready", "unready") and one["level"] == "critical"
-                         for one in status.answer["concerns"])
+            alerts = any(
+                one["kind"] in ("few-ready", "unready") and one["level"] == "critical"
+                for one in status.answer["concerns"]
+            )
             if outlook.get("answer") == "unknown" and not status.answer.get("in_set"):
                 continue
             if outlook.get("answer") != truth:

@@ -1,4 +1,6 @@
-"""Nodes without an agent: validators whose operators follow the others by hand, and a spare with a validator's key."""
+"""Nodes without an agent: validators whose operators follow the others by hand, and a spare with a
+validator's key."""
+
 import asyncio
 import json
 import re
@@ -41,7 +43,9 @@ class PlainNode:
         self.peer.chain, self.peer.has_failed = chain, False
         self.cluster.links.update()
         self.cluster.user.give_tree(self.home)
-        words = self.cluster.user.launch(list_program_words(software, "start", "--home", str(self.home)))
+        words = self.cluster.user.launch(
+            list_program_words(software, "start", "--home", str(self.home))
+        )
         self.process = self.cluster.processes.spawn(words, self.output.writer)
 
     def kill(self) -> None:
@@ -51,12 +55,16 @@ class PlainNode:
         self.cluster.links.update()
 
     def move_to_chain(self, chain: str) -> None:
-        """He takes the genesis from the others, and keeps his signing state under the same chain id."""
+        """He takes the genesis from the others, and keeps his signing state under the same chain
+        id."""
         chains = self.cluster.chains
         before = json.loads((self.home / "data/chain.json").read_text())["chain"]
         if chain == before:
             return
-        if chains.find_record(before).genesis.chain_id != chains.find_record(chain).genesis.chain_id:
+        if (
+            chains.find_record(before).genesis.chain_id
+            != chains.find_record(chain).genesis.chain_id
+        ):
             (self.home / USUAL_STATE_FILE).write_text(format_signing_state(0))
         shutil.copy(FOLDER / f"chain/{chain}/genesis.json", self.home / "config")
         (self.home / "data/chain.json").unlink()
@@ -67,9 +75,15 @@ class PlainNode:
         self.start(FIRST_CHAIN, FIRST_SOFTWARE)
         while True:
             await asyncio.sleep(NOTICE_S)
-            is_left_behind = self.peer.chain != history.present_chain or self.peer.has_failed and self.peer.height < chains.present.height
+            is_left_behind = (
+                self.peer.chain != history.present_chain
+                or self.peer.has_failed
+                and self.peer.height < chains.present.height
+            )
             if is_left_behind and now() - chains.present.last_block_at < 2 * BLOCK_S:
-                self.cluster.recorder.log("story", f"validator {self.peer.number}, which has no agent, follows by hand")
+                self.cluster.recorder.log(
+                    "story", f"validator {self.peer.number}, which has no agent, follows by hand"
+                )
                 self.kill()
                 self.move_to_chain(history.present_chain)
                 self.start(history.present_chain, self.cluster.find_needed_software())

@@ -1,4 +1,6 @@
-"""The network as one of several hosts sees it. It takes the place of the simulated validators of a story with one host."""
+"""The network as one of several hosts sees it. It takes the place of the simulated validators of a
+story with one host."""
+
 from dataclasses import replace
 
 from ..history import Block
@@ -13,9 +15,21 @@ from .links import Links
 
 
 class Seat(Network):
-    def __init__(self, chain: Chain, number: int, sentries: tuple[int, ...], chains: Chains, links: Links, root: Root, processes: Processes,
-                 recorder: Recorder, user: NodeUser) -> None:
-        super().__init__(replace(chain, has_sentry=number >= chain.validators), processes, recorder, user, number)
+    def __init__(
+        self,
+        chain: Chain,
+        number: int,
+        sentries: tuple[int, ...],
+        chains: Chains,
+        links: Links,
+        root: Root,
+        processes: Processes,
+        recorder: Recorder,
+        user: NodeUser,
+    ) -> None:
+        super().__init__(
+            replace(chain, has_sentry=number >= chain.validators), processes, recorder, user, number
+        )
         self.chains, self.links, self.root = chains, links, root
         self.peer = links.add_peer(number, self.own_home, sentries)
         self.others: tuple[int, ...] = ()
@@ -32,9 +46,16 @@ class Seat(Network):
     def take_block(self, block: ChainBlock) -> None:
         self.height = block.height
         if self.chain.has_sentry:
-            own = Block(now(), block.height, True, self.peer.chain == block.chain and self.own_height >= block.height - 1)
+            own = Block(
+                now(),
+                block.height,
+                True,
+                self.peer.chain == block.chain and self.own_height >= block.height - 1,
+            )
         else:
-            own = Block(now(), block.height, self.address in block.members, self.address in block.signers)
+            own = Block(
+                now(), block.height, self.address in block.members, self.address in block.signers
+            )
         self.append_block(own)
 
     def record_own_block(self, height: int) -> None:

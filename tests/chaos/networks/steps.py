@@ -1,4 +1,6 @@
-"""What can happen in a network, in addition to the steps of one host. Each step gets the host on which it happens, or whose operator does it."""
+"""What can happen in a network, in addition to the steps of one host. Each step gets the host on
+which it happens, or whose operator does it."""
+
 import asyncio
 import shutil
 from collections.abc import Sequence
@@ -20,23 +22,49 @@ from .plain import PlainNode
 
 Drawn = dict[str, Any]
 ENROLMENT_S = 300  # the least that agents accept
-STILL_S = ENROLMENT_S + 150  # without a block: an attempt has been given up by then, and the next one has begun
+# without a block: an attempt has been given up by then, and the next one has begun
+STILL_S = ENROLMENT_S + 150
 CONFIRMATION_S = 40  # after the halt, if the operators have not confirmed before
 ROLLING_S = 100  # for the turn of each validator
 FINAL_S = 30 * 60  # for which the next plan waits
 SPARE_HOME = FOLDER / "spare"
 SPARE_NUMBER = 30
-PLAN_OPTIONS = {"rolling": ["--instate", "--skip-handler"], "switch": ["--instate"], "fork": [], "fork that keeps the id": []}
+PLAN_OPTIONS = {
+    "rolling": ["--instate", "--skip-handler"],
+    "switch": ["--instate"],
+    "fork": [],
+    "fork that keeps the id": [],
+}
 
 
 # --- upgrades ---
 
+
 async def send_transaction(cluster: Cluster, validator: int, *words: str) -> bool:
-    """Sends it through any node that takes it. The validator's agent can have used the same sequence number."""
+    """Sends it through any node that takes it. The validator's agent can have used the same
+    sequence number."""
     chain_id = cluster.chains.present.genesis.chain_id
-    for peer in [peer for peer in cluster.links.peers if peer.written.startswith("all") and peer.chain == cluster.history.present_chain][:3]:
-        status, text = await cluster.processes.try_run([DEVNET, "tx", *words, "--wait", "--chain", "kira", "--chain-id", chain_id, "--node",
-                                                        format_url(peer.number), "--key-file", FOLDER / f"node/{validator}/account.key"])
+    for peer in [
+        peer
+        for peer in cluster.links.peers
+        if peer.written.startswith("all") and peer.chain == cluster.history.present_chain
+    ][:3]:
+        status, text = await cluster.processes.try_run(
+            [
+                DEVNET,
+                "tx",
+                *words,
+                "--wait",
+                "--chain",
+                "kira",
+                "--chain-id",
+                chain_id,
+                "--node",
+                format_url(peer.number),
+                "--key-file",
+                FOLDER / f"node/{validator}/account.key",
+            ]
+        )
         if status == 0:
             return True
         cluster.recorder.log("chain", text)
@@ -44,18 +72,46 @@ async def send_transaction(cluster: Cluster, validator: int, *words: str) -> boo
 
 
 async def vote_for_plan(cluster: Cluster, upgrade: Upgrade, absent: int | None) -> bool:
-    """Returns whether all but the absent one have voted YES. KIRA's chain can stop for good otherwise, which no agent can help."""
+    """Returns whether all but the absent one have voted YES. KIRA's chain can stop for good
+    otherwise, which no agent can help."""
     chain_id, number = cluster.chains.present.genesis.chain_id, len(cluster.history.upgrades)
     next_id = f"kira-devnet-{number + 1}" if upgrade.kind == "fork" else chain_id
-    image = ["--resource", f"sekai,node@sha256:{make_id(upgrade.software)},{upgrade.software},"] * (upgrade.kind == "rolling")  # for Docker
-    if not await send_transaction(cluster, 0, "submit-upgrade", "--name", upgrade.software, "--upgrade-time", str(int(EPOCH_S + upgrade.due_at)),
-                                  "--old-chain-id", chain_id, "--new-chain-id", next_id, "--max-enrolment-duration", str(ENROLMENT_S),
-                                  *PLAN_OPTIONS[upgrade.kind], *image):
+    # for Docker
+    image = ["--resource", f"sekai,node@sha256:{make_id(upgrade.software)},{upgrade.software},"] * (
+        upgrade.kind == "rolling"
+    )
+    if not await send_transaction(
+        cluster,
+        0,
+        "submit-upgrade",
+        "--name",
+        upgrade.software,
+        "--upgrade-time",
+        str(int(EPOCH_S + upgrade.due_at)),
+        "--old-chain-id",
+        chain_id,
+        "--new-chain-id",
+        next_id,
+        "--max-enrolment-duration",
+        str(ENROLMENT_S),
+        *PLAN_OPTIONS[upgrade.kind],
+        *image,
+    ):
         return False
     cluster.proposals += 1
-    voters = [validator for validator in range(cluster.layout.validators)
-              if validator != absent and not upgrade.find_gap(validator).endswith("vote")]
-    votes = await asyncio.gather(*(send_transaction(cluster, voter, "vote", "--proposal", str(cluster.proposals), "--option", "yes") for voter in voters))
+    voters = [
+        validator
+        for validator in range(cluster.layout.validators)
+        if validator != absent and not upgrade.find_gap(validator).endswith("vote")
+    ]
+    votes = await asyncio.gather(
+        *(
+            send_transaction(
+                cluster, voter, "vote", "--proposal", str(cluster.proposals), "--option", "yes"
+            )
+            for voter in voters
+        )
+    )
     for host in cluster.hosts:
         if host.is_validator and not dict(zip(voters, votes, strict=True)).get(host.number):
             host.recorder.note(Event.VOTE_MISSED)
@@ -82,7 +138,9 @@ async def prepare_host(host: NetworkHost, upgrade: Upgrade, version: Drawn) -> N
     if option:
         await insist(host, f"stagger upgrade prepare --name {upgrade.software} {option}")
     if host.drawn["confirmation"] == "after the halt" and upgrade.kind in HALTING_KINDS:
-        await wait_until(lambda: upgrade.halted_at < FOREVER, upgrade.due_at + 60 - now(), every_s=BLOCK_S)
+        await wait_until(
+            lambda: upgrade.halted_at < FOREVER, upgrade.due_at + 60 - now(), every_s=BLOCK_S
+        )
         await asyncio.sleep(CONFIRMATION_S)
     elif host.drawn["confirmation"] != "none":
         await asyncio.sleep(upgrade.planned_at + SCHEDULING_S + 30 - now())
@@ -102,33 +160,59 @@ async def pause_by_hand(cluster: Cluster, upgrade: Upgrade) -> None:
 def is_ready_for_plan(cluster: Cluster) -> bool:
     """The previous upgrade is over, and the nodes take transactions again."""
     last = cluster.history.upgrades[-1] if cluster.history.upgrades else None
-    if last and last.is_scheduled and now() < (last.final_at + 120 if last.kind in HALTING_KINDS else last.due_at + 30):
+    if (
+        last
+        and last.is_scheduled
+        and now() < (last.final_at + 120 if last.kind in HALTING_KINDS else last.due_at + 30)
+    ):
         return False
     return now() - cluster.chains.present.last_block_at < 2 * BLOCK_S
 
 
-async def upgrade_network(host: NetworkHost, kind: str, seconds: float, version: Drawn, bad_build: str, votes: bool = True,
-                          gaps: Sequence[str] = ()) -> None:
-    """It is due in so many seconds after the vote. With `bad_build`, this host's binary behaves so, and not as those of the others."""
+async def upgrade_network(
+    host: NetworkHost,
+    kind: str,
+    seconds: float,
+    version: Drawn,
+    bad_build: str,
+    votes: bool = True,
+    gaps: Sequence[str] = (),
+) -> None:
+    """It is due in so many seconds after the vote. With `bad_build`, this host's binary behaves so,
+    and not as those of the others."""
     cluster, history = host.cluster, host.cluster.history
     async with cluster.planning:
-        await wait_until(lambda: is_ready_for_plan(cluster) or now() - cluster.chains.present.last_block_at > STILL_S, FINAL_S, every_s=BLOCK_S)
+        await wait_until(
+            lambda: (
+                is_ready_for_plan(cluster) or now() - cluster.chains.present.last_block_at > STILL_S
+            ),
+            FINAL_S,
+            every_s=BLOCK_S,
+        )
         if not is_ready_for_plan(cluster):
             return
         number, is_rolling = len(history.upgrades) + 1, kind not in HALTING_KINDS
         due_at = now() + SCHEDULING_S + seconds + is_rolling * ROLLING_S * cluster.layout.validators
         era = history.find_era(cluster.find_needed_software()) if is_rolling else number
         software = f"v0.4.{int(FIRST_SOFTWARE.rpartition('.')[2]) + number}"
-        upgrade = Upgrade(kind, software, version["behaviour"], era, now(), due_at, history.present_chain)
+        upgrade = Upgrade(
+            kind, software, version["behaviour"], era, now(), due_at, history.present_chain
+        )
         upgrade.gaps = tuple(gaps)
         history.upgrades.append(upgrade)
         with cluster.root.enter():
             await pause_by_hand(cluster, upgrade)
-            upgrade.is_scheduled = await vote_for_plan(cluster, upgrade, None if votes else host.network.own_number)
+            upgrade.is_scheduled = await vote_for_plan(
+                cluster, upgrade, None if votes else host.network.own_number
+            )
     if not upgrade.is_scheduled:
         cluster.recorder.log("story", "the plan has not got all votes")
         return
-    await cluster.run_on_all(lambda one: prepare_host(one, upgrade, {"behaviour": bad_build} if bad_build and one is host else version))
+    await cluster.run_on_all(
+        lambda one: prepare_host(
+            one, upgrade, {"behaviour": bad_build} if bad_build and one is host else version
+        )
+    )
     await asyncio.sleep(due_at - now())
     if is_rolling:
         upgrade.has_passed = version["behaviour"] == "good"
@@ -136,23 +220,36 @@ async def upgrade_network(host: NetworkHost, kind: str, seconds: float, version:
 
 
 async def retry_with_fix(host: NetworkHost, behaviour: str, changes: int) -> None:
-    """KIRA.md, "A fix for a fork without a block". The fix has a version number of its own, and behaves so. Unless `changes` is 0,
-    stagger is killed after that many changes of the retry."""
-    upgrade, is_scripted = host.cluster.history.find_open_upgrade(), host.history.driver == "command"
+    """KIRA.md, "A fix for a fork without a block". The fix has a version number of its own, and
+    behaves so. Unless `changes` is 0, stagger is killed after that many changes of the retry."""
+    upgrade, is_scripted = (
+        host.cluster.history.find_open_upgrade(),
+        host.history.driver == "command",
+    )
     if not upgrade:
         return
     upgrade.fix, upgrade.behaviour = f"{upgrade.software}.1", behaviour
-    fix = host.add_version(upgrade.software if is_scripted else upgrade.fix, upgrade.fix, {"behaviour": behaviour})
+    fix = host.add_version(
+        upgrade.software if is_scripted else upgrade.fix, upgrade.fix, {"behaviour": behaviour}
+    )
     if is_scripted:
         shutil.rmtree(VERSIONS / fix.name)
         host.stage(fix)
     else:
-        await insist(host, f"stagger upgrade prepare --name {upgrade.software} {host.offer(fix) or f'--file {host.download(fix)}'}")
+        await insist(
+            host,
+            f"stagger upgrade prepare --name {upgrade.software} "
+            f"{host.offer(fix) or f'--file {host.download(fix)}'}",
+        )
     host.history.targets[upgrade.software] = fix.name
-    await asyncio.gather(insist(host, "stagger upgrade retry"), *([kill_at_work(host, changes, False)] if changes else []))
+    await asyncio.gather(
+        insist(host, "stagger upgrade retry"),
+        *([kill_at_work(host, changes, False)] if changes else []),
+    )
 
 
 # --- accidents ---
+
 
 async def cut_link(host: NetworkHost, seconds: float) -> None:
     if host.seat.peer.is_cut_off:
@@ -171,7 +268,9 @@ async def cut_link(host: NetworkHost, seconds: float) -> None:
 async def cut_other_links(host: NetworkHost, seconds: float) -> None:
     """More than a third of the validators lose their links."""
     cluster = host.cluster
-    others = [other for other in cluster.hosts if other.is_validator and other is not host][-(cluster.layout.validators // 3 + 1):]
+    others = [other for other in cluster.hosts if other.is_validator and other is not host][
+        -(cluster.layout.validators // 3 + 1) :
+    ]
     await asyncio.gather(*(cluster.start_on(other, cut_link(other, seconds)) for other in others))
 
 
@@ -203,9 +302,16 @@ async def reset_node(host: NetworkHost, stops_agent: bool) -> None:
 
 
 async def let_spare_sign(host: NetworkHost, seconds: float) -> None:
-    """The host crashes, and its operator starts a spare by MOVE.md. It keeps signing after the host has booted."""
+    """The host crashes, and its operator starts a spare by MOVE.md. It keeps signing after the host
+    has booted."""
     cluster, peer = host.cluster, host.seat.peer
-    if SPARE_HOME.exists() or not host.is_validator or host.drawn["signer"] != "local" or not peer.chain or not host.nodes.list_running():
+    if (
+        SPARE_HOME.exists()
+        or not host.is_validator
+        or host.drawn["signer"] != "local"
+        or not peer.chain
+        or not host.nodes.list_running()
+    ):
         return
     chain, software = peer.chain, host.nodes.list_running()[0].version.software
     SPARE_HOME.mkdir()  # at once, since there is one spare for all hosts
@@ -213,7 +319,9 @@ async def let_spare_sign(host: NetworkHost, seconds: float) -> None:
     await asyncio.sleep(3)
     shutil.copytree(peer.home, SPARE_HOME, symlinks=True, dirs_exist_ok=True)
     settings = SPARE_HOME / "config/config.toml"
-    settings.write_text(settings.read_text().replace(f":{BASE_PORT + host.number}", f":{BASE_PORT + SPARE_NUMBER}"))
+    settings.write_text(
+        settings.read_text().replace(f":{BASE_PORT + host.number}", f":{BASE_PORT + SPARE_NUMBER}")
+    )
     shift = Period(now(), FOREVER)
     with cluster.root.enter():
         spare = PlainNode(cluster, SPARE_NUMBER, SPARE_HOME)
@@ -229,9 +337,18 @@ async def let_spare_sign(host: NetworkHost, seconds: float) -> None:
 
 
 NETWORK_STEPS = STEPS | {
-    "upgrade the network": StepKind(upgrade_network, 0, {"kind": tuple(PLAN_OPTIONS), "seconds": (60, 60, 60, 150),
-                                                         "bad_build": ("", "", "", "", "", "exits early", "hangs", "wrong app hash")}),
-    "retry with a fix": StepKind(retry_with_fix, 0, {"behaviour": ("good", "signs nothing"), "changes": (0,)}),
+    "upgrade the network": StepKind(
+        upgrade_network,
+        0,
+        {
+            "kind": tuple(PLAN_OPTIONS),
+            "seconds": (60, 60, 60, 150),
+            "bad_build": ("", "", "", "", "", "exits early", "hangs", "wrong app hash"),
+        },
+    ),
+    "retry with a fix": StepKind(
+        retry_with_fix, 0, {"behaviour": ("good", "signs nothing"), "changes": (0,)}
+    ),
     "halt the chain": StepKind(cut_other_links, 0, {"seconds": (45, 200)}),
     "cut the link": StepKind(cut_link, 0, {"seconds": (20, 90, 240)}),
     "crash all hosts": StepKind(crash_all_hosts, 0, {"seconds": (20, 90)}),

@@ -3,6 +3,7 @@
 Exit status 0: all cells pass, or all that --expect names is violated; 1: otherwise; 2: the harness
 has failed; 77: it cannot run here.
 """
+
 import argparse
 import os
 import shlex
@@ -55,10 +56,15 @@ def parse_options() -> argparse.Namespace:
 
 def select_stories(options: argparse.Namespace) -> list[Story]:
     """Also prints why a cell is left out, if --host makes it impossible."""
-    entries = [(cell.name, host, explain_impossible(cell, host | options.host))
-               for cell, host in choose_hosts(options.draw).items()]
-    entries += [(f"calm/{name}/{host['driver']}-{host['chain']}", host, "")
-                for name in CALM_CELLS for host in choose_calm_hosts(name)]
+    entries = [
+        (cell.name, host, explain_impossible(cell, host | options.host))
+        for cell, host in choose_hosts(options.draw).items()
+    ]
+    entries += [
+        (f"calm/{name}/{host['driver']}-{host['chain']}", host, "")
+        for name in CALM_CELLS
+        for host in choose_calm_hosts(name)
+    ]
     for pattern in options.cells:
         if not any(fnmatch(name, pattern) for name, _, _ in entries):
             sys.exit(f"no cell has the name {pattern}; --list shows all")

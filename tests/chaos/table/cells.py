@@ -3,6 +3,7 @@
 The rules are those of coord/HOST.md. A time is the latest at which status has to show the level.
 The alert can take ALERT_S more.
 """
+
 from dataclasses import dataclass
 
 ALERT_S = 30
@@ -32,6 +33,7 @@ upgrade     after   SWITCH SWITCH  MUTE    TRUTH   JAIL   SPARE      DISK
 @dataclass(frozen=True)
 class Due:
     """The level is due after so many seconds and, in addition, so many blocks."""
+
     level: str  # "": none is required
     seconds: float = 0
     blocks: int = 0
@@ -80,8 +82,11 @@ class Cell:
 
 def list_cells() -> list[Cell]:
     troubles, *rows = (line.split() for line in TABLE.strip().splitlines())
-    return [Cell(situation, trouble, order, rule) for situation, order, *rules in rows
-            for trouble, rule in zip(troubles, rules, strict=True)]
+    return [
+        Cell(situation, trouble, order, rule)
+        for situation, order, *rules in rows
+        for trouble, rule in zip(troubles, rules, strict=True)
+    ]
 
 
 def find_due(cell: Cell, host: dict[str, str]) -> Due:

@@ -1,4 +1,5 @@
 """Holds the statuses and the alerts of one story against what is due. It knows no excuses."""
+
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -35,6 +36,7 @@ class Alert:
 @dataclass
 class Record:
     """What has happened in a cell so far."""
+
     cell: Cell
     due: Due
     history: History
@@ -52,13 +54,30 @@ class Record:
         return self.has_level(level) and bool(re.search(self.due.words, text))
 
     def find_shown_at(self) -> float:
-        return next((status.at for status in self.history.statuses if status.at > self.trouble_at
-                     and any(self.matches_due(concern["level"], concern["text"])
-                             for concern in status.answer["concerns"])), FOREVER)
+        return next(
+            (
+                status.at
+                for status in self.history.statuses
+                if status.at > self.trouble_at
+                and any(
+                    self.matches_due(concern["level"], concern["text"])
+                    for concern in status.answer["concerns"]
+                )
+            ),
+            FOREVER,
+        )
 
     def find_paged_at(self) -> float:
-        return next((alert.at for alert in self.alerts if alert.at > self.trouble_at
-                     and alert.is_page and self.matches_due(alert.level, alert.text)), FOREVER)
+        return next(
+            (
+                alert.at
+                for alert in self.alerts
+                if alert.at > self.trouble_at
+                and alert.is_page
+                and self.matches_due(alert.level, alert.text)
+            ),
+            FOREVER,
+        )
 
     def list_boots(self) -> list[float]:
         return [at for at, event in self.history.events if event == Event.HOST_BOOTED]
@@ -143,11 +162,15 @@ def check_stopped_is_seen(record: Record) -> Findings:
     if record.cell.trouble == "hangs":  # such a node gives no sign
         return
     for status in record.history.statuses:
-        answers = any(max(run.serves_at, status.agent_started_at) + SEEN_S < status.at
-                      < run.ended_at for run in record.history.runs)
+        answers = any(
+            max(run.serves_at, status.agent_started_at) + SEEN_S < status.at < run.ended_at
+            for run in record.history.runs
+        )
         if answers and CALLED_STOPPED.search(join_texts(status)):
-            yield UNSEEN, Violation(status.at, "a running node is called stopped",
-                                    join_texts(status))
+            yield (
+                UNSEEN,
+                Violation(status.at, "a running node is called stopped", join_texts(status)),
+            )
 
 
 def check_calm(history: History, alerts: list[Alert], until: float) -> Findings:
@@ -157,8 +180,12 @@ def check_calm(history: History, alerts: list[Alert], until: float) -> Findings:
     for status in history.statuses:
         is_urgent = any(concern["level"] in URGENT_LEVELS for concern in status.answer["concerns"])
         if status.at < until and is_urgent:
-            yield NOISE, Violation(status.at, "planned work is shown as an outage",
-                                   status.answer["headline"])
+            yield (
+                NOISE,
+                Violation(
+                    status.at, "planned work is shown as an outage", status.answer["headline"]
+                ),
+            )
 
 
 def check_cell(record: Record) -> Findings:

@@ -1,4 +1,5 @@
 """Chooses a host for each cell, so that every two values that can meet do so in some cell."""
+
 import random
 from collections import Counter
 from itertools import combinations, product
@@ -13,8 +14,13 @@ VARIED = {
     # One types the command once, after the alert. The other does not wait for it, and repeats it.
     "operator": ("patient", "hasty"),
 }
-CALM_HOSTS = (("process", "no", "busy"), ("process", "yes", "idle"), ("systemd", "yes", "busy"),
-              ("docker", "no", "idle"), ("command", "no", "busy"))
+CALM_HOSTS = (
+    ("process", "no", "busy"),
+    ("process", "yes", "idle"),
+    ("systemd", "yes", "busy"),
+    ("docker", "no", "idle"),
+    ("command", "no", "busy"),
+)
 ROUNDS_MAX = 50
 Pair = tuple[tuple[str, str], tuple[str, str]]
 
@@ -26,8 +32,11 @@ def list_possible_hosts(cell: Cell) -> list[dict[str, str]]:
 
 def list_pairs(cell: Cell, host: dict[str, str]) -> set[Pair]:
     """A situation or a trouble counts twice, once for each order."""
-    values = {"situation": f"{cell.situation} {cell.order}",
-              "trouble": f"{cell.trouble} {cell.order}", **host}
+    values = {
+        "situation": f"{cell.situation} {cell.order}",
+        "trouble": f"{cell.trouble} {cell.order}",
+        **host,
+    }
     return set(combinations(values.items(), 2))
 
 
@@ -35,8 +44,10 @@ def choose_hosts(draw: int) -> dict[Cell, dict[str, str]]:
     """Gives each cell the host that adds the most pairs to those of the others, until none is
     missing. The draw decides between equal hosts."""
     chance, chosen, met = random.Random(draw), dict[Cell, dict[str, str]](), Counter[Pair]()
-    offers = {cell: [(host, list_pairs(cell, host)) for host in list_possible_hosts(cell)]
-              for cell in list_cells()}
+    offers = {
+        cell: [(host, list_pairs(cell, host)) for host in list_possible_hosts(cell)]
+        for cell in list_cells()
+    }
     possible = {pair for hosts in offers.values() for _, pairs in hosts for pair in pairs}
     for _ in range(ROUNDS_MAX):
         for cell, hosts in offers.items():
@@ -54,5 +65,7 @@ def choose_hosts(draw: int) -> dict[Cell, dict[str, str]]:
 
 def choose_calm_hosts(name: str) -> list[dict[str, str]]:
     """Returns a host with each driver. A failover is planned only with chain.others."""
-    return [{"driver": driver, "others": "yes" if name == "failover" else others, "chain": chain}
-            for driver, others, chain in CALM_HOSTS]
+    return [
+        {"driver": driver, "others": "yes" if name == "failover" else others, "chain": chain}
+        for driver, others, chain in CALM_HOSTS
+    ]

@@ -1,4 +1,5 @@
 """Plays one cell in a sandbox of the chaos test."""
+
 import asyncio
 import gc
 import traceback

@@ -1,4 +1,5 @@
 """Tells the story of one cell: what the operator types in each situation, and when."""
+
 import asyncio
 
 from ..history import FOREVER, Command
@@ -98,8 +99,9 @@ class CellStory:
     # --- the commands ---
 
     def choose_line(self) -> str:
-        is_short = self.cell.name == "maintenance/spare-dies/after" or \
-            (self.cell.order == "after" and self.record.due.counts_from_stop)
+        is_short = self.cell.name == "maintenance/spare-dies/after" or (
+            self.cell.order == "after" and self.record.due.counts_from_stop
+        )
         expected = f"--expected {SHORT_WORK_S if is_short else LONG_WORK_S}s"
         if self.cell.situation == "rest":
             return "stagger reboot --now"
@@ -218,13 +220,19 @@ class CellStory:
 
     async def await_level(self) -> None:
         record = self.record
-        await wait_until(lambda: record.due.level and record.find_shown_at() < FOREVER,
-                         record.compute_deadline() - now(), LOOK_S)
+        await wait_until(
+            lambda: record.due.level and record.find_shown_at() < FOREVER,
+            record.compute_deadline() - now(),
+            LOOK_S,
+        )
 
     async def await_alert(self) -> None:
         record = self.record
-        await wait_until(lambda: record.due.level and record.find_paged_at() < FOREVER,
-                         record.compute_alert_deadline() - now(), LOOK_S)
+        await wait_until(
+            lambda: record.due.level and record.find_paged_at() < FOREVER,
+            record.compute_alert_deadline() - now(),
+            LOOK_S,
+        )
 
 
 async def tell_calm_story(name: str, host: TroubledHost) -> None:

@@ -1,4 +1,5 @@
 """A host of the chaos test whose troubles last: no restart, version or boot mends them."""
+
 import asyncio
 import signal
 from collections.abc import Awaitable, Callable
@@ -57,6 +58,7 @@ class AilingNodes(Nodes):
                 await wait_until(lambda: not self.are_loading, FOREVER)
                 node.show_busy(False)
             await (self.ailment or behave)(node)
+
         return await super().play(puppet, version, load_and_behave)
 
     def list_serving(self) -> list[Node]:
@@ -66,8 +68,9 @@ class AilingNodes(Nodes):
 class TroubledHost(Host):
     nodes: AilingNodes
 
-    def __init__(self, drawn: dict[str, str], clock: Clock, processes: Processes,
-                 recorder: Recorder) -> None:
+    def __init__(
+        self, drawn: dict[str, str], clock: Clock, processes: Processes, recorder: Recorder
+    ) -> None:
         super().__init__(drawn, clock, processes, recorder)
         mount_disk(AGENT_DIR)
         AGENT_DIR.chmod(0o700)
@@ -105,8 +108,12 @@ class TroubledHost(Host):
 
     async def await_signatures(self, blocks: int) -> None:
         since = now()
-        await reach("the validator signs", lambda: blocks <= sum(
-            block.signed for block in self.history.find_blocks(since, FOREVER)))
+        await reach(
+            "the validator signs",
+            lambda: (
+                blocks <= sum(block.signed for block in self.history.find_blocks(since, FOREVER))
+            ),
+        )
 
     async def start_spare(self) -> None:
         """On DCL, the validator of a maintenance has to be returned to the set too."""
@@ -115,8 +122,10 @@ class TroubledHost(Host):
         self.spare = self.processes.start_task(sign_for(self, FOREVER, yields=False))
         await asyncio.sleep(5)
         if self.network.chain.kind == "dcl" and self.history.find_commands(0, now(), "pause"):
-            await self.type(f"stagger tx enable-node --node {format_url(NUMBER)} --wait "
-                            f"--key-file {self.network.own_home}/account.key")
+            await self.type(
+                f"stagger tx enable-node --node {format_url(NUMBER)} --wait "
+                f"--key-file {self.network.own_home}/account.key"
+            )
 
     # --- the troubles ---
 
@@ -161,10 +170,12 @@ class TroubledHost(Host):
 
     async def fill_agents_disk(self) -> None:
         """What has filled it also takes any room that the agent makes."""
+
         async def keep_filling() -> None:
             while True:
                 self.disks.limit_room(AGENT_DIR, 0)
                 await asyncio.sleep(1)
+
         (AGENT_DIR / "logs").write_bytes(bytes(16 << 20))  # so that one free page is no room
         self.processes.start_task(keep_filling())
 

@@ -1,7 +1,9 @@
 """python3 check_link.py COMMAND...
 
-Fails if the node is a sentry of a group with validators, and none of them lists it as a peer. The command is `stagger status --json`.
+Fails if the node is a sentry of a group with validators, and none of them lists it as a peer. The
+command is `stagger status --json`.
 """
+
 from __future__ import annotations
 
 import json
@@ -24,9 +26,14 @@ def ask_node(member: dict[str, Any], method: str) -> Any:
 
 
 def list_peer_ids(net_info: dict[str, Any]) -> list[str]:
-    """Returns the peers that are connected. In Sei's answer, `peers` has all that the node knows."""
+    """Returns the peers that are connected. In Sei's answer, `peers` has all that the node
+    knows."""
     if "peer_connections" in net_info:
-        return [peer["node_id"] for peer in net_info["peer_connections"] or [] if "connected" in peer["state"].split(",")]
+        return [
+            peer["node_id"]
+            for peer in net_info["peer_connections"] or []
+            if "connected" in peer["state"].split(",")
+        ]
     return [peer["node_info"]["id"] for peer in net_info.get("peers") or []]
 
 
