@@ -1,53 +1,89 @@
-"""Format lint: every C file looks as .clang-format says. With --fix it is made so.
+"""Checks that every C file looks as .clang-format says. Files that older.txt does not list must
+also keep to the width (width.py), and those of Python look as ruff formats them. --fix makes them
+so, and reports what is left to do by hand.
 
-Versions of clang-format differ in what they make of one configuration, so only version 14 counts;
-exit 77 (skipped) where it is missing.
+Versions of a formatter differ in what they make of one configuration, so only clang-format 14 and
+the ruff of linters.txt count. That is installed in BUILD/lint-tools.
 
-usage: python3 -m tests.lint.format ROOT [--fix]
+usage: python3 -m tests.lint.format ROOT BUILD [--fix]
+exit status: 77 where a formatter cannot be had, and there is no other complaint
 """
+
 import re
 import shutil
 import subprocess
 import sys
+from pathlib import Path
 
-from tests.lint import csource
+from tests.lint import csource, newer, width
 
 VERSION = "14"
-AT_ONCE = 100  # files a process
 
 
-def find_formatter():
-    for name in ("clang-format-" + VERSION, "clang-format"):
+def find_clang_format() -> str:
+    for name in (f"clang-format-{VERSION}", "clang-format"):
         path = shutil.which(name)
-        if path:
-            said = subprocess.run([path, "--version"], stdout=subprocess.PIPE, text=True).stdout
-            if re.search(rf"version {VERSION}\.", said):
-                return path
-    return None
+        if path and f"version {VERSION}." in subprocess.check_output(
+            [path, "--version"], text=True
+        ):
+            return path
+    raise FileNotFoundError(f"clang-format {VERSION} is not installed")
 
 
-def run(formatter, root, *arguments):
-    return subprocess.run([formatter, "--style=file", *arguments], cwd=root, stdout=subprocess.PIPE,
-                          stderr=subprocess.PIPE, text=True)
+def format_c(root: str, fixes: bool) -> str:
+    """Checks or fixes all C files, and returns the complaints."""
+    mode = ["-i"] if fixes else ["--dry-run", "-Werror"]
+    said = newer.run_linter(
+        root, find_clang_format(), "--style=file", *mode, *csource.sources(root)
+    )
+    wrong = sorted(set(re.findall(r"(?m)^(\S+?):\d+:\d+: error: code should be", said)))
+    return "\n".join(f"{path}: not as .clang-format says" for path in wrong) or said
 
 
-def main():
-    if len(sys.argv) not in (2, 3) or sys.argv[2:] not in ([], ["--fix"]):
-        sys.exit("usage: python3 -m tests.lint.format ROOT [--fix]")
-    formatter = find_formatter()
-    if not formatter:
-        print(f"skipped: clang-format {VERSION} is not installed")
-        sys.exit(77)
-    root, files = sys.argv[1], csource.sources(sys.argv[1])
-    if sys.argv[2:]:
-        sys.exit(run(formatter, root, "-i", *files).returncode if files else 0)
-    told = "".join(run(formatter, root, "--dry-run", "-Werror", *files[at:at + AT_ONCE]).stderr
-                   for at in range(0, len(files), AT_ONCE))
-    wrong = sorted(set(re.findall(r"^(\S+?):\d+:\d+: error: code should be clang-formatted", told, re.M)))
-    for path in wrong:
-        print(f"{path}: not as .clang-format says")
-    print(f"{len(files)} files, {len(wrong)} to be formatted; the target `format` does it")
-    sys.exit(1 if wrong else 0)
+def format_python(root: str, build: Path, files: list[str], fixes: bool) -> str:
+    """Checks or fixes the Python files among `files`, and returns the complaints."""
+    ruff = newer.install_python_tools(build) / "ruff"
+    mode = [] if fixes else ["--check"]
+    python = [path for path in files if path.endswith(".py")]
+    return newer.run_linter(root, ruff, "format", "--no-cache", *mode, *python)
+
+
+def wrap_comments(root: str, files: list[str]) -> None:
+    for path in files:
+        source = csource.read(root, path)
+        wrapped = width.wrap_comments(path, source)
+        if wrapped != source:
+            Path(root, path).write_text(wrapped, encoding="utf-8")
+
+
+def check_width(root: str, files: list[str]) -> list[str]:
+    return [
+        f"{path}:{number}: wider than {width.COLUMNS} columns"
+        for path in files
+        for number in width.find_wide_lines(path, csource.read(root, path))
+    ]
+
+
+def main() -> None:
+    if len(sys.argv) < 3 or sys.argv[3:] not in ([], ["--fix"]):
+        sys.exit("usage: python3 -m tests.lint.format ROOT BUILD [--fix]")
+    root, build, fixes = sys.argv[1], Path(sys.argv[2]).resolve(), bool(sys.argv[3:])
+    older = set(csource.read(root, "tests/lint/older.txt").split())
+    files = [path for path in csource.sources(root, (".c", ".h", ".py")) if path not in older]
+    complaints, status = [], 0
+    for run in (lambda: format_c(root, fixes), lambda: format_python(root, build, files, fixes)):
+        try:
+            complaints += run().splitlines()
+        except (OSError, subprocess.CalledProcessError) as error:
+            print(f"skipped: {error}")
+            status = newer.SKIP
+    if fixes:
+        wrap_comments(root, files)
+    complaints += check_width(root, files)
+    if complaints:
+        print(*complaints, sep="\n")
+        sys.exit("The target `format` fixes all but long strings and long comments behind code.")
+    sys.exit(status)
 
 
 if __name__ == "__main__":

@@ -11,6 +11,7 @@ exit status: 77 where a linter can't be had, and the others have no complaint
 """
 
 import concurrent.futures
+import fcntl
 import os
 import re
 import shutil
@@ -51,13 +52,23 @@ def install_python_tools(build: Path) -> Path:
     has changed."""
     folder, wanted = build / "lint-tools", HERE / "linters.txt"
     stamp = folder / wanted.name
-    if not stamp.exists() or stamp.read_bytes() != wanted.read_bytes():
-        venv.create(folder, clear=True, with_pip=True)
-        subprocess.run(
-            [folder / "bin/pip", "install", "--quiet", "--disable-pip-version-check", "-r", wanted],
-            check=True,
-        )
-        shutil.copy(wanted, stamp)
+    build.mkdir(parents=True, exist_ok=True)
+    with open(build / "lint-tools.lock", "w", encoding="utf-8") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)  # two lints need them, and can run at once
+        if not stamp.exists() or stamp.read_bytes() != wanted.read_bytes():
+            venv.create(folder, clear=True, with_pip=True)
+            subprocess.run(
+                [
+                    folder / "bin/pip",
+                    "install",
+                    "--quiet",
+                    "--disable-pip-version-check",
+                    "-r",
+                    wanted,
+                ],
+                check=True,
+            )
+            shutil.copy(wanted, stamp)
     return folder / "bin"
 
 
