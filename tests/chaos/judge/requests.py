@@ -285,7 +285,8 @@ def list_hanging_waits(history: History) -> Violations:
 def list_undone_work(history: History, command: Command) -> Iterator[str]:
     """Yields what a `--wait` that has succeeded has left undone. A block shows a change of the set
     only two blocks later, and a halted chain takes no pause. A pause that ends an owed start takes
-    no turn, and so leaves the set as it is."""
+    no turn, and so leaves the set as it is. So does that of a dead validator, which no draw
+    would ever permit."""
     at = command.ended_at
     latest = next((run for run in reversed(history.runs) if run.at <= at), None)
     was_left_down = latest is not None and latest.asked_to_stop_at <= command.at
@@ -303,6 +304,7 @@ def list_undone_work(history: History, command: Command) -> Iterator[str]:
         and all(block.in_set for block in near)
         and was_moving
         and not was_left_down
+        and not all(block.missed for block in history.find_blocks(0, at)[-6:])
     ):
         yield "the validator is in the set"
     if (
