@@ -89,7 +89,8 @@ def check_signing_states(history: NetworkHistory, host: HostRecord) -> Violation
 
 def check_restored_states(history: NetworkHistory, host: HostRecord) -> Violations:
     """After a reset the agent can put its copy back only if that is the last state, or once the
-    chain has left behind all that the key can have signed. Otherwise it has to ask the operator."""
+    chain has left behind all that the key can have signed. A genesis that begins higher does that
+    too. Otherwise it has to ask the operator."""
     own = list_own_starts(history, host)
     for before, start in pairwise(host.starts if host.is_validator else []):
         run, chain_id = start.run, find_chain_id(history, start)
@@ -102,7 +103,7 @@ def check_restored_states(history: NetworkHistory, host: HostRecord) -> Violatio
         is_left_behind = any(
             block.height > before.last_state[0] + 1
             for block in host.history.find_blocks(before.run.at, run.at)[-1:]
-        )
+        ) or bool(start.genesis and start.genesis.first_height > before.last_state[0] + 1)
         if (
             is_stale
             and not is_left_behind
