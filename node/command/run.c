@@ -23,6 +23,7 @@
 #include "node/base/signals.h"
 #include "proto/base/utc.h"
 #include "node/base/rights.h"
+#include "node/settings/print.h"
 
 #define COMMAND "run"
 #define LEAN_FIRST_MS 5000 /* when the start is over, as a rule */
@@ -307,7 +308,8 @@ static int obey(struct command_call *call)
     if (!wishes->print && !wishes->check)
         return run_agent(call, &service);
     if (wishes->print)
-        settings_print(call->settings, stdout);
+        settings_print_for_driver(call->settings, runtime_driver(call->settings)->keeps_tree,
+                                  stdout);
     if (!wishes->check)
         return COMMAND_DONE;
     if (check_config_as_agent(call->settings, on_checked, NULL) > 0)

@@ -74,9 +74,9 @@ static bool record_later(struct rest *rest, int64_t now_ms)
         rest->later_since_ms = now_ms;
     if (now_ms - rest->later_since_ms < LATER_MS)
         return false;
-    if (rest->suspected_ms == 0 || now_ms - rest->suspected_ms >= LIMIT_MS)
-        rest->suspected_ms = rest->later_since_ms;
-    if (now_ms - rest->suspected_ms < GLITCH_MS)
+    if (rest->first_refusal_ms == 0 || now_ms - rest->suspected_ms >= LIMIT_MS)
+        rest->first_refusal_ms = rest->later_since_ms;
+    if (now_ms - rest->first_refusal_ms < GLITCH_MS)
         return true;
     uint32_t answers = count_recent_answers(rest, REST_SECONDS, rest->later_since_ms);
     if (answers >= LIMIT_MIN && rest->limit_met_ms != rest->later_since_ms) {

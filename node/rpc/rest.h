@@ -45,11 +45,11 @@ struct rest_streak {
 
 struct rest {
     struct rest_streak all, kinds[REST_KINDS];
-    int64_t watch_failed_ms; /* 0: the watch has not failed since the latest answer */
-    int64_t later_since_ms;  /* 0: nothing was put off since then */
-    int64_t yield_until_ms;  /* of R5 */
-    int64_t suspected_ms;    /* later_since_ms of a first refusal of 3 s; 0: there was none */
-    uint32_t limit;          /* calls a minute; 0: none was met */
+    int64_t watch_failed_ms;  /* 0: the watch has not failed since the latest answer */
+    int64_t later_since_ms;   /* 0: nothing was put off since then */
+    int64_t yield_until_ms;   /* of R5 */
+    int64_t first_refusal_ms; /* later_since_ms of a first refusal of 3 s; 0: there was none */
+    uint32_t limit;           /* calls a minute; 0: none was met */
     int64_t limit_met_ms, share_grows_ms;
     struct rest_second {
         int64_t second;

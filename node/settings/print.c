@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "node/settings/print.h"
 #include "node/settings/internal.h"
 
 #define VALUE_COLUMN 34
@@ -91,15 +92,12 @@ static void value_write(const struct setting_row *row, const struct setting_valu
     fprintf(out, "%*s%c; %.*s\n", pad, "", fits ? ' ' : '\n', LINE_READ_MAX - 2, value->where);
 }
 
-/* Returns whether this is upgrade.at_height, and the driver overrules the table's default. */
-static bool is_on_by_driver(const struct settings *settings, enum setting setting)
+void settings_print(const struct settings *settings, FILE *out)
 {
-    const char *const *drivers = setting_row(SETTING_RUNTIME_DRIVER)->choices;
-    return setting == SETTING_UPGRADE_AT_HEIGHT && settings_is_default(settings, setting) &&
-           strcmp(drivers[settings_choice(settings, SETTING_RUNTIME_DRIVER)], "process") == 0;
+    settings_print_for_driver(settings, false, out);
 }
 
-void settings_print(const struct settings *settings, FILE *out)
+void settings_print_for_driver(const struct settings *settings, bool switches_at_height, FILE *out)
 {
     const char *section = "";
     for (enum setting i = 0; i < SETTING_COUNT; i++) {
@@ -107,7 +105,8 @@ void settings_print(const struct settings *settings, FILE *out)
         if (strcmp(row->section, section) != 0)
             fprintf(out, "%s[%s]\n", *section ? "\n" : "", row->section);
         section = row->section;
-        if (is_on_by_driver(settings, i))
+        if (i == SETTING_UPGRADE_AT_HEIGHT && switches_at_height &&
+            settings_is_default(settings, i))
             fprintf(out, "%-*s ; default with this driver\n", VALUE_COLUMN, "at_height = yes");
         else if (settings->values[i].given)
             value_write(row, &settings->values[i], out);
