@@ -74,7 +74,7 @@ static bool record_later(struct rest *rest, int64_t now_ms)
         rest->later_since_ms = now_ms;
     if (now_ms - rest->later_since_ms < LATER_MS)
         return false;
-    if (rest->first_refusal_ms == 0 || now_ms - rest->suspected_ms >= LIMIT_MS)
+    if (rest->first_refusal_ms == 0 || now_ms - rest->first_refusal_ms >= LIMIT_MS)
         rest->first_refusal_ms = rest->later_since_ms;
     if (now_ms - rest->first_refusal_ms < GLITCH_MS)
         return true;

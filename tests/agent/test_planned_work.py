@@ -64,7 +64,8 @@ class PlannedWork(unittest.TestCase):
         )
         agent.start().until(lambda status: status.get("signing"), "it signs")
         net.next_blocks(5)
-        said = agent.command(*"pause --force --reason work --expected 25m --dry-run".split())[1]
+        line = "pause --force --reason work --expected 25m --dry-run"
+        said = agent.command(*line.split())[1]
         self.assertIn("the work takes 25m", said)  # and not agent.expected
         (home / "slow").touch()
         for words, steps in (
