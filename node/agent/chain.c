@@ -290,5 +290,5 @@ void agent_chain_beat(struct agent *agent)
     if (now_ms - agent->queries.plan_asked_ms >= (hurries ? PLAN_HASTE_MS : PLAN_MS))
         agent_ask_plan(agent);
     if (!agent->follow.halted) /* no vote goes on, and the upgrade needs the node */
-        proposals_refresh(agent->chain);
+        proposals_refresh(agent->chain, !can_act);
 }

@@ -17,6 +17,7 @@
 #define STRETCHES 3 /* of blocks, whose median pace counts: one can hold an outage */
 #define STRETCH_BLOCKS 1000
 #define REFRESH_MIN_MS 30000
+#define REFRESH_SPARING_MS 120000
 #define REFRESH_MAX_MS 600000
 #define REFRESH_FACTOR 30 /* the pause, in times that an answer took */
 
@@ -275,9 +276,12 @@ static void on_refreshed(void *owner, const struct fault *fault)
     chain->proposals_due_ms = now_ms + (pause_ms < REFRESH_MAX_MS ? pause_ms : REFRESH_MAX_MS);
 }
 
-void proposals_refresh(struct chain *chain)
+void proposals_refresh(struct chain *chain, bool spares_provider)
 {
     if (!(chain->driver->topics & CHAIN_PROPOSALS) || zclock_mono() < chain->proposals_due_ms)
+        return;
+    if (spares_provider && chain->proposals_asked_ms != 0 &&
+        zclock_mono() - chain->proposals_asked_ms < REFRESH_SPARING_MS)
         return;
     chain->proposals_asked_ms = zclock_mono();
     chain->proposals_due_ms = INT64_MAX;

@@ -37,8 +37,8 @@ struct chain_proposals {
 };
 
 /* Reads the proposals again if that is due, on a chain that has them. Call it often. A slow node is
- * asked less often. */
-void proposals_refresh(struct chain *chain);
+ * asked less often, and so is a provider that answers for an absent node. */
+void proposals_refresh(struct chain *chain, bool spares_provider);
 
 /* Returns the proposal for the same height whose vote ends last, or NULL if that is this one
  * (P3). */

@@ -33,6 +33,7 @@ struct source_memory {
     /* It was one of the last two when a round last ended. In a round, the head is known before the
      * commits below it. */
     bool was_signing;
+    bool has_backlog; /* the latest round has ended before its last commit */
 };
 
 struct source {
@@ -71,6 +72,7 @@ struct key_scan {
 
 static void ask_commit(struct source *source, uint64_t height);
 static void ask_next_block(struct source *source);
+static void ask_newest_final_commit(struct source *source);
 static void ask_member_status(struct source *source);
 
 /* --- calls --- */
@@ -113,6 +115,7 @@ static void end_round(struct source *source, bool has_answered)
     source->called = NULL;
     source->seen.has_answered = has_answered;
     source->seen.searched_to = source->seen.read_to;
+    source->seen.has_backlog = source->height > 0 && source->height + 2 < source->seen.head;
     source->seen.was_signing = is_in_latest_commits(&source->seen);
     source->seen.finished_ms = zclock_mono() - source->head_age_ms;
     source->seen.asked_ms -= source->head_age_ms;
@@ -226,6 +229,10 @@ static void continue_with_next_commit(struct source *source)
     uint64_t above = source->scan->wish.above, noted = source->scan->wish.noted;
     if (source->height > 0 && source->is_provisional) {
         ask_next_block(source);
+        return;
+    }
+    if (seen->has_backlog && source->kind == SOURCE_OTHER && !source->has_no_commits) {
+        ask_newest_final_commit(source);
         return;
     }
     if (source->height > 0)
@@ -373,6 +380,29 @@ static void ask_next_block(struct source *source)
     drop_commit(source);
     call_node(source, source, RPC_BLOCK_WITHOUT_TXS, params_height((int64_t)source->height + 1),
               on_next_block);
+}
+
+static void on_newest_final_commit(void *owner, const struct rpc_answer *answer)
+{
+    struct source *source = owner;
+    struct header header;
+    if (answer->outcome == RPC_OK && read_commit(source, answer->result, &header) &&
+        strcmp(header.chain_id, source->scan->target.chain_id) == 0) {
+        source->is_provisional = rpc_is_commit_provisional(answer->result);
+        search_commit(source);
+    } else {
+        continue_with_next_commit(source);
+    }
+}
+
+/* Looks ahead of a backlog, which a provider's limit can keep from shrinking. The head's commit
+ * often lacks a small validator. Like that one, this commit counts as no quiet block yet. */
+static void ask_newest_final_commit(struct source *source)
+{
+    source->seen.has_backlog = false;
+    drop_commit(source);
+    call_node(source, source, "commit", params_height((int64_t)source->seen.head - 1),
+              on_newest_final_commit);
 }
 
 static void ask_commit(struct source *source, uint64_t height)
