@@ -137,8 +137,9 @@ static bool is_spare_planned(const struct agent *agent)
 void concerns_report_key_elsewhere(const struct agent *agent, struct concerns *all)
 {
     bool is_returning = planned_returns_from_spare(agent);
-    bool is_planned =
-        (is_spare_planned(agent) || is_returning) && !guard_does_second_signer_run(agent);
+    /* Without a maintenance the concern is critical already, and no `unpause` lowers that. */
+    bool is_planned = agent_is_in_maintenance(agent) && (is_spare_planned(agent) || is_returning) &&
+                      !guard_does_second_signer_run(agent);
     const struct advice advice = status_advise_on_key(agent);
     struct concern *concern =
         concern_add(all, MESSAGE_NODE, is_planned ? MESSAGE_INFO : MESSAGE_CRITICAL,
