@@ -32,6 +32,7 @@ RESTART_S = 180
 ANSWER_S = 120  # from the end of a request until `--wait` has to return
 # in which a healthy validator gets its turn among healthy others, and completes it
 TURN_S = 12 * 60
+ENDLESS_REQUEST = "a request neither ends nor waits for anything"
 
 
 def is_at_rest(status: Status) -> bool:
@@ -242,7 +243,7 @@ def find_endless_request(history: History, status: Status, blocks: list[Block]) 
         return None
     return Violation(
         status.at,
-        "a request neither ends nor waits for anything",
+        ENDLESS_REQUEST,
         excuses=excuse(
             history,
             since,

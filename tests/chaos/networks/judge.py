@@ -7,6 +7,7 @@ from dataclasses import replace
 from ..history import History, Period
 from ..judge import INVARIANTS, Verdict, reach_verdict
 from ..judge.facts import Violation, Violations
+from ..judge.requests import ENDLESS_REQUEST, TURN_S
 from .history import HostRecord, NetworkHistory
 from .judge_hosts import (
     check_ended_plans,
@@ -79,6 +80,16 @@ def cut_shift(history: NetworkHistory, host: HostRecord, shift: Period) -> Perio
     return replace(shift, until=max(shift.since, min([shift.until, *halts])))
 
 
+def was_another_away(history: NetworkHistory, host: HostRecord, at: float) -> bool:
+    """A small network lets one validator go at a time, so a request waits for the others."""
+    return any(
+        not block.signed
+        for other in history.hosts
+        if other is not host and other.is_validator
+        for block in other.history.find_blocks(at - TURN_S, at)
+    )
+
+
 def judge_host(history: NetworkHistory, host: HostRecord) -> Iterator[tuple[str, Violation]]:
     whole = replace(
         host.history, shifts=[cut_shift(history, host, shift) for shift in host.history.shifts]
@@ -89,6 +100,8 @@ def judge_host(history: NetworkHistory, host: HostRecord) -> Iterator[tuple[str,
             yield from (
                 (name, violation)
                 for violation in check_alone(early if name in BEFORE_HALT else whole)
+                if violation.kind != ENDLESS_REQUEST
+                or not was_another_away(history, host, violation.at)
             )
     for name, check in HOST_CHECKS:
         yield from ((name, violation) for violation in check(history, host))
