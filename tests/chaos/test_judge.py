@@ -364,6 +364,19 @@ def test_request_does_not_vanish(history, line, end, kind):
     assert list_kinds(history, "requests-end") == []
 
 
+@pytest.mark.parametrize("has_voted", [False, True])
+@pytest.mark.parametrize("signs", [False, True])
+def test_maintenance_ends_if_a_validator_without_a_vote_signs_again(history, has_voted, signs):
+    type_command(history, 600, "pause --reason work")
+    change_statuses(history, 600, state="OFFLINE", errand="maintenance")
+    change_blocks(history, 630, in_set=False, signed=False)
+    history.events = [] if has_voted else [(800, Event.VOTE_MISSED)]
+    change_blocks(history, 900, in_set=True, signed=signs)
+    change_statuses(history, 930, **AT_REST)
+    expected = [] if signs and not has_voted else ["a maintenance has ended by itself"]
+    assert list_kinds(history, "requests-end") == expected
+
+
 def test_request_waits_only_for_a_reason(history):
     change_statuses(history, 600, errand="reboot", state="WAITING")
     assert list_kinds(history, "requests-end") == ["a request neither ends nor waits for anything"]

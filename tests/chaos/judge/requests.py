@@ -184,6 +184,16 @@ def has_outcome(history: History, request: Command, until: float) -> bool:
     )
 
 
+def has_returned_without_vote(history: History, since: float, until: float) -> bool:
+    """Returns whether a paused validator that lacks its YES signs again. Its agent has to unpause
+    it, or KIRA's chain would stop for good, and a node that was left running then signs."""
+    blocks = history.find_blocks(since, until)
+    left_at = next((block.at for block in blocks if not block.in_set), FOREVER)
+    return bool(history.count_events(since, FOREVER, Event.VOTE_MISSED)) and any(
+        block.signed for block in blocks if block.at > left_at
+    )
+
+
 def find_lost_request(history: History, status: Status, _: list[Block]) -> Violation | None:
     """Judges the latest request. A maintenance is also over if someone else has started the node,
     which then signs again."""
@@ -208,6 +218,7 @@ def find_lost_request(history: History, status: Status, _: list[Block]) -> Viola
         )
         has_ended = (
             is_started_by_others
+            or has_returned_without_vote(history, latest.at, status.at)
             or history.find_commands(latest.at, status.at, *ENDS_MAINTENANCE)
             or (
                 history.count_events(latest.at, status.at, Event.HOST_BOOTED)
