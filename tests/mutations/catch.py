@@ -109,10 +109,17 @@ def deepen_host_model(program: str, number: int, _: str) -> Found:
     )
 
 
+def select_story(name: str) -> list[str]:
+    """Returns the module and the arguments that play a seed, or a cell of the table of troubles."""
+    if name.isdecimal():
+        return ["tests.chaos", "--seeds", name, "--no-shrink"]
+    return ["tests.chaos.table", name]
+
+
 def run_chaos(program: str, number: int, options: str) -> Found:
-    """Plays the seed in the built tree that has the program. Only a violation of the named
+    """Plays the story in the built tree that has the program. Only a violation of the named
     invariant counts, or any if nothing is broken."""
-    invariant, seed = options.split()
+    invariant, story = options.split()
     path = os.path.abspath(program)
     done = run_with_variant(
         number,
@@ -122,20 +129,19 @@ def run_chaos(program: str, number: int, options: str) -> Found:
         sys.executable,
         "-B",
         "-m",
-        "tests.chaos",
+        *select_story(story),
         "--build",
         os.path.dirname(os.path.dirname(path)),
         "--program",
         path,
-        "--seeds",
-        seed,
-        "--no-shrink",
     )
-    if done.returncode not in (0, 1) or "violated: " not in done.stdout:
+    if done.returncode not in (0, 1) or not re.search("violated: | cells fail", done.stdout):
         print(done.stdout + done.stderr)
         sys.exit(done.returncode)
+    # The line of a seed begins with its number, and that of a cell with the time.
     found = re.search(
-        rf"^{seed}: (?:{invariant}: {'' if number else '|'})(.*?), at ", done.stdout, re.MULTILINE
+        rf"(?m)^(?:{story}:| +\d+:\d\d) {invariant if number else '[a-z-]+'}: (.*?)(?:, at |$)",
+        done.stdout,
     )
     return found[1] if found else None
 
@@ -181,10 +187,7 @@ def catchers_of(variant: variants.Variant) -> list[str]:
 
 def format_command(catcher: str, program: str, options: str) -> str:
     if catcher == "chaos":
-        return (
-            f"python3 -m tests.chaos --program {program} --seeds {options.split()[1]} --log "
-            "--no-shrink"
-        )
+        return f"python3 -m {' '.join(select_story(options.split()[1]))} --program {program} --log"
     return f"{program} {options}"
 
 
