@@ -63,7 +63,7 @@ enum alarm_answer alarm_decide(const struct alarm_facts *facts)
         return ALARM_IDLE_CHAIN;
     if (facts->is_sentry && facts->rose_ms < limit_ms)
         return ALARM_CATCHING_UP;
-    if (facts->excused_ms < limit_ms)
+    if (facts->excused_ms < limit_ms && !(facts->had_outage && facts->has_unseen_blocks))
         return ALARM_RETURNING;
     /* Old evidence is dated by this host's clock, which can be wrong. The next blocks show that. */
     bool has_old_evidence = facts->evidence_ms != ALARM_NEVER;

@@ -12,7 +12,8 @@
  *     a sentry catches up             while its height rises
  *     a sentry is in state sync       for ALARM_STATE_SYNC_MS
  *
- * When an excuse ends, the node has the same minute to give evidence. On a chain that idles, blocks
+ * When an excuse ends, the node has the same minute to give evidence. It loses that minute if an
+ * outage has been reported already, and others turn out to be ahead. On a chain that idles, blocks
  * are counted instead of timed, for as long as the next empty block is not overdue and the node
  * answers and has peers.
  *
@@ -58,6 +59,7 @@ struct alarm_facts {
 
     int64_t alone_ms; /* for so long the node has had no peers; 0: it has some, or needs none */
     int64_t unanswered_ms; /* for so long it has not answered, although it should; or 0 */
+    bool had_outage;       /* an outage was reported, and no evidence has come since */
 };
 
 enum alarm_answer {

@@ -34,6 +34,9 @@ void guard_poll_progress(struct agent *agent);
 /* Returns whether the chain produces blocks, idles for lack of transactions, or has halted, or that
  * this is unknown. */
 enum verdict_chain guard_judge_chain(const struct agent *agent);
+/* Returns whether the chain idles at the node's block. A stuck node looks the same, so the others
+ * must have been asked for their heights since it has shown that block, and none can be ahead. */
+bool guard_is_node_resting(const struct agent *agent);
 
 /* Returns the best known height of the chain. It can rest on unsigned reports of the node's
  * peers. */

@@ -182,7 +182,8 @@ static int64_t read_empty_block_interval_ms(const char *home)
 }
 
 /* Returns how often others are asked for their heights while the node shows no new block. That is
- * seldom on a chain that idles, but a node that is stuck there looks just the same. */
+ * seldom on a chain that idles, but a node that is stuck there looks just the same. So the first
+ * question about each height does not wait. */
 static int64_t choose_asking_interval_ms(const struct agent *agent)
 {
     const struct guard_progress *progress = &agent->guard.progress;
@@ -190,6 +191,8 @@ static int64_t choose_asking_interval_ms(const struct agent *agent)
         return ASK_ON_TRIAL_MS;
     bool idles = progress->answers && guard_judge_chain(agent) == VERDICT_CHAIN_IDLES &&
                  progress->peers.height < progress->height + AHEAD_BLOCKS;
+    if (idles && progress->asked_ms <= progress->height_ms)
+        return 0;
     return idles ? ASK_WHILE_IDLE_MS : ASK_MS;
 }
 
@@ -342,6 +345,17 @@ enum verdict_chain guard_judge_chain(const struct agent *agent)
     if (agent_may_idle(agent) && agent_silent_ms(agent, HALTED_MS) == 0)
         return VERDICT_CHAIN_IDLES;
     return guard_is_halt_proven(agent) ? VERDICT_CHAIN_HALTED : VERDICT_CHAIN_UNKNOWN;
+}
+
+bool guard_is_node_resting(const struct agent *agent)
+{
+    const struct guard_progress *progress = &agent->guard.progress;
+    uint64_t ahead = progress->height + AHEAD_BLOCKS;
+    bool were_others_asked =
+        progress->asked_ms > progress->height_ms &&
+        !is_recent(progress->height_ms, compute_late_threshold_ms(agent) + ANSWER_MS);
+    return progress->answers && guard_judge_chain(agent) == VERDICT_CHAIN_IDLES &&
+           were_others_asked && progress->peers.height < ahead && guard_chain_height(agent) < ahead;
 }
 
 bool guard_trial_awaits_chain(const struct agent *agent)

@@ -447,8 +447,7 @@ static bool rests_after_upgrade(const struct agent *agent)
     uint64_t executed = agent->sight.applied;
     return own->answers && !own->catching_up && executed > agent->owner.life.upgrade.height &&
            executed >= guard_chain_height(agent) && agent->guard.cause.line.kind == FAILURE_NONE &&
-           guard_judge_chain(agent) == VERDICT_CHAIN_IDLES &&
-           agent->guard.progress.peers.height <= executed + 1 &&
+           guard_is_node_resting(agent) && agent->guard.progress.peers.height <= executed + 1 &&
            pace_measure(agent).idle_ms >= PACE_REST_MS;
 }
 

@@ -71,6 +71,7 @@ struct agent_alarm {
     int64_t node_started_ms; /* by this agent; guard_note_start() sets it */
     struct excuse_start turn, state_sync;
     struct last_excuse excused, excused_for_restart;
+    bool had_outage; /* and no evidence has come since */
     struct work work;
     struct jail_distance jail;
     struct node_exits exits;

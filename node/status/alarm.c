@@ -7,6 +7,7 @@
 #include "node/guard/guard.h"
 #include "node/guard/witness.h"
 #include "node/home/places.h"
+#include "node/status/concern.h"
 #include "node/status/planned.h"
 #include "node/status/status.h"
 #include "node/upgrade/upgrade.h"
@@ -288,6 +289,8 @@ static void decide_shown_answer(struct agent *agent, struct alarm_facts facts)
         facts.unanswered_ms = facts.evidence_ms;
     if (spare_ms < facts.evidence_ms) /* a member of the group can be the only one to show it */
         facts.evidence_ms = spare_ms;
+    alarm->had_outage = alarm->is_silent && (alarm->had_outage || concerns_have_outage(agent));
+    facts.had_outage = alarm->had_outage;
     enum alarm_answer answer = decide_with_excuse(alarm, &facts, &alarm->excused);
     agent->log.urgent += answer == ALARM_RINGS && alarm->answer != ALARM_RINGS;
     alarm->answer = answer;

@@ -86,6 +86,9 @@ void concerns_check_signing_file(const struct agent *agent, struct concerns *all
 /* Adds to `all` what is wrong with this validator: out of the set, missed blocks, a failed or
  * overdue turn, the risk of jail. */
 void concerns_check_validator(const struct agent *agent, struct concerns *all);
+/* If a concern that kept the validator from signing has just been fixed, reports that its
+ * signature is awaited, and returns true. */
+bool concerns_report_awaited_signature(const struct agent *agent, struct concerns *all);
 struct advice;
 /* Returns whether the validator is out of the set and cannot pay the fee for its return. Only then
  * is `advice` set, to how to fund it. */

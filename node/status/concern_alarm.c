@@ -114,6 +114,20 @@ static void report_overdue_evidence(const struct agent *agent, struct concerns *
                        why.remedy);
 }
 
+/* Reports a validator's node that is back after an outage, while the agent reads no blocks yet. No
+ * other check would say that its signature is still missing. */
+static void check_unproven_return(const struct agent *agent, struct concerns *all)
+{
+    if (agent->alarm.answer != ALARM_RETURNING || !agent->alarm.had_outage ||
+        agent_is_ready(agent) || agent->instance.suspended || alarm_watches_sentry(agent) ||
+        !status_node_answers(agent))
+        return;
+    for (uint32_t i = 0; i < all->count; i++)
+        if (all->list[i].kind == MESSAGE_NODE || all->list[i].kind == MESSAGE_AWAY)
+            return;
+    (void)concerns_report_awaited_signature(agent, all);
+}
+
 void concerns_check_alarm(const struct agent *agent, struct concerns *all)
 {
     const struct agent_alarm *alarm = &agent->alarm;
@@ -124,6 +138,8 @@ void concerns_check_alarm(const struct agent *agent, struct concerns *all)
         concern_mark_known(all, MESSAGE_SIGNING, true); /* no other check can end it then */
     if (!cause && rings)
         report_overdue_evidence(agent, all);
+    else if (!cause)
+        check_unproven_return(agent, all);
     if (!cause || !alarm->is_silent || alarm_is_excuse(alarm->answer))
         return;
     size_t used = strlen(cause->text);

@@ -453,7 +453,7 @@ static bool is_node_known_healthy(const struct agent *agent)
     return status_node_answers(agent) && stopped_get_verdict(agent) != STOPPED_EXITING &&
            (guard_is_node_rising(agent) || status_has_node_just_signed(agent) ||
             agent->follow.halted || agent->instance.suspended || chain == VERDICT_CHAIN_HALTED ||
-            chain == VERDICT_CHAIN_IDLES);
+            guard_is_node_resting(agent));
 }
 
 /* Returns whether the node's start is all that there is to say. A further start does not renew

@@ -220,9 +220,7 @@ static void report_overdue_turn(const struct agent *agent, struct concerns *all)
     concern_set_remedy(agent, concern, log.remedy);
 }
 
-/* If a concern that kept the validator from signing has just been fixed, reports that its
- * signature is awaited, and returns true. */
-static bool report_awaited_signature(const struct agent *agent, struct concerns *all)
+bool concerns_report_awaited_signature(const struct agent *agent, struct concerns *all)
 {
     static const enum message_kind kinds[] = {MESSAGE_NODE, MESSAGE_AWAY};
     if (concern_find_recent(agent, MESSAGE_SIGNING) && agent->alarm.work.is_repair)
@@ -319,7 +317,7 @@ static void check_turn_progress(const struct agent *agent, struct concerns *all)
         status_signs_nothing(agent, SETTLE_MS, &since) && !is_first_signature_awaited(agent))
         report_not_signing(agent, MESSAGE_AWAY, since, all);
     else if (turn && is_turn_overdue(agent) && has_just_rejoined(agent))
-        (void)report_awaited_signature(agent, all);
+        (void)concerns_report_awaited_signature(agent, all);
     else if (turn && is_turn_overdue(agent) && !is_step_being_retried(agent))
         report_overdue_turn(agent, all);
 }
@@ -365,7 +363,7 @@ static bool is_reason_outdated(const struct agent *agent)
 }
 
 /* Returns whether the validator is proven to sign. Only a block that this agent has seen arrive
- * shows that. An idle chain might make none for long, so there an answer of the node is enough. */
+ * shows that. An idle chain might make none for long, so there a node that rests is enough. */
 static bool is_known_to_sign(const struct agent *agent)
 {
     enum verdict_chain chain = guard_judge_chain(agent);
@@ -375,11 +373,8 @@ static bool is_known_to_sign(const struct agent *agent)
     if (agent->alarm.is_silent ||
         guard_chain_height(agent) > view_head(agent_view(agent)).n + CONCERN_BEHIND_BLOCKS)
         return false;
-    /* After a restart, the peers' last word counts until they have been asked again. */
     if (chain == VERDICT_CHAIN_IDLES)
-        return status_node_answers(agent) &&
-               agent->guard.progress.peers.height <=
-                   view_head(agent_view(agent)).n + CONCERN_BEHIND_BLOCKS;
+        return status_node_answers(agent) && guard_is_node_resting(agent);
     return agent->follow.block_seen_ms > 0 && chain == VERDICT_CHAIN_MOVES &&
            !(agent_get_own_node(agent)->catching_up &&
              agent_get_own_node(agent)->latest.n >= view_head(agent_view(agent)).n);
@@ -545,7 +540,7 @@ static void check_signatures(const struct agent *agent, struct concerns *all)
         report_not_signing(agent, MESSAGE_AWAY, since, all); /* which is not over before it signs */
         return;
     }
-    if (!live && answers && report_awaited_signature(agent, all))
+    if (!live && answers && concerns_report_awaited_signature(agent, all))
         return;
     concern_mark_known(all, MESSAGE_SIGNING, is_known_to_sign(agent));
     if (answers && status_signs_nothing(agent, SILENT_MS, &since))

@@ -100,6 +100,19 @@ static void an_empty_block_is_one_interval_younger_than_its_header(void **state)
 
 /* --- each excuse ends --- */
 
+static void an_outage_gets_no_new_minute_while_others_are_ahead(void **state)
+{
+    (void)state;
+    struct alarm_facts facts = make_stuck_validator(HOUR_MS);
+    facts.excused_ms = SECOND_MS;
+    facts.has_unseen_blocks = true;
+    assert_answer(facts, "returning");
+    facts.had_outage = true;
+    assert_answer(facts, "overdue");
+    facts.has_unseen_blocks = false;
+    assert_answer(facts, "returning");
+}
+
 static void a_turn_excuses_for_its_planned_time(void **state)
 {
     (void)state;
@@ -216,6 +229,7 @@ int main(void)
         cmocka_unit_test(a_restart_of_the_agent_buys_little_time),
         cmocka_unit_test(an_idle_chain_counts_until_its_empty_block_is_due),
         cmocka_unit_test(an_empty_block_is_one_interval_younger_than_its_header),
+        cmocka_unit_test(an_outage_gets_no_new_minute_while_others_are_ahead),
         cmocka_unit_test(a_turn_excuses_for_its_planned_time),
         cmocka_unit_test(being_out_of_the_set_excuses_while_blocks_come),
         cmocka_unit_test(a_proven_halt_excuses_but_allows_a_restart),

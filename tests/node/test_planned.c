@@ -91,6 +91,25 @@ static void end_maintenance_with_slow_start(void)
     await_state(COORD_SYNCING);
 }
 
+/* An upgrade's step has just ended. The node answers, and the agent has read none of its blocks. */
+static void a_node_that_only_answers_after_an_outage_is_not_ok(void **state)
+{
+    (void)state;
+    night.chain.node.up = false;
+    night.chain.manual = true;
+    pass_time(3 * MINUTE_MS);
+    assert_int_equal(find_worst_concern().level, MESSAGE_CRITICAL);
+
+    ((struct feed_own *)feed_own(night.agent->feed))->answers = true;
+    night.agent->follow.ready = false;
+    night.agent->alarm.excused.at_ms = zclock_mono();
+    alarm_poll(night.agent);
+    struct concerns all = {.count = 0};
+    concerns_check_alarm(night.agent, &all);
+    assert_int_equal(all.list[0].level, MESSAGE_WARNING);
+    assert_string_equal(all.list[0].text, "it should sign now; waiting for its first signature");
+}
+
 static void a_slow_start_within_the_expected_time_is_quiet(void **state)
 {
     (void)state;
@@ -259,6 +278,7 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin_test, end_test)
     const struct CMUnitTest tests[] = {
+        TEST(a_node_that_only_answers_after_an_outage_is_not_ok),
         TEST(a_slow_start_within_the_expected_time_is_quiet),
         TEST(blocks_that_a_returning_node_shows_get_time_to_be_read),
         TEST(the_wait_for_a_signature_counts_from_when_the_node_is_in_sync),

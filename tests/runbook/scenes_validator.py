@@ -500,7 +500,7 @@ def inactive(world: World) -> None:
     later()
 
 
-@scene("report_awaited_signature", says="waiting for its first signature", informs=True)
+@scene("concerns_report_awaited_signature", says="waiting for its first signature", informs=True)
 def repaired(world: World) -> None:
     """The node is back, and has signed nothing yet."""
     net = world.devnet()
