@@ -68,6 +68,9 @@ NO_INTERFACE = {
     r"DIFFER agent \w+, `cancel`: its own program ends with (2 '.+'), the other with \1 ": (
         "the same refusal, which the releases print next to a line of the log"
     ),
+    r"DIFFER streams (cancel|unpause) \(nothing\): \['out err'\] -> \['- err'\]": (
+        "the same: only that line went to the standard output"
+    ),
     r"DIFFER streams (run --check-config|turns\b.*): \['out (-|err)'\] -> \['out (-|err)'\]": (
         "notes for people, next to an unchanged answer"
     ),
