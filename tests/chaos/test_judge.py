@@ -253,6 +253,19 @@ def test_only_the_switch_at_an_agreed_height_may_replace_a_newer_version(
     )
 
 
+def test_a_spare_ends_no_maintenance_in_which_the_node_has_run_for_a_moment(history):
+    type_command(history, 300, "pause --reason spare")
+    history.runs[0].asked_to_stop_at = history.runs[0].ended_at = 301
+    start_node(history, 600, OLD, by=Actor.SUPERVISOR)
+    history.runs[1].ended_at = 603
+    history.shifts = [Period(310)]
+    assert list_kinds(history, "ok-is-recent") == []
+    change_blocks(history, 1200, signed=False)
+    assert list_kinds(history, "ok-is-recent") == [
+        "not critical while the node has missed two minutes of blocks"
+    ]
+
+
 def test_being_out_of_the_set_does_not_explain_a_node_that_is_down(history):
     change_blocks(history, 600, signed=False, in_set=False)
     assert list_kinds(history, "ok-is-recent") == []

@@ -83,7 +83,7 @@ def find_stop_for_maintenance(history: History, pause: Command) -> float:
 def find_end_of_maintenance(case: Case, pause: Command) -> float:
     """`cancel` and a start by someone else end it only in some states, so they count once the
     validator has signed steadily again. A start while the request still waits for its turn ends
-    nothing."""
+    nothing, and neither do a spare's signatures while this node is down."""
     history, stopped_at = case.history, find_stop_for_maintenance(case.history, pause)
     ends = [
         command.ended_at
@@ -99,9 +99,9 @@ def find_end_of_maintenance(case: Case, pause: Command) -> float:
         )
     ]
     for at in doubts + [run.at for run in history.runs if run.at > stopped_at]:
-        ends += [block.at for block in history.find_blocks(at, FOREVER) if block.signed][
-            SETTLED_BLOCKS:
-        ][:1]
+        blocks = history.find_blocks(at, FOREVER)
+        signed = [block.at for block in blocks if block.signed and history.find_run(block.at)]
+        ends += signed[SETTLED_BLOCKS:][:1]
     return min(ends, default=FOREVER)
 
 
