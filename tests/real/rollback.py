@@ -21,6 +21,8 @@ from tests.real.driver_hosts import (
 )
 from tests.support.net import need_stagger, poll
 
+TRIAL_S = 300  # the default of limits.trial
+
 
 def show(host: DockerHost, *words: str) -> None:
     print(f"$ stagger {' '.join(words)}\n{host.run(*host.format_command(*words))}", flush=True)
@@ -42,7 +44,7 @@ def await_trial_end(host: DockerHost) -> None:
     poll(
         lambda: (status := read_status(host)).get("signing") and not status.get("trial"),
         "it signs, and nothing is on trial",
-        PATIENCE_S,
+        TRIAL_S + PATIENCE_S,
         1,
     )
 
