@@ -172,6 +172,10 @@ json_t *precheck_judge_request(struct agent *agent, const struct agent_request *
         if (does_request_keep_binary(agent, request))
             check_binary(agent, true);
         check_host(agent, true);
+    } else if (request->owner != REQUEST_OF_OPERATOR) {
+        /* The agent's own request is never refused. Its stop has to be judged, even one that comes
+         * at once, so no earlier check can count as fresh. */
+        findings->checked_ms = 0;
     }
     const char *finding = precheck_get_finding(agent, request);
     if (*finding && !findings->can_be_repaired && !request->force &&
@@ -212,7 +216,7 @@ void precheck_poll(struct agent *agent)
         has_turn && !findings->can_be_repaired && *choose_finding(findings, keeps_binary);
 }
 
-/* A request whose turn begins at once has just been judged, and is not in the record yet. */
+/* A typed request whose turn begins at once has just been judged, and is not in the record yet. */
 bool precheck_withdraws_stop(struct agent *agent)
 {
     if (agent->owner.doing.cause != CAUSE_TURN)
