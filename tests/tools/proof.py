@@ -115,7 +115,7 @@ HOST = """
 ## The agent's host
 
 The [chaos test](chaos/README.md) runs the real program on real files, and `tests/chaos/judge/` judges it. It samples stories, and proves
-nothing: with stagger 0.4.0, about one new story in a hundred failed. Where the last column is empty, no broken variant shows that the check would notice a fault.
+nothing: about one new story in a hundred shows a fault of the program or of the judge. Where the last column is empty, no broken variant shows that the check would notice a fault.
 
 `host_search` explores the pure
 decisions about a start, about a spare with the key and about a new version, and notices all {host} broken variants of them. For `no-more-rights`,
