@@ -82,6 +82,7 @@ class Debian(unittest.TestCase):
             for name in re.findall(r"`(.+?)`", row)
         ]
         self.assertIn("upgrades.json", names)
+        names.append(".draft-967b1820e9e01e27")  # which a power cut leaves
         with Scratch() as root:
             root.run("dpkg", "-i", self.deb)
             folders = [name for name in names if name.endswith("/")]
