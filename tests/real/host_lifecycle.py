@@ -259,6 +259,7 @@ class Life:
     def an_update_in_a_turn(self) -> str:
         """Reinstalls the stagger package and restarts the agent during a turn, which must still
         finish."""
+        since = int(time.time()) + 1
         self.shell("rm -f /srv/gate; stagger reboot")
         self.house.wait(
             lambda: dict(self.status().get("runtime") or {}).get("step") == "reinitialise",
@@ -267,6 +268,8 @@ class Life:
         self.shell(f"{self.house.install}; systemctl restart --no-block stagger; touch /srv/gate")
         self.house.wait(lambda: self.status().get("state") == "DONE", "the turn is over")
         self.all_sign()
+        log = self.shell(f"journalctl -u stagger --since @{since} --no-pager")
+        assert "exited during its trial" not in log, f"its own stop counts as an exit: {log}"
         return "yes"
 
     def a_new_release(self) -> str:
