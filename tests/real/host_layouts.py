@@ -380,6 +380,8 @@ class Neighbour(Cosmovisor):
     other, setup = "/var/lib/second/.secondd", ("--node-home", Cosmovisor.home)
     stays = (
         "/etc/stagger/second-1.conf",
+        # That node was not given back and still runs, so its old unit must stay unable to start.
+        "/etc/systemd/system/second.service.d/stagger.conf",
         f"{other}/stagger.pid",
         f"{other}/.stagger-reserve",
         "/tmp/stagger-1001/ports-28657.lock",
