@@ -134,8 +134,8 @@ RESULTS = """
 The searches of the rule, of groups and of the host's decisions are exhaustive within their bounds.
 The simulator, the chaos test and all tests with real nodes only take samples.
 
-|command that passes|figures|
-|---|---|
+|command that passes|version|figures|
+|---|---|---|
 """
 FAILURES = """
 ### Open failures
@@ -143,8 +143,8 @@ FAILURES = """
 These commands do not pass, or not in every run. `tests/chaos/expected.txt` describes the faults
 that have been traced.
 
-|command|figures|
-|---|---|
+|command|version|figures|
+|---|---|---|
 """
 RUNS = """
 ## Runs with random faults
@@ -184,7 +184,7 @@ def format_results():
     for command, result in results.items():
         figures = re.sub(r"100% tests passed, 0 tests failed out of (\d+)", r"\1 tests",
                          "; ".join(result["figures"]))
-        rows[has_always_passed(result)] += row(f"`{command}`".replace("|", "\\|"), figures)
+        rows[has_always_passed(result)] += row(f"`{command}`".replace("|", "\\|"), result["version"], figures)
     text = RESULTS.format(origin=describe_origin(results.values())) + rows[True]
     return text + FAILURES + rows[False] if rows[False] else text
 
