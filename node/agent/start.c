@@ -72,7 +72,8 @@ static bool open_journal_and_runtime(struct agent *agent, struct fault *fault)
         return false;
     if (!agent->runtime && agent->found.kind == JOURNAL_KEPT) {
         guard_adopt_trial(agent, &agent->found.memory);
-        /* A version that is still being installed has no exits to count, and its node is down on purpose. */
+        /* A version that is still being installed has no exits to count, and its node is down on
+         * purpose. */
         if (agent->found.memory.step != STEP_REINIT)
             facts->attempt = agent->found.memory.attempts + 1;
     }
