@@ -1,7 +1,8 @@
 """The node's old unit after a hand-over, with real simd on a booted Debian with real systemd.
 
-The host has two validators. The one in simd.service has a tenth of the power, so the chain
-continues without it. It needs root and mmdebstrap.
+The host has three validators. The one in simd.service has a tenth of the power, so the chain
+continues without it. Two others share the rest: a single one would commit each block before it has
+sent it, and the small validator would mostly vote for nil. The test needs root and mmdebstrap.
 
     pytest -s tests/real/test_old_unit.py
 """
@@ -44,16 +45,20 @@ join() {{
         --ip 127.0.0.1 --p2p-port "$4" --output-document "/tmp/gentx/$1.json"
     cp "$2/config/genesis.json" /tmp
     sed -i 's/^timeout_commit.*/timeout_commit = "2s"/; s/^pprof_laddr.*/pprof_laddr = ""/
+            s/^allow_duplicate_ip.*/allow_duplicate_ip = true/
             s/^addr_book_strict.*/addr_book_strict = false/' "$2/config/config.toml"
     sed -i 's/^enable = true/enable = false/' "$2/config/app.toml"
 }}
 mkdir /tmp/gentx
-join other /srv/other 900000000stake 27656
+for n in 7 8; do join other$n /srv/other$n 450000000stake 2${{n}}656; done
 join own {HOME} 100000000stake 26656
-simd genesis collect-gentxs --gentx-dir /tmp/gentx --home {HOME}
-sed -i 's/"signed_blocks_window": *"100"/"signed_blocks_window": "9000"/' {HOME}/config/genesis.json
-cp {HOME}/config/genesis.json /srv/other/config
-sed -i 's/:2665/:2765/' /srv/other/config/config.toml
+for n in 7 8; do sed -i "s/:2665/:2${{n}}65/" /srv/other$n/config/config.toml; done
+sed -i 's/"signed_blocks_window": *"100"/"signed_blocks_window": "9000"/' /tmp/genesis.json
+for home in /srv/other? {HOME}; do
+    cp /tmp/genesis.json $home/config
+    simd genesis collect-gentxs --gentx-dir /tmp/gentx --home $home
+done
+for home in /srv/other?; do cp {HOME}/config/genesis.json $home/config; done
 chown -R node: /var/lib/node
 """
 
@@ -129,7 +134,9 @@ def make_image():
 def boot_host(image):
     image.boot()
     host = Host(image)
-    host.shell("systemd-run -u other -E HOME=/root simd start --home /srv/other")
+    host.shell(
+        "for home in /srv/other?; do systemd-run -E HOME=/root simd start --home $home; done"
+    )
     host.shell("systemctl enable --now simd")
     host.await_signatures()
     yield host
