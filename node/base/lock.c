@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -184,16 +185,21 @@ static bool is_flock_refused(int fd, int kind)
     return flock(fd, kind | LOCK_NB) != 0 && errno == EWOULDBLOCK;
 }
 
-/* A stranger's lock can hide a shared one that /proc/locks does not show, but no exclusive one. */
+/* A stranger's lock can hide a shared one that /proc/locks does not show, but no exclusive one.
+ * A probe holds the lock for a moment, so threads take turns: a backup would otherwise take the
+ * agent's own probe for a running node. */
 bool lock_is_held(int fd)
 {
+    static pthread_mutex_t probing = PTHREAD_MUTEX_INITIALIZER;
     struct flock writer = {.l_type = F_RDLCK, .l_whence = SEEK_SET};
     struct flock anybody = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
     if (fcntl(fd, F_OFD_GETLK, &writer) == 0 && writer.l_type != F_UNLCK)
         return true;
+    pthread_mutex_lock(&probing);
     bool is_locked = is_flock_refused(fd, LOCK_EX),
          is_alone = is_locked && is_flock_refused(fd, LOCK_SH);
     (void)flock(fd, LOCK_UN);
+    pthread_mutex_unlock(&probing);
     if (is_locked)
         return find_holder_of(fd, 0, is_alone).standing != STRANGER;
     return fcntl(fd, F_OFD_GETLK, &anybody) == 0 && anybody.l_type != F_UNLCK &&

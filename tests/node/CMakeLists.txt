@@ -56,6 +56,7 @@ endif()
 
 # --- the runtime: steps, hooks, nodes that outlive the agent ---
 
+stagger_test(test_lock SOURCES test_lock.c LIBS stagger_node)
 stagger_test(test_node_log SOURCES test_node_log.c LIBS stagger_node)
 stagger_test(test_docker SOURCES test_docker.c LIBS stagger_node)
 stagger_test(test_compose_advice SOURCES test_compose_advice.c LIBS stagger_node)

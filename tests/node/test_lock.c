@@ -1,0 +1,50 @@
+/* Tests that two threads which ask whether a file is locked do not take each other for its holder
+ * (node/base/lock.h). */
+#include <fcntl.h>
+#include <pthread.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdatomic.h>
+#include <stddef.h>
+#include <stdlib.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#include <cmocka.h>
+
+#include "node/base/lock.h"
+
+#define PROBES 100000
+
+static atomic_int times_held;
+
+/* Probes the file with this descriptor many times, and counts how often it seems to be locked. */
+static void *probe_repeatedly(void *descriptor)
+{
+    for (int i = 0; i < PROBES && times_held == 0; i++)
+        times_held += lock_is_held(*(const int *)descriptor);
+    return NULL;
+}
+
+static void a_probe_is_no_holder(void **state)
+{
+    char path[] = "/tmp/stagger-lock-XXXXXX";
+    pthread_t thread;
+    int one = mkstemp(path);
+    int other = open(path, O_RDONLY | O_CLOEXEC);
+    (void)state;
+    assert_int_equal(unlink(path), 0);
+    assert_int_equal(pthread_create(&thread, NULL, probe_repeatedly, &other), 0);
+    probe_repeatedly(&one);
+    assert_int_equal(pthread_join(thread, NULL), 0);
+    assert_int_equal(times_held, 0);
+    assert_int_equal(flock(other, LOCK_EX), 0);
+    assert_true(lock_is_held(one));
+    assert_int_equal(close(one) | close(other), 0);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(a_probe_is_no_holder)};
+    return cmocka_run_group_tests_name("lock", tests, NULL, NULL);
+}
