@@ -40,7 +40,7 @@
       "this validator has signed block $2 before, and attempt $1 begins at $3: it joins when "     \
       "the others are past that block")                                                            \
     X(LINE_LAUNCHED, INFO, "attempt $1: starting the node, first block $2")                        \
-    X(LINE_ENDED, BROKEN, "the new version has exited, $1 times in a row")                         \
+    X(LINE_ENDED, BROKEN, "the node has exited, $1 times in a row")                                \
     X(LINE_ENROLLED, INFO, "attempt $1 makes blocks; it can be rolled back until block $2")        \
     X(LINE_STALLED, UNUSUAL, "attempt $1 makes no blocks; the latest was $2")                      \
     X(LINE_LEAVING, UNUSUAL,                                                                       \
