@@ -501,7 +501,8 @@ static bool must_restore(const struct rollback *rollback)
 static void on_restored(void *owner, bool ok, const char *text)
 {
     struct rollback *rollback = owner;
-    if (!ok && (rollback->returns || swap_is_pending(get_home(rollback)))) {
+    bool is_return = rollback->returns || rollback->job->back;
+    if (!ok && (is_return || swap_is_pending(get_home(rollback)))) {
         runtime_ended(rollback->runtime, false, "the previous version cannot return: %s", text);
         return;
     }

@@ -444,6 +444,20 @@ class Room(Case):
         self.assertRegex(self.roll_back(), "^ended restore ok")
         self.assertEqual(host.read_view(), host.views["old"])
 
+    def test_a_return_after_a_halt_fails_until_its_settings_are_back(self):
+        """The agent repeats only a step that has failed."""
+        host = self.make_host()
+        with host.start_agent() as agent:
+            self.assertIn(" ok ", agent.ask("upgrade reinit v2", "ended"))
+            settings = host.home / "config" / "app.toml"
+            before = settings.read_text()
+            settings.write_text(f"converted = true\n{before}")
+            with (host.home / "stagger.pid").open() as lock:
+                fcntl.flock(lock, fcntl.LOCK_EX)
+                self.assertIn("cannot return", agent.ask("return reinit genesis", "ended"))
+            self.assertIn(" ok ", agent.ask("return reinit genesis", "ended"))
+        self.assertEqual(settings.read_text(), before)
+
     def test_a_rollback_returns_the_signer_that_a_version_has_emptied(self):
         for line, present, wanted in (
             ("priv_validator_laddr", "", "old:1"),
