@@ -54,11 +54,12 @@ json_t *agent_answer_check(const struct agent *agent)
     json_t *receivers = agent->messages
                             ? delivery_list_receivers(message_queue_get_receivers(agent->messages))
                             : json_object();
-    return json_pack("{s:b, s:o*, s:o, s:o, s:o, s:o, s:b, s:b, s:b, s:o}", "ok", 1, "settings",
-                     settings_make_snapshot(agent->settings), "file",
+    return json_pack("{s:b, s:o*, s:o, s:o, s:o, s:o, s:b, s:b, s:b, s:o, s:o}", "ok", 1,
+                     "settings", settings_make_snapshot(agent->settings), "file",
                      json_some(settings_file(agent->settings, &is_unnamed)), "folder",
                      json_some(getcwd(folder, sizeof folder)), "unit", json_some(unit), "receivers",
                      receivers, "key_watched", agent->guard.key.is_local, "plan_read",
                      agent->chain && chain_facts(agent->chain)->plan_at.known, "signer_in_halt",
-                     is_signer_in_halt(agent), "environment", build_environment_json());
+                     is_signer_in_halt(agent), "environment", build_environment_json(),
+                     "node_height", json_number(agent->node.facts.shown));
 }

@@ -7,6 +7,7 @@
  *     receivers      the fingerprints of the receivers as it has read them at its start (notify/delivery.h)
  *     key_watched    it looks for signatures of its node's key that a different host has made
  *     plan_read      it has read the chain's upgrade plan
+ *     node_height    the latest block that its node has shown; 0 if that is not known
  */
 #ifndef STAGGER_NODE_AGENT_CHECK_ANSWER_H
 #define STAGGER_NODE_AGENT_CHECK_ANSWER_H

@@ -9,6 +9,7 @@
 #include <fcntl.h>
 
 #include "node/base/disk.h"
+#include "node/command/check_finding.h"
 #include "node/command/commands.h"
 #include "node/command/restore_risks.h"
 #include "node/backup/backup.h"
@@ -143,6 +144,20 @@ static int list(struct command_call *call)
     return COMMAND_DONE;
 }
 
+/* Returns the height of the node's data, or 0 if it is not known. The signing state of a sentry, or
+ * of a node with a remote signer, does not show it. So the agent of this home is asked too. */
+static uint64_t find_data_height(const struct settings *settings, const char *home)
+{
+    struct running_agent running = {.answer = NULL};
+    uint64_t shown = 0, signed_to = place_signed_height(home);
+    running_ask_agent(&running, settings);
+    const char *agents_home = running.settings ? place_home(running.settings) : NULL;
+    if (agents_home && disk_same(agents_home, home))
+        shown = (uint64_t)in_number(running.answer, "node_height");
+    running_clear(&running);
+    return shown > signed_to ? shown : signed_to;
+}
+
 static int make(struct command_call *call)
 {
     struct backup backup;
@@ -153,6 +168,7 @@ static int make(struct command_call *call)
     const char *wanted = call->word_count ? call->words[0] : name;
     snprintf(path, sizeof path, "%s/%.63s", backup.folder, wanted);
     bool old = access(path, F_OK) == 0;
+    backup.node.height = find_data_height(call->settings, backup.tree.home);
     if (!backup_make(&backup, wanted, &call->fault))
         return COMMAND_USAGE;
     printf("%s %s\n", path, old ? "existed before, and is unchanged" : "has been made");

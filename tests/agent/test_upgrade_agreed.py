@@ -277,6 +277,18 @@ class Recovering(Case):
         self.begin("dcl")
         self.restore_older_backup()
 
+    def test_a_backup_has_its_height_without_a_signing_state(self) -> None:
+        """A node with a remote signer leaves that file at height 0."""
+        self.begin()
+        before = self.world.head()
+        self.net.next_blocks(5, 1)
+        self.assertEqual(self.type("pause --stop --reason backup --wait").returncode, 0)
+        state = self.home / "data/priv_validator_state.json"
+        state.write_text('{"height": "0", "round": 0, "step": 0}')
+        self.assertEqual(self.type("backup make").returncode, 0)
+        (backup,) = json.loads(self.type("backup list --json").stdout)["backups"]
+        self.assertIn(backup["height"], range(before, self.world.head() + 1))
+
     def test_each_step_after_a_missed_height_is_shown(self) -> None:
         self.begin()
         spoiled = self.home / "data/spoiled"
