@@ -14,6 +14,7 @@
 #include "proto/base/input.h"
 #include "sim/demo/internal.h"
 
+#define REPORT_MS 10000 /* for the supervisor to say why a process has ended */
 #define TICK_MS 100
 #define ASK_AGAIN_MS 500
 #define START_LIMIT_MS 120000 /* of the phases before the turns */
@@ -230,6 +231,20 @@ static void phase_step(struct demo *demo)
 
 /* --- what can go wrong --- */
 
+/* Reads the supervisor's line about the end of the chain process. That comes a moment after the
+ * process has released its lock. */
+static void await_chain_report(struct demo *demo, char line[DEVNET_LINE_MAX])
+{
+    char room[DEVNET_TEXT_MAX];
+    const char *name = devnet_process_name(DEVNET_CHAIN, room);
+    int64_t end_ms = zclock_mono() + REPORT_MS;
+    devnet_log_tail(demo->devnet.log, line);
+    while (!strstr(line, name) && demo->signal == 0 && zclock_mono() < end_ms) {
+        demo_wait(demo, TICK_MS);
+        devnet_log_tail(demo->devnet.log, line);
+    }
+}
+
 /* The chain process is the devnet's child, which tells of its end in the log and stays. */
 static void network_check(struct demo *demo)
 {
@@ -239,7 +254,7 @@ static void network_check(struct demo *demo)
                           &demo->fault);
         demo_fail(demo);
     } else if (demo->net_open && devnet_lock_holder(&demo->net, DEVNET_CHAIN) == 0) {
-        devnet_log_tail(demo->devnet.log, line);
+        await_chain_report(demo, line);
         (void)fault_set(&demo->fault, "the chain process has exited: %s", line);
         demo_fail(demo);
     }
