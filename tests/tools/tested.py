@@ -153,11 +153,17 @@ def list_commands() -> dict[str, str]:
     return dict(scripts) | {name: f"tests/real/{file}" for name, file in files}
 
 
+def parse_version(result: dict[str, Any]) -> list[int]:
+    return [int(number) for number in re.findall(r"\d+", result["version"])]
+
+
 def find_passes(results: Results) -> Results:
-    """Returns the run in which each test has passed, alone or in `sh tests/run.sh real`."""
-    passes = {name: result for result in results.values() for name in result.get("passed", ())}
-    for name, ending in list_commands().items():
-        for command, result in results.items():
+    """Returns the run in which each test has passed, alone or in `sh tests/run.sh real`. That of
+    the latest version counts."""
+    passes, commands = Results(), list_commands()
+    for command, result in sorted(results.items(), key=lambda item: parse_version(item[1])):
+        passes |= dict.fromkeys(result.get("passed", ()), result)
+        for name, ending in commands.items():
             has_skipped = "pytest" in command and not any(
                 re.fullmatch(r"\d+ passed", figure) for figure in result["figures"]
             )
