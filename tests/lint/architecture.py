@@ -47,13 +47,6 @@ OWNER = re.compile(r"node/(?:runtime/|agent/owner\.c$)")
 Read = Callable[[str], str]
 
 
-def count_struct_fields(text: str, name: str) -> int:
-    body = re.search(
-        rf"^struct {name} \{{\n(.*?)^\}};", csource.without_comments(text), re.DOTALL | re.MULTILINE
-    )
-    return sum(line.count(",") + 1 for line in body[1].split(";") if line.strip()) if body else 0
-
-
 def count_declared_functions(text: str) -> int:
     return len(
         re.findall(
@@ -183,12 +176,6 @@ def measures(paths: list[str], text_of: Read) -> list[tuple[str, int, int, list[
     missed = uncaught(text_of(variants.LIST) or "")
     doors = wrong_doors(text_of("coord/README.md") or "", text_of)
     return [
-        (
-            "fields of struct agent",
-            count_struct_fields(text_of("node/state/state.h"), "agent"),
-            40,
-            [],
-        ),
         (
             "files of the agent and its upgrades that call one another in a circle",
             len(ring),

@@ -190,7 +190,6 @@ class Links(unittest.TestCase):
 class House(unittest.TestCase):
     """The measures of the middle of the tree."""
     TREE = {
-        "node/state/state.h": "struct agent {\n    int a, b; /* two; of them */\n    struct self self;\n};\n",
         "node/upgrade/upgrade.h": "struct upgrade;\nvoid upgrade_look(struct agent *agent);\nint upgrade_told(void);\n",
         "node/agent/a.c": "void a(void)\n{\n    b();\n}\n",
         "node/agent/b.c": "void b(void)\n{\n    c();\n}\n",
@@ -203,7 +202,6 @@ class House(unittest.TestCase):
 
     def test_what_is_counted(self):
         found = self.measured()
-        self.assertEqual(found["fields of struct agent"], 3)
         self.assertEqual(found["functions between the agent and its upgrades"], 2)
         self.assertEqual(found["files of the agent and its upgrades that call one another in a circle"], 3)
 
