@@ -1,18 +1,12 @@
-"""tests/tools/resume.py, with the real ctest on a suite of five small commands."""
+"""tests/tools/resume.py, with the real ctest on a suite of small commands."""
 
+import os
 import subprocess
 from concurrent.futures import Future
 
 import pytest
 
-from tests.tools.record import FIGURES
-from tests.tools.resume import (
-    Suite,
-    digest_sources,
-    find_reason,
-    measure_work,
-    wait_for_room,
-)
+from tests.tools.resume import Suite, digest_sources, find_reason, wait_for_room
 
 TESTS = """
 add_test(alone sh -c "echo alone >> ran")
@@ -32,10 +26,10 @@ def folder(tmp_path):
     return tmp_path
 
 
-def run_suite(folder, sources="first"):
+def run_suite(folder, sources="first", capacity=1):
     """Returns the table, and the tests that have run."""
     (folder / "ran").write_text("")
-    suite = Suite(["ctest", "--test-dir", str(folder)], folder / "results.jsonl", sources)
+    suite = Suite(["ctest", "--test-dir", str(folder)], folder / "results.jsonl", sources, capacity)
     return suite.format_table(suite.run()), (folder / "ran").read_text().split()
 
 
@@ -67,10 +61,7 @@ def test_a_second_run_repeats_only_what_has_not_passed(folder):
     table, ran = run_suite(folder)
     assert ran == ["bad"] and table.endswith("4 passed, 0 failed, 1 skipped")
     assert table.count("after a failure") == 1 and "after a failure: the node is down" in table
-    assert [figure for line in table.splitlines() for figure in FIGURES.findall(line)] == [
-        "passed only when repeated: bad",
-        "4 passed, 0 failed, 1 skipped",
-    ]
+    assert "\npassed only when repeated: bad\n" in table
 
 
 def test_a_result_that_a_kill_has_cut_short_is_forgotten(folder):
@@ -84,11 +75,10 @@ def test_other_sources_begin_again(folder):
     assert run_suite(folder, "second")[1] == ["peers", "good", "bad", "alone"]
 
 
-def test_neither_a_recorded_run_nor_a_page_changes_the_sources(folder):
+def test_a_page_does_not_change_the_sources(folder):
     subprocess.run(["git", "init", "-q", folder], check=True)
     before = digest_sources(folder)
     (folder / "tests/data").mkdir(parents=True)
-    (folder / "tests/data/results.json").write_text("{}")
     for page in ("README.md", "tests/PROOF.md", "tests/page.png"):
         (folder / page).write_text("new")
     assert digest_sources(folder) == before
@@ -103,15 +93,23 @@ def test_the_longest_test_starts_first(folder):
     assert run_suite(folder)[1] == ["peers", "bad", "good", "alone"]
 
 
-def test_a_further_test_starts_only_after_a_time_with_little_work():
-    busy, unknown, quiet = (0, 1), (1, 0.5), (0.5, 0.5)
-    readings = iter([*busy, *unknown, *quiet, "unread"])
-    wait_for_room([Future()], lambda: next(readings), 0.001)
-    assert list(readings) == ["unread"]
+def test_tests_that_fit_run_together_and_the_next_one_waits(folder):
+    """Neither of the first two ends before the other has begun."""
+    (folder / "CTestTestfile.cmake").write_text("""
+add_test(writer sh -c "echo writer >> ran; echo > pipe")
+add_test(reader sh -c "echo reader >> ran; cat pipe")
+add_test(heavy sh -c "echo heavy >> ran; grep -c passed results.jsonl >> ran")
+set_tests_properties(writer reader PROPERTIES PROCESSORS 2 TIMEOUT 60)
+set_tests_properties(heavy PROPERTIES PROCESSORS 5)
+""")
+    os.mkfifo(folder / "pipe")
+    table, ran = run_suite(folder, capacity=4)
+    assert table.endswith("3 passed, 0 failed, 0 skipped")
+    assert ran[2:] == ["heavy", "2"]
 
 
 def test_an_interrupted_test_lets_no_further_one_start():
     interrupted = Future()
     interrupted.set_exception(KeyboardInterrupt())
     with pytest.raises(KeyboardInterrupt):
-        wait_for_room([Future(), interrupted], measure_work)
+        wait_for_room({Future(): 1, interrupted: 1}, 9)

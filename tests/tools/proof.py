@@ -1,21 +1,17 @@
-"""Writes tests/PROOF.md: for each invariant its checker, the broken variants that it catches, the model that explores it,
-the search of small worlds that demands it, and the runs so far.
+"""Writes tests/PROOF.md: for each invariant its checker, the broken variants that it catches, the
+model that explores it, and the search of small worlds that demands it.
 
-    python3 -m tests.tools.proof                     writes the page; needs build/dev/tests/broken_simulator and broken_search
-    python3 -m tests.tools.proof --check             fails when the page is not what would be written
+    python3 -m tests.tools.proof            needs build/dev/tests/broken_simulator and broken_search
+    python3 -m tests.tools.proof --check    fails if the page is not what would be written
 
-Names come from coord/README.md, variants from running them, runs from tests/data/sweeps.txt, to which tests/tools/sweeps.py adds,
-and from tests/data/results.json, to which tests/tools/record.py adds.
+Names come from coord/README.md and the chaos test's judges, and variants from running them.
 """
 import collections
-import json
 import re
 import subprocess
 import sys
 import textwrap
 from pathlib import Path
-
-from tests.tools.record import describe_origin
 
 SOURCE = Path(__file__).resolve().parents[2]
 PAGE = SOURCE / "tests" / "PROOF.md"
@@ -53,18 +49,6 @@ def caught(catcher, pattern):
     return found, int(out.splitlines()[-1].split()[0])
 
 
-def sweeps():
-    """What was simulated -> runs, and how many stand; the parts of tests/data/sweeps.txt put together."""
-    done = collections.defaultdict(lambda: [0, 0])
-    for line in (SOURCE / "tests" / "data" / "sweeps.txt").read_text().splitlines():
-        if not line.startswith("#"):
-            runs, late, options = line.split(" ", 2)
-            total = done[options.partition(" --seeds ")[0]]
-            total[0] += int(runs)
-            total[1] += int(late)
-    return done
-
-
 def checkers(path):
     """invariant -> the function of this file that looks at it."""
     found, function = {}, ""
@@ -86,6 +70,10 @@ HEAD = """# What is checked, and how
 For an operator: stagger does not take down more validators than the chain can spare. On KIRA and DCL it stops a node only once the chain no longer
 counts on it, and leaves no validator paused. A Cosmos validator cannot leave the set, so it misses blocks during its turn. [coord/README.md](../coord/README.md#invariants) says this exactly, as invariants. `python3 -m tests.tools.proof` writes this
 page.
+
+The searches of the rule, of groups and of the host's decisions are exhaustive within their bounds.
+The simulator, the chaos test and all tests with real nodes only take samples.
+[TESTED.md](../node/guide/TESTED.md) says what has run with real programs.
 
 - **Simulator:** `sim/world/checks.c` checks every invariant after every step and every block.
 - **Broken variants:** `tests/mutations/variants.txt` breaks the rule in {variants} ways, one mistake at a time. The simulator notices all of
@@ -122,38 +110,7 @@ decisions about a start, about a spare with the key and about a new version, and
 `tests/cli/test_root_rights.py` also types every command as root in a hostile home. `life_search` runs the table of a version's life with the owner of the
 node, on a host for each driver, and notices {life} broken variants.
 
-|invariant|checked in the chaos test by|which catches|
-|---|---|---|
-"""
-RESULTS = """
-## Results
-
-{origin}
-`tests/data/results.json` has the details of each run.
-
-The searches of the rule, of groups and of the host's decisions are exhaustive within their bounds.
-The simulator, the chaos test and all tests with real nodes only take samples.
-
-|command that passes|version|figures|
-|---|---|---|
-"""
-FAILURES = """
-### Open failures
-
-These commands do not pass, or not in every run. `tests/chaos/expected.txt` describes the faults
-that have been traced.
-
-|command|version|figures|
-|---|---|---|
-"""
-RUNS = """
-## Runs with random faults
-
-{runs:,} runs of stagger 0.1.0 had no violation, and every validator that could return did. "Too late" are upgrades to a version that breaks in the second half of its
-trial, where no agent can give it up any more ([coord/UPGRADE.md](../coord/UPGRADE.md#5-what-can-still-keep-the-chain-halted)). `tests/tools/sweeps.py` runs them;
-each row has the seeds from 1.
-
-|runs|too late|`stagger sim`|
+|invariant|checked in the chaos test by|which catches (with this seed or cell)|
 |---|---|---|
 """
 
@@ -165,28 +122,11 @@ def row(*cells):
 def list_host_rows():
     """Returns a row for each invariant of the chaos test."""
     judge = (SOURCE / "tests" / "chaos" / "judge" / "__init__.py").read_text()
-    broken = re.findall(r"^([A-Z_]+)  .*\n    by chaos ([a-z-]+) (\d+)$", (SOURCE / "tests" / "mutations" / "variants.txt").read_text(), re.MULTILINE)
+    broken = re.findall(r"^([A-Z_]+)  .*\n    by chaos ([a-z-]+) (\S+)$", (SOURCE / "tests" / "mutations" / "variants.txt").read_text(), re.MULTILINE)
     networks = (SOURCE / "tests" / "chaos" / "networks" / "judge.py").read_text()
     checks = re.findall(r'"([a-z-]+)"[:,]\s+(check_\w+)', judge + networks)
     return [row(f"`{name}`", ", ".join(f"`{function}()`" for checked, function in checks if checked == name),
-                ", ".join(f"{variant} (seed {seed})" for variant, by, seed in broken if by == name)) for name in dict(checks)]
-
-
-def has_always_passed(result):
-    """Returns whether each run of the result's commit has passed."""
-    return all(run["status"] == 0 for run in (*result.get("earlier", ()), result))
-
-
-def format_results():
-    """Returns the section with the recorded runs."""
-    results = json.loads((SOURCE / "tests" / "data" / "results.json").read_text())
-    rows = {True: "", False: ""}
-    for command, result in results.items():
-        figures = re.sub(r"100% tests passed, 0 tests failed out of (\d+)", r"\1 tests",
-                         "; ".join(result["figures"]))
-        rows[has_always_passed(result)] += row(f"`{command}`".replace("|", "\\|"), result["version"], figures)
-    text = RESULTS.format(origin=describe_origin(results.values())) + rows[True]
-    return text + FAILURES + rows[False] if rows[False] else text
+                ", ".join(f"{variant} ({story})" for variant, by, story in broken if by == name)) for name in dict(checks)]
 
 
 def list_group_variants():
@@ -198,7 +138,7 @@ def list_group_variants():
 def page():
     found, variants = caught("simulator", r"seed \d+ +([a-z,-]+)")
     small, small_variants = caught("search", "([a-z-]+; blind: [a-z-]+)")
-    functions, places, names, runs = checkers("sim/world/checks.c"), searched(), invariants(), sweeps()
+    functions, places, names = checkers("sim/world/checks.c"), searched(), invariants()
     upgrades = checkers("sim/upgrade/checks.c")
     names += sorted(set(found) & set(upgrades) - set(names))
     functions = upgrades | functions
@@ -213,10 +153,7 @@ def page():
     text += GROUP.format(names=list_group_variants())
     listed = (SOURCE / "tests" / "mutations" / "variants.txt").read_text()
     text += HOST.format(host=listed.count("\n    by host\n"), life=listed.count("\n    by life\n"))
-    text += "".join(list_host_rows())
-    text += format_results()
-    text += RUNS.format(runs=sum(count for count, _ in runs.values()))
-    return text + "".join(row(f"{count:,}", f"{late:,}", f"`{options}`") for options, (count, late) in sorted(runs.items()))
+    return text + "".join(list_host_rows())
 
 
 def main(check):

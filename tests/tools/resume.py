@@ -4,7 +4,8 @@
     python3 -m tests.tools.resume real -R scenario      # further words go to ctest, and choose among the tests
 
 Most tests wait for blocks, but their nodes miss some on a busy machine. So they run side by side,
-the longest first, and a further one starts only while the processors have room for it.
+the longest first, as long as their weights fit the processors. A test's weight is its property
+PROCESSORS, in quarters of a processor.
 
 Each result is kept in build/dev/results-PRESET.jsonl as soon as it is known. It counts for as long
 as only pages change. A test that has passed is not repeated, and one that has failed or was skipped
@@ -20,13 +21,11 @@ import re
 import subprocess
 import sys
 import time
-from collections.abc import Callable
-from concurrent.futures import FIRST_EXCEPTION, Future, ThreadPoolExecutor, wait
+from concurrent.futures import FIRST_COMPLETED, Future, ThreadPoolExecutor, wait
 from dataclasses import asdict, dataclass
 from pathlib import Path
 
 from tests import SOURCE
-from tests.tools.record import RESULTS
 
 PASSED, FAILED, SKIPPED = "passed", "failed", "skipped"
 PAGES = ("*.md", "*.png")
@@ -34,12 +33,10 @@ REASON_WIDTH = 110
 AFTER_A_FAILURE = "after a failure: "
 # the test's own line, which can follow its file's name, or pytest's
 SKIP_REASON = r"(?m)^(?:\S+\.py )?\W*skipped: (.+)|^SKIPPED \[\d+\] \S+: (.+)"
-# the share of the processors above which no further test starts; the rest is for that test, and for
-# nodes that start
-LOAD_MAX = 1 / 2
-# over which that is measured; tests rest for shorter times, while their chain is halted or they
-# wait for a lock
-LOAD_S = 90
+# The fourth quarter of each processor stays free for nodes that start.
+CAPACITY = 3 * len(os.sched_getaffinity(0))
+
+Weights = dict[str, int]  # by the names of the tests, in the order in which they start
 
 
 @dataclass(frozen=True)
@@ -52,8 +49,8 @@ class Result:
 
 
 def digest_sources(source: Path) -> str:
-    """Takes all files that git does not ignore, except for pages and the record of runs."""
-    left_out = [f":!{pattern}" for pattern in (*PAGES, RESULTS.relative_to(SOURCE))]
+    """Takes all files that git does not ignore, except for pages."""
+    left_out = [f":!{pattern}" for pattern in PAGES]
     listed = subprocess.run(
         ["git", "ls-files", "-coz", "--exclude-standard", "--", ".", *left_out],
         cwd=source,
@@ -75,38 +72,23 @@ def find_reason(outcome: str, output: str) -> str:
     return found[found.lastindex or 0] if found else ""
 
 
-def measure_work() -> float:
-    """Returns for how many seconds each processor has worked so far, on average. Processes of lower
-    priority yield, and do not count."""
-    ticks = 0
-    for file in Path("/proc").glob("[0-9]*/stat"):
-        with contextlib.suppress(OSError):
-            # its own times, and those of its ended children
-            *times, _, nice = map(int, file.read_bytes().rpartition(b")")[2].split()[11:17])
-            ticks += sum(times) if nice <= 0 else 0
-    return ticks / os.sysconf("SC_CLK_TCK") / len(os.sched_getaffinity(0))
-
-
-def wait_for_room(
-    tests: list[Future[None]], measure: Callable[[], float] = measure_work, seconds: float = LOAD_S
-) -> None:
-    """Returns when all tests have ended, or the load has been low for so many seconds. It raises
-    what a test has raised."""
+def wait_for_room(running: dict[Future[None], int], room: int) -> None:
+    """Returns when the tests that still run weigh at most `room`, or none is left. It removes the
+    others from `running`, and raises what one of them has raised."""
     while True:
-        before = measure()
-        ended, running = wait(tests, seconds, FIRST_EXCEPTION)
-        for test in ended:
+        for test in [test for test in running if test.done()]:
+            del running[test]
             test.result()
-        # a process that no one has waited for takes its time with it
-        if not running or 0 <= measure() - before < LOAD_MAX * seconds:
+        if not running or sum(running.values()) <= room:
             return
+        wait(running, return_when=FIRST_COMPLETED)
 
 
 class Suite:
-    def __init__(self, ctest: list[str], ledger: Path, sources: str) -> None:
-        self.ctest, self.ledger, self.sources = ctest, ledger, sources
+    def __init__(self, ctest: list[str], ledger: Path, sources: str, capacity: int) -> None:
+        self.ctest, self.ledger, self.sources, self.capacity = ctest, ledger, sources, capacity
 
-    def list_stages(self) -> tuple[list[str], list[str], list[str]]:
+    def list_stages(self) -> tuple[Weights, Weights, Weights]:
         """Returns the tests that others need, those that can run next to each other, and those that
         run alone."""
         listing = json.loads(
@@ -114,7 +96,7 @@ class Suite:
                 [*self.ctest, "--show-only=json-v1"], stdout=subprocess.PIPE, check=True
             ).stdout
         )
-        stages: tuple[list[str], list[str], list[str]] = ([], [], [])
+        stages: tuple[Weights, Weights, Weights] = ({}, {}, {})
         tests = {
             test["name"]: {
                 one["name"]: one["value"] for one in test.get("properties", []) if one["value"]
@@ -122,9 +104,8 @@ class Suite:
             for test in listing["tests"]
         }
         for name, properties in sorted(tests.items(), key=lambda test: -test[1].get("TIMEOUT", 0)):
-            stages[
-                0 if "FIXTURES_SETUP" in properties else 2 if "RUN_SERIAL" in properties else 1
-            ].append(name)
+            stage = 0 if "FIXTURES_SETUP" in properties else 2 if "RUN_SERIAL" in properties else 1
+            stages[stage][name] = properties.get("PROCESSORS", 1)
         return stages
 
     def read_results(self) -> dict[str, Result]:
@@ -163,14 +144,14 @@ class Suite:
             file.write("\n" + json.dumps(asdict(result)))
         print(f"{name}: {outcome}", flush=True)
 
-    def run_side_by_side(self, names: list[str]) -> None:
-        with ThreadPoolExecutor(max(len(names), 1)) as pool:
-            tests: list[Future[None]] = []
-            for name in names:
-                wait_for_room(tests)
-                tests.append(pool.submit(self.run_test, name))
-            for test in tests:
-                test.result()
+    def run_side_by_side(self, weights: Weights, capacity: int) -> None:
+        """A test that weighs more than the capacity runs alone."""
+        with ThreadPoolExecutor(max(len(weights), 1)) as pool:
+            running: dict[Future[None], int] = {}
+            for name, weight in weights.items():
+                wait_for_room(running, capacity - weight)
+                running[pool.submit(self.run_test, name)] = weight
+            wait_for_room(running, 0)
 
     def run(self) -> list[Result]:
         needed, parallel, serial = self.list_stages()
@@ -180,10 +161,11 @@ class Suite:
                 f"{len(passed)} tests have passed earlier; to run them again, remove {self.ledger}",
                 flush=True,
             )
-        for names in (*([name] for name in needed), parallel, *([name] for name in serial)):
-            self.run_side_by_side([name for name in names if name not in passed])
+        for stage, capacity in ((needed, 0), (parallel, self.capacity), (serial, 0)):
+            left = {name: weight for name, weight in stage.items() if name not in passed}
+            self.run_side_by_side(left, capacity)
         results = self.read_results()
-        return [results[name] for name in needed + parallel + serial]
+        return [results[name] for name in needed | parallel | serial]
 
     def format_table(self, results: list[Result]) -> str:
         width = max(len(result.name) for result in results)
@@ -212,6 +194,7 @@ def main(preset: str, *choice: str) -> int:
         ["ctest", "--preset", preset, *choice],
         SOURCE / f"build/dev/results-{preset}.jsonl",
         digest_sources(SOURCE),
+        CAPACITY,
     )
     try:
         results = suite.run()

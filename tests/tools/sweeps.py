@@ -3,9 +3,9 @@
 
     STAGGER=build/dev/stagger nohup nice -n 19 python3 -m tests.tools.sweeps > sweeps.log &
 
-Each part that ends well becomes a line of tests/data/sweeps.txt, from which tests/tools/proof.py
-makes the page. A part in which anything is wrong is told with the commands that repeat it, is not
-added, and is tried again at the next start. Stop it whenever you like.
+Each part that ends well becomes a line of sweeps.txt next to the program; remove that file to begin
+again. A part in which anything is wrong is printed with the commands that repeat it, and is tried
+again at the next start. Stop it whenever you like.
 """
 
 import json
@@ -17,7 +17,6 @@ import tempfile
 import time
 from pathlib import Path
 
-DONE = Path(__file__).resolve().parent.parent / "data" / "sweeps.txt"
 TURNS = "--faults mixed --hostile 0.05"
 UPGRADES = "--upgrade any --faults upgrade --hostile 0.25 --no-vote 0.1"
 # runs by number of validators, for turns and again for upgrades
@@ -25,17 +24,13 @@ RUNS = {4: 330_000, 7: 130_000, 13: 30_000, 25: 8_000, 100: 2_000}
 PARTS = 25  # batches for each entry of RUNS
 
 
-def count_finished_runs(options: str) -> int:
-    """Returns how many runs with these options are recorded. Their seeds are consecutive from 1."""
-    lines = [
-        line.split(" ", 2)
-        for line in DONE.read_text(encoding="utf-8").splitlines()
-        if not line.startswith("#")
-    ]
+def count_finished_runs(ledger: Path, options: str) -> int:
+    """Returns how many runs with these options have passed. Their seeds are consecutive from 1."""
+    lines = [line.split(" ", 2) for line in ledger.read_text(encoding="utf-8").splitlines()]
     return sum(int(runs) for runs, _, command in lines if command.startswith(f"{options} --seeds "))
 
 
-def run_batch(program: Path, options: str, first: int, last: int) -> bool:
+def run_batch(program: Path, ledger: Path, options: str, first: int, last: int) -> bool:
     """Simulates the seeds `first` to `last`. If all pass, records the batch and returns True."""
     command = [
         str(program),
@@ -69,7 +64,7 @@ def run_batch(program: Path, options: str, first: int, last: int) -> bool:
             flush=True,
         )
         return False
-    with DONE.open("a", encoding="utf-8") as done:
+    with ledger.open("a", encoding="utf-8") as done:
         done.write(f"{len(rows)} {len(late)} {options} --seeds {first}..{last}\n")
     return True
 
@@ -80,14 +75,15 @@ def main(stagger: str) -> int:
         for size, runs in RUNS.items()
         for world in (TURNS, UPGRADES)
     }
-    failed = 0
+    failed, ledger = 0, Path(stagger).with_name("sweeps.txt")
+    ledger.touch()
     with tempfile.TemporaryDirectory(prefix="stagger-sweeps-") as folder:
         program = Path(shutil.copy(stagger, folder))  # a copy, so that a rebuild does not change it
         while todo:
             for options, runs in list(todo.items()):
-                first, begun = count_finished_runs(options) + 1, time.monotonic()
+                first, begun = count_finished_runs(ledger, options) + 1, time.monotonic()
                 last = min(first + runs // PARTS - 1, runs)
-                if first > runs or not run_batch(program, options, first, last):
+                if first > runs or not run_batch(program, ledger, options, first, last):
                     failed += first <= runs
                     del todo[options]
                     continue
