@@ -221,6 +221,11 @@ set(devnet_ports RESOURCE_LOCK devnet_ports)
 # takes ten times as long, and can reach its limit of time.
 set(stories RUN_SERIAL ON)
 
+# The weight of a test of the suite `real`, in quarters of a processor; without one it is 1.
+# tools/resume.py starts as many tests as fit.
+set(network PROCESSORS 2) # up to seven real nodes
+set(builds PROCESSORS 4)  # it compiles, or boots systems
+
 # The searches, which mutations/ builds once more with broken variants.
 set(upgrade_worlds coord/test_upgrade_worlds.c coord/upgrade_scenes.c coord/upgrade_search.c coord/upgrade_world.c
     model/search_table.c)

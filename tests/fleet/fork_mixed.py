@@ -12,12 +12,10 @@ from __future__ import annotations
 
 import argparse
 import os
-import subprocess
 import sys
 from collections.abc import Callable
 from pathlib import Path
 
-from tests import SOURCE
 from tests.fleet.fork import (
     NEXT,
     ForkFleet,
@@ -27,8 +25,8 @@ from tests.fleet.fork import (
     wait_for_open_mempools,
 )
 from tests.fleet.place import Place, own_world
-from tests.support.net import STAGGER, need_stagger, skip
-from tests.support.releases import LAST_RELEASE, build_release
+from tests.support.net import STAGGER, need_stagger
+from tests.support.releases import LAST_RELEASE, build_release, need_commit
 
 VALIDATORS = 4
 BAD = "v0.4.15-no-start"
@@ -76,12 +74,7 @@ def play_forks(released: str) -> None:
 
 def build_last_release() -> Path:
     """Returns its program, or skips the test if the history lacks it."""
-    if subprocess.run(
-        ["git", "-C", SOURCE, "cat-file", "-e", LAST_RELEASE],
-        stderr=subprocess.DEVNULL,
-        check=False,
-    ).returncode:
-        skip(f"this is not a clone with commit {LAST_RELEASE}")
+    need_commit(LAST_RELEASE)
     return build_release(Path(STAGGER).parent, LAST_RELEASE)
 
 

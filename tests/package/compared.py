@@ -20,7 +20,7 @@ from typing import NamedTuple
 
 from tests import SOURCE
 from tests.support.net import SHARED, STAGGER, need_stagger, skip
-from tests.support.releases import LAST_RELEASE, build_release, find_release_source
+from tests.support.releases import LAST_RELEASE, build_release, find_release_source, need_commit
 
 COMPARE = SHARED / "released" / "compare"
 PATIENCE_S = 3600
@@ -294,10 +294,7 @@ def main() -> None:
     need_stagger()
     if not COMPARE.exists() or os.geteuid():
         skip("there is nothing to compare with, or this is not root")
-    if subprocess.run(
-        ["git", "-C", SOURCE, "cat-file", "-e", commit], stderr=subprocess.DEVNULL, check=False
-    ).returncode:
-        skip(f"the commit {commit} is not in this clone")
+    need_commit(commit)
     release = build_release(Path(STAGGER).parent, commit)
     names = names or [*COMPARISONS, *(WITH_LAST_RELEASE if commit == LAST_RELEASE else ())]
     with ThreadPoolExecutor(AT_ONCE) as pool:

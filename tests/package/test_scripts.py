@@ -11,6 +11,7 @@ SCRIPTS = {
     "released_compared_8ba1b9e": "tests.package.compared 8ba1b9e",
     "released_compared_6ac7082": "tests.package.compared 6ac7082",
     "released_compared_b18bf1b": "tests.package.compared b18bf1b",
+    "released_compared_df68e01": "tests.package.compared df68e01",
 }
 
 

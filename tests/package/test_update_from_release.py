@@ -1,21 +1,18 @@
 """Installs the package over an agent of an earlier release that is in the middle of a turn. That
 agent was installed by hand, as its release's pages describe, or from its package. The turn must
-continue, and none of the agent's files may be lost. Each release in $STAGGER_SHARED/released is
-built from its commit.
+continue, and none of the agent's files may be lost. Each release is built from its commit.
 """
 
 import shutil
 import signal
-import subprocess
 import tempfile
 from pathlib import Path
 
 from tests.package import test_update_in_turn
-from tests.package.scratch import SOURCE
-from tests.support.net import SHARED, STAGGER, skip
-from tests.support.releases import build_release
+from tests.support.net import STAGGER
+from tests.support.releases import LAST_RELEASE, OLDER_RELEASES, build_release, need_commit
 
-RELEASES = sorted(path.parent.name for path in (SHARED / "released").glob("*/offers.txt"))
+WITHOUT_PACKAGE = "5add8b7"
 INSTALL = """case $1 in
 *.deb)
     dpkg -i "$1"
@@ -38,10 +35,10 @@ KEPT = (
 
 
 class Before(test_update_in_turn.Agent):
-    """Base class for an agent of an earlier release; load_tests() derives a class for each
-    release."""
+    """Base class for an agent of an earlier release; make_release_cases() derives a class for
+    each release."""
 
-    __test__ = not RELEASES  # without releases it stands for their classes, and is skipped
+    __test__ = False
     commit, packaged = "", False  # of the release
     account = (
         "key = validator\nkeys_dir = /var/lib/stagger/keys\n"
@@ -50,6 +47,7 @@ class Before(test_update_in_turn.Agent):
 
     @classmethod
     def setUpClass(cls):
+        need_commit(cls.commit)
         super().setUpClass()
         # the scratch machine sees no other disks
         folder = cls.enterClassContext(tempfile.TemporaryDirectory(prefix="stagger-released-"))
@@ -84,27 +82,14 @@ def make_release_cases():
     """Returns a class for each release, by name: installed by hand, and from its package if it has
     one."""
     cases = {}
-    for commit in RELEASES:
-        has_package = (
-            subprocess.run(
-                ["git", "-C", SOURCE, "cat-file", "-e", f"{commit}:node/package"],
-                stderr=subprocess.DEVNULL,
-                check=False,
-            ).returncode
-            == 0
-        )
+    for commit in (*OLDER_RELEASES, LAST_RELEASE):
+        has_package = commit != WITHOUT_PACKAGE
         for way, packaged in [("ByHand", False), ("Packaged", True)][: 1 + has_package]:
-            cases[f"{way}_{commit}"] = type(
-                f"{way}_{commit}",
-                (Before,),
-                {"commit": commit, "packaged": packaged, "__test__": True},
+            name = f"{way}_{'latest' if commit == LAST_RELEASE else commit}"
+            cases[name] = type(
+                name, (Before,), {"commit": commit, "packaged": packaged, "__test__": True}
             )
     return cases
 
 
 globals().update(make_release_cases())
-
-
-def setUpModule():
-    if not RELEASES or not (SOURCE / ".git").exists():
-        skip("there are no released files, or this is no clone")

@@ -7,10 +7,20 @@ import subprocess
 from pathlib import Path
 
 from tests import SOURCE
+from tests.support.net import skip
 
-LAST_RELEASE = "b18bf1b"
+LAST_RELEASE = "df68e01"
+OLDER_RELEASES = ("5add8b7", "3651e96", "f5dacce", "71fa521", "8ba1b9e", "6ac7082", "b18bf1b")
 # As the preset `package` has them. The first packages needed neither.
 PACKAGE_OPTIONS = ("-DSTAGGER_PORTABLE=ON", "-DCMAKE_INSTALL_PREFIX=/usr")
+
+
+def need_commit(commit: str) -> None:
+    """Skips the test if the history lacks the commit, as a shallow clone does."""
+    if subprocess.run(
+        ["git", "-C", SOURCE, "cat-file", "-e", commit], stderr=subprocess.DEVNULL, check=False
+    ).returncode:
+        skip(f"the commit {commit} is not in this clone")
 
 
 def run_quietly(folder: Path, *words: str) -> None:
