@@ -125,6 +125,7 @@ add_library(stagger_node STATIC
     base/named.c
     base/node_options.c
     base/packages.c
+    base/phrase.c
     base/prompt.c
     base/quote.c
     base/readers.c

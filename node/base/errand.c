@@ -215,11 +215,13 @@ static void errand_free(struct errand *errand)
     free(errand);
 }
 
-static void finish(struct errand *errand, bool ok, const char *text)
+static void finish(struct errand *errand, struct errand_result result, const char *text)
 {
     struct errand_config config = errand->config;
     errand_free(errand);
-    config.done(config.owner, ok, text);
+    if (config.result)
+        *config.result = result;
+    config.done(config.owner, errand_has_exited_with(result, 0), text);
 }
 
 static void finish_late(struct errand *errand)
@@ -227,7 +229,18 @@ static void finish_late(struct errand *errand)
     char text[ERRAND_TEXT_MAX], time[INPUT_DURATION_MAX];
     input_duration_text(errand->config.timeout_ms, time);
     snprintf(text, sizeof text, "took longer than %s", time);
-    finish(errand, false, errand->cancelled ? "was cancelled" : text);
+    if (errand->cancelled)
+        finish(errand, (struct errand_result){.kind = ERRAND_CANCELLED}, "was cancelled");
+    else
+        finish(errand, (struct errand_result){.kind = ERRAND_TIMED_OUT}, text);
+}
+
+/* Converts what spawn_status() has returned. */
+static struct errand_result classify_status(int status)
+{
+    if (status == INT_MIN)
+        return (struct errand_result){.kind = ERRAND_NOT_RUN};
+    return (struct errand_result){status < 0 ? ERRAND_KILLED : ERRAND_EXITED, abs(status)};
 }
 
 /* As long as it is not reaped its number is nobody else's, and neither is that of its group. */
@@ -244,7 +257,7 @@ static void on_ended(struct errand *errand)
         return;
     }
     spawn_status_text(status, text, sizeof text);
-    finish(errand, status == 0, text);
+    finish(errand, classify_status(status), text);
 }
 
 /* --- the beginning --- */
@@ -314,7 +327,7 @@ static void begin_after(struct errand *errand)
     if (late)
         signal_group(errand, SIGKILL);
     if (!begin(errand, &fault))
-        finish(errand, false, fault.text);
+        finish(errand, (struct errand_result){.kind = ERRAND_NOT_RUN}, fault.text);
 }
 
 static int on_process(zloop_t *loop, zmq_pollitem_t *item, void *argument)

@@ -28,6 +28,25 @@
 
 struct errand;
 
+enum errand_end_kind {
+    ERRAND_NOT_RUN, /* it could not be started, or its end was not seen */
+    ERRAND_EXITED,  /* by itself, with the status `number` */
+    ERRAND_KILLED,  /* by the signal `number`, which the errand has not sent */
+    ERRAND_TIMED_OUT,
+    ERRAND_CANCELLED, /* by errand_end() */
+};
+
+/* How a command has ended. Decisions read this, and never the text that done() gets. */
+struct errand_result {
+    enum errand_end_kind kind;
+    int number;
+};
+
+static inline bool errand_has_exited_with(struct errand_result result, int status)
+{
+    return result.kind == ERRAND_EXITED && result.number == status;
+}
+
 struct errand_config {
     zloop_t *loop;
     char *const *argv;        /* ends with NULL; argv[0] is looked for in PATH; copied */
@@ -44,6 +63,7 @@ struct errand_config {
     void (*line)(void *owner, const char *text); /* may be NULL */
     char *
         last; /* ERRAND_LINE_MAX bytes for its last line, or what reason.h makes of all; "" before; may be NULL */
+    struct errand_result *result; /* is written before done(); may be NULL */
     /* ok: it ended with status 0. text: "ended with status 3", "was ended by signal 9 (Killed)", "took longer than 10m". */
     void (*done)(void *owner, bool ok, const char *text);
 };

@@ -1,29 +1,28 @@
 #include "node/base/reason.h"
 
-#include <ctype.h>
 #include <stdbool.h>
 #include <string.h>
 
+#include "node/base/phrase.h"
 #include "proto/base/shown.h"
 #include "proto/base/text.h"
 
 #define LINE_MAX_BYTES 2000
 #define QUOTED_BEFORE 120 /* bytes of a line, before the words that show a failure */
-#define LACKS_HANDLER " instate upgrade is not set" /* KIRA, after the plan's name in quotes */
 
 bool reason_is_crash(const char *line)
 {
     const char *after_capitals = line + strspn(line, "ABCDEFGHIJKLMNOPQRSTUVWXYZ");
     bool is_signal = text_starts_with(line, "SIG") && text_starts_with(after_capitals, ": ");
-    return is_signal || text_starts_with(line, "panic: ") ||
-           text_starts_with(line, "fatal error: ");
+    return is_signal || phrase_begins_line(line, PHRASE_PANIC);
 }
 
 /* Returns whether the line looks like cobra's usage text: "Usage:", an indented line, or "Use ...
  * --help". */
 static bool is_usage_line(const char *line)
 {
-    return *line == ' ' || text_starts_with(line, "Use \"") || line[strlen(line) - 1] == ':';
+    return *line == ' ' || phrase_begins_line(line, PHRASE_HELP_HINT) ||
+           line[strlen(line) - 1] == ':';
 }
 
 /* Copies a line to `out` without its ANSI colour codes, and returns `out`. It also recognises codes
@@ -49,7 +48,8 @@ void reason_follow(char *reason, size_t room, const char *coloured)
     if (!*strip_colours(coloured, line))
         return;
     if (reason_is_crash(line) ||
-        !(reason_is_crash(reason) || (text_starts_with(reason, "Error: ") && is_usage_line(line))))
+        !(reason_is_crash(reason) ||
+          (phrase_begins_line(reason, PHRASE_COMMAND_ERROR) && is_usage_line(line))))
         (void)text_shown(line, reason, room);
 }
 
@@ -57,7 +57,7 @@ void reason_follow(char *reason, size_t room, const char *coloured)
  * the one that is wrong. If this node is, it panics once the others have voted for the block. */
 static bool is_rejected_proposal(const char *line)
 {
-    return strstr(line, "prevoting nil") || strstr(line, "ProposalBlock is invalid");
+    return phrase_is_in(line, PHRASE_PROPOSAL_REJECTED);
 }
 
 /* Stores the failure that a line without colours shows, if it ranks higher than the one in `found`.
@@ -65,24 +65,19 @@ static bool is_rejected_proposal(const char *line)
 static void match_failure(struct failure_line *found, char *line)
 {
     static const struct {
-        const char *words;
+        enum phrase phrase;
         enum failure_kind kind;
-    } signs[] = {{"no space left on device", FAILURE_DISK_FULL},
-                 {"No space left on device", FAILURE_DISK_FULL},
-                 {"disk quota exceeded", FAILURE_DISK_FULL},
-                 {"wrong Block.Header.AppHash", FAILURE_WRONG_HASH},
-                 {"wrong Block.Header.LastResultsHash", FAILURE_WRONG_HASH},
-                 {"AppHash does not match", FAILURE_WRONG_HASH},
-                 {" NEEDED at ", FAILURE_NEEDS_UPGRADE},
-                 {LACKS_HANDLER, FAILURE_NEEDS_UPGRADE},
-                 {"CONSENSUS FAILURE", FAILURE_CONSENSUS}};
+    } signs[] = {{PHRASE_DISK_FULL, FAILURE_DISK_FULL},
+                 {PHRASE_WRONG_HASH, FAILURE_WRONG_HASH},
+                 {PHRASE_UPGRADE_NEEDED, FAILURE_NEEDS_UPGRADE},
+                 {PHRASE_CONSENSUS_FAILURE, FAILURE_CONSENSUS}};
     for (size_t i = 0; i < sizeof signs / sizeof *signs && signs[i].kind > found->kind; i++) {
-        const char *at = strstr(line, signs[i].words);
+        const char *at = phrase_find(line, signs[i].phrase);
         if (!at)
             continue;
-        char *stack = strstr(at, " stack=");
+        const char *stack = phrase_find(at, PHRASE_STACK_FIELD);
         if (stack)
-            *stack = '\0';
+            line[stack - line] = '\0';
         found->kind = signs[i].kind;
         (void)text_shown(at - line > QUOTED_BEFORE ? at - QUOTED_BEFORE : line, found->text,
                          sizeof found->text);
@@ -105,12 +100,10 @@ void failure_update_from_rejection(struct failure_line *found, const char *colou
 
 bool failure_read_switch_name(const struct failure_line *failure, char *name, size_t room)
 {
-    static const char before[] = "Handler for ";
-    const char *from = strstr(failure->text, before);
-    const char *to = from ? strstr(from, LACKS_HANDLER) : NULL;
+    const char *from = phrase_find_end(failure->text, PHRASE_BEFORE_MISSING_SWITCH);
+    const char *to = from ? phrase_find(from, PHRASE_AFTER_MISSING_SWITCH) : NULL;
     if (failure->kind != FAILURE_NEEDS_UPGRADE || !to)
         return false;
-    from += strlen(before);
     from += strspn(from, "\\\""); /* a logger can have escaped the quotes */
     while (to > from && strchr("\\\"", to[-1]))
         to--;
@@ -123,41 +116,19 @@ bool failure_read_switch_name(const struct failure_line *failure, char *name, si
 
 enum signer_news reason_read_signer_news(const char *coloured, char text[FAILURE_TEXT_MAX])
 {
-    /* From Tendermint 0.32 to CometBFT 1, and their forks, which differ in case too. */
-    static const char *const signs[] = {"error with private validator",
-                                        "failed to start private validator",
-                                        "can't get pubkey",
-                                        "failed to get private validator pubkey",
-                                        "could not retrieve public key from private validator",
-                                        "signerlistener: ping timeout",
-                                        "signerlistener: error accepting connection",
-                                        "signerlistener: accept failed",
-                                        "exhausted all attempts to sign",
-                                        "exhausted all attempts to get pubkey",
-                                        "endpoint connection timed out",
-                                        "endpoint read timed out",
-                                        "endpoint write timed out",
-                                        "endpoint is not connected",
-                                        "remote signer timed out"};
-    char line[LINE_MAX_BYTES], lower[LINE_MAX_BYTES] = "";
-    (void)strip_colours(coloured, line);
-    for (size_t i = 0; line[i]; i++)
-        lower[i] = (char)tolower((unsigned char)line[i]);
-    for (size_t i = 0; i < sizeof signs / sizeof *signs; i++) {
-        const char *at = strstr(lower, signs[i]);
-        if (at) {
-            (void)text_shown(line + (at - lower), text, FAILURE_TEXT_MAX);
-            return SIGNER_IS_AWAY;
-        }
+    char line[LINE_MAX_BYTES];
+    const char *at = phrase_find(strip_colours(coloured, line), PHRASE_SIGNER_AWAY);
+    if (at) {
+        (void)text_shown(at, text, FAILURE_TEXT_MAX);
+        return SIGNER_IS_AWAY;
     }
-    return strstr(lower, "signerlistener: connected") || reason_is_crash(line)
-               ? SIGNER_IS_NOT_TO_BLAME
-               : SIGNER_NO_NEWS;
+    return reason_is_signer_connection(line) || reason_is_crash(line) ? SIGNER_IS_NOT_TO_BLAME
+                                                                      : SIGNER_NO_NEWS;
 }
 
 bool reason_is_signer_connection(const char *line)
 {
-    return strstr(line, SIGNER_CONNECTED) != NULL;
+    return phrase_is_in(line, PHRASE_SIGNER_CONNECTED);
 }
 
 void reason_find(char *reason, size_t room, char *text)

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "node/base/errand.h"
+#include "node/base/phrase.h"
 #include "node/base/shell.h"
 #include "node/binary/plan_image.h"
 #include "node/binary/plan_info.h"
@@ -34,6 +35,7 @@ struct image_watch {
     struct fault pull_error;
     /* the command `version` */
     struct errand *errand;
+    struct errand_result result;
     char line[ERRAND_LINE_MAX];
     char tried_id[DOCKER_ID_MAX];
     char outcome[ERRAND_LINE_MAX]; /* the end of the sentence about that image */
@@ -70,20 +72,12 @@ static void report_image(struct image_watch *watch)
               watch->image.name, is_tried ? watch->outcome : "");
 }
 
-/* Returns whether the output of a binary shows that it is for a different processor, or lacks a
- * library. */
-static bool is_failure_certain(const char *line)
-{
-    return strstr(line, "exec format error") || strstr(line, "version `GLIBC_") ||
-           strstr(line, "error while loading shared libraries");
-}
-
 static void on_version_ended(void *owner, bool ok, const char *text)
 {
     struct image_watch *watch = owner;
     watch->errand = NULL;
-    watch->cannot_run = !ok && is_failure_certain(watch->line);
-    if (!ok && strncmp(text, "took longer", strlen("took longer")) == 0)
+    watch->cannot_run = !ok && phrase_is_in(watch->line, PHRASE_CANNOT_LOAD);
+    if (watch->result.kind == ERRAND_TIMED_OUT)
         watch->repeat_at_ms = zclock_mono() + SLOW_PAUSE_MS;
     stranger_disarm_text(watch->line);
     if (ok)
@@ -120,6 +114,7 @@ static void try_image(struct image_watch *watch)
         .as_agent = true,
         .owner = watch,
         .last = watch->line,
+        .result = &watch->result,
         .done = on_version_ended};
     watch->errand = argv ? errand_run(&config, &ignored) : NULL;
     free(argv);

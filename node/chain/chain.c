@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "node/base/phrase.h"
 #include "node/chain/internal.h"
 #include "proto/base/encoding.h"
 
@@ -97,7 +98,9 @@ static bool reply_judge(const struct reply_query *reply, const char *what, struc
         return true;
     told->missing =
         strcmp(reply->codespace, "sdk") == 0 && (reply->code == 22 || reply->code == 38);
-    told->unknown = strstr(reply->log, "unknown query path") != NULL;
+    told->unknown = phrase_is_in(reply->log, PHRASE_UNKNOWN_QUERY);
+    told->lacks_store = phrase_is_in(reply->log, PHRASE_UNKNOWN_STORE);
+    told->is_internal = phrase_is_in(reply->log, PHRASE_INTERNAL_ERROR);
     return fault_set(
         &told->fault, "%s: the node refused the query with code %" PRIu32 " of %s: %.200s%s", what,
         reply->code, reply->codespace[0] ? reply->codespace : "no codespace", reply->log,
@@ -107,7 +110,7 @@ static bool reply_judge(const struct reply_query *reply, const char *what, struc
 static void query_done(const struct call *call, const struct rpc_answer *answer)
 {
     struct reply_query reply = {0};
-    struct told told = {.outcome = answer->outcome};
+    struct told told = {.outcome = answer->outcome, .failure = answer->failure};
     if (answer_good(answer, call->what, &told.fault))
         told.good = reply_query(answer->result, &reply, &told.fault)
                         ? reply_judge(&reply, call->what, &told)

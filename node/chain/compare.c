@@ -473,7 +473,7 @@ static void status_done(struct job *job, uint32_t endpoint, const struct rpc_ans
     struct compare *compare = (struct compare *)job;
     struct chain_witness *w = &compare->result.witnesses[endpoint];
     struct fault fault;
-    if (answer->outcome != RPC_OK && endpoint > 0 && strstr(answer->text, "HTTP status 429"))
+    if (answer->failure == RPC_FAILURE_LIMITED && endpoint > 0)
         judge(compare, endpoint, CHAIN_SILENT,
               "%.200s; it limits its callers: if that lasts, add a different node to chain.others",
               answer->text);

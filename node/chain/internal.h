@@ -31,10 +31,13 @@ struct call;
 
 /* What came of a question about the application's state; borrowed for the call. */
 struct told {
-    bool good;    /* the reply has a value */
-    bool missing; /* what was asked for does not exist, which may be an answer too */
-    bool unknown; /* the application lacks the module that is asked */
+    bool good;        /* the reply has a value */
+    bool missing;     /* what was asked for does not exist, which may be an answer too */
+    bool unknown;     /* the application lacks the module that is asked */
+    bool lacks_store; /* likewise, for a query of a store */
+    bool is_internal; /* the application has failed, as in a panic */
     enum rpc_outcome outcome;
+    enum rpc_failure failure;
     uint32_t code;
     int64_t height;
     const uint8_t *value;

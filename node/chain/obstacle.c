@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "node/base/phrase.h"
 #include "node/chain/internal.h"
 #include "proto/base/shown.h"
 
@@ -66,7 +67,7 @@ static bool require_result(struct search *search, const struct rpc_answer *answe
  * codespace, has other codes for those that pass, and says so if it only lacks the module. */
 static bool refuses_sdk_queries(const struct reply_query *reply)
 {
-    return reply->code != 0 && !strstr(reply->log, "unknown query path") &&
+    return reply->code != 0 && !phrase_is_in(reply->log, PHRASE_UNKNOWN_QUERY) &&
            (!*reply->codespace ||
             (strcmp(reply->codespace, "sdk") == 0 && reply->code == CODE_NOT_SUPPORTED));
 }

@@ -145,8 +145,8 @@ static void on_proposal_found(void *owner, const struct query_proposal *proposal
 /* Returns whether the node lacks the query. The SDK gives its own failures the same code. */
 static bool is_path_unknown(const struct told *told)
 {
-    return !told->good && (told->unknown || (told->code == CODE_UNKNOWN_PATH &&
-                                             !strstr(told->fault.text, "code = Internal")));
+    return !told->good &&
+           (told->unknown || (told->code == CODE_UNKNOWN_PATH && !told->is_internal));
 }
 
 /* Returns whether no further page can have an open proposal (P4). */

@@ -337,12 +337,12 @@ const char *session_find_obstacle(struct session *session)
 }
 
 json_t *session_call(struct session *session, const char *method, json_t *params, uint32_t endpoint,
-                     bool *refused, struct fault *fault)
+                     enum rpc_failure *failure, struct fault *fault)
 {
     struct rpc_asked asked;
     rpc_ask(session->rpc, method, &params, &asked, 1, endpoint, NULL);
-    if (refused)
-        *refused = asked.refused;
+    if (failure)
+        *failure = asked.failure;
     if (!asked.result)
         *fault = asked.fault;
     return asked.result;

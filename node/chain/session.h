@@ -60,9 +60,9 @@ MUST_CHECK bool session_ask(struct session *session, uint32_t topics, const uint
 void session_compare(struct session *session);
 
 /* The result of one RPC call, owned by the caller (json_decref), or NULL with a fault. A JSON-RPC error is a fault
- * too; *refused, which may be NULL, tells whether it was one. */
+ * too. *failure, which may be NULL, tells its kind. */
 json_t *session_call(struct session *session, const char *method, json_t *params, uint32_t endpoint,
-                     bool *refused, struct fault *fault);
+                     enum rpc_failure *failure, struct fault *fault);
 
 /* The reply to a query of the chain's records, whatever its code: to be destroyed. False: there is none. */
 MUST_CHECK bool session_query(struct session *session, const struct query *query, uint32_t endpoint,

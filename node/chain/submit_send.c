@@ -1,6 +1,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "node/base/phrase.h"
 #include "node/chain/submit_internal.h"
 #include "proto/base/shown.h"
 
@@ -58,7 +59,8 @@ static void verdict_take(struct submit *submit, uint32_t endpoint,
 /* As agents set it behind an upgrade. */
 static bool takes_none(const struct rpc_answer *answer)
 {
-    return answer->outcome == RPC_REFUSED && strstr(answer->error_data, "number of txs 0 (max: 0)");
+    return answer->outcome == RPC_REFUSED &&
+           phrase_is_in(answer->error_data, PHRASE_MEMPOOL_CLOSED);
 }
 
 static void show_done(struct job *job, uint32_t endpoint, const struct rpc_answer *answer)

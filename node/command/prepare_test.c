@@ -9,6 +9,7 @@
 
 #include "node/base/disk.h"
 #include "node/base/file.h"
+#include "node/base/phrase.h"
 #include "node/binary/ready.h"
 #include "node/command/prepare.h"
 #include "node/genesis/scratch.h"
@@ -31,7 +32,7 @@ struct attempt {
 static bool is_failure_certain(int status, const char *words)
 {
     return (status > 0 && WIFSIGNALED(status) && WTERMSIG(status) == SIGILL) ||
-           (strstr(words, "version `GLIBC_") && strstr(words, "not found"));
+           phrase_is_in(words, PHRASE_NEEDS_NEWER_LIBC);
 }
 
 /* Runs `BINARY version` with its output in the file `log` of the temporary folder. Returns whether

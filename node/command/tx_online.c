@@ -4,6 +4,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "node/base/phrase.h"
 #include "node/command/chain.h"
 #include "node/command/tx.h"
 #include "node/home/places.h"
@@ -97,20 +98,20 @@ static bool waiting_decode(const struct online *online, const char *text, bool *
 static bool mempool_read(struct online *online, bool *found)
 {
     char limit[16];
-    bool refused = false;
+    enum rpc_failure failure;
     snprintf(limit, sizeof limit, "%d", MEMPOOL_MAX);
     json_t *result =
         session_call(online->session, "unconfirmed_txs", json_pack("{s:s}", "limit", limit),
-                     online->facts->status_at.endpoint, &refused, online->fault);
+                     online->facts->status_at.endpoint, &failure, online->fault);
     online->unseen = !result;
-    if (!result && refused) {
+    if (failure == RPC_FAILURE_ERROR_REPLY) {
         *online->fault->text = '\0';
         note(online,
              "the node does not show its mempool; if it holds a transaction of this account, this "
              "one is included a block later or not at all");
     }
     if (!result)
-        return refused;
+        return failure == RPC_FAILURE_ERROR_REPLY;
     const json_t *txs = json_object_get(result, "txs");
     const char *total = json_string_value(json_object_get(result, "total"));
     uint64_t count;
@@ -347,7 +348,7 @@ static bool proposal_ask(struct online *online, struct query_plan *proposal)
     query_proposal(online->request->proposal, &query);
     if (!session_query(online->session, &query, online->facts->status_at.endpoint, &reply))
         return true;
-    bool known = reply.code == 0 || strstr(reply.log, "unknown query path");
+    bool known = reply.code == 0 || phrase_is_in(reply.log, PHRASE_UNKNOWN_QUERY);
     if (reply.code == 0 && !query_proposal_read(reply.value, reply.value_size, proposal, NULL))
         proposal->present = false;
     reply_query_destroy(&reply);

@@ -75,7 +75,7 @@ static void note_no_answer(struct watched *one, int64_t waited_ms)
 
 static void note_wrong_answer(struct watched *one, const struct rpc_http_answer *answer)
 {
-    if (answer->status == 0 && answer->refused)
+    if (answer->failure == RPC_FAILURE_CLOSED)
         snprintf(one->trouble, sizeof one->trouble,
                  "its agent does not answer: nothing listens at that address; start the agent, "
                  "or check its web.listen");

@@ -6,6 +6,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "node/base/phrase.h"
 #include "node/base/reason.h"
 
 #define LINES 500          /* enough for a long stack trace */
@@ -27,7 +28,7 @@ static void add_log_byte(struct exit_reason *reader, char c)
     reader->line[reader->size] = '\0';
     if (reader->size > 0)
         reason_follow(reader->reason, sizeof reader->reason, reader->line);
-    reader->has_stacks |= strncmp(reader->line, "goroutine ", strlen("goroutine ")) == 0;
+    reader->has_stacks |= phrase_begins_line(reader->line, PHRASE_STACK);
     if (reader->size > 0 && reader->line_read)
         reader->line_read(reader->owner, reader->line);
     reader->size = 0;

@@ -38,7 +38,8 @@ struct daemon {
     bool must_die;    /* whoever holds the lock gets no grace */
     struct wake *due; /* SIGKILL, or another look for who holds the lock */
     struct node_output *output;
-    char text[DAEMON_TEXT_MAX];
+    char text[DAEMON_TEXT_MAX]; /* how it has ended */
+    bool has_ended_by_signal;
 };
 
 /* --- the lock --- */
@@ -111,8 +112,10 @@ static int on_process(zloop_t *loop, zmq_pollitem_t *item, void *argument)
     int status = spawn_status(daemon->identity.pid);
     (void)loop, (void)item;
     unwatch(daemon);
-    if (!daemon->leftover)
+    if (!daemon->leftover) {
         spawn_status_text(status, daemon->text, sizeof daemon->text);
+        daemon->has_ended_by_signal = status < 0 && status != INT_MIN;
+    }
     daemon->leftover = true;
     daemon->identity.pid = 0;
     look(daemon);
@@ -188,11 +191,11 @@ static void on_due(void *owner)
 
 /* --- the log --- */
 
-void daemon_last_words(const struct daemon *daemon, const char *ended, char out[DAEMON_TEXT_MAX])
+void daemon_last_words(const struct daemon *daemon, char out[DAEMON_TEXT_MAX])
 {
     char line[DAEMON_TEXT_MAX - 20];
     node_output_find_reason(daemon->output, line, sizeof line);
-    bool tells = *line && !strstr(ended, "signal");
+    bool tells = *line && !daemon->has_ended_by_signal;
     snprintf(out, DAEMON_TEXT_MAX, "%s%s", tells ? "; its last line: " : "", tells ? line : "");
 }
 

@@ -58,9 +58,9 @@ void daemon_kill(struct daemon *daemon);
 /* Stops it at once, for our own end: waits, no longer than the grace and a moment, and calls nothing. */
 void daemon_stop_waiting(struct daemon *daemon);
 
-/* "; its last line: ...", or the line before that says why it ended (node/base/reason.h). "" when that is not known, and for who was
- * killed: `ended` is the text of that event. */
-void daemon_last_words(const struct daemon *daemon, const char *ended, char out[DAEMON_TEXT_MAX]);
+/* "; its last line: ...", or the line before that says why it ended (node/base/reason.h). "" when that is not known, or if a
+ * signal has ended it. */
+void daemon_last_words(const struct daemon *daemon, char out[DAEMON_TEXT_MAX]);
 
 /* Returns the process of the node that an agent has started in this home, which can be NULL; 0 if none runs. */
 int daemon_find(const char *home);

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "node/base/disk.h"
+#include "node/base/phrase.h"
 #include "node/base/reason.h"
 #include "node/base/secret.h"
 #include "node/base/spawn.h"
@@ -189,7 +190,7 @@ static bool find_reason_in_tail(const struct node_output *output, int64_t size, 
     if (file >= 0 &&
         pread(file, text, (size_t)size, from > output->begun ? from : output->begun) < 0)
         *text = '\0';
-    bool has_stacks = strstr(text, "\ngoroutine ") != NULL;
+    bool has_stacks = phrase_is_in(text, PHRASE_STACK_LINE);
     reason_find(line, room, text);
     free(text);
     return has_stacks && !reason_is_crash(line);

@@ -30,6 +30,7 @@ enum { STATUS_FAILED = 30, STATUS_AGAIN = 31, STATUS_NOT_RUN = 126, STATUS_NOT_F
 struct preupgrade {
     struct preupgrade_config config;
     struct errand *errand, *version; /* `version` runs next to a slow `pre-upgrade` */
+    struct errand_result result;     /* of `errand` */
     struct wake *slow_timer;
     bool has_no_commands; /* the binary starts a node whatever its arguments are */
     int64_t height;
@@ -125,6 +126,7 @@ static bool start_child(struct preupgrade *run, char *const *argv, bool tied,
         .owner = run,
         .line = on_line,
         .last = run->last,
+        .result = &run->result,
         .done = done};
     run->errand = errand_run(&config, fault);
     version_env_clear(&variables);
@@ -222,8 +224,9 @@ static void on_preupgrade_exited(void *owner, bool ok, const char *text)
 {
     struct preupgrade *run = owner;
     struct fault fault;
-    int status = 0;
-    bool has_status = ok || sscanf(text, "ended with status %d", &status) == 1; /* errand.h */
+    int status = run->result.number;
+    bool has_status = run->result.kind == ERRAND_EXITED;
+    (void)ok;
     run->errand = NULL;
     wake_stop(run->slow_timer);
     errand_cancel(&run->version);

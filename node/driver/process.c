@@ -365,7 +365,7 @@ static void step(void *driver, const struct runtime_job *job)
 static void on_start_failed(struct process *process, const char *text)
 {
     char why[DAEMON_TEXT_MAX], told[RUNTIME_TEXT_MAX];
-    daemon_last_words(process->daemon, text, why);
+    daemon_last_words(process->daemon, why);
     quote_shorten_program_paths(why, process->tree.name);
     snprintf(told, sizeof told, "%s %.60s right after its start%s", process->tree.name, text, why);
     process->wanted = false;
@@ -378,7 +378,7 @@ static void on_ended(void *owner, const char *text)
 {
     struct process *process = owner;
     char words[DAEMON_TEXT_MAX], why[RUNTIME_TEXT_MAX], line[FAILURE_TEXT_MAX];
-    daemon_last_words(process->daemon, text, words);
+    daemon_last_words(process->daemon, words);
     quote_shorten_program_paths(words, process->tree.name);
     snprintf(why, sizeof why, "%s %.100s%.460s", process->tree.name, text, words);
     if (process->doing == DOING_STOP) {

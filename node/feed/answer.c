@@ -37,9 +37,7 @@ static bool retry_on_other_endpoint(struct feed *feed, struct call *call)
 static void fail_call(struct feed *feed, const struct call *call, const char *why)
 {
     struct fault fault;
-    if (call->kind == CALL_STATUS)
-        feed_take_status(feed, call->endpoint, NULL, why);
-    else if (call->kind == CALL_COMMIT)
+    if (call->kind == CALL_COMMIT)
         feed_without_commit(feed, why);
     else if (call->kind == CALL_RESULTS)
         feed_without_results(feed, call->height, why);
@@ -89,6 +87,10 @@ static void handle_failed_call(struct feed *feed, struct call *call,
         feed_ask_again(feed, call);
         return;
     }
+    if (call->kind == CALL_STATUS) {
+        feed_miss_status(feed, call->endpoint, answer->failure, answer->text);
+        return;
+    }
     if (call->kind == CALL_META) {
         ask_head_without_meta(feed, call, answer->text);
         return;
@@ -98,9 +100,8 @@ static void handle_failed_call(struct feed *feed, struct call *call,
     if (call->kind == CALL_RESULTS)
         feed_slot(feed, call->height)->results_later |=
             !will_never_have_results(feed, call, answer);
-    if (call->kind != CALL_STATUS && retry_on_other_endpoint(feed, call))
-        return;
-    fail_call(feed, call, answer->text);
+    if (!retry_on_other_endpoint(feed, call))
+        fail_call(feed, call, answer->text);
 }
 
 /* Blames the endpoint for an answer that cannot be parsed, and asks a different one if possible. A
@@ -113,7 +114,7 @@ static void handle_malformed_answer(struct feed *feed, struct call *call, struct
         return;
     if (call->kind == CALL_STATUS) {
         fault_set(&whole, "status from %s: %s", feed_url(feed, call->endpoint), fault->text);
-        feed_take_status(feed, call->endpoint, NULL, whole.text);
+        feed_miss_status(feed, call->endpoint, RPC_FAILURE_OTHER, whole.text);
     } else if (call->kind == CALL_META) {
         ask_head_without_meta(feed, call, fault->text);
     } else if (feed_contradicted(feed, call->kind, call->height, call->endpoint, tried, fault)) {
@@ -144,7 +145,7 @@ static void handle_status_result(struct feed *feed, struct call *call, const jso
     int64_t earliest = (int64_t)feed->endpoints[call->endpoint].earliest;
     if (call->head_age_ms > 0 && earliest <= status.latest_height)
         status.earliest_height = earliest; /* a commit does not tell it */
-    feed_take_status(feed, call->endpoint, &status, NULL);
+    feed_take_status(feed, call->endpoint, &status);
 }
 
 static void handle_meta_result(struct feed *feed, struct call *call, struct reply_headers *headers)

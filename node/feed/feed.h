@@ -172,7 +172,8 @@ struct feed_own {
     uint8_t hash[HASH_SIZE];       /* of `latest` */
     uint8_t address[ADDRESS_SIZE]; /* of its consensus key */
     int64_t seen_ms;               /* zclock_mono() of that answer */
-    char why[FAULT_MAX];           /* it does not answer: one line; else "" */
+    enum rpc_failure failure;      /* why it does not answer */
+    char why[FAULT_MAX];           /* the same in one line, or "" */
 };
 
 /* The last commit of a block that was read. The block has its hashes, and is not sealed yet. */

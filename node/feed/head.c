@@ -113,11 +113,13 @@ static bool shows_the_same(const struct feed_own *a, const struct feed_own *b)
            memcmp(a->address, b->address, ADDRESS_SIZE) == 0;
 }
 
-static void show_own(struct feed *feed, const struct reply_status *status, const char *why)
+static void show_own(struct feed *feed, const struct reply_status *status, enum rpc_failure failure,
+                     const char *why)
 {
     const struct feed_own before = feed->shown;
     struct feed_own *shown = &feed->shown;
     shown->answers = status != NULL;
+    shown->failure = failure;
     text_fit(shown->why, sizeof shown->why, "%s", status ? "" : why);
     if (status) {
         shown->ours = true;
@@ -134,9 +136,10 @@ static void show_own(struct feed *feed, const struct reply_status *status, const
 }
 
 /* Before the range has been read one waits for it, which is noted by itself. */
-static void hear_own(struct feed *feed, const struct reply_status *status, const char *why)
+static void hear_own(struct feed *feed, const struct reply_status *status, enum rpc_failure failure,
+                     const char *why)
 {
-    show_own(feed, status, why);
+    show_own(feed, status, failure, why);
     if (!status && feed->live && !feed->silent)
         feed_note(feed, why);
     feed->silent = !status && feed->live;
@@ -396,12 +399,11 @@ static void go_on(struct feed *feed)
         judge_gap(feed, feed->next);
 }
 
-void feed_take_status(struct feed *feed, uint32_t endpoint, const struct reply_status *status,
-                      const char *why)
+/* Ends a look at an endpoint with its status, or with the sentence `wrong` if there is none to use. */
+static void end_look(struct feed *feed, uint32_t endpoint, const struct reply_status *status,
+                     enum rpc_failure failure, const char *wrong)
 {
     struct endpoint *e = &feed->endpoints[endpoint];
-    struct fault fault;
-    const char *wrong = status ? unusable(feed, endpoint, status, &fault) : why;
     e->asking = false;
     e->usable = !wrong;
     if (!wrong)
@@ -412,7 +414,7 @@ void feed_take_status(struct feed *feed, uint32_t endpoint, const struct reply_s
         e->is_astray = false;
     e->younger = !wrong && is_younger(feed, status);
     if (endpoint == feed->own)
-        hear_own(feed, wrong ? NULL : status, wrong);
+        hear_own(feed, wrong ? NULL : status, failure, wrong);
     else if (feed->config.follow && contradicts(feed, endpoint))
         doubt(feed, endpoint);
     if (feed->config.follow && began_again(feed))
@@ -420,6 +422,19 @@ void feed_take_status(struct feed *feed, uint32_t endpoint, const struct reply_s
     if (feed->phase == FEED_SURVEY)
         surveyed(feed);
     go_on(feed);
+}
+
+void feed_take_status(struct feed *feed, uint32_t endpoint, const struct reply_status *status)
+{
+    struct fault fault;
+    const char *wrong = unusable(feed, endpoint, status, &fault);
+    end_look(feed, endpoint, status, wrong ? RPC_FAILURE_OTHER : RPC_FAILURE_NONE, wrong);
+}
+
+void feed_miss_status(struct feed *feed, uint32_t endpoint, enum rpc_failure failure,
+                      const char *why)
+{
+    end_look(feed, endpoint, NULL, failure, why);
 }
 
 /* --- looking --- */

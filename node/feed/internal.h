@@ -428,8 +428,10 @@ uint64_t feed_range_go_on(struct feed *feed); /* returns how many blocks the vie
 /* Returns whether the endpoint's latest block is much older than that of one's own node. */
 bool feed_is_behind(const struct feed *feed, uint32_t endpoint);
 void feed_survey(struct feed *feed);
-void feed_take_status(struct feed *feed, uint32_t endpoint, const struct reply_status *status,
-                      const char *why); /* status NULL: why not */
+void feed_take_status(struct feed *feed, uint32_t endpoint, const struct reply_status *status);
+/* Records that the endpoint has given no status. `why` is the sentence for that failure. */
+void feed_miss_status(struct feed *feed, uint32_t endpoint, enum rpc_failure failure,
+                      const char *why);
 void feed_head_look(struct feed *feed, bool now);
 void feed_head_moved(struct feed *feed, uint64_t blocks); /* the view has got so many */
 

@@ -105,7 +105,7 @@ static const json_t *read_result(const struct rpc_http_answer *answer, json_t **
 {
     struct rpc_envelope envelope = {.result = NULL};
     *reply = answer->status == 200 ? rpc_parse(answer->body, answer->size, fault) : NULL;
-    if (answer->refused)
+    if (answer->failure == RPC_FAILURE_CLOSED)
         (void)fault_set(fault, "connection refused");
     else if (answer->status == 0)
         (void)fault_set(fault, "%s", answer->error);
@@ -138,7 +138,8 @@ static void take_status(struct agent_group *group, const struct group_probe *pro
     struct member_facts *facts = &group->facts[probe->member];
     struct group_look look = {.asked = probe->asked,
                               .answered = group_now(),
-                              .claim = answer->refused ? GROUP_CLOSED : GROUP_SILENT};
+                              .claim = answer->failure == RPC_FAILURE_CLOSED ? GROUP_CLOSED
+                                                                             : GROUP_SILENT};
     struct reply_status status;
     if (read_status(group, probe->member, result, &status, fault)) {
         look.claim = status.catching_up ? GROUP_BEHIND : GROUP_IN_SYNC;

@@ -3,6 +3,7 @@
  * node. */
 #include <string.h>
 
+#include "node/base/phrase.h"
 #include "node/guard/evidence.h"
 #include "node/guard/guard.h"
 #include "node/guard/witness.h"
@@ -32,7 +33,7 @@ static bool is_halt_planned(const struct agent *agent)
     const struct failure_line *cause = &agent->guard.cause.line;
     return agent->node.halted || *agent->node.missed || guard_is_at_upgrade(agent) ||
            agent->guard.trial.record.was_upgrade_due || cause->kind == FAILURE_NEEDS_UPGRADE ||
-           strstr(cause->text, "halt per configuration");
+           phrase_is_in(cause->text, PHRASE_HALT);
 }
 
 /* Returns whether others have a block beyond the node's. Peers report the height that they work on,

@@ -79,7 +79,7 @@ static void on_peer_heights(void *owner, const struct rpc_answer *answer)
 {
     struct agent *agent = owner;
     agent->guard.progress.peers_ticket = 0;
-    if (answer->outcome != RPC_FAILED || !strstr(answer->text, "timed out"))
+    if (!rpc_failure_is_timeout(answer->failure))
         agent->guard.progress.unanswered_ms = 0;
     if (answer->outcome == RPC_OK)
         witness_take_own_peers(agent, answer->result);

@@ -1,8 +1,7 @@
 /* Notices a node that follows the chain and cannot sign, while a different node signs for the
  * validator (evidence.h). Only its log shows that. Healthy nodes that share a signer log such an
  * error now and then, so it takes one for each block, in two stretches of blocks in a row. */
-#include <string.h>
-
+#include "node/base/phrase.h"
 #include "node/guard/evidence.h"
 #include "node/guard/guard.h"
 
@@ -12,17 +11,13 @@
 
 static void on_log_line(void *owner, const char *line)
 {
-    /* Tendermint has used the second wording up to 0.33. */
-    static const char *const signs[] = {"failed signing vote", "Error signing vote"};
     struct guard_signing_errors *errors = owner;
-    for (size_t i = 0; i < sizeof signs / sizeof *signs; i++) {
-        const char *at = strstr(line, signs[i]);
-        if (at) {
-            errors->count++;
-            errors->line[0] = '\0';
-            reason_follow(errors->line, sizeof errors->line, at);
-        }
-    }
+    const char *at = phrase_find(line, PHRASE_VOTE_NOT_SIGNED);
+    if (!at)
+        return;
+    errors->count++;
+    errors->line[0] = '\0';
+    reason_follow(errors->line, sizeof errors->line, at);
 }
 
 /* Judges the stretch that was read. The error of its last block can still be to come. */

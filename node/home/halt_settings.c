@@ -12,6 +12,7 @@
 
 #include "node/base/disk.h"
 #include "node/base/node_options.h"
+#include "node/base/phrase.h"
 #include "node/home/config_edit.h"
 #include "node/home/places.h"
 #include "node/driver/driver.h"
@@ -227,9 +228,9 @@ uint64_t halt_settings_parse_log_line(const char *line)
 {
     /* Up to SDK 0.47: "halting node per configuration height=30", or as JSON, where the keys come
      * before the message. Later: "halt per configuration height 30 time 0". */
-    const char *at = strstr(line, "halt per configuration height ");
-    if (!at && strstr(line, "halting node per configuration"))
-        at = strstr(line, "height");
+    const char *at = phrase_find(line, PHRASE_HALT_HEIGHT);
+    if (!at && phrase_is_in(line, PHRASE_HALTING))
+        at = phrase_find(line, PHRASE_HEIGHT_FIELD);
     for (; at && *at && !isdigit((unsigned char)*at); at++)
         if (*at == '\x1b') /* a colour, such as ESC[0m */
             at += strspn(at + 1, "[0123456789;");

@@ -21,6 +21,7 @@ static void take_asked(void *owner, const struct rpc_answer *answer)
     asking->ticket = 0;
     asked->refused = answer->outcome == RPC_REFUSED;
     asked->gone = says == RPC_SAYS_PRUNED || says == RPC_SAYS_AHEAD || says == RPC_SAYS_MISSING;
+    asked->failure = answer->failure;
     asked->result = json_incref((json_t *)answer->result);
     (void)fault_set(&asked->fault, "%s", answer->text);
     if (--*asking->left == 0)

@@ -47,7 +47,7 @@ struct rpc_transfer {
     char *body;
     size_t size, room, received, headers_size;
     struct sieve sieve; /* if its limit is not 0 */
-    bool is_direct, was_delayed;
+    bool is_direct, was_delayed, is_too_large;
     struct fault refusal;              /* why the body is not wanted; "": it is */
     struct rpc_transfer *next_waiting; /* for the seat */
     char curl_error[CURL_ERROR_SIZE];
@@ -158,6 +158,7 @@ static bool is_stream(const struct rpc_transfer *transfer)
 
 static bool refuse_as_too_long(struct rpc_transfer *transfer)
 {
+    transfer->is_too_large = true;
     return fault_set(&transfer->refusal, "the reply is larger than %zu bytes",
                      transfer->http->config.reply_max);
 }
@@ -176,7 +177,8 @@ static bool keep_bytes(struct rpc_transfer *transfer, const char *bytes, size_t 
         return true;
     }
     transfer->size += sieve_pass(&transfer->sieve, bytes, size, transfer->body + transfer->size);
-    return sieve_check_limit(&transfer->sieve, &transfer->refusal);
+    transfer->is_too_large = !sieve_check_limit(&transfer->sieve, &transfer->refusal);
+    return !transfer->is_too_large;
 }
 
 /* A refusal ends the transfer only at its next bytes, or at its end: curl loses an error of the bytes that it delivers as a pause ends. */
@@ -300,6 +302,33 @@ static const char *name_cause(CURLcode code, const char *error)
     }
 }
 
+static enum rpc_failure classify_status(long status)
+{
+    switch (status) {
+    case 429:
+    case 503:
+        return RPC_FAILURE_LIMITED;
+    case 502:
+        return RPC_FAILURE_BAD_GATEWAY;
+    case 504:
+        return RPC_FAILURE_GATEWAY_TIMEOUT;
+    default:
+        return RPC_FAILURE_NONE;
+    }
+}
+
+static enum rpc_failure classify_missing_reply(const struct rpc_transfer *transfer, CURLcode code)
+{
+    long reason = 0;
+    (void)curl_easy_getinfo(transfer->easy, CURLINFO_OS_ERRNO, &reason);
+    if (transfer->is_too_large)
+        return RPC_FAILURE_TOO_LARGE;
+    if (code == CURLE_OPERATION_TIMEDOUT)
+        return RPC_FAILURE_TIMED_OUT;
+    return code == CURLE_COULDNT_CONNECT && reason == ECONNREFUSED ? RPC_FAILURE_CLOSED
+                                                                   : RPC_FAILURE_OTHER;
+}
+
 /* After the first time-out without an address there is more time, until a connection needs it no longer. */
 static void learn_names(struct rpc_http *http, CURL *easy, CURLcode code)
 {
@@ -359,9 +388,8 @@ static void finish(struct rpc_http *http, CURL *easy, CURLcode code)
         answer.retry_after_s = after_s < AFTER_MAX_S ? after_s : AFTER_MAX_S;
         answer.date_s = read_date(easy);
     }
-    long reason = 0;
-    (void)curl_easy_getinfo(easy, CURLINFO_OS_ERRNO, &reason);
-    answer.refused = code == CURLE_COULDNT_CONNECT && reason == ECONNREFUSED;
+    answer.failure = answer.status != 0 ? classify_status(answer.status)
+                                        : classify_missing_reply(transfer, code);
     curl_off_t sent_us = 0; /* when the request could be */
     (void)curl_easy_getinfo(easy, CURLINFO_PRETRANSFER_TIME_T, &sent_us);
     answer.unreached = answer.status == 0 && sent_us == 0;
@@ -587,7 +615,7 @@ struct rpc_transfer *rpc_http_send(struct rpc_http *http, const struct rpc_http_
     transfer->part = request->part;
     transfer->leaves = request->leaves;
     transfer->is_direct = request->is_direct;
-    transfer->was_delayed = false;
+    transfer->was_delayed = transfer->is_too_large = false;
     transfer->sieve = (struct sieve){.memory = 0};
     if (request->limit != NULL)
         transfer->sieve.limit = *request->limit;

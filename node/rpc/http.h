@@ -15,6 +15,7 @@
 
 #include <czmq.h>
 
+#include "node/rpc/failure.h"
 #include "node/rpc/sieve.h"
 #include "node/rpc/url.h"
 
@@ -34,13 +35,14 @@ struct rpc_http_answer {
     long status;      /* of HTTP; 0: none came, or not all of it */
     const char *body; /* borrowed for the call */
     size_t size;
+    /* Why no reply has come, or what its status says of a proxy or a limit. */
+    enum rpc_failure failure;
     const char *error;     /* status 0: why */
     const char *cause;     /* status 0: the same in plain words, without details */
     const char *moved;     /* where a redirect leads; NULL: it is none */
     bool unreached;        /* status 0: not even the request was sent */
     int64_t retry_after_s; /* what the reply's Retry-After asks for, at most a day; 0: nothing */
     int64_t date_s;        /* the reply's Date, in Unix time; 0: it has none */
-    bool refused;          /* status 0: nothing listens on the port */
     bool
         was_delayed; /* status 0: it has waited for the seat or lost it, so the server might be well */
 };

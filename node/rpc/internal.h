@@ -43,8 +43,9 @@ struct endpoint {
     struct fault suspicion;
     /* These are kept for a provider that is spared. */
     struct rest rest;
-    char error[TEXT_MAX];    /* of its latest failure */
-    int64_t shown, shown_ms; /* its highest recent head, and when it showed that */
+    enum rpc_failure failure; /* its latest one */
+    char error[TEXT_MAX];     /* of that failure */
+    int64_t shown, shown_ms;  /* its highest recent head, and when it showed that */
 };
 
 struct call {
@@ -73,6 +74,7 @@ struct call {
     void *owner;
     struct rpc_transfer *transfer; /* NULL while it waits */
     void *place;                   /* in its list */
+    enum rpc_failure failure;      /* of the last try */
     char error[TEXT_MAX];          /* of the last try */
 };
 
@@ -115,6 +117,6 @@ void spare_drop_results(struct rpc *rpc, uint32_t endpoint);
 bool spare_take_answer(struct rpc *rpc, struct call *call, const struct rpc_answer *answer,
                        size_t size);
 void spare_take_failure(struct rpc *rpc, const struct call *call,
-                        const struct rpc_http_answer *reply, bool is_later);
+                        const struct rpc_http_answer *reply);
 
 #endif

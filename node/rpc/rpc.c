@@ -1,6 +1,3 @@
-#ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* strcasestr */
-#endif
 #include "node/rpc/rpc.h"
 
 #include <assert.h>
@@ -10,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "node/base/phrase.h"
 #include "node/base/wake.h"
 #include "node/rpc/internal.h"
 #include "node/rpc/reply.h"
@@ -350,8 +348,11 @@ static void answer_call(struct rpc *rpc, struct call *call, const struct rpc_ans
 
 static void fail_call(struct rpc *rpc, struct call *call)
 {
-    struct rpc_answer answer = {
-        .outcome = RPC_FAILED, .endpoint = RPC_ANY, .error_data = "", .text = call->error};
+    struct rpc_answer answer = {.outcome = RPC_FAILED,
+                                .failure = call->failure,
+                                .endpoint = RPC_ANY,
+                                .error_data = "",
+                                .text = call->error};
     answer_call(rpc, call, &answer);
 }
 
@@ -375,6 +376,7 @@ static void share_result(struct rpc *rpc, struct call *call, const struct shared
 static void skip_provider(struct rpc *rpc, struct call *call, uint32_t endpoint)
 {
     call->tried |= 1u << endpoint;
+    call->failure = rpc->endpoints[endpoint].failure;
     memcpy(call->error, rpc->endpoints[endpoint].error, sizeof call->error);
     if (choose(rpc, call) != RPC_ANY)
         return;
@@ -491,11 +493,9 @@ static bool is_of_node(const struct rpc_envelope *envelope)
 /* How gateways put off with status 200 what is more than they allow. */
 static bool is_later(const struct rpc_envelope *envelope)
 {
-    const char *const texts[] = {envelope->error_message, envelope->error_data};
-    for (size_t i = 0; i < 2; i++)
-        if (strcasestr(texts[i], "too many requests") || strcasestr(texts[i], "rate limit"))
-            return true;
-    return envelope->error_code == -32005 || envelope->error_code == 429;
+    return phrase_is_in(envelope->error_message, PHRASE_RATE_LIMIT) ||
+           phrase_is_in(envelope->error_data, PHRASE_RATE_LIMIT) ||
+           envelope->error_code == -32005 || envelope->error_code == 429;
 }
 
 enum verdict { ANSWERED, LATER, NO_ANSWER };
@@ -510,10 +510,18 @@ static enum verdict read_status(const struct rpc_http_answer *reply, struct faul
     (void)fault_set(fault, "answered with HTTP status %ld%s%s%.150s", reply->status,
                     reply->status >= 300 && reply->status < 400 ? ", which is not followed" : "",
                     *moved ? ": it leads to " : "", moved);
-    if (reply->status == 429 || reply->status == 503)
+    if (reply->failure == RPC_FAILURE_LIMITED)
         return LATER;
-    bool gateway = reply->status == 502 || reply->status == 504;
-    return gateway || (reply->status >= 300 && reply->status < 400) ? NO_ANSWER : ANSWERED;
+    bool is_redirect = reply->status >= 300 && reply->status < 400;
+    return reply->failure != RPC_FAILURE_NONE || is_redirect ? NO_ANSWER : ANSWERED;
+}
+
+static enum rpc_failure classify_try(enum verdict verdict, const struct rpc_http_answer *reply)
+{
+    if (verdict == LATER)
+        return RPC_FAILURE_LIMITED;
+    return verdict == NO_ANSWER && reply->failure == RPC_FAILURE_NONE ? RPC_FAILURE_OTHER
+                                                                      : reply->failure;
 }
 
 /* *tree is owned by the caller; the fault is empty for a result. */
@@ -555,13 +563,14 @@ static void on_answer(void *owner, void *subject, const struct rpc_http_answer *
     json_t *tree = NULL;
     leave_running(rpc, call);
     enum verdict verdict = read_answer(call, reply, &tree, &envelope, &fault);
+    call->failure = classify_try(verdict, reply);
     if (fault.text[0] != '\0' && (call->head == 0 || call->error[0] == '\0'))
         (void)snprintf(call->error, sizeof call->error, "%s: %s: %s", endpoint->url.shown,
                        call->method, fault.text);
     if (reply->was_delayed && call->delays++ < DELAYS_MAX) {
         repeat_try(rpc, call);
     } else if (verdict != ANSWERED) {
-        spare_take_failure(rpc, call, reply, verdict == LATER);
+        spare_take_failure(rpc, call, reply);
         if (verdict == LATER)
             put_off(rpc, call, reply);
         try_next(rpc, call, reply);
@@ -571,6 +580,8 @@ static void on_answer(void *owner, void *subject, const struct rpc_http_answer *
     } else {
         well(endpoint, call);
         struct rpc_answer answer = {.outcome = envelope.result == NULL ? RPC_REFUSED : RPC_OK,
+                                    .failure = envelope.result ? RPC_FAILURE_NONE
+                                                               : RPC_FAILURE_ERROR_REPLY,
                                     .endpoint = call->endpoint,
                                     .result = envelope.result,
                                     .error_code = envelope.error_code,

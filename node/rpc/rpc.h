@@ -46,6 +46,7 @@
 #include <czmq.h>
 #include <jansson.h>
 
+#include "node/rpc/failure.h"
 #include "proto/base/fault.h"
 
 #define RPC_ENDPOINTS_MAX 16
@@ -77,6 +78,8 @@ enum rpc_outcome {
 
 struct rpc_answer {
     enum rpc_outcome outcome;
+    /* Unless the outcome is RPC_OK, this is how the last try has failed. */
+    enum rpc_failure failure;
     uint32_t endpoint;    /* who answered; RPC_ANY when nobody did */
     const json_t *result; /* RPC_OK; borrowed for the call */
     int64_t error_code;   /* RPC_REFUSED, with: */
@@ -127,6 +130,7 @@ struct rpc_asked {
     json_t *result; /* owned by the caller (json_decref); NULL: there is none, */
     bool refused,
         gone; /* since the node refuses it; since it does not have that height yet, or no longer */
+    enum rpc_failure failure;
     struct fault fault; /* in one line */
 };
 void rpc_ask(struct rpc *rpc, const char *method, json_t *const params[], struct rpc_asked asked[],

@@ -215,14 +215,15 @@ bool spare_take_answer(struct rpc *rpc, struct call *call, const struct rpc_answ
 /* A closed port costs a provider nothing, and the nodes of an upgrade are needed as soon as they
  * listen again. */
 void spare_take_failure(struct rpc *rpc, const struct call *call,
-                        const struct rpc_http_answer *reply, bool is_later)
+                        const struct rpc_http_answer *reply)
 {
     struct endpoint *provider = &rpc->endpoints[call->endpoint];
     enum rest_failure failure = reply->status == 0 ? REST_NO_REPLY : REST_ERROR;
     if (!is_spared(rpc, call->endpoint) || reply->unreached)
         return;
-    if (is_later && reply->status != 503) /* which says nothing about a limit */
+    if (call->failure == RPC_FAILURE_LIMITED)
         failure = REST_LATER;
+    provider->failure = call->failure;
     memcpy(provider->error, call->error, sizeof provider->error);
     /* The stand-ins of a call that has begun a rest do not lengthen it. */
     if (!call->is_head || provider->rest.all.until_ms <= zclock_usecs() / 1000)

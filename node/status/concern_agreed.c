@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "node/base/phrase.h"
 #include "node/guard/guard.h"
 #include "node/state/pace.h"
 #include "node/status/concern.h"
@@ -49,7 +50,7 @@ struct advice advise_after_missed_height(const struct agent *agent)
     const struct agreed_summary summary = agreed_summarize(agent);
     const char *name = summary.record->plan.name, *failure = agent->node.failure;
     bool is_hash_wrong = agent->guard.cause.line.kind == FAILURE_WRONG_HASH ||
-                         strstr(failure, "AppHash") || strstr(failure, "app hash");
+                         phrase_is_in(failure, PHRASE_APP_HASH);
     struct advice advice = {.text = ""};
     char word[SHELL_TEXT_MAX];
     if (summary.record->stage != AGREED_MISSED)

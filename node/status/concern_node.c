@@ -4,6 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "node/base/phrase.h"
 #include "node/guard/guard.h"
 #include "node/guard/stopped.h"
 #include "node/chain/obstacle.h"
@@ -271,7 +272,7 @@ static bool has_room_again(const struct agent *agent)
     char folder[PLACE_MAX];
     return find_data_folder(agent, folder) && access(folder, F_OK) == 0 &&
            !find_full_folder(agent, folder) && !guard_is_crashing(agent) &&
-           !strstr(agent->guard.cause.line.text, "quota");
+           !phrase_is_in(agent->guard.cause.line.text, PHRASE_QUOTA_EXCEEDED);
 }
 
 /* Advises making room, and the restart without which a node that has caught the error stays
@@ -374,7 +375,7 @@ static void report_missing_signer(const struct agent *agent, struct concerns *al
     const struct advice next =
         stays_down ? advise_start(agent) : remedy_advise_log(agent->settings);
     const char *repair =
-        strstr(line, "address already in use")
+        phrase_is_in(line, PHRASE_ADDRESS_IN_USE)
             ? "free the address in priv_validator_laddr: remove a socket that the node has left "
               "behind, or stop what listens there"
             : "start the signer, or repair its connection to the node's priv_validator_laddr";

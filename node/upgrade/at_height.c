@@ -7,6 +7,7 @@
 
 #include "node/base/durable.h"
 #include "node/base/node_options.h"
+#include "node/base/phrase.h"
 #include "node/guard/guard.h"
 #include "node/home/halt_settings.h"
 #include "node/home/places.h"
@@ -325,11 +326,10 @@ static void check_halt_settings(struct agent *agent, bool ours)
  * and writes nothing. The data might still hold an older request, which is past. */
 static void find_upgrade_in_log(struct agent *agent)
 {
-    static const char before[] = "upgrade handler is missing for ", behind[] = " upgrade plan";
     const struct cosmovisor *tree = &agent->upgrade->program.tree;
     const struct height_facts *facts = &agent->upgrade->at_height.facts;
-    const char *at = strstr(agent->node.trouble, before);
-    const char *end = at ? strstr(at += strlen(before), behind) : NULL;
+    const char *at = phrase_find_end(agent->node.trouble, PHRASE_BEFORE_MISSING_PLAN);
+    const char *end = at ? phrase_find(at, PHRASE_AFTER_MISSING_PLAN) : NULL;
     struct height_plan plan = {.height = place_signed_height(tree->home)};
     plan.height = plan.height > 0 ? plan.height : 1;
     if (!end || end - at >= HEIGHT_NAME_MAX || facts->node != HEIGHT_NODE_ENDS ||
@@ -389,7 +389,7 @@ static void gather_facts(struct agent *agent, bool ours)
     const struct feed_own *own = agent_get_own_node(agent);
     bool is_in_tree = agent->upgrade->program.kind == VERSIONS_IN_TREE;
     bool says_so = agent->guard.cause.line.kind == FAILURE_NEEDS_UPGRADE ||
-                   strstr(agent->node.trouble, "\" NEEDED at height");
+                   phrase_is_in(agent->node.trouble, PHRASE_UPGRADE_NEEDED_AT_HEIGHT);
     if (sight_is_fresh(agent) || at_height->heard_ms == 0)
         at_height->heard_ms = zclock_mono();
     if (ours && own->ours && is_in_tree)

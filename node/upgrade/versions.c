@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "node/base/disk.h"
+#include "node/base/phrase.h"
 #include "node/base/rights.h"
 #include "node/driver/preupgrade.h"
 #include "node/guard/guard.h"
@@ -346,7 +347,7 @@ static struct shell_line advise_version_before_link(const struct agent *agent)
 
 struct shell_line versions_advise_earlier(const struct agent *agent, const char *failure)
 {
-    const char *message = strstr(failure, "BINARY UPDATED BEFORE TRIGGER");
+    const char *message = phrase_find(failure, PHRASE_BINARY_TOO_EARLY);
     char path[COSMOVISOR_PATH_MAX];
     if (!agent->runtime || !runtime_traits(agent->runtime)->starts)
         return (struct shell_line){.count = 0};
