@@ -11,6 +11,7 @@ add_library(stagger_coord STATIC
     command.c
     digest.c
     draw.c
+    filler.c
     follower.c
     group.c
     key.c

@@ -26,6 +26,7 @@ static enum coord_reason take_errand(struct step *s, enum coord_errand errand, i
     expected_ms = expected_ms > 0 ? expected_ms : 0;
     m->expected_ms = expected_ms < EXPECTED_MS_MAX ? expected_ms : EXPECTED_MS_MAX;
     s->c->told = REASON_NONE;
+    s->c->fillers = 0;
     s->dirty = true;
     if (replaces)
         change_begin(s);

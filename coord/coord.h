@@ -76,7 +76,7 @@ enum coord_reason {
     REASON_HISTORY,         /* blocks that the draw needs are missing */
     REASON_NOT_MEMBER,      /* not in the set: there is nothing to pause */
     REASON_NO_YES_VOTE,     /* an upgrade is pending and we have not voted YES */
-    REASON_WINDOW,          /* not back before upgrade_time */
+    REASON_WINDOW,          /* not back before upgrade_time, or before the plan's height */
     REASON_FUNDS,           /* the account cannot pay join, pause, unpause and activate */
     REASON_FOREIGN_HALF,    /* half of the members play by another charter */
     REASON_JOINS_EXHAUSTED, /* J joins in this round */
@@ -141,6 +141,9 @@ struct coord_policy {
     /* A pause by force begins, is repeated or is refused, and never waits for a turn. Nor does a restart wait for the return of a
      * node that the host reports as halted. False only in older journals. */
     bool ends_return;
+    /* The shell can send a filler, which EFFECT_SEND asks for as TX_OTHER. Otherwise a member makes
+     * the blocks that it needs with further joins, of which a round allows only a few. */
+    bool sends_fillers;
 };
 
 struct coord_policy coord_policy_default(void);
@@ -258,6 +261,8 @@ struct coord_plan {
     bool pending;
     bool voted_yes;
     struct instant upgrade_time; /* header time */
+    struct height height;        /* of DCL's scheduled plan, or HEIGHT_NONE */
+    int64_t idle_ms;             /* with a height: between two blocks while no one sends anything */
 };
 
 struct coord_peers {
@@ -341,6 +346,7 @@ struct coord_effect {
 };
 
 #define COORD_EFFECTS_MAX 16
+#define COORD_FILLERS_MAX 16 /* for one request */
 
 struct coord_effects {
     uint32_t count;
@@ -379,6 +385,8 @@ struct coord {
     struct height blank;    /* the latest of them */
     bool recovering, store_broken;
     struct instant mute; /* our clock since when its node follows the chain, and signs nothing */
+    struct height filled; /* head at which the latest filler was sent */
+    uint32_t fillers;     /* sent for the present request */
 };
 
 /* A member that has not started; EVENT_START must be its first event. */
@@ -413,6 +421,13 @@ uint32_t coord_class(int64_t expected_ms, int64_t block_ms);
 enum coord_reason coord_may_join(const struct coord *core, const struct view *view);
 enum coord_reason coord_may_pause(const struct coord *core, const struct view *view,
                                   const struct draw *draw, uint32_t rank);
+
+/* Returns whether a member in the queue of a chain without empty blocks makes the next block
+ * itself, if none comes. Otherwise it waits for others' transactions, or for an empty block. */
+bool coord_makes_blocks(const struct coord *core, const struct view *view);
+
+/* Returns whether a turn would not be over, with a margin, before the height of core->plan. */
+bool coord_is_height_too_close(const struct coord *core, const struct view *view);
 
 /* Where nobody can be paused, and for a follower: would the member stop its node by a permit? */
 enum coord_reason coord_may_stop(const struct coord *core, const struct view *view);

@@ -43,6 +43,10 @@ void turn_advance(struct step *s);
 /* Whether a transaction of ours may be in a mempool. */
 bool turn_in_flight(const struct step *s);
 
+/* Returns false while a transaction waits for its retry, its block or its timeout. */
+bool turn_may_send(const struct step *s);
+void turn_send_join(struct step *s);
+
 /* No transaction of ours matters any more. */
 void turn_forget_flight(struct step *s);
 
@@ -120,8 +124,13 @@ void alone_begin(struct step *s); /* if it may */
 /* The state's handler without blocks. */
 void alone_step(struct step *s);
 
-/* Our slot for moving a still chain on: members take different moments, so that one join serves all. */
-struct instant wake_mover(const struct coord *c, const struct view *view);
+/* Returns the member's moment for making a block, counted from its latest one. */
+struct instant filler_find_moment(const struct coord *c, const struct view *view);
+void filler_send_if_due(struct step *s);
+void filler_on_refused(struct step *s);
+
+/* Returns the time without a block after which none comes by itself. */
+int64_t wake_measure_quiet_ms(const struct coord *c, const struct view *view);
 
 /* When a chain without empty blocks is taken to rest: nothing more came behind our return. */
 struct instant wake_resting(const struct coord *c, const struct view *view);
@@ -146,6 +155,9 @@ struct instant rules_chain_now(const struct coord *c, struct instant now);
 
 /* An upgrade comes before a turn begun now would be over, or it is so close that everybody must be back. */
 bool rules_window_closed(const struct coord *c, const struct view *view, struct instant chain_now);
+
+/* Returns what prevents a turn whatever the draw says, or REASON_NONE. */
+enum coord_reason rules_find_obstacle(const struct coord *c, const struct view *view);
 
 /* An upgrade is to come without our YES. Once a header has reached its time it is over: who is out then was put out. */
 bool rules_unvoted(const struct coord *c);

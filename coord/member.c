@@ -75,7 +75,8 @@ static void check_send(const struct step *s, enum tx_kind tx, struct height time
     const struct charter *charter = view_charter(s->view);
     assert(!silent_turns(c, s->view));
     assert(m->flight.kind == TX_OTHER || m->flight.refused);
-    assert(tx == TX_JOIN || c->head.n > m->membership.n || !view_pulse(s->view, c->head));
+    assert(tx != TX_OTHER || c->fillers <= COORD_FILLERS_MAX);
+    assert(tx <= TX_JOIN || c->head.n > m->membership.n || !view_pulse(s->view, c->head));
     assert(tx != TX_JOIN || rules_joins(c, s->view) < charter->joins_max);
     assert(tx < TX_UNPAUSE || coord_may_return(c, &c->node, s->view, s->event->now));
     if (tx != TX_PAUSE || m->flight.kind == TX_PAUSE) /* the same once more */
@@ -244,6 +245,10 @@ static void on_included(struct step *s)
 static void on_refused(struct step *s)
 {
     struct coord_flight *flight = &s->c->memory.flight;
+    if (s->event->refused.tx == TX_OTHER && s->c->policy->sends_fillers) {
+        filler_on_refused(s);
+        return;
+    }
     if (flight->kind != s->event->refused.tx)
         return;
     flight->refused = true;

@@ -9,6 +9,8 @@
     10 /* blocks around the work: permit, pause, two to leave, unpause, two to enter */
 #define OUT_BLOCKS                                                                                 \
     2 /* of them, those that a validator is out of the set, beside its node's start */
+#define TX_BLOCKS 2         /* that one transaction brings on a chain without empty blocks */
+#define MARGIN_BLOCKS 5     /* before a plan's height, for the transactions of others */
 #define SYNC_MS 5000        /* a node's start and handshake */
 #define BLOCK_MS_GUESS 6000 /* before two blocks are known */
 #define BLOCK_MS_MAX 60000  /* a chain without empty blocks makes them when it is asked to */
@@ -58,13 +60,49 @@ struct instant rules_chain_now(const struct coord *c, struct instant now)
     return instant_after(c->head_time, since_ms > 0 ? since_ms : 0);
 }
 
+/* Returns how many blocks the rest of the turn makes or needs, up to its first signature. Until it
+ * has paused, the turns of others can come in between. */
+static uint64_t count_blocks_to_come(const struct coord *c, const struct view *view)
+{
+    const struct draw *d = coord_latest_draw(c, view);
+    enum coord_state state = c->memory.state;
+    uint64_t blocks = TX_BLOCKS + 1; /* the unpause, and one to sign */
+    if (state == COORD_PAUSED)
+        return blocks;
+    blocks += TX_BLOCKS; /* the pause */
+    if (d)
+        blocks += TX_BLOCKS * ((uint64_t)d->out + d->permits - (d->permits > 0));
+    if (state == COORD_PAUSING || (state == COORD_WAITING && d && c->permit.n == d->boundary.n))
+        return blocks;
+    if (state == COORD_WAITING) /* the next draw, and the one or two blocks that confirm it */
+        return blocks + TX_BLOCKS + view_charter(view)->epoch_blocks -
+               c->head.n % view_charter(view)->epoch_blocks;
+    return blocks + 1 + view_charter(view)->epoch_blocks + TX_BLOCKS;
+}
+
+/* Returns how long the turn keeps the validator out, with the operator's margin. */
+static int64_t measure_work_ms(const struct coord *c)
+{
+    return c->memory.expected_ms + SYNC_MS + c->policy->window_margin_ms;
+}
+
+bool coord_is_height_too_close(const struct coord *c, const struct view *view)
+{
+    if (c->plan.height.n == 0 || c->head.n > c->plan.height.n || silent_turns(c, view))
+        return false;
+    int64_t idle_ms = c->plan.idle_ms > 0 ? c->plan.idle_ms : BLOCK_MS_GUESS;
+    uint64_t needed =
+        count_blocks_to_come(c, view) + (uint64_t)(measure_work_ms(c) / idle_ms) + MARGIN_BLOCKS;
+    return c->head.n + needed >= c->plan.height.n;
+}
+
 bool rules_window_closed(const struct coord *c, const struct view *view, struct instant chain_now)
 {
     if (!c->plan.pending)
         return false;
-    int64_t around_ms = TURN_BLOCKS * usual_block_ms(view_block_ms(view, c->head)) + SYNC_MS;
-    int64_t needed_ms = c->memory.expected_ms + around_ms + c->policy->window_margin_ms;
-    return instant_after(chain_now, needed_ms).ms > c->plan.upgrade_time.ms;
+    int64_t around_ms = TURN_BLOCKS * usual_block_ms(view_block_ms(view, c->head));
+    return instant_after(chain_now, measure_work_ms(c) + around_ms).ms > c->plan.upgrade_time.ms ||
+           coord_is_height_too_close(c, view);
 }
 
 int64_t rules_return_ms(const struct coord *c, const struct view *view)
@@ -143,8 +181,7 @@ static bool outside_hours(const struct coord_policy *p, struct instant chain_now
     return !inside;
 }
 
-/* What stands against a turn whatever the draw says; joining and pausing ask it alike. */
-static enum coord_reason standing_reason(const struct coord *c, const struct view *view)
+enum coord_reason rules_find_obstacle(const struct coord *c, const struct view *view)
 {
     struct instant chain_now = c->head_time;
     if (c->memory.held)
@@ -273,7 +310,7 @@ static bool is_too_few(const struct coord *c, const struct view *view, const str
 enum coord_reason coord_may_join(const struct coord *c, const struct view *view)
 {
     const struct draw *d = coord_latest_draw(c, view);
-    enum coord_reason reason = standing_reason(c, view);
+    enum coord_reason reason = rules_find_obstacle(c, view);
     if (reason != REASON_NONE)
         return reason;
     if (!view_complete(view, height_after(c->head, 1)))
@@ -307,7 +344,7 @@ enum coord_reason coord_may_pause(const struct coord *c, const struct view *view
                                   const struct draw *d, uint32_t rank)
 {
     int64_t place = (int64_t)rank + 1;
-    enum coord_reason reason = standing_reason(c, view);
+    enum coord_reason reason = rules_find_obstacle(c, view);
     if (reason != REASON_NONE)
         return reason;
     if (!d->complete)
@@ -350,7 +387,7 @@ enum coord_reason coord_may_stop(const struct coord *c, const struct view *view)
     if (c->policy->is_follower)
         return find_follower_obstacle(c, view);
     const struct view_pulse *pulse = view_pulse(view, c->head);
-    enum coord_reason reason = standing_reason(c, view);
+    enum coord_reason reason = rules_find_obstacle(c, view);
     if (reason != REASON_NONE || !pulse)
         return reason != REASON_NONE ? reason : REASON_CATCHING_UP;
     if ((int64_t)pulse->live - 1 < c->policy->own_floor)

@@ -5,7 +5,6 @@
 #include "coord/coord_internal.h"
 
 #define NODE_LAG_MAX 2
-#define JOINS_KEPT 2 /* of J, never spent on moving the chain */
 
 /* Our node shows the chain as it is. Not so while it is down: then the head is old, the view may have forgotten
  * it, and only what needs no head is done. */
@@ -19,8 +18,7 @@ static struct height timeout_soon(const struct step *s)
     return is_current(s) ? height_after(s->c->head, JOIN_BLOCKS) : HEIGHT_NEVER;
 }
 
-/* A refused transaction waits for its retry, one that may be in a mempool for its timeout. */
-static bool may_send(const struct step *s)
+bool turn_may_send(const struct step *s)
 {
     const struct coord_flight *flight = &s->c->memory.flight;
     bool rested = s->c->retry.ms == INT64_MAX || s->event->now.ms >= s->c->retry.ms;
@@ -61,7 +59,7 @@ static bool join_stands(const struct step *s)
            v->join_charter == charter->id && !paused && !used_up;
 }
 
-static void send_join(struct step *s)
+void turn_send_join(struct step *s)
 {
     uint32_t minutes = coord_class(s->c->memory.expected_ms, view_block_ms(s->view, s->c->head));
     step_send(s, TX_JOIN, timeout_soon(s), minutes);
@@ -82,7 +80,7 @@ static void count_blanks(struct step *s, enum coord_reason reason)
 
 static void try_join(struct step *s)
 {
-    if (!may_send(s) || s->c->policy->group_withholds)
+    if (!turn_may_send(s) || s->c->policy->group_withholds)
         return;
     enum coord_reason reason = coord_may_join(s->c, s->view);
     if (reason != REASON_NONE) {
@@ -95,7 +93,7 @@ static void try_join(struct step *s)
     s->c->thinned = 0;
     if (s->c->memory.state != COORD_JOINING)
         step_move(s, COORD_JOINING);
-    send_join(s);
+    turn_send_join(s);
     step_say(s, SAY_JOINING,
              coord_class(s->c->memory.expected_ms, view_block_ms(s->view, s->c->head)), 0);
 }
@@ -254,6 +252,7 @@ void turn_begin_pause(struct step *s, bool forced)
     assert(m->flight.kind == TX_OTHER);
     change_leave(s);
     m->pause = HEIGHT_NONE;
+    s->c->fillers = 0;
     m->forced = forced;
     m->attempts = 0;
     step_move(s, COORD_PAUSING);
@@ -303,34 +302,6 @@ static void look_at_draw(struct step *s)
     pause_by_permit(s, d, rank);
 }
 
-/* Something has changed that no draw has seen: worth a transaction where blocks are rare. */
-static bool chain_is_worth_moving(const struct step *s)
-{
-    const struct draw *d = coord_latest_draw(s->c, s->view);
-    const struct view_pulse *p = view_pulse(s->view, s->c->head);
-    if (!d || s->c->permit.n == d->boundary.n)
-        return true;
-    enum view_reason reason = view_reason(s->view, d, s->c->self, NULL);
-    if (reason != VIEW_BEYOND_BUDGET) /* our join stands, and no draw has counted it */
-        return true;
-    return p->members != d->member_count || p->live != d->live_count || p->live < p->members;
-}
-
-static void move_chain(struct step *s)
-{
-    const struct view_validator *v = view_validator(s->view, s->c->self);
-    bool spare = v->joins + JOINS_KEPT < view_charter(s->view)->joins_max;
-    if (view_empty_blocks(s->view) || s->event->now.ms < wake_mover(s->c, s->view).ms ||
-        !may_send(s))
-        return;
-    s->c->nudged = s->c->head;
-    if (!spare || !chain_is_worth_moving(s) || coord_may_join(s->c, s->view) != REASON_NONE)
-        return;
-    step_say(s, SAY_MOVE_CHAIN, v->joins + 1, 0);
-    turn_forget_flight(s);
-    send_join(s);
-}
-
 static void waiting(struct step *s)
 {
     struct coord *c = s->c;
@@ -348,7 +319,7 @@ static void waiting(struct step *s)
         return;
     bool has_permit = c->permit.n > c->decided.n; /* it waits for block E + 1 */
     if (has_permit || join_stands(s)) {
-        move_chain(s);
+        filler_send_if_due(s);
         return;
     }
     step_say(s, SAY_REJOIN, 0, 0);
@@ -380,7 +351,9 @@ static void pausing(struct step *s)
         command_force_again(s);
     } else if (m->flight.kind == TX_OTHER) {
         step_move(s, COORD_JOINING);
-    } else if (m->flight.refused && may_send(s) && s->c->head.n > m->membership.n) {
+    } else if (m->flight.refused && !m->forced && coord_is_height_too_close(s->c, s->view)) {
+        step_refuse(s, REASON_WINDOW); /* the pause is left to expire */
+    } else if (m->flight.refused && turn_may_send(s) && s->c->head.n > m->membership.n) {
         step_send(s, TX_PAUSE, m->flight.timeout, 0); /* same bytes, same timeout */
     }
 }
@@ -405,7 +378,7 @@ static bool forced_return(struct step *s)
 static bool give_back_before_upgrade(struct step *s)
 {
     struct coord *c = s->c;
-    bool is_forced = command_owes_force(c);
+    bool is_forced = command_owes_force(c) || (c->memory.forced && c->plan.height.n > 0);
     if (!must_return(s) && (!rules_window_closed(c, s->view, rules_chain_now(c, s->event->now)) ||
                             (is_forced && c->plan.voted_yes)))
         return false;
@@ -521,7 +494,7 @@ static bool may_send_return(const struct step *s)
     const struct coord_flight *flight = &s->c->memory.flight;
     bool dead = view_head(s->view).n >= flight->timeout.n ||
                 (flight->kind != TX_PAUSE && height_by_now(s).n > flight->timeout.n);
-    return may_send(s) || (must_return(s) && dead);
+    return turn_may_send(s) || (must_return(s) && dead);
 }
 
 static struct height timeout_of_return(const struct step *s)

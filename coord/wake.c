@@ -1,15 +1,13 @@
 /* When the next step can matter: what a shell may leave out. */
 #include "coord/coord_internal.h"
 
-#define MOVERS 16 /* slots at most in which waiting members move a still chain on */
-#define MOVER_SLOT_MS 5000
 #define PROOF_MS                                                                                   \
     3000 /* how much later than usual the block may come that follows on a transaction's */
 #define WATCH_BLOCKS 60 /* how often a member without work looks at its place in the set */
 
-/* After so long without a block none comes by itself. Its time is the shortest between two: a mean would count the rest
- * between transactions, which may be ten minutes. */
-static int64_t quiet_ms(const struct coord *c, const struct view *view)
+/* A block's time is the shortest between two: a mean would count the rest between transactions,
+ * which can be ten minutes. */
+int64_t wake_measure_quiet_ms(const struct coord *c, const struct view *view)
 {
     int64_t least_ms = c->policy->still_ms - PROOF_MS;
     struct height h = c->head;
@@ -22,27 +20,9 @@ static int64_t quiet_ms(const struct coord *c, const struct view *view)
     return least_ms + PROOF_MS;
 }
 
-/* Members take different moments, so that one join serves all. Who only needs blocks to get its turn is quick: one with a
- * permit comes first, in the draw's order, then those for whom places are left. The rest look whether something has changed. */
-struct instant wake_mover(const struct coord *c, const struct view *view)
-{
-    const struct draw *d = coord_latest_draw(c, view);
-    uint32_t rank, waiting = view_in_line(view, NULL, CLASS_MIN);
-    uint32_t chance =
-        view_pulse(view, c->head)->hash[0] ^ view_validator(view, c->self)->address[0];
-    int64_t quick_ms = quiet_ms(c, view);
-    if (d && c->permit.n == d->boundary.n && view_reason(view, d, c->self, &rank) == VIEW_PERMIT &&
-        rank < MOVERS)
-        return instant_after(c->head_seen, quick_ms * (1 + (int64_t)rank));
-    if ((!d || d->permits < d->budget_count) && waiting > 0 && waiting <= MOVERS)
-        return instant_after(c->head_seen, quick_ms * (1 + (int64_t)(chance % waiting)));
-    return instant_after(c->head_seen,
-                         c->policy->still_ms + (int64_t)(chance % MOVERS) * MOVER_SLOT_MS);
-}
-
 struct instant wake_resting(const struct coord *c, const struct view *view)
 {
-    return instant_after(c->head_seen, quiet_ms(c, view));
+    return instant_after(c->head_seen, wake_measure_quiet_ms(c, view));
 }
 
 static struct height next_boundary(const struct coord *c, const struct charter *charter)
@@ -138,7 +118,7 @@ struct coord_deadline coord_deadline(const struct coord *c, const struct view *v
     else if (away && rules_unvoted(c))
         more = forced_return_at(c, view);
     else if (may_move_chain(c, view))
-        more = wake_mover(c, view);
+        more = filler_find_moment(c, view);
     else if (may_rest(c, view))
         more = wake_resting(c, view);
     more = c->again.ms < more.ms ? c->again : more;

@@ -1,8 +1,10 @@
 /* What the chain is asked now and then: our own state, our node, the plan. */
+#include <inttypes.h>
 #include <string.h>
 
 #include "node/agent/internal.h"
 #include "node/chain/proposals.h"
+#include "node/state/pace.h"
 #include "node/upgrade/upgrade.h"
 #include "node/guard/guard.h"
 
@@ -95,12 +97,22 @@ void agent_ask_self(struct agent *agent)
     look_at_self(agent);
 }
 
+/* Returns whether an answer from this time is older than the latest block of a chain on which
+ * blocks are rare, and usually mean that something has changed. */
+static bool is_outdated_by_block(const struct agent *agent, int64_t asked_ms)
+{
+    return !settings_chain(agent->settings)->empty_blocks &&
+           agent->follow.block_seen_ms > asked_ms;
+}
+
 static void self_beat(struct agent *agent, int64_t now_ms)
 {
     struct coord_self own = agent->core.own;
     /* who cannot pay is asked more often whether coins have come, and who has left the set by no pause why that is */
-    bool lost = settings_watches_only(agent->settings) &&
-                (!agent_in_set(agent) || own.status == COORD_JAILED);
+    bool lost = settings_watches_only(agent->settings)
+                    ? !agent_in_set(agent) || own.status == COORD_JAILED
+                    : is_outdated_by_block(agent, agent->queries.self_asked_ms) &&
+                          !agent_in_set(agent);
     /* The budget of a turn is taken from the chain's count of missed blocks, so that count has to
      * be recent, unless a minute hardly changes the time until jail. */
     bool awaits_turn = settings_watches_only(agent->settings) &&
@@ -200,15 +212,40 @@ void agent_node_restarted(struct agent *agent)
 
 /* --- the plan; properties come with it, for the charter --- */
 
+bool agent_is_waiting_turn_forced(const struct agent *agent)
+{
+    const struct requests *requests = &agent->owner.requests;
+    for (uint32_t i = requests->count; agent->core.memory.errand == ERRAND_REBOOT && i-- > 0;)
+        if (requests->list[i].needs_turn)
+            return requests->list[i].is_forced;
+    return false;
+}
+
+struct coord_plan agent_derive_plan(const struct agent *agent, bool is_forced)
+{
+    struct coord_plan plan = chain_plan(agent->chain, agent->self.account);
+    plan.voted_yes |= agent_is_follower(agent); /* no vote is expected of it */
+    if (is_forced)
+        plan.height = HEIGHT_NONE;
+    if (plan.height.n > 0)
+        plan.idle_ms = pace_measure(agent).idle_ms;
+    return plan;
+}
+
+void agent_tell_plan_for_request(struct agent *agent, bool is_forced)
+{
+    struct coord_event event = {.kind = EVENT_PLAN, .plan = agent_derive_plan(agent, is_forced)};
+    const struct coord_plan *known = &agent->core.plan;
+    bool has_pace_changed = imaxabs(known->idle_ms - event.plan.idle_ms) > known->idle_ms / 4;
+    if (known->pending != event.plan.pending || known->voted_yes != event.plan.voted_yes ||
+        known->upgrade_time.ms != event.plan.upgrade_time.ms ||
+        known->height.n != event.plan.height.n || has_pace_changed)
+        agent_event(agent, &event);
+}
+
 void agent_tell_plan(struct agent *agent)
 {
-    struct coord_event event = {.kind = EVENT_PLAN,
-                                .plan = chain_plan(agent->chain, agent->self.account)};
-    const struct coord_plan *known = &agent->core.plan;
-    event.plan.voted_yes |= agent_is_follower(agent); /* no vote is expected of it */
-    if (known->pending != event.plan.pending || known->voted_yes != event.plan.voted_yes ||
-        known->upgrade_time.ms != event.plan.upgrade_time.ms)
-        agent_event(agent, &event);
+    agent_tell_plan_for_request(agent, agent_is_waiting_turn_forced(agent));
 }
 
 static void on_plan(void *owner, const struct fault *trouble)
@@ -275,7 +312,8 @@ void agent_chain_beat(struct agent *agent)
     bool can_act = !settings_watches_only(agent->settings) || agent->core.node.reachable;
     /* who is told to vote first is heard soon after the vote */
     bool hurries = (agent->turn.hasty && can_act) || agent->core.told == REASON_NO_YES_VOTE ||
-                   agent->core.told == REASON_BY_UPGRADE || is_due(agent);
+                   agent->core.told == REASON_BY_UPGRADE || is_due(agent) ||
+                   is_outdated_by_block(agent, agent->queries.plan_asked_ms);
     if (!agent->turn.started)
         return;
     look_closed(agent);

@@ -176,6 +176,8 @@ static json_t *obey(struct agent *agent, const struct agent_request *request,
         keep_boot(agent, request->until_boot && !is_covered(agent, ROUTINE_PAUSE_UNTIL_BOOT));
     if (obeyed && request->question == ASK_PAUSE)
         keep_wish_to_stop(agent, request->stop);
+    if (obeyed && reasoned && agent->chain)
+        agent_tell_plan_for_request(agent, request->question == ASK_REBOOT && request->force);
     if (reasoned)
         agent_ask_plan(agent); /* an upgrade may have been proposed a moment ago */
     struct coord_event event = event_of(command, agent_expected_ms(agent, request));

@@ -27,6 +27,8 @@ static void done(void *owner, const struct chain_result *result)
     }
     if (result->outcome != CHAIN_FAILED)
         journal_append_sent(agent->journal, agent->send.kind, NULL);
+    if (agent->send.kind == TX_OTHER && (included || late))
+        return; /* a filler has served with any block */
     /* the core hears of it by the block's results, or knows by the height, if it was told one */
     if (included ? !agent->follow.blind : late && agent->send.timeout.n > 0)
         return;
@@ -38,6 +40,7 @@ static void done(void *owner, const struct chain_result *result)
             .kind = EVENT_INCLUDED,
             .included = {agent->send.kind, height, result->code, result->code == 0}};
     agent_event(agent, &event);
+    agent_tell_plan(agent);
     agent_ask_self(agent); /* perhaps it cannot pay any more, or is not what the core believes */
 }
 
@@ -64,6 +67,25 @@ static void progress(void *owner, const char *line)
     agent_say(owner, LEVEL_DEBUG, "%s", line);
 }
 
+/* Returns whether the plan that was read last leaves no room for this turn. The core might not have
+ * heard of that plan yet. */
+static bool would_run_into_upgrade(const struct agent *agent, const struct view *view)
+{
+    struct coord core = agent->core;
+    core.plan = agent_derive_plan(agent, agent_is_waiting_turn_forced(agent));
+    return !(agent->send.kind == TX_PAUSE && core.memory.forced) &&
+           coord_is_height_too_close(&core, view);
+}
+
+/* Returns the facts on which the transaction depends, and which the chain does not check itself.
+ * DCL takes an enable-node against the trustees' vote, and makes blocks up to any plan. */
+static uint32_t choose_facts_to_reread(const struct agent *agent)
+{
+    if (chain_driver_of(agent->chain)->kind != CHAIN_DCL)
+        return 0;
+    return agent->send.kind == TX_UNPAUSE ? CHAIN_SELF : CHAIN_PLAN | CHAIN_VOTES;
+}
+
 /* The one way out for every transaction of ours, now or from the journal: nobody returns to the set without a node that runs. */
 static const char *against(void *owner)
 {
@@ -72,7 +94,10 @@ static const char *against(void *owner)
     if (journal_trouble(agent->journal))
         return "the journal cannot be written";
     if (agent->send.kind != TX_UNPAUSE && agent->send.kind != TX_ACTIVATE)
-        return NULL;
+        return view && would_run_into_upgrade(agent, view) ? coord_reason_sentence(REASON_WINDOW)
+                                                           : NULL;
+    if (agent_facts(agent)->self.by_trustees)
+        return "the trustees have disabled this validator";
     if (!view) /* an upgrade has the node by now */
         return "no chain is followed";
     const struct coord_node node = agent_derive_node_state(agent);
@@ -87,6 +112,7 @@ static void submit(struct agent *agent, const struct chain_sent *sent)
     const struct chain_submission submission = {
         .request = &agent->send.request,
         .signer = agent->self.signer,
+        .rereads = choose_facts_to_reread(agent),
         .persist = keep,
         .against = against,
         .say = progress,
@@ -140,11 +166,11 @@ static uint64_t timeout_of(const struct agent *agent, const struct coord_effect 
 
 void agent_send(struct agent *agent, const struct coord_effect *effect)
 {
-    static const enum tx_action actions[] = {[TX_JOIN] = TX_DO_JOIN,
+    static const enum tx_action actions[] = {[TX_OTHER] = TX_DO_JOIN,
+                                             [TX_JOIN] = TX_DO_JOIN,
                                              [TX_PAUSE] = TX_DO_PAUSE,
                                              [TX_UNPAUSE] = TX_DO_UNPAUSE,
                                              [TX_ACTIVATE] = TX_DO_ACTIVATE};
-    assert(effect->send.tx != TX_OTHER);
     /* One that the core no longer waits for: its time-out has passed, or it was refused. */
     if (agent->send.ticket != 0)
         chain_submit_cancel(agent->chain, agent->send.ticket);
@@ -156,8 +182,9 @@ void agent_send(struct agent *agent, const struct coord_effect *effect)
         .timeout_height = timeout_of(agent, effect),
         .class_minutes = effect->send.class_minutes,
         .charter = effect->send.charter,
+        .memo = effect->send.tx == TX_OTHER ? TX_FILLER_MEMO : NULL,
     };
-    if (effect->send.tx == TX_JOIN && chain_driver_of(agent->chain)->join_repeats_key)
+    if (effect->send.tx <= TX_JOIN && chain_driver_of(agent->chain)->join_repeats_key)
         name_validator(agent, &agent->send.request);
     submit(agent, NULL);
 }

@@ -1,7 +1,9 @@
 #include "node/agent/warnings.h"
 
+#include <inttypes.h>
 #include <strings.h>
 
+#include "node/agent/internal.h"
 #include "node/agent/precheck.h"
 #include "node/backup/backup.h"
 #include "node/base/json_value.h"
@@ -57,6 +59,26 @@ static void warn_of_no_way_back(const struct agent *agent, json_t *list)
                               "version fails, a rollback starts it again"));
 }
 
+/* Says what a request risks that goes ahead although turns have ended before a plan's height. */
+static void warn_of_close_height(const struct agent *agent, const struct agent_request *request,
+                                 json_t *list)
+{
+    struct coord core = agent->core;
+    if ((!request->now && !request->force) || !agent_is_ready(agent))
+        return;
+    core.plan = agent_derive_plan(agent, false);
+    core.memory.state = COORD_IDLE;
+    core.memory.expected_ms = agent_expected_ms(agent, request);
+    if (!coord_is_height_too_close(&core, agent_view(agent)) || core.head.n == core.plan.height.n)
+        return;
+    json_array_append_new(
+        list, json_sprintf("upgrade %s comes at height %" PRIu64 ", and the chain is at %" PRIu64
+                           ": each transaction, also of this request, makes two blocks. If this "
+                           "validator is not back by then, the chain halts there unless enough of "
+                           "the others are ready",
+                           agent_facts(agent)->next.name, core.plan.height.n, core.head.n));
+}
+
 json_t *warnings_list_for_request(const struct agent *agent, const struct agent_request *request)
 {
     json_t *list = json_array();
@@ -70,6 +92,7 @@ json_t *warnings_list_for_request(const struct agent *agent, const struct agent_
     json_t *doubt = precheck_find_doubt(agent, request);
     if (doubt)
         json_array_append_new(list, doubt);
+    warn_of_close_height(agent, request, list);
     if (request->question == ASK_REBOOT && *request->target && !request->restore &&
         !request->takes_way_back) {
         warn_of_pending_upgrade(agent, request->target, list);

@@ -231,6 +231,9 @@ struct instant chain_upgrade_time(const struct query_plan *plan);
 const struct chain_ballot *chain_unvoted(const struct chain *chain,
                                          const uint8_t account[ACCOUNT_ADDRESS_SIZE]);
 
+/* Has CHAIN_VOTES list DCL's proposals whose height has passed, which the chain keeps for good. */
+void chain_list_expired_proposals(struct chain *chain);
+
 /* What the member wants to hear (coord.h), from CHAIN_VOTES: is an upgrade pending, has this
  * account voted YES on every one. */
 struct coord_plan chain_plan(const struct chain *chain,
@@ -319,6 +322,7 @@ struct chain_submission {
     bool sequence_given;
     /* never signed to come behind another transaction of the account that still waits */
     bool alone;
+    uint32_t rereads; /* topics that `against` relies on, which are read before each signing */
     /* Must make it durable before it returns true. NULL: nothing is kept. */
     bool (*persist)(void *owner, const struct chain_sent *sent);
     /* Asked each time before a node is shown the bytes: why it must not be now, or NULL. May be NULL. */

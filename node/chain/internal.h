@@ -81,6 +81,7 @@ struct chain {
     struct chain_facts facts;
     int64_t proposals_asked_ms, proposals_due_ms; /* zclock_mono(), of proposals_refresh() */
     uint64_t failed;                              /* chain_came_back() */
+    bool lists_expired;                           /* chain_list_expired_proposals() */
     char obstacle[FAULT_MAX];                     /* obstacle_get_sentence() */
     int64_t obstacle_found_ms, obstacle_due_ms;   /* zclock_mono() */
     struct chain_comparison comparison;

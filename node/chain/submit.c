@@ -224,7 +224,9 @@ static void unaided_start(struct job *job)
 /* Reads account and fees, signs anew, keeps, shows. `why` is told. */
 static void prepare(struct submit *submit, const char *why)
 {
-    const uint32_t topics = CHAIN_STATUS | CHAIN_ACCOUNT | CHAIN_FEES;
+    uint32_t topics = CHAIN_STATUS | CHAIN_ACCOUNT | CHAIN_FEES;
+    if (submit->asks_failed == 0) /* if no node tells them, what was last known has to do */
+        topics |= submit->order.rereads;
     if (why)
         submit_say(submit, "%s", why);
     job_calls_cancel(&submit->job);

@@ -65,8 +65,20 @@ static void detail_done(struct job *job, uint32_t tag, struct told *told)
         votes_finish(ask);
 }
 
+void chain_list_expired_proposals(struct chain *chain)
+{
+    chain->lists_expired = true;
+}
+
+/* Returns whether it is too late to approve this plan after the block at `height`. */
+static bool has_height_passed(const struct query_plan *plan, int64_t height)
+{
+    return plan->height > 0 && plan->height <= height;
+}
+
 /* The scheduled plan first; its own proposal is not listed twice. */
-static bool ballots_take(struct ask *ask, struct query_ballots *from, struct fault *fault)
+static bool ballots_take(struct ask *ask, struct query_ballots *from, int64_t height,
+                         struct fault *fault)
 {
     struct ask_votes *v = &ask->votes;
     const struct query_plan *next = &ask->plans[1];
@@ -77,6 +89,8 @@ static bool ballots_take(struct ask *ask, struct query_ballots *from, struct fau
         v->ballots[v->count++] = (struct chain_ballot){.plan = *next, .scheduled = true};
     for (uint32_t i = 0; i < from->count; i++) {
         if (next->present && next->proposal && from->ballots[i].plan.proposal == next->proposal)
+            continue;
+        if (has_height_passed(&from->ballots[i].plan, height) && !ask->job.chain->lists_expired)
             continue;
         struct chain_ballot *to = &v->ballots[v->count++];
         to->plan = from->ballots[i].plan;
@@ -92,10 +106,11 @@ static void ballots_done(struct job *job, uint32_t topic, struct told *told)
     struct ask *ask = (struct ask *)job;
     struct ask_votes *v = &ask->votes;
     struct query_ballots ballots;
+    int64_t height = told->height > 0 ? told->height : job->chain->facts.status.latest_height;
     told->good = told->good && query_ballots_read(job->chain->driver->query, told->value,
                                                   told->size, &ballots, &told->fault);
     if (told->good) {
-        told->good = ballots_take(ask, &ballots, &told->fault);
+        told->good = ballots_take(ask, &ballots, height, &told->fault);
         query_ballots_destroy(&ballots);
     }
     if (!told->good) {
@@ -281,6 +296,8 @@ struct coord_plan chain_plan(const struct chain *chain, const uint8_t account[AC
     const struct chain_facts *facts = &chain->facts;
     struct coord_plan plan = {.voted_yes = !chain_unvoted(chain, account),
                               .upgrade_time = INSTANT_NEVER};
+    if (facts->next.present && facts->next.height > 0 && !chain->driver->watches_only)
+        plan.height = height_at((uint64_t)facts->next.height);
     if (facts->next.present && facts->ballot_count == 0) { /* votes were not asked for */
         plan.pending = true;
         plan.voted_yes = !chain->driver->validators_vote;

@@ -276,6 +276,7 @@ enum command_status chain_look_plan(struct chain_look *look)
 {
     uint32_t topics = CHAIN_STATUS | CHAIN_RECORDS | CHAIN_PLAN | CHAIN_VOTES;
     struct chain_decided decided;
+    chain_list_expired_proposals(session_chain(look->session));
     if (!session_ask(look->session, topics, NULL, look->fault) ||
         ((look->driver->topics & CHAIN_PROPOSALS) &&
          !session_ask(look->session, CHAIN_PROPOSALS, NULL, look->fault)))

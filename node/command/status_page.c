@@ -363,10 +363,9 @@ static void print_upgrade(FILE *out, const json_t *status_json)
     const char *time = in_text(plan, "upgrade_time"); /* these strings sort by time */
     const char *detail = strstr(in_text(upgrade, "text"), ": ");
     const char *due = "";
-    /* On a Cosmos SDK chain the agent has no account, and does not know how the validator has
-     * voted. */
-    bool has_vote =
-        !is_follower(status_json) && !json_is_null(json_object_get(status_json, "account"));
+    /* Only KIRA's plans have a time, and only there does the agent know of a validator's vote. */
+    bool has_vote = *time && !is_follower(status_json) &&
+                    !json_is_null(json_object_get(status_json, "account"));
     if (*time)
         due = strcmp(time, in_text(status_json, "head_time")) > 0 ? ", at " : ", due since ";
     if (json_is_object(upgrade) && !(detail && is_in_concerns(status_json, detail)))

@@ -509,6 +509,7 @@ static enum command_status session_use(struct online *online)
     uint32_t topics = FACTS_FOR_ALL | (needs_validator(online) ? FACTS_OF_VALIDATOR : 0) |
                       (is_vote(online->request->action) ? CHAIN_PLAN | CHAIN_VOTES : 0) |
                       (online->request->action == TX_DO_SUBMIT_UPGRADE ? CHAIN_PLAN : 0);
+    chain_list_expired_proposals(session_chain(online->session)); /* they can be rejected */
     if (!session_ask(online->session, topics, online->account, online->fault))
         return COMMAND_NO_NETWORK;
     online->facts = session_facts(online->session);

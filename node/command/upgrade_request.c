@@ -178,7 +178,7 @@ static void print_readiness(FILE *out, const json_t *status, const json_t *upgra
     print_labeled_line(out, "yours", "%s", in_text(upgrade, "services"));
     if (in_bool(upgrade, "asks"))
         print_labeled_line(out, "waits", "for your confirmation: `stagger upgrade go`");
-    if (json_is_object(plan))
+    if (*in_text(plan, "upgrade_time")) /* on a plan with a height, a validator has no vote */
         print_labeled_line(
             out, "vote",
             in_bool(plan, "voted_yes") ? "YES" : "not YES: `stagger chain plan` shows what to do");

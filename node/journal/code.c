@@ -248,6 +248,11 @@ void code_later(struct code *code, struct coord_policy *p, struct coord *c)
     p->heeds_node = there && code_flag(code, p->heeds_node);
     there = !code->reading || code->at < code->size;
     p->ends_return = there && code_flag(code, p->ends_return);
+    /* Left out where no filler is sent, so that the record stays one that 0.5.0 can replay. */
+    there = code->reading ? code->at < code->size : p->sends_fillers;
+    p->sends_fillers = there && code_flag(code, p->sends_fillers);
+    c->filled = there ? code_height(code, c->filled) : HEIGHT_NONE;
+    c->fillers = there ? code_small(code, c->fillers) : 0;
 }
 
 static void code_self(struct code *code, struct coord_self *s)
@@ -274,9 +279,12 @@ static void code_node(struct code *code, struct coord_node *n)
 
 static void code_plan(struct code *code, struct coord_plan *p)
 {
-    p->pending = code_flag(code, p->pending);
+    bool has_height = p->height.n > 0;
+    code_flags(code, (bool *const[]){&p->pending, &has_height}, 2);
     p->voted_yes = code_flag(code, p->voted_yes);
     p->upgrade_time = code_instant(code, p->upgrade_time);
+    p->height = has_height ? code_height(code, p->height) : HEIGHT_NONE;
+    p->idle_ms = has_height ? code_signed(code, p->idle_ms) : 0;
 }
 
 static void code_peers(struct code *code, struct coord_peers *p)

@@ -97,6 +97,20 @@ static struct advice advise_trustees(const struct agent *agent)
     return advice;
 }
 
+/* Writes why a turn waits before a plan's height. Returns false if the plan has a time. */
+static bool explain_close_height(const struct agent *agent, char *text, size_t size)
+{
+    const struct coord *core = &agent->core;
+    if (core->plan.height.n == 0)
+        return false;
+    snprintf(text, size,
+             "a turn would not be finished before the upgrade at height %" PRIu64 ", %" PRIu64
+             " blocks ahead: its own transactions make blocks, and the chain could halt there "
+             "without this validator; turns start again after the upgrade",
+             core->plan.height.n, height_before(core->plan.height, core->head.n).n);
+    return true;
+}
+
 /* Returns the command that the core's sentence for this reason recommends, or an empty one. */
 static struct shell_line find_core_remedy(enum coord_reason reason)
 {
@@ -126,6 +140,7 @@ static struct advice explain_reason(const struct agent *agent, enum coord_reason
         return advise_on_core_reason(agent, reason);
     if ((reason == REASON_ALERT && alerts_explain_block(agent->alerts, advice.text, FAULT_MAX)) ||
         (reason == REASON_BY_UPGRADE && explain_pause_by_upgrade(agent, advice.text, FAULT_MAX)) ||
+        (reason == REASON_WINDOW && explain_close_height(agent, advice.text, FAULT_MAX)) ||
         (reason == REASON_FUNDS && advise_funds_for_turn(agent, &advice)) ||
         (reason == REASON_NO_YES_VOTE && advise_vote(agent, &advice)))
         return advice;
@@ -388,6 +403,8 @@ static struct agent_reason find_blocker_besides_group(const struct agent *agent,
     bool resting = (state == COORD_IDLE || state == COORD_DONE) && !status->wanted;
     if (status->still && !resting)
         return explain_no_blocks(agent);
+    if (state == COORD_PAUSING && agent->core.told == REASON_WINDOW)
+        return explain_core_refusal(agent, REASON_WINDOW);
     if (state == COORD_WAITING)
         return settings_watches_only(agent->settings) ? explain_wait_in_open_draw(agent)
                                                       : explain_wait_in_queue(agent);

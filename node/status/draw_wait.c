@@ -226,13 +226,24 @@ static const char *advise_skipping_turn(const struct agent *agent)
     return "the same command with --now, which takes no turn; the chain stops if a third is down";
 }
 
+/* Returns whether the round has no join left for this validator, and will last for long. */
+static bool is_next_round_far(const struct agent *agent)
+{
+    if (!awaits_pause(agent) || !agent_is_ready(agent) ||
+        coord_may_join(&agent->core, agent_view(agent)) != REASON_JOINS_EXHAUSTED ||
+        agent->core.memory.state == COORD_WAITING || agent->core.memory.flight.kind != TX_OTHER)
+        return false;
+    const struct validator_status status = status_compute(agent);
+    return status_estimate_wait(agent, &status).in_ms >= 2 * HELD_MS;
+}
+
 void concerns_check_draw(const struct agent *agent, struct concerns *all)
 {
     const struct draw_wait *wait = &agent->turn.draw_wait;
     char cause[FAULT_MAX], waited[INPUT_DURATION_MAX];
     bool is_clock = find_main_obstacle(wait) == HELD_BY_CLOCK;
     bool is_due = wait->held_ms >= HELD_MS || (is_clock && agent->follow.clock_off_ms == 0);
-    if (!is_due || !is_held_by_draw(agent))
+    if ((!is_due && !is_next_round_far(agent)) || !is_held_by_draw(agent))
         return;
     struct concern *concern =
         concern_add(all, MESSAGE_CARE, MESSAGE_WARNING, "draw", 0,

@@ -13,6 +13,7 @@
 #define LEAVE_BLOCKS 3  /* from a permit: the pause, and two until the set is without us */
 #define RETURN_BLOCKS 5 /* a block of the node's own, the unpause, two into the set, one signed */
 #define MINUTE_MS INT64_C(60000)
+#define TAKEN_MS 15000 /* in which a transaction that a node has taken causes a block */
 #define PLACES_MAX 256
 /* beyond what it has announced, somebody may still be back soon */
 #define OVERRUN_MS (5 * MINUTE_MS)
@@ -41,14 +42,18 @@ static int64_t get_turn_pace_ms(const struct agent *agent)
     return settings_watches_only(agent->settings) ? agent_pace_ms(agent) : pace.busy_ms;
 }
 
-/* Returns the time until the next draw of permits, at the end of this epoch. */
-static int64_t estimate_next_draw_ms(const struct agent *agent)
+/* Returns the blocks until the next draw of permits, at the end of this epoch. */
+static int64_t count_blocks_to_draw(const struct agent *agent)
 {
     const struct view *view = agent_view(agent);
     struct height head = view_head(view);
-    uint64_t blocks =
-        view_charter(view)->epoch_blocks - (head.n - charter_boundary(view_charter(view), head).n);
-    return (int64_t)blocks * get_turn_pace_ms(agent);
+    return (int64_t)(view_charter(view)->epoch_blocks -
+                     (head.n - charter_boundary(view_charter(view), head).n));
+}
+
+static int64_t estimate_next_draw_ms(const struct agent *agent)
+{
+    return count_blocks_to_draw(agent) * get_turn_pace_ms(agent);
 }
 
 /* The places for validators that are out, each with the time from now at which it is free again,
@@ -140,6 +145,53 @@ static struct status_estimate estimate_turn_from_queue(const struct agent *agent
         "they have announced; each epoch draws again among equals",
         before, status->place ? "" : " once this validator is in the queue", given,
         room == 0 ? ", and one has to return first" : "", places.count, places.count - room);
+}
+
+/* Returns whether no transaction of this agent will bring the block that it needs. A node that has
+ * just started takes none before its next block. */
+static bool awaits_empty_block(const struct agent *agent)
+{
+    const struct coord *core = &agent->core;
+    int64_t seen_ms = agent->follow.block_seen_ms, sent_ms = agent->send.sent_ms;
+    if (settings_watches_only(agent->settings) || !pace_is_uneven(pace_measure(agent)))
+        return false;
+    if (planned_return_needs_block(agent) && agent->queries.node_started_ms > seen_ms)
+        return true;
+    if (core->memory.flight.refused || core->retry.ms != INSTANT_NEVER.ms)
+        return true;
+    if (agent->send.ticket != 0)
+        return sent_ms > seen_ms && zclock_mono() - sent_ms >= TAKEN_MS;
+    if (core->memory.state != COORD_WAITING)
+        return coord_between_turns(core->memory.state) && core->memory.flight.kind == TX_OTHER &&
+               coord_may_join(core, agent_view(agent)) != REASON_NONE;
+    return !coord_makes_blocks(core, agent_view(agent)) &&
+           (view_budget(agent_view(agent)) > 0 || core->fillers >= COORD_FILLERS_MAX);
+}
+
+/* Returns the time until so many empty blocks have come. The first one is never promised for the
+ * next seconds, since only the nodes' own timers know its moment. */
+static int64_t estimate_empty_blocks_ms(const struct agent *agent, int64_t blocks)
+{
+    int64_t idle_ms = pace_measure(agent).idle_ms, seen_ms = agent->follow.block_seen_ms;
+    int64_t least_ms = idle_ms < PACE_REST_MS ? idle_ms : PACE_REST_MS;
+    int64_t rest_ms = idle_ms - (seen_ms > 0 ? zclock_mono() - seen_ms : 0);
+    return (rest_ms > least_ms ? rest_ms : least_ms) + (blocks - 1) * idle_ms;
+}
+
+/* Delays an estimate of the turn by the empty blocks that have to come first. */
+static struct status_estimate add_empty_blocks(const struct agent *agent, struct status_estimate e,
+                                               bool has_permit)
+{
+    const struct coord *core = &agent->core;
+    if (!e.known || !awaits_empty_block(agent))
+        return e;
+    if (core->memory.state != COORD_WAITING || has_permit ||
+        coord_makes_blocks(core, agent_view(agent)))
+        return make_estimate(e.what, e.in_ms + estimate_empty_blocks_ms(agent, 1),
+                             "the next empty block; then %.200s", e.from);
+    return make_estimate(e.what,
+                         e.in_ms + estimate_empty_blocks_ms(agent, count_blocks_to_draw(agent) + 1),
+                         "the empty blocks up to the next draw; then %.200s", e.from);
 }
 
 /* Returns why no draw in sight gives this validator a turn. `code` is its present reason to
@@ -282,10 +334,9 @@ static struct status_estimate estimate_return(const struct agent *agent)
     if (inactive_ms > 0)
         return make_estimate("return", inactive_ms + blocks * get_turn_pace_ms(agent),
                              "when the chain allows its return, and %d blocks to return", blocks);
-    int64_t rest_ms = pace_measure(agent).idle_ms - (zclock_mono() - agent->follow.block_seen_ms);
-    if (planned_return_needs_block(agent) && rest_ms > 0 &&
-        agent->queries.node_started_ms > agent->follow.block_seen_ms)
-        return make_estimate("return", rest_ms + blocks * get_turn_pace_ms(agent),
+    if (awaits_empty_block(agent))
+        return make_estimate("return",
+                             estimate_empty_blocks_ms(agent, 1) + blocks * get_turn_pace_ms(agent),
                              "the next empty block, and %d blocks to return", blocks);
     return make_estimate("return", blocks * get_turn_pace_ms(agent), "%d blocks to return", blocks);
 }
@@ -322,9 +373,11 @@ struct status_estimate status_estimate_wait(const struct agent *agent,
     if (status->why.code && status->why.lasts)
         return make_estimate(what, -1, "first this has to change: %s", status->why.sentence);
     if (between)
-        return estimate_turn(agent, status);
+        return add_empty_blocks(agent, estimate_turn(agent, status), status->permit);
     if (leaving)
-        return make_estimate("turn", LEAVE_BLOCKS * get_turn_pace_ms(agent),
-                             "%d blocks to leave the set", LEAVE_BLOCKS);
+        return add_empty_blocks(agent,
+                                make_estimate("turn", LEAVE_BLOCKS * get_turn_pace_ms(agent),
+                                              "%d blocks to leave the set", LEAVE_BLOCKS),
+                                true);
     return estimate_return(agent);
 }

@@ -140,6 +140,8 @@ bool tx_entry(enum chain_kind chain, const struct tx_decoded *tx, uint32_t messa
 bool tx_join_memo(const char *memo, size_t size, uint32_t *class_minutes, uint32_t *charter,
                   bool *foreign);
 #define TX_JOIN_MEMO_MAX 32
+/* A join's message with this memo is no join for any release, and only makes a block. */
+#define TX_FILLER_MEMO "stagger/block/1"
 void tx_join_memo_text(uint32_t class_minutes, uint32_t charter, char memo[TX_JOIN_MEMO_MAX]);
 
 /* --- writing --- */

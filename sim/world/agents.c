@@ -74,7 +74,7 @@ static void send(struct world *w, uint32_t v, const struct coord_effect *e)
         [TX_PAUSE] = MSG_PAUSE, [TX_UNPAUSE] = MSG_UNPAUSE, [TX_ACTIVATE] = MSG_ACTIVATE};
     const struct host *h = &w->hosts[v];
     struct agent *a = &w->agents[v];
-    enum msg_kind kind = e->send.tx == TX_JOIN ? blocks_carrier(w) : kinds[e->send.tx];
+    enum msg_kind kind = e->send.tx <= TX_JOIN ? blocks_carrier(w) : kinds[e->send.tx];
     struct model_tx tx = blocks_tx(w, v, kind, a->core.memory.forced ? BY_OPERATOR : BY_AGENT);
     tx.timeout_height = e->send.timeout.n;
     if (e->send.tx == TX_JOIN)

@@ -299,6 +299,7 @@ static void make_policies(struct world *w)
     policy.max_offline = c->max_offline;
     policy.own_floor = c->own_floor;
     policy.freeze = c->freeze;
+    policy.sends_fillers = true;
     for (uint32_t v = 0; v < w->count; v++) {
         int32_t hours[2];
         people_hours(c, w->seed, v, hours);

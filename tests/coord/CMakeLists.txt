@@ -14,7 +14,7 @@ stagger_test(test_view_trace
     LIBS stagger_coord PkgConfig::LIBCRYPTO PkgConfig::YAJL
 )
 
-foreach(name IN ITEMS alone crash follower limits operator force properties return rules silent story trial window)
+foreach(name IN ITEMS alone crash follower idle limits operator force properties return rules silent story trial window)
     stagger_test(test_member_${name}
         SOURCES test_member_${name}.c member_world.c member_chain.c
         LIBS stagger_coord

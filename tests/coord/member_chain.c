@@ -76,6 +76,8 @@ static uint32_t chain_code(const struct member_world *w, enum tx_kind kind)
 
 static void take_ours(struct member_world *w, const struct world_send *send)
 {
+    if (send->kind == TX_OTHER) /* a filler is nothing to the view */
+        return;
     uint32_t code = send->fails ? 9 : chain_code(w, send->kind);
     world_tx(w, US, send->kind, code);
     struct view_tx *tx = &w->txs[w->tx_count - 1];
