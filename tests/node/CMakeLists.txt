@@ -159,3 +159,7 @@ stagger_fuzz(fuzz_keys SOURCES fuzz_keys.c LIBS stagger_node)
 stagger_fuzz(fuzz_rollcall SOURCES fuzz_rollcall.c LIBS stagger_node)
 stagger_fuzz(fuzz_toml SOURCES fuzz_toml.c LIBS stagger_node)
 stagger_fuzz(fuzz_rpc SOURCES fuzz_rpc.c reply_flat.c LIBS stagger_node)
+foreach(name IN ITEMS config_edit plan_info reason refusal reply_peers resource shell_words unit
+        upgrade_info url web_gate)
+    stagger_fuzz(fuzz_${name} SOURCES fuzz_${name}.c hostile_input.c LIBS stagger_node)
+endforeach()
