@@ -228,6 +228,7 @@ add_library(stagger_node STATIC
     command/run.c
     command/setup.c
     command/setup_ask.c
+    command/setup_move.c
     command/setup_output.c
     command/setup_role.c
     command/setup_write.c
@@ -460,6 +461,7 @@ add_library(stagger_node STATIC
     setup/instances.c
     setup/jobs.c
     setup/key.c
+    setup/move.c
     setup/network.c
     setup/node.c
     setup/node_binary.c

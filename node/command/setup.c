@@ -158,10 +158,12 @@ static bool choose_config_file(struct setup *setup, struct fault *fault)
         return true;
     for (uint32_t i = 0; before && i < setup->nodes.count; i++)
         taken = taken || instances_config_matches_node(before, &setup->nodes.list[i]);
-    if (!instances_find_config(&setup->host, setup->config, setup->node, setup->chosen)) {
+    if (!instances_find_config(&setup->host, setup->config, setup->node, setup->chosen) &&
+        !setup_find_config_of_moved_node(setup)) {
         if (!taken)
             return true;
         instances_choose_config_path(&setup->host, setup->config, setup->node, setup->chosen);
+        setup_note_second_agent(setup);
     }
     setup->config = setup->chosen;
     settings_destroy(&setup->before);
@@ -376,7 +378,8 @@ static bool build_new_config(struct setup *setup, struct fault *fault)
                       : NULL;
     if (!setup->text || !check_takeover(setup, fault))
         return false;
-    conf_list_differences(setup->before, setup->after, setup->differences);
+    conf_list_differences(setup->before_move ? setup->before_move : setup->before, setup->after,
+                          setup->differences);
     note_missing_driver(setup);
     note_nodes_without_agent(setup);
     note_uncoordinated_restarts(setup);
@@ -469,11 +472,12 @@ static bool run_setup_steps(struct setup *setup, struct fault *fault)
         return false;
     host_find_nodes(&setup->host, settings_text(setup->given, SETTING_DOCKER_SOCKET),
                     &setup->nodes);
+    setup_look_for_move(setup);
     if (!choose_node(setup, fault)) {
         setup_print_search_notes(setup);
         return false;
     }
-    if (!choose_config_file(setup, fault))
+    if (!choose_config_file(setup, fault) || !setup_follow_move(setup, fault))
         return false;
     probe_node_rpc(setup);
     setup_print_detected_node(setup);
@@ -546,6 +550,7 @@ static void free_setup(void *wishes)
     host_nodes_clear(&setup->nodes);
     host_node_clear(&setup->named);
     settings_destroy(&setup->before);
+    settings_destroy(&setup->before_move);
     settings_destroy(&setup->after);
     json_decref(setup->changes);
     json_decref(setup->differences);

@@ -2,6 +2,7 @@
  *
  *     setup.c        the options, the choice of the node, and the order of the steps
  *     setup_ask.c    questions to the person at the terminal
+ *     setup_move.c   follows a home that has moved
  *     setup_write.c  writes the files, and checks them as the agent's user
  *     setup_output.c the output, as text or JSON, and the next commands to run
  */
@@ -11,6 +12,7 @@
 #include "node/setup/answers.h"
 #include "node/setup/key.h"
 #include "node/setup/host.h"
+#include "node/setup/move.h"
 #include "node/setup/role.h"
 #include "node/setup/service.h"
 
@@ -33,6 +35,8 @@ struct setup {
     struct network network;
     struct found_role role;
     struct settings *before, *after;
+    struct home_move move;
+    struct settings *before_move;            /* as in the file, if `before` has the new home */
     bool missing;                            /* there is no configuration yet */
     char *text;                              /* of the new configuration */
     bool service;                            /* a systemd service reads this configuration */
@@ -66,6 +70,19 @@ MUST_CHECK bool setup_ask_key(struct setup *setup, struct fault *fault);
 /* Asks whether to write the configuration, and stores the answer in *go. With --yes, or if nothing
  * differs, it asks nothing and leaves *go as it is. Returns false if there is no terminal. */
 MUST_CHECK bool setup_ask_to_write(struct setup *setup, bool *go, struct fault *fault);
+
+/* --- setup_move.c --- */
+
+/* Forgets the homes that moved nodes have left behind, and sets `setup->node_home` if the
+ * configured node is known to have moved. Call it before a node is chosen. */
+void setup_look_for_move(struct setup *setup);
+/* Writes the configuration of the node that has moved to the chosen home into `setup->chosen`.
+ * Returns false if there is none. */
+bool setup_find_config_of_moved_node(struct setup *setup);
+/* Adds a warning if the node for which `setup->chosen` is created might be one that is moving. */
+void setup_note_second_agent(struct setup *setup);
+/* Gives `setup->before` the new home, if the node has moved. Fails if its home is gone. */
+MUST_CHECK bool setup_follow_move(struct setup *setup, struct fault *fault);
 
 /* --- setup_role.c --- */
 

@@ -401,6 +401,7 @@ static bool write_service_files(struct setup *setup, struct fault *fault)
     const struct service_plan plan = setup_plan_service(setup);
     service_build_files(&plan, files);
     for (int i = 0; i < SERVICE_FILES; i++) {
+        files[i].text = move_update_service_text(&setup->host, &setup->move, files[i].text);
         good = good && update_service_file(setup, &files[i], fault);
         free(files[i].text);
     }
@@ -437,6 +438,23 @@ static bool create_cosmovisor_tree(struct setup *setup, struct fault *fault)
         setup_add_line(setup->changes, "%s/cosmovisor: created, with %s as the first version",
                        setup->node->home, setup->node->program);
     return true;
+}
+
+/* Repairs the link `current` after a move, and records the node key, by which the next move is
+ * recognised. */
+static bool settle_in_home(struct setup *setup, struct fault *fault)
+{
+    const struct conf_owner owner = make_agent_ownership(setup, 0600);
+    const char *home = settings_text(setup->after, SETTING_PROCESS_HOME);
+    struct host host = get_host_with_path_rights(
+        setup, settings_text(setup->after, SETTING_AGENT_DIR), setup->state);
+    struct fault why;
+    if (!move_record_node_key(&host, setup->after, &owner, &why))
+        setup_add_line(setup->notes, "a move of the home might not be recognised: %s", why.text);
+    bool is_own_tree = setup->same_node && runtime_driver(setup->after)->keeps_tree;
+    host = get_host_with_path_rights(setup, home ? home : "", setup->node ? setup->node->home : "");
+    return !home || move_repair_current_link(&host, home, *setup->move.from || is_own_tree,
+                                             setup->changes, fault);
 }
 
 /* Creates the agent's folder and gives it to the agent's user. Without a service that happens only
@@ -505,7 +523,8 @@ bool setup_write_files(struct setup *setup, struct fault *fault)
     if (setup->service)
         set_folder_rights(setup);
     if (!install_account_key(setup, fault) || !write_config(setup, fault) ||
-        !write_service_files(setup, fault) || !create_cosmovisor_tree(setup, fault))
+        !write_service_files(setup, fault) || !create_cosmovisor_tree(setup, fault) ||
+        !settle_in_home(setup, fault))
         return false;
     if (setup->tighten && geteuid() == 0 &&
         !protect_config(&setup->host, setup->config, setup->changes, fault))

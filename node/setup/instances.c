@@ -16,8 +16,8 @@ bool instances_config_matches_node(const struct settings *settings, const struct
     return answers_match_node(settings, node);
 }
 
-bool instances_find_config(const struct host *host, const char *installed,
-                           const struct host_node *node, char config[HOST_PATH_MAX])
+bool instances_search(const struct host *host, const char *installed, instances_test_fn *test,
+                      const void *context, char config[HOST_PATH_MAX])
 {
     char folder[HOST_PATH_MAX], pattern[HOST_PATH_MAX];
     int length = (int)(strrchr(installed, '/') - installed);
@@ -34,11 +34,22 @@ bool instances_find_config(const struct host *host, const char *installed,
         snprintf(config, HOST_PATH_MAX, "%.*s%.200s", length, installed,
                  strrchr(files.gl_pathv[i], '/'));
         struct settings *settings = conf_read(host, config, &missing, &unused);
-        found = settings && instances_config_matches_node(settings, node);
+        found = settings && test(settings, context);
         settings_destroy(&settings);
     }
     globfree(&files);
     return found;
+}
+
+static bool is_for_node(const struct settings *settings, const void *node)
+{
+    return instances_config_matches_node(settings, node);
+}
+
+bool instances_find_config(const struct host *host, const char *installed,
+                           const struct host_node *node, char config[HOST_PATH_MAX])
+{
+    return instances_search(host, installed, is_for_node, node, config);
 }
 
 void instances_choose_config_path(const struct host *host, const char *installed,

@@ -12,6 +12,13 @@
 /* Returns whether the configuration is for this node and no other. */
 bool instances_config_matches_node(const struct settings *settings, const struct host_node *node);
 
+typedef bool instances_test_fn(const struct settings *settings, const void *context);
+
+/* Finds the first configuration in the folder of `installed` that passes the test, and writes its
+ * path. Returns false if none does. */
+bool instances_search(const struct host *host, const char *installed, instances_test_fn *test,
+                      const void *context, char config[HOST_PATH_MAX]);
+
 /* Finds this node's configuration in the folder of `installed`, and writes its path. Returns false
  * if it has none. */
 bool instances_find_config(const struct host *host, const char *installed,

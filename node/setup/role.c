@@ -25,12 +25,11 @@ static json_t *read_json_file(const struct host *host, const char *folder, const
     return value;
 }
 
-/* Writes the value of a key in the node's config.toml, or `usual` if it has none. */
-static void read_node_setting(const struct role_search *search, const char *key, const char *usual,
-                              char out[HOST_PATH_MAX])
+void role_read_node_setting(const struct host *host, const char *home, const char *key,
+                            const char *usual, char out[HOST_PATH_MAX])
 {
-    snprintf(out, HOST_PATH_MAX, "%.4000s/config/config.toml", search->node->home);
-    char *text = host_read_text(search->host, out);
+    snprintf(out, HOST_PATH_MAX, "%.4000s/config/config.toml", home);
+    char *text = host_read_text(host, out);
     char *value = text ? (char *)node_config_find(text, key) : NULL;
     if (value)
         value[strcspn(value, "#\r\n")] = '\0';
@@ -44,10 +43,11 @@ static void read_node_setting(const struct role_search *search, const char *key,
 static const char *find_doubt_in_home(const struct role_search *search)
 {
     char value[HOST_PATH_MAX];
-    read_node_setting(search, "priv_validator_laddr", "", value);
+    role_read_node_setting(search->host, search->node->home, "priv_validator_laddr", "", value);
     if (*value)
         return "it has a remote signer";
-    read_node_setting(search, "priv_validator_state_file", "data/priv_validator_state.json", value);
+    role_read_node_setting(search->host, search->node->home, "priv_validator_state_file",
+                           "data/priv_validator_state.json", value);
     json_t *state = read_json_file(search->host, search->node->home, value);
     bool has_signed = strtoull(in_text(state, "height"), NULL, 10) > 0;
     json_decref(state);

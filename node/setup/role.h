@@ -29,4 +29,8 @@ struct role_search {
 /* Asks the node for its key and the chain's validators, and reads its files and the agent's. */
 struct found_role role_find(const struct role_search *search);
 
+/* Writes the value of a key in the config.toml of this home, or `usual` if it has none. */
+void role_read_node_setting(const struct host *host, const char *home, const char *key,
+                            const char *usual, char out[HOST_PATH_MAX]);
+
 #endif

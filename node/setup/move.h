@@ -1,0 +1,54 @@
+/* Follows a node whose home has moved, as to a larger disk.
+ *
+ * A home is that of a configured node if it has the same node key, and no node runs in the old
+ * place. The old home is often gone by then, so `stagger setup` keeps a hash of that key in
+ * agent.dir. Where a key is not known, the old home must be gone, and neither the chain id nor the
+ * validator's address may differ. */
+#ifndef STAGGER_NODE_SETUP_MOVE_H
+#define STAGGER_NODE_SETUP_MOVE_H
+
+#include "node/setup/conf.h"
+
+enum move_verdict {
+    MOVE_NONE,       /* the home is the configured one, or a different node's */
+    MOVE_SAME_NODE,  /* the configured node has moved there */
+    MOVE_STILL_RUNS, /* it is a copy, since a node runs in the old place */
+};
+
+/* Decides whether the node of `settings` has moved to the home of `node`. `nodes` are all that
+ * were found on the host. */
+enum move_verdict move_judge_home(const struct host *host, const struct host_nodes *nodes,
+                                  const struct settings *settings, const struct host_node *node);
+
+/* Returns whether a home has neither a node's settings nor its versions any more. */
+bool move_is_home_gone(const struct host *host, const char *home);
+
+/* Returns whether both homes have a node key, and it is the same. */
+bool move_have_same_node_key(const struct host *host, const char *home, const char *other_home);
+
+/* Keeps the hash of the node key in agent.dir, if both exist. */
+MUST_CHECK bool move_record_node_key(const struct host *host, const struct settings *settings,
+                                     const struct conf_owner *owner, struct fault *fault);
+
+struct home_move {
+    char from[HOST_PATH_MAX], to[HOST_PATH_MAX]; /* `from` is "" if nothing has moved */
+};
+
+/* Returns new settings whose paths and commands have the new home in place of the old one. A path
+ * that exists only in the old home stays. Returns NULL with a fault. */
+struct settings *move_update_settings(const struct host *host, const struct home_move *move,
+                                      const struct settings *settings, struct fault *fault);
+
+/* Does the same to a file of the agent's service. Frees `text`, and returns the new one. */
+char *move_update_service_text(const struct host *host, const struct home_move *move, char *text);
+
+/* Returns whether a text has a path within the old home. */
+bool move_is_old_home_in(const struct home_move *move, const char *text);
+
+/* Points the home's link cosmovisor/current to the version of the same name in its own folders, if
+ * it is an absolute link to a different tree. Unless `is_forced`, that tree must be gone. Adds a
+ * line to `changes` then. */
+MUST_CHECK bool move_repair_current_link(const struct host *host, const char *home, bool is_forced,
+                                         json_t *changes, struct fault *fault);
+
+#endif
