@@ -341,6 +341,7 @@ add_library(stagger_node STATIC
     group/list.c
     group/report.c
     group/watch.c
+    guard/absence.c
     guard/budget.c
     guard/cause.c
     guard/execution.c

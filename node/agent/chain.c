@@ -6,6 +6,7 @@
 #include "node/chain/proposals.h"
 #include "node/state/pace.h"
 #include "node/upgrade/upgrade.h"
+#include "node/guard/absence.h"
 #include "node/guard/guard.h"
 
 #define PLAN_MS 30000
@@ -318,6 +319,7 @@ void agent_chain_beat(struct agent *agent)
         return;
     look_closed(agent);
     tell_falls(agent);
+    absence_poll(agent);
     if (!agent_is_follower(agent))
         self_beat(agent, now_ms);
     /* a node that stands shows nothing new while the others go on */

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "node/agent/internal.h"
+#include "node/guard/absence.h"
 #include "node/guard/guard.h"
 #include "node/guard/stopped.h"
 #include "node/status/alarm.h"
@@ -33,6 +34,14 @@ static bool is_mute_for_wrong_key(const struct agent *agent, const struct coord_
            agent_in_set(agent) && !coord_is_missed(&agent->core, agent_view(agent));
 }
 
+/* Returns whether the node has been running, and has signed neither of an idle chain's two latest
+ * blocks. One that was started since then might well sign the next one. */
+static bool is_mute_on_idle_chain(const struct agent *agent)
+{
+    return absence_is_node_mute(agent) &&
+           agent->queries.node_started_ms < agent->follow.block_seen_ms;
+}
+
 /* Returns whether a requested restart costs no signature because the node is stuck, keeps exiting,
  * or has a wrong key or a stale signing state. Blocks do not show all that if the node is their
  * only source. The last alarm covers any other cause, but it also rings in a halt that is not
@@ -50,7 +59,7 @@ static bool is_restart_harmless(const struct agent *agent, const struct coord_no
     if (agent_node_is_upgrading(agent))
         return is_stuck && is_asked && !agent_upgrade_has_node(agent) && !agent->follow.halted;
     return is_stuck || is_overdue || crashes || is_mute_for_wrong_key(agent, node) ||
-           agent->guard.signing.needs_restart;
+           agent->guard.signing.needs_restart || is_mute_on_idle_chain(agent);
 }
 
 /* Returns whether a request finds the node down because its owed start has failed. A maintenance
@@ -75,7 +84,7 @@ static bool is_maintenance_a_repair(const struct agent *agent)
            alarm_measure_evidence_ms(agent) >= LASTING_SILENCE_MS && agent_is_ready(agent) &&
            agent_in_set(agent) && !agent_node_or_chain_is_upgrading(agent) &&
            coord_between_turns(agent->core.memory.state) &&
-           !coord_is_missed(&agent->core, agent_view(agent));
+           (!coord_is_missed(&agent->core, agent_view(agent)) || is_mute_on_idle_chain(agent));
 }
 
 void agent_judge_trial(struct agent *agent, struct coord_node *node)

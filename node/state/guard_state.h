@@ -220,7 +220,16 @@ struct guard_naming {
     uint64_t content_before;  /* the fingerprint of its executables; 0: unknown */
 };
 
+/* What the node's latest commit shows of the validator (guard/absence.h). */
+struct guard_absence {
+    uint64_t ticket;
+    int64_t asked_ms;
+    struct height checked; /* the block whose commit was read last */
+    int64_t since_ms;      /* since when two commits in a row lack its vote; 0: they do not */
+};
+
 struct guard_state {
+    struct guard_absence absence;
     struct guard_naming naming;
     struct guard_progress progress;
     struct guard_cause cause;

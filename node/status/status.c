@@ -5,6 +5,7 @@
 #include "node/base/json_value.h"
 #include "node/feed/turns.h"
 #include "node/group/group.h"
+#include "node/guard/absence.h"
 #include "node/guard/guard.h"
 #include "node/rollcall/rollcall.h"
 #include "node/status/concern.h"
@@ -21,7 +22,8 @@ static enum status_membership classify_membership(const struct agent *agent)
         return SET_UNKNOWN;
     if (!agent_in_set(agent))
         return SET_OUT;
-    return view_live(agent_view(agent), agent->core.self) ? SET_SIGNING : SET_SILENT;
+    bool signs = view_live(agent_view(agent), agent->core.self) && absence_measure_ms(agent) < 0;
+    return signs ? SET_SIGNING : SET_SILENT;
 }
 
 /* --- the state in words --- */
