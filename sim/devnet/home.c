@@ -89,14 +89,22 @@ static const char CONFIG[] = "# a node of a devnet reads [rpc] laddr and [mempoo
                              "size = 5000\n\n"
                              "[consensus]\n"
                              "wal_file = \"data/cs.wal/wal\"\n"
+                             "%s"
                              "double_sign_check_height = 0\n";
 
-/* Writes the home's config.toml, with this name and RPC port, and its app.toml. */
+#define REST_MS 120000 /* between empty blocks; shorter times only speed up a test */
+
+/* Writes the home's config.toml, with this name, RPC port and time between empty blocks, and its
+ * app.toml. */
 static bool write_config_files(const char *home, const char *moniker, uint16_t port,
-                               struct fault *fault)
+                               int64_t empty_ms, struct fault *fault)
 {
-    char path[DEVNET_PATH_MAX], text[sizeof CONFIG + 128];
-    (void)snprintf(text, sizeof text, CONFIG, moniker, port);
+    char path[DEVNET_PATH_MAX], rest[100] = "", text[sizeof CONFIG + sizeof rest + 128];
+    if (empty_ms >= REST_MS)
+        (void)snprintf(rest, sizeof rest,
+                       "create_empty_blocks = false\ncreate_empty_blocks_interval = \"%llds\"\n",
+                       (long long)(empty_ms / 1000));
+    (void)snprintf(text, sizeof text, CONFIG, moniker, port, rest);
     return devnet_write(devnet_home_file(home, "config/config.toml", path), 0600, text, fault) &&
            devnet_write(devnet_home_file(home, "config/app.toml", path), 0600,
                         "minimum-gas-prices = \"0stake\"\n", fault);
@@ -164,6 +172,7 @@ static bool copy_genesis_if_missing(const struct devnet_dir *dir, const char *ho
 bool devnet_homes_make(const struct devnet_dir *dir, struct fault *fault)
 {
     char home[DEVNET_PATH_MAX], moniker[32];
+    int64_t empty_ms = dir->genesis.kind == CHAIN_DCL ? dir->empty_blocks_ms : 0;
     for (uint32_t i = 0; i < devnet_count_nodes(dir); i++) {
         uint16_t port = devnet_node_port(dir, i);
         (void)devnet_node_file(dir, i, "", home);
@@ -175,7 +184,8 @@ bool devnet_homes_make(const struct devnet_dir *dir, struct fault *fault)
             !migrate_legacy_file(home, "priv_validator_state.json",
                                  "data/priv_validator_state.json", fault) ||
             !copy_genesis_if_missing(dir, home, fault) ||
-            (devnet_home_port(home) != port && !write_config_files(home, moniker, port, fault)))
+            (devnet_home_port(home) != port &&
+             !write_config_files(home, moniker, port, empty_ms, fault)))
             return false;
     }
     return true;
@@ -196,7 +206,7 @@ bool devnet_home_init(const char *home, const struct chain_driver *driver, const
     };
     bool good = devnet_home_folders(home, fault) && devnet_seat_make(&seat, 0, false, 0, fault) &&
                 devnet_seat_write(&seat, home, false, fault) &&
-                write_config_files(home, "node", 26657, fault);
+                write_config_files(home, "node", 26657, 0, fault);
     devnet_seat_clear(&seat);
     if (!good)
         return false;

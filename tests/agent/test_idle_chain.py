@@ -47,6 +47,10 @@ class Resting(evidence.Case):
 class Habits(Resting):
     def test_the_devnet_rests_as_dcld_does(self) -> None:
         url, program = self.net.urls[1], self.home / "cosmovisor/genesis/bin/node"
+        self.assertIn(
+            f'create_empty_blocks = false\ncreate_empty_blocks_interval = "{REST_S}s"',
+            (self.home / "config/config.toml").read_text(),
+        )
         self.others.append(
             subprocess.Popen([program, "start", "--home", self.home], stderr=subprocess.DEVNULL)
         )
@@ -73,7 +77,7 @@ class Habits(Resting):
         self.assertNotIn("no new block", self.type_at_node("chain", "status"))
 
 
-class Outlook(Resting):
+class Connected(Resting):
     def start_connected_agents(self, count: int) -> list[Agent]:
         """The other nodes keep running without an agent."""
         agents: list[Agent] = []
@@ -93,6 +97,8 @@ class Outlook(Resting):
         agent.until(lambda status: (status["outlook"] or {}).get("answer") == answer, answer)
         return str(agent.status()["outlook"]["text"])
 
+
+class Outlook(Connected):
     def test_the_answer_follows_the_hosts(self) -> None:
         program = self.place_version(f"upgrades/{PLAN}", NEW)
         first, *others = self.start_connected_agents(3)
