@@ -185,6 +185,8 @@ static bool import_upgrade_plans(struct app *app, const json_t *upgrade, struct 
     app->plans.current = json_is_object(current) ? app_number_of(current, "proposalID") : 0;
     if (!json_is_object(next))
         return true;
+    /* A rehearsal moves the plan's time, and leaves the proposal as it is. */
+    app->proposals[next_id - 1]->upgrade_time_s = (int64_t)app_number_of(next, "upgrade_time");
     app_plan_set(app, app_proposal(app, next_id));
     model_plan(app->model)->processed =
         json_is_true(json_object_get(next, "processed_no_vote_validators"));

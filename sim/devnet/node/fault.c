@@ -16,6 +16,8 @@ static const struct {
     [FAULT_STOPS] = {STOPS, "this version executes no further block"},
     [FAULT_OTHER_HASH] = {"-other-hash", "wrong Block.Header.AppHash"},
     [FAULT_SIGNS_A_THIRD] = {"-signs-a-third", "this version signs a third of the blocks"},
+    [FAULT_NO_EXPORT] = {"-no-export", "assignment to entry in nil map"},
+    [FAULT_NO_HANDLER] = {"-no-handler", "this version has no handler"},
 };
 
 static int ends_with(const char *text, const char *end)
@@ -30,7 +32,7 @@ struct node_fault node_fault_of(const char *version)
     if (stops)
         return (struct node_fault){FAULT_STOPS, strtoll(stops + strlen(STOPS), NULL, 10),
                                    faults[FAULT_STOPS].words};
-    for (int kind = FAULT_NO_START; version && kind <= FAULT_SIGNS_A_THIRD; kind++)
+    for (int kind = FAULT_NO_START; version && kind < NODE_FAULT_COUNT; kind++)
         if (ends_with(version, faults[kind].end))
             return (struct node_fault){(enum node_fault_kind)kind, 0, faults[kind].words};
     return (struct node_fault){FAULT_NONE, 0, NULL};

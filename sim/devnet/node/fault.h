@@ -8,6 +8,8 @@
  *                         executes is its last. Its data stay corrupt for every version. It keeps
  *                         answering, and shows that hash in /abci_info
  *     v2-signs-a-third    it stays in sync, but signs only heights that are a multiple of three
+ *     v2-no-export        its export panics, as sekaid's does with an entry in the data registry
+ *     v2-no-handler       it has the handler of no upgrade, and works well until it needs one
  */
 #ifndef STAGGER_SIM_DEVNET_NODE_FAULT_H
 #define STAGGER_SIM_DEVNET_NODE_FAULT_H
@@ -20,7 +22,10 @@ enum node_fault_kind {
     FAULT_NO_BLOCKS,
     FAULT_STOPS,
     FAULT_OTHER_HASH,
-    FAULT_SIGNS_A_THIRD
+    FAULT_SIGNS_A_THIRD,
+    FAULT_NO_EXPORT,
+    FAULT_NO_HANDLER,
+    NODE_FAULT_COUNT
 };
 
 struct node_fault {

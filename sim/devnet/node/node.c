@@ -649,6 +649,8 @@ int devnet_node_main(const struct devnet_node *start)
                 .proposal.hash.none = true},
     };
     struct fault fault;
+    if (node.fault.kind == FAULT_NO_HANDLER)
+        node.program = ""; /* which is older than any upgrade */
     if (node.fault.kind == FAULT_NO_START) {
         say(&node, "panic: %s", node.fault.words);
         return 2;
