@@ -39,7 +39,8 @@ struct outlook outlook_decide(const struct outlook_tally *tally)
     bool has_too_few = outlook.lacking > 0 && outlook.ready + outlook.unknown < outlook.needed;
     if (outlook.is_fatal || has_too_few)
         outlook.answer = OUTLOOK_WILL_NOT;
-    else if (outlook.ready >= outlook.needed && !tally->are_votes_unknown)
+    else if (outlook.ready >= outlook.needed && !tally->are_votes_unknown &&
+             !tally->awaits_rehearsal)
         outlook.answer = OUTLOOK_WILL_CONTINUE;
     return outlook;
 }

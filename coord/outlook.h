@@ -9,6 +9,7 @@
  *
  *   O1 only hosts that have said so count as ready, and only while their validators sign.
  *   O2 a validator of which nothing is known never makes the answer "will not", and pages no one.
+ *   O3 a rehearsal that has not ended only turns "will continue" into "not known", with no alert.
  */
 #ifndef STAGGER_COORD_OUTLOOK_H
 #define STAGGER_COORD_OUTLOOK_H
@@ -24,7 +25,7 @@ enum outlook_part {
     OUTLOOK_NOT_SIGNING, /* its host is prepared, but its node might not reach the halt */
     OUTLOOK_UNCONFIRMED, /* its agent waits for its operator */
     OUTLOOK_UNPREPARED,  /* its host lacks the binary, or something else */
-    OUTLOOK_FAILED,      /* the new version has failed its rehearsal there */
+    OUTLOOK_FAILED,      /* the rehearsal has failed there */
     OUTLOOK_READY,
     OUTLOOK_LEAVING,  /* the chain will pause it for lack of a YES */
     OUTLOOK_BLOCKING, /* the same, but it is out of the set already, which stops the chain */
@@ -46,6 +47,7 @@ struct outlook_tally {
     int64_t power[OUTLOOK_PART_COUNT];
     uint32_t count[OUTLOOK_PART_COUNT];
     bool are_votes_unknown;
+    bool awaits_rehearsal; /* this host's first one with the new binary has not ended */
 };
 
 enum outlook_answer { OUTLOOK_NOT_KNOWN, OUTLOOK_WILL_CONTINUE, OUTLOOK_WILL_NOT };

@@ -14,6 +14,9 @@ static const char *const *const wordings[PHRASE_COUNT] = {
     [PHRASE_DISK_FULL] = ANY_OF("no space left on device", "disk quota exceeded"),
     [PHRASE_QUOTA_EXCEEDED] = ANY_OF("quota exceeded"),
     [PHRASE_ADDRESS_IN_USE] = ANY_OF("address already in use"),
+    [PHRASE_HOST_LACKS] =
+        ANY_OF("cannot allocate memory", "out of memory", "too many open files",
+               "resource temporarily unavailable", "fatal error: newosproc", "permission denied"),
     [PHRASE_CANNOT_LOAD] =
         ANY_OF("exec format error", "version `GLIBC_", "error while loading shared libraries"),
     [PHRASE_NEEDS_NEWER_LIBC] = ANY_OF("version `GLIBC_"),
@@ -25,6 +28,10 @@ static const char *const *const wordings[PHRASE_COUNT] = {
     [PHRASE_COMMAND_ERROR] = ANY_OF("Error: "),
     [PHRASE_HELP_HINT] = ANY_OF("Use \""),
     [PHRASE_UNKNOWN_HELP_TOPIC] = ANY_OF("Unknown help topic"),
+    [PHRASE_DATABASE_BROKEN] =
+        ANY_OF("failed to initialize database", "leveldb", "failed to load latest version",
+               "failed to load store", "version does not exist", "value missing for hash",
+               "can't get node", "failed to get commit info", "no commit info found"),
 
     [PHRASE_CONSENSUS_FAILURE] = ANY_OF("CONSENSUS FAILURE"),
     [PHRASE_WRONG_HASH] = ANY_OF("wrong Block.Header.AppHash", "wrong Block.Header.LastResultsHash",

@@ -16,6 +16,7 @@ enum phrase {
     PHRASE_DISK_FULL,
     PHRASE_QUOTA_EXCEEDED,
     PHRASE_ADDRESS_IN_USE,
+    PHRASE_HOST_LACKS,  /* memory, descriptors, threads or a right */
     PHRASE_CANNOT_LOAD, /* the binary is for a different processor, or lacks a library */
     PHRASE_NEEDS_NEWER_LIBC,
 
@@ -27,6 +28,7 @@ enum phrase {
     PHRASE_COMMAND_ERROR,
     PHRASE_HELP_HINT,
     PHRASE_UNKNOWN_HELP_TOPIC,
+    PHRASE_DATABASE_BROKEN, /* as a copy can be that was made while the node wrote */
 
     /* consensus */
     PHRASE_CONSENSUS_FAILURE,

@@ -25,7 +25,7 @@ struct unchanged_watch {
     const struct settings *settings;
     struct docker *docker;
     struct docker_look look;
-    char image[RUNTIME_TARGET_MAX];
+    char image[RUNTIME_TARGET_MAX], image_id[DOCKER_ID_MAX];
     uint64_t prepared, running; /* the fingerprints of what was compared */
     int64_t looked_ms;
     bool is_match;
@@ -94,6 +94,8 @@ static void on_image_seen(void *owner, bool ok, const char *text)
     struct unchanged_watch *watch = owner;
     const char *id = watch->look.image;
     (void)text;
+    if (ok)
+        snprintf(watch->image_id, sizeof watch->image_id, "%s", id);
     watch->is_match = ok && *id && strcmp(id, watch->look.seen.node.image) == 0;
 }
 
@@ -143,6 +145,8 @@ struct unchanged_image unchanged_ask_engine(const struct settings *settings, con
     struct unchanged_image seen = {.is_known = watch->look.seen.image != NULL,
                                    .is_running = watch->is_match};
     memcpy(seen.id, watch->look.image, sizeof seen.id);
+    memcpy(seen.running_id, watch->look.seen.node.image, sizeof seen.running_id);
+    memcpy(seen.program, watch->look.seen.node.program, sizeof seen.program);
     unchanged_destroy_watch(&watch);
     zloop_destroy(&loop);
     return seen;
@@ -160,6 +164,7 @@ static bool begin_round(struct unchanged_watch *watch, uint64_t prepared)
         docker_look_end(&watch->look);
         watch->is_match = false;
         watch->running = 0;
+        watch->image_id[0] = '\0';
     }
     watch->prepared = prepared;
     watch->looked_ms = zclock_mono();
@@ -186,6 +191,11 @@ void unchanged_poll_image(struct unchanged_watch *watch, const char *image)
 {
     if (begin_round(watch, text_hash(image)))
         (void)begin_look(watch, image, on_image_seen);
+}
+
+const char *unchanged_get_image_id(const struct unchanged_watch *watch)
+{
+    return watch ? watch->image_id : "";
 }
 
 bool unchanged_has_match(const struct unchanged_watch *watch)

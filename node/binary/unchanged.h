@@ -22,6 +22,8 @@ struct unchanged_image {
     bool is_known;          /* the Engine has answered, and has the node's container */
     char id[DOCKER_ID_MAX]; /* "": it is not on this host */
     bool is_running;
+    char running_id[DOCKER_ID_MAX]; /* of the container's image */
+    char program[200];              /* what the container starts; "" if a script does that */
 };
 
 /* Asks the Docker Engine about an image and the node's container, and waits for the answer. */
@@ -41,6 +43,9 @@ void unchanged_poll_binary(struct unchanged_watch *watch, const struct cosmoviso
 
 /* Compares this image with that of the node's container, from time to time. */
 void unchanged_poll_image(struct unchanged_watch *watch, const char *image);
+
+/* Returns the id that this image has had at the latest comparison, or "". `watch` can be NULL. */
+const char *unchanged_get_image_id(const struct unchanged_watch *watch);
 
 /* Returns the result of the latest comparison. `watch` can be NULL. */
 bool unchanged_has_match(const struct unchanged_watch *watch);

@@ -126,10 +126,7 @@ bool binary_command_run_image(struct runtime_beside *line, const struct binary_i
         return fault_set(fault, "process.home is not set: expected where this host has the node's "
                                 "home, the folder or volume that its container mounts");
     if (about->program[0] == '\0')
-        return fault_set(fault,
-                         "the container %s is started by a script: set docker.program to the "
-                         "node's program in its image, such as sekaid",
-                         about->container);
+        return fault_set(fault, BINARY_COMMAND_NO_PROGRAM, about->container);
     if (!place_data(about->home, data, sizeof data, fault))
         return false;
     *strrchr(data, '/') = '\0';

@@ -48,6 +48,11 @@ void binary_command_name_upgrade_image(const struct settings *settings, const ch
 /* Returns "docker", or "podman" if only that is installed; it takes the same arguments. */
 const char *binary_command_find_engine(void);
 
+/* The fault, with the container's name, if it is not known which binary that starts. */
+#define BINARY_COMMAND_NO_PROGRAM                                                                  \
+    "the container %s is started by a script: set docker.program to the node's program in its "    \
+    "image, such as sekaid"
+
 /* Describes how to run the node's binary in a separate container. */
 struct binary_image {
     /* on this host; a NULL home or a program "" means that a setting is missing */

@@ -11,6 +11,7 @@
 #include "node/base/disk.h"
 #include "node/base/field.h"
 #include "node/base/node_options.h"
+#include "node/base/rights.h"
 #include "node/home/places.h"
 #include "node/driver/binary_command.h"
 #include "proto/base/text.h"
@@ -144,6 +145,22 @@ void container_name_image(const struct settings *settings, const char *version,
         (void)snprintf(image, DOCKER_IMAGE_MAX, "%s", version);
     else
         binary_command_name_upgrade_image(settings, version, image, DOCKER_IMAGE_MAX);
+}
+
+bool container_find_program(const struct settings *settings, char *program, size_t room,
+                            struct fault *fault)
+{
+    struct docker_inside inside = {.name = settings_text(settings, SETTING_DOCKER_CONTAINER),
+                                   .folder = settings_find_agent_dir(settings)};
+    if (settings_given(settings, SETTING_DOCKER_PROGRAM))
+        snprintf(program, room, "%s", settings_text(settings, SETTING_DOCKER_PROGRAM));
+    if (!*program && inside.folder) {
+        RIGHTS_OF_AGENT(inside.folder);
+        docker_inside_load_command(&inside, NULL);
+        snprintf(program, room, "%s", inside.program);
+        docker_inside_clear(&inside);
+    }
+    return *program || fault_set(fault, BINARY_COMMAND_NO_PROGRAM, inside.name);
 }
 
 bool container_run_version(const struct container *container, const struct docker_inside *inside,

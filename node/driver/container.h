@@ -40,6 +40,12 @@ void container_report_kill(struct runtime *runtime, const struct docker_seen *se
 void container_name_image(const struct settings *settings, const char *version,
                           char image[DOCKER_IMAGE_MAX]);
 
+/* Finds the node's binary in its image, for a command outside of the agent. `program` comes with
+ * what the container starts, or "". docker.program replaces that, and what the agent has seen
+ * completes it. */
+MUST_CHECK bool container_find_program(const struct settings *settings, char *program, size_t room,
+                                       struct fault *fault);
+
 /* Builds the command that runs a version's binary in a container like the node's. */
 MUST_CHECK bool container_run_version(const struct container *container,
                                       const struct docker_inside *inside,

@@ -7,6 +7,7 @@
 
 #include "coord/outlook.h"
 #include "node/base/shell.h"
+#include "node/upgrade/rehearsal.h"
 
 #define PROSPECT_TEXT_MAX 1100
 
@@ -26,6 +27,7 @@ struct prospect {
     bool lacks_agent;                   /* only a node was asked */
     bool is_blocker_jailed;             /* one that stops the chain cannot unpause */
     uint64_t cancellation;              /* an open proposal that would cancel the plan, or 0 */
+    struct rehearsal_text untried;      /* why the new version has not passed here, or "" */
     enum outlook_part own;              /* of this validator */
     json_t *called[OUTLOOK_PART_COUNT]; /* the first validators of each part, or NULL */
 };

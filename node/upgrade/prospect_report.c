@@ -90,6 +90,13 @@ static enum outlook_answer get_shown_answer(const struct prospect *prospect)
     return prospect->timing.is_vote_open ? OUTLOOK_NOT_KNOWN : prospect->outlook.answer;
 }
 
+/* Returns whether enough hosts are ready, so that the answer depends on what was tried. */
+static bool rests_on_rehearsal(const struct prospect *prospect)
+{
+    return !prospect->timing.is_vote_open && prospect->outlook.answer != OUTLOOK_WILL_NOT &&
+           prospect->outlook.ready >= prospect->outlook.needed;
+}
+
 static void write_answer(FILE *out, const struct prospect *prospect)
 {
     static const char *const answers[] = {
@@ -97,7 +104,11 @@ static void write_answer(FILE *out, const struct prospect *prospect)
         [OUTLOOK_WILL_CONTINUE] = "the network will continue after upgrade",
         [OUTLOOK_WILL_NOT] = "the network will not continue after upgrade"};
     const struct outlook *outlook = &prospect->outlook;
-    fprintf(out, "%s %.60s: ", answers[get_shown_answer(prospect)], prospect->name);
+    bool is_early = rests_on_rehearsal(prospect) && prospect->tally.awaits_rehearsal;
+    fprintf(out, "%s %.60s: ",
+            is_early ? "it is not known yet whether the network gets through upgrade"
+                     : answers[get_shown_answer(prospect)],
+            prospect->name);
     if (prospect->timing.is_vote_open)
         fputs("its vote is still open", out);
     else if (outlook->is_fatal)
@@ -111,7 +122,9 @@ static void write_answer(FILE *out, const struct prospect *prospect)
     else
         fprintf(out, "%" PRId64 " of %" PRId64 " voting power is ready, %" PRId64 " is needed",
                 outlook->ready, outlook->total, outlook->needed);
-    if (!prospect->is_scheduled || outlook->answer != OUTLOOK_NOT_KNOWN)
+    if (rests_on_rehearsal(prospect) && *prospect->untried.text)
+        fprintf(out, "; but %s", prospect->untried.text);
+    if (!prospect->is_scheduled || outlook->answer != OUTLOOK_NOT_KNOWN || is_early)
         return;
     if (prospect->lacks_gossip)
         fputs("; this agent hears no reports, since its gossip is off", out);

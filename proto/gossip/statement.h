@@ -31,10 +31,12 @@
 enum statement_missing {
     STATEMENT_NO_PROGRAM = 1, /* the binary is not there yet */
     STATEMENT_UNFIT = 2,      /* the binary does not run on this machine */
-    STATEMENT_NO_ROOM = 4,    /* disk space for the backup and the export */
+    /* The cause of STATEMENT_NO_RETURN is a failed rehearsal. Agents of 0.5.0 and earlier neither
+     * send nor read this. */
+    STATEMENT_RETURN_FAILED = 4,
     STATEMENT_UNVERIFIED = 8, /* the binary has no checksum; only a warning */
     STATEMENT_UNDECIDED = 16, /* the operator must identify a resource of the plan */
-    STATEMENT_NO_RETURN = 32, /* a remote signer keeps it from leaving an attempt; only a warning */
+    STATEMENT_NO_RETURN = 32, /* it cannot return, as with a remote signer; only a warning */
 };
 
 /* The two highest bits of `missing` say whether a KIRA host would act without a person. Agents of
