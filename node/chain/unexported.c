@@ -4,29 +4,37 @@
 #include <string.h>
 
 #include "node/base/json_value.h"
+#include "node/base/phrase.h"
 #include "node/chain/internal.h"
 #include "node/chain/session.h"
 
 #define PREFIXES_MAX 3
 #define PART(name, store) name, store, "/store/" store "/subspace"
 #define MODULE(name) PART(name, name)
+#define PROPOSALS "proposals"
+
+/* sekaid stores an empty history of fees for a validator that only claims its seat. */
+static bool shows_fee(const uint8_t *pairs, size_t size)
+{
+    return memmem(pairs, size, "denom", strlen("denom")) != NULL;
+}
 
 /* The prefixes leave out what even an unused chain has, such as a block's list of executions. */
 static const struct module {
     const char *name, *store, *path, *records;
     const char *prefixes[PREFIXES_MAX];
-    /* For a module that is exported in part: a piece of the missing fields' names. */
+    /* For a module that is exported in part: a piece of the missing fields' names. NULL if the
+     * export has the records, and the import drops them. */
     const char *field;
-    /* A piece of every record that is not empty, or NULL. sekaid stores an empty history of fees
-     * for a validator that only claims its seat. */
-    const char *content;
+    /* Returns whether one of these records would be missed; NULL if each would. */
+    bool (*shows_loss)(const uint8_t *pairs, size_t size);
 } modules[] = {
     {MODULE("layer2"), "dApps and their bonds", {"dapp_", "bridge_account", "xam_"}, "", NULL},
     {MODULE("collectives"), "collectives and their bonds", {"collective_"}, "", NULL},
     {MODULE("custody"), "the custody of accounts", {"custody_"}, "", NULL},
     {MODULE("bridge"), "bridge transfers", {"bridge_"}, "", NULL},
     {MODULE("ethereum"), "relayed transactions", {"relay_"}, "", NULL},
-    {MODULE("feeprocessing"), "the history of fees", {"fee_payment_history"}, "", "denom"},
+    {MODULE("feeprocessing"), "the history of fees", {"fee_payment_history"}, "", shows_fee},
     {MODULE("multistaking"),
      "staking pools' counters and lists of delegators",
      {"\x03", "\x04", "\x05"},
@@ -34,9 +42,28 @@ static const struct module {
      NULL},
     {MODULE("customgov"), "polls", {"\x06"}, "poll", NULL},
     {PART("council", "customgov"), "councilors' seats and ranks", {"\x20"}, "councilor", NULL},
+    {PART("compound", "multistaking"), "settings for compounding", {"\x07"}, "compound", NULL},
+    {MODULE("customstaking"),
+     "jail records, without which no one is unjailed",
+     {"\x06"},
+     "jail",
+     NULL},
+    {MODULE("customslashing"), "the list of slashed validators", {"\x04"}, "slashed", NULL},
+    {MODULE("recovery"), "registered holders of recovery tokens", {"\x07"}, "holder", NULL},
+    {PART("roles", "customgov"), "roles' blacklists", {"\x10"}, NULL, query_shows_blacklist},
+    {PART(PROPOSALS, "customgov"), "proposals that are open at the halt", {NULL}, NULL, NULL},
 };
 #define MODULE_COUNT ((uint32_t)(sizeof modules / sizeof *modules))
-#define QUESTION_COUNT (MODULE_COUNT * PREFIXES_MAX)
+/* The question about proposals comes after those about the stores. */
+#define PROPOSALS_QUESTION (MODULE_COUNT * PREFIXES_MAX)
+
+static uint32_t find_module(const char *name)
+{
+    for (uint32_t i = 0; i < MODULE_COUNT; i++)
+        if (strcmp(name, modules[i].name) == 0)
+            return 1U << i;
+    return 0;
+}
 
 /* --- asking a node --- */
 
@@ -44,7 +71,7 @@ static const struct module {
  * it. Returns false if none is left. */
 static bool build_next_question(uint32_t found, uint32_t *number, struct query *query)
 {
-    for (; *number < QUESTION_COUNT; ++*number) {
+    for (; *number < PROPOSALS_QUESTION; ++*number) {
         uint32_t index = *number / PREFIXES_MAX;
         const char *prefix = modules[index].prefixes[*number % PREFIXES_MAX];
         if (!prefix || (found >> index & 1))
@@ -53,26 +80,44 @@ static bool build_next_question(uint32_t found, uint32_t *number, struct query *
         memcpy(query->request, prefix, query->size);
         return true;
     }
-    return false;
+    query_ballots(&query_kira, query);
+    return *number == PROPOSALS_QUESTION;
 }
 
-/* Returns whether the RPC client has cut off an answer for its size. */
-static bool is_answer_too_large(const char *error)
+static void take_proposals(struct unexported *result, const struct told *told)
 {
-    return strstr(error, "reply is larger than") || strstr(error, "reply would take more than");
-}
-
-/* Takes an answer with `size` bytes of records, or an error. An earlier release of sekaid lacks
- * some of the stores. */
-static void take_answer(struct unexported *result, uint32_t number, const uint8_t *pairs,
-                        size_t size, const char *error)
-{
-    const char *content = modules[number / PREFIXES_MAX].content;
-    bool is_filled = size > 0 && (!content || memmem(pairs, size, content, strlen(content)));
-    if (error ? is_answer_too_large(error) : is_filled)
-        result->found |= 1U << number / PREFIXES_MAX;
-    else if (error && !strstr(error, "no such store"))
+    struct query_ballots ballots;
+    struct fault unused;
+    if (!told->good ||
+        !query_ballots_read(&query_kira, told->value, told->size, &ballots, &unused)) {
         result->is_complete = false;
+        return;
+    }
+    result->open_until_s = ballots.open_until_s;
+    query_ballots_destroy(&ballots);
+}
+
+/* Takes the answer to a question, or its failure. An earlier release of sekaid lacks some of the
+ * stores. */
+static void take_answer(struct unexported *result, uint32_t number, const struct told *told)
+{
+    if (number == PROPOSALS_QUESTION) {
+        take_proposals(result, told);
+        return;
+    }
+    const struct module *module = &modules[number / PREFIXES_MAX];
+    bool is_filled = told->good && told->size > 0 &&
+                     (!module->shows_loss || module->shows_loss(told->value, told->size));
+    if (is_filled || told->failure == RPC_FAILURE_TOO_LARGE)
+        result->found |= 1U << number / PREFIXES_MAX;
+    else if (!told->good && !told->lacks_store)
+        result->is_complete = false;
+}
+
+void unexported_note_halt(struct unexported *result, int64_t halt_s)
+{
+    if (result->open_until_s >= halt_s)
+        result->found |= find_module(PROPOSALS);
 }
 
 struct search {
@@ -105,8 +150,7 @@ static void ask_next_question(struct search *search, uint32_t number)
 static void on_answer(struct job *job, uint32_t number, struct told *told)
 {
     struct search *search = (struct search *)job;
-    take_answer(&search->result, number, told->value, told->size,
-                told->good ? NULL : told->fault.text);
+    take_answer(&search->result, number, told);
     ask_next_question(search, number + 1);
 }
 
@@ -133,22 +177,23 @@ struct unexported unexported_ask_now(struct session *session)
 {
     struct unexported result = {.is_complete = true};
     uint32_t endpoint = session_facts(session)->status_at.endpoint;
-    struct reply_query reply;
     struct query query;
-    struct fault fault;
     for (uint32_t i = 0; build_next_question(result.found, &i, &query); i++) {
-        json_t *answer =
-            session_call(session, "abci_query", params_query(&query, 0), endpoint, NULL, &fault);
-        bool is_read = answer && reply_query(answer, &reply, &fault);
+        struct reply_query reply;
+        struct told told = {.good = false};
+        json_t *answer = session_call(session, "abci_query", params_query(&query, 0), endpoint,
+                                      &told.failure, &told.fault);
+        bool is_read = answer && reply_query(answer, &reply, &told.fault);
         json_decref(answer);
-        if (is_read) {
-            take_answer(&result, i, reply.value, reply.value_size,
-                        reply.code == 0 ? NULL : reply.log);
+        if (is_read)
+            told = (struct told){.good = reply.code == 0,
+                                 .lacks_store = phrase_is_in(reply.log, PHRASE_UNKNOWN_STORE),
+                                 .value = reply.value,
+                                 .size = reply.value_size};
+        take_answer(&result, i, &told);
+        if (is_read)
             reply_query_destroy(&reply);
-            continue;
-        }
-        take_answer(&result, i, NULL, 0, fault.text);
-        if (!result.is_complete)
+        else if (!result.is_complete)
             break; /* each further question could keep the operator waiting as long */
     }
     return result;
@@ -186,7 +231,7 @@ static bool has_records(struct state *export, const struct module *module)
 {
     const struct state_part *part =
         state_find(state_find(state_root(export), "app_state"), module->store);
-    for (part = part ? part->first : NULL; part; part = part->next) {
+    for (part = part && module->field ? part->first : NULL; part; part = part->next) {
         struct value_scan scan = {.has_value = false};
         const struct state_sink sink = {scan_for_value, &scan};
         struct fault unused;
@@ -222,8 +267,7 @@ uint32_t unexported_from_json(const json_t *names)
 {
     uint32_t set = 0;
     for (size_t at = 0; at < json_array_size(names); at++)
-        for (uint32_t i = 0; i < MODULE_COUNT; i++)
-            set |= (uint32_t)(strcmp(in_list(names, at), modules[i].name) == 0) << i;
+        set |= find_module(in_list(names, at));
     return set;
 }
 
@@ -250,15 +294,28 @@ const char *unexported_list(uint32_t set, char text[UNEXPORTED_TEXT_MAX])
     return text;
 }
 
+/* Returns whether the export has some of these records, and the import drops them. */
+static bool has_unimported_records(uint32_t set)
+{
+    for (uint32_t i = 0; i < MODULE_COUNT; i++)
+        if ((set >> i & 1) && !modules[i].field)
+            return true;
+    return false;
+}
+
 json_t *unexported_describe(struct unexported result, bool is_fork)
 {
     const char *event = is_fork ? "the fork or a return" : "a return to the old version";
     char list[UNEXPORTED_TEXT_MAX];
     json_t *text;
     if (result.found != 0)
-        text = json_sprintf("%s would lose %s%s, which sekaid 0.4.13 does not export", event,
+        text = json_sprintf("%s would lose %s%s, which sekaid 0.4.13 does not export%s%s", event,
                             unexported_list(result.found, list),
-                            result.is_complete ? "" : " and perhaps more");
+                            result.is_complete ? "" : " and perhaps more",
+                            has_unimported_records(result.found) ? " or import" : "",
+                            result.found & find_module(PROPOSALS)
+                                ? ""
+                                : "; a proposal that is open at the halt is lost too");
     else if (!result.is_complete)
         text = json_sprintf("it is not known what %s would lose: no node has shown whether the "
                             "chain has records that sekaid does not export",

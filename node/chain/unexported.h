@@ -1,5 +1,6 @@
-/* Finds the records of a KIRA chain that `sekaid export` leaves out (0.4.13). A fork loses them,
- * and so does each return that starts from a genesis.
+/* Finds the records of a KIRA chain that sekaid 0.4.13 leaves out of its export, or drops when it
+ * imports that. A fork loses them, and so does each return that starts from a genesis.
+ * tests/real/fork_losses.py compares this list with all stores of a real chain.
  *
  * Most of these modules have no query that lists their records. So the node is asked for the keys
  * with a prefix in the module's store, by the Cosmos SDK's path /store/MODULE/subspace. That path
@@ -14,15 +15,19 @@
 
 #include "proto/genesis/state.h"
 
-#define UNEXPORTED_TEXT_MAX 600
+#define UNEXPORTED_TEXT_MAX 720
 
 struct chain;
 struct session;
 
 struct unexported {
-    uint32_t found;   /* the modules that have such records */
-    bool is_complete; /* every question was answered */
+    uint32_t found;       /* the modules that have such records */
+    bool is_complete;     /* every question was answered */
+    int64_t open_until_s; /* when the last open proposal takes effect; 0: none is open */
 };
+
+/* Adds the open proposals to what was found, if one would still be open at a halt at this time. */
+void unexported_note_halt(struct unexported *result, int64_t halt_s);
 
 /* Asks the chain's best node. It calls `done` once, and never from within this call. */
 typedef void unexported_handler(void *owner, struct unexported result);

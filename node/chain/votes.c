@@ -76,7 +76,49 @@ static bool has_height_passed(const struct query_plan *plan, int64_t height)
     return plan->height > 0 && plan->height <= height;
 }
 
-/* The scheduled plan first; its own proposal is not listed twice. */
+/* Returns the time of a block that the asked node has had recently, in seconds, or 0. */
+static int64_t get_chain_time_s(const struct ask *ask)
+{
+    const struct chain *chain = ask->job.chain;
+    const struct chain_comparison *all = &chain->comparison;
+    int64_t compared_ms =
+        ask->endpoint < all->count ? all->witnesses[ask->endpoint].status.latest_time_ms : 0;
+    int64_t asked_ms = chain->facts.status.latest_time_ms;
+    return (compared_ms > asked_ms ? compared_ms : asked_ms) / 1000;
+}
+
+/* Returns whether the proposal might still wait for its least number of blocks. A height that is
+ * further ahead than any proposal's is one of the chain before a fork. */
+static bool awaits_blocks(const struct chain_facts *facts, const struct query_plan *proposal,
+                          int64_t height)
+{
+    const struct query_properties *rules = &facts->properties;
+    if (proposal->enacted_height < height)
+        return false;
+    return !facts->properties_at.known ||
+           (uint64_t)proposal->enacted_height - (uint64_t)height <=
+               rules->min_proposal_end_blocks + rules->min_proposal_enactment_blocks;
+}
+
+/* Returns whether a proposal that KIRA lists as open at `height` can never take effect. sekaid
+ * imports a proposal without its place in the queue, so one that was open at a fork or a return
+ * stays pending for ever. */
+static bool is_proposal_void(const struct ask *ask, const struct query_plan *proposal,
+                             int64_t height)
+{
+    const struct query_plan *current = &ask->plans[0];
+    int64_t now_s = get_chain_time_s(ask);
+    if (!ask->job.chain->driver->plans_have_time)
+        return false;
+    bool is_from_before_fork = current->present && !current->instate && proposal->submitted_s > 0 &&
+                               proposal->submitted_s < current->upgrade_time_s;
+    bool is_plan_too_late = proposal->upgrade_time_s > 0 && proposal->upgrade_time_s < now_s;
+    bool is_overdue = proposal->enacted_s > 0 && proposal->enacted_s < now_s &&
+                      !awaits_blocks(&ask->job.chain->facts, proposal, height);
+    return is_from_before_fork || is_plan_too_late || is_overdue;
+}
+
+/* The scheduled plan first; its own proposal is not listed twice, and a void one not at all. */
 static bool ballots_take(struct ask *ask, struct query_ballots *from, int64_t height,
                          struct fault *fault)
 {
@@ -88,16 +130,22 @@ static bool ballots_take(struct ask *ask, struct query_ballots *from, int64_t he
     if (next->present)
         v->ballots[v->count++] = (struct chain_ballot){.plan = *next, .scheduled = true};
     for (uint32_t i = 0; i < from->count; i++) {
-        if (next->present && next->proposal && from->ballots[i].plan.proposal == next->proposal)
+        const struct query_plan *plan = &from->ballots[i].plan;
+        if ((next->present && next->proposal && plan->proposal == next->proposal) ||
+            is_proposal_void(ask, plan, height))
             continue;
-        if (has_height_passed(&from->ballots[i].plan, height) && !ask->job.chain->lists_expired)
+        if (has_height_passed(plan, height) && !ask->job.chain->lists_expired)
             continue;
         struct chain_ballot *to = &v->ballots[v->count++];
-        to->plan = from->ballots[i].plan;
+        to->plan = *plan;
         votes_take(to, &from->ballots[i].votes);
     }
-    for (; v->cancels < from->cancel_count; v->cancels++)
-        v->ballots[v->count++].plan = from->cancels[v->cancels].plan;
+    for (uint32_t i = 0; i < from->cancel_count; i++) {
+        if (is_proposal_void(ask, &from->cancels[i].plan, height))
+            continue;
+        v->ballots[v->count++].plan = from->cancels[i].plan;
+        v->cancels++;
+    }
     return true;
 }
 

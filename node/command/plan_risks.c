@@ -27,6 +27,7 @@ json_t *plan_risks_describe_loss(struct session *session, const struct settings 
     if (plan->upgrade_time_s <= 0 || (plan->instate && plan->skip_handler))
         return json_null();
     struct unexported result = session ? unexported_ask_now(session) : (struct unexported){0};
+    unexported_note_halt(&result, plan->upgrade_time_s);
     if (result.found != 0) {
         const struct reply_abci_info application = ask_application(session);
         struct plan_notes notes = plan_notes_load(settings_text(settings, SETTING_AGENT_DIR));

@@ -34,7 +34,8 @@ static struct unexported read_stake(const struct plan_notes *notes)
     const json_t *records = plan_notes_get(notes, "records");
     uint32_t found = unexported_from_json(json_object_get(records, "modules"));
     const json_t *exported = json_object_get(plan_notes_get(notes, "export"), "modules");
-    return (struct unexported){found & ~unexported_from_json(exported), in_bool(records, "known")};
+    return (struct unexported){.found = found & ~unexported_from_json(exported),
+                               .is_complete = in_bool(records, "known")};
 }
 
 uint32_t loss_find_at_stake(const struct agent *agent)
@@ -177,6 +178,7 @@ static void on_records_found(void *owner, struct unexported result)
         return;
     int64_t left_ms = instant_since(chain_upgrade_time(plan), upgrade_now(agent));
     upgrade->loss.again_ms = zclock_mono() + choose_pause_ms(left_ms, result.is_complete);
+    unexported_note_halt(&result, plan->upgrade_time_s);
     if (!result.is_complete) {
         result.found |= unexported_from_json(json_object_get(before, "modules"));
         result.is_complete = in_bool(before, "known");

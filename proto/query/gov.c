@@ -203,3 +203,16 @@ bool query_voters_read(const uint8_t *bytes, size_t size, uint8_t (**voters)[ACC
     }
     return good;
 }
+
+bool query_shows_blacklist(const uint8_t *bytes, size_t size)
+{
+    struct arena arena;
+    struct fault unused;
+    const Kira__RoleRecords *roles =
+        query_unpack(&arena, &kira__role_records__descriptor, bytes, size, "roles", &unused);
+    bool has_blacklist = false;
+    for (size_t i = 0; roles && i < roles->n_pairs; i++)
+        has_blacklist |= roles->pairs[i]->value && roles->pairs[i]->value->n_blacklist > 0;
+    arena_end(&arena);
+    return has_blacklist;
+}

@@ -221,6 +221,7 @@ static void copy_proposal_fields(const Kira__Proposal *from, struct query_plan *
     to->proposal = from->proposal_id;
     to->vote_over = from->result != RESULT_PENDING;
     to->enacted_s = from->enactment_end_time ? from->enactment_end_time->seconds : 0;
+    to->submitted_s = from->submit_time ? from->submit_time->seconds : 0;
     to->enacted_height = from->min_enactment_end_block_height;
     QUERY_SAY(from->title, to->title);
     QUERY_SAY(from->description, to->description);
@@ -265,11 +266,16 @@ static bool convert_cancel_proposal(struct arena *arena, const Kira__Proposal *p
     return true;
 }
 
-/* Returns whether the proposal has this type URL and is being voted on or waits to be enacted. */
+/* Returns whether the chain says that the proposal is being voted on, or waits to be enacted. */
+static bool is_open_proposal(const Kira__Proposal *proposal)
+{
+    return proposal->result == RESULT_PENDING || proposal->result == RESULT_ENACTMENT;
+}
+
 static bool is_open_proposal_of_type(const Kira__Proposal *proposal, const char *type)
 {
-    return (proposal->result == RESULT_PENDING || proposal->result == RESULT_ENACTMENT) &&
-           proposal->content && query_is(&proposal->content->type_url, type);
+    return is_open_proposal(proposal) && proposal->content &&
+           query_is(&proposal->content->type_url, type);
 }
 
 /* Collects the open proposals to upgrade, or to cancel an upgrade, from a reply. */
@@ -280,6 +286,9 @@ static bool convert_proposals_reply(struct arena *arena, const void *message,
     bool good = true;
     for (size_t i = 0; good && i < reply->n_proposals; i++) {
         const Kira__Proposal *proposal = reply->proposals[i];
+        const Cosmos__Timestamp *end = proposal->enactment_end_time;
+        if (is_open_proposal(proposal) && end && end->seconds > out->open_until_s)
+            out->open_until_s = end->seconds;
         bool cancels = is_open_proposal_of_type(proposal, CANCEL_TYPE);
         if (!cancels && !is_open_proposal_of_type(proposal, PROPOSAL_TYPE))
             continue;

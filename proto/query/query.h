@@ -131,6 +131,7 @@ struct query_plan {
     /* What is voted on says besides, and when it takes effect: neither before this time nor below this height. */
     char title[200], description[2048], memo[1100];
     int64_t enacted_s, enacted_height;
+    int64_t submitted_s;
     struct query_resource resources[QUERY_RESOURCES_MAX];
     uint32_t resource_count;
     /* DCL */
@@ -162,6 +163,10 @@ MUST_CHECK bool query_voters_read(const uint8_t *bytes, size_t size,
                                   uint8_t (**voters)[ACCOUNT_ADDRESS_SIZE], uint32_t *count,
                                   struct fault *fault);
 
+/* KIRA: returns whether an answer with the records of roles' permissions, from the path
+ * /store/customgov/subspace, has a role with a blacklist. */
+bool query_shows_blacklist(const uint8_t *bytes, size_t size);
+
 /* Upgrades that are being voted upon, or accepted and not yet enacted. KIRA: those among the newest
  * hundred proposals; their votes are asked for by plan.proposal. DCL: all that are proposed, with
  * their votes. */
@@ -175,6 +180,8 @@ struct query_ballots {
     /* KIRA: proposals to call off the plan of this name, QUERY_CANCELS_MAX at most */
     struct query_ballot *cancels;
     uint32_t cancel_count;
+    /* KIRA: when the last of the open proposals takes effect, whatever its type; 0: none is open */
+    int64_t open_until_s;
 };
 void query_ballots(const struct query_chain *chain, struct query *query);
 MUST_CHECK bool query_ballots_read(const struct query_chain *chain, const uint8_t *bytes,
