@@ -58,6 +58,7 @@ add_library(stagger_node STATIC
     agent/forget.c
     agent/host.c
     agent/key.c
+    agent/mended_version.c
     agent/metrics.c
     agent/node_state.c
     agent/notifications.c
@@ -374,6 +375,7 @@ add_library(stagger_node STATIC
     home/free_space.c
     home/halt_settings.c
     home/holder.c
+    home/launch_settings.c
     home/mempool.c
     home/node_user.c
     home/owner.c
@@ -583,7 +585,9 @@ add_library(stagger_node STATIC
     upgrade/prospect_report.c
     upgrade/readiness.c
     upgrade/report.c
+    upgrade/halt_exit.c
     upgrade/halt_follow.c
+    upgrade/halt_next_plan.c
     upgrade/halt_report.c
     upgrade/upgrade.c
     upgrade/verdict.c

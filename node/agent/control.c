@@ -1,6 +1,7 @@
 /* The desk: requests from the socket to whoever answers them. */
 #include <assert.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "node/agent/check_answer.h"
 #include "node/agent/desk.h"
@@ -13,7 +14,7 @@
 #define BLOCKS_WAIT_MS 2000
 #define BLOCKS_AGAIN_MS 10
 
-/* --- requests that skip their turn --- */
+/* --- requests for which the agent reads its facts again --- */
 
 static void carry_out_urgent_request(struct agent *agent)
 {
@@ -24,7 +25,10 @@ static void carry_out_urgent_request(struct agent *agent)
         return;
     if (agent_is_ready(agent))
         agent_show_head(agent);
-    agent_operator(agent, client, &request);
+    if (request.question == ASK_UPGRADE)
+        control_answer(client, upgrade_command(agent, agent_upgrade_words[request.upgrade]));
+    else
+        agent_operator(agent, client, &request);
 }
 
 static bool can_read_own_node(const struct agent *agent)
@@ -32,19 +36,62 @@ static bool can_read_own_node(const struct agent *agent)
     return agent->feed && agent_is_ready(agent) && feed_own(agent->feed)->answers;
 }
 
-/* Carries the request out once the node has answered anew, and all its blocks are read. A node that
- * hangs must not prevent its own repair, so that wait has an end. */
-static void await_latest_blocks(void *owner)
+static bool are_blocks_outdated(const struct agent *agent, int64_t since_ms)
+{
+    return can_read_own_node(agent) && (feed_own(agent->feed)->seen_ms < since_ms ||
+                                        feed_head(agent->feed).n > view_head(agent_view(agent)).n);
+}
+
+/* Has the plan read by a question that begins at `since_ms` or later, and then its binary tested.
+ * Returns whether that is still in progress. */
+static bool refresh_upgrade(struct agent *agent, int64_t since_ms)
+{
+    bool reads_chain = agent->turn.started && !agent->instance.suspended && !agent->follow.blind;
+    if (reads_chain && agent->queries.plan_asked_ms < since_ms)
+        agent_ask_plan(agent);
+    if (reads_chain && agent->queries.plan_ticket != 0)
+        return true;
+    upgrade_notice_binary(agent);
+    return upgrade_is_testing_binary(agent);
+}
+
+/* Carries the request out once its facts are newer than itself. A node that hangs must not prevent
+ * its own repair, so that wait has an end. */
+static void await_latest_facts(void *owner)
 {
     struct agent *agent = owner;
     int64_t since_ms = agent->desk->urgent.since_ms;
-    bool is_outdated =
-        can_read_own_node(agent) && (feed_own(agent->feed)->seen_ms < since_ms ||
-                                     feed_head(agent->feed).n > view_head(agent_view(agent)).n);
+    bool is_outdated = agent->desk->urgent.request.question == ASK_UPGRADE
+                           ? refresh_upgrade(agent, since_ms)
+                           : are_blocks_outdated(agent, since_ms);
     if (is_outdated && zclock_mono() - since_ms < BLOCKS_WAIT_MS)
         wake_set(agent->desk->urgent.wake, BLOCKS_AGAIN_MS);
     else
         carry_out_urgent_request(agent);
+}
+
+static void keep_until_facts_are_read(struct agent *agent, struct control_client *client,
+                                      const struct agent_request *request)
+{
+    agent->desk->urgent.client = client;
+    agent->desk->urgent.request = *request;
+    agent->desk->urgent.since_ms = zclock_mono();
+    wake_set(agent->desk->urgent.wake, BLOCKS_AGAIN_MS);
+}
+
+/* Answers an order about an upgrade, or keeps it and returns NULL. `go` and `retry` usually follow
+ * a vote or a `prepare` within seconds, so the plan and its binary are looked at first. */
+static json_t *take_upgrade_order(struct agent *agent, struct control_client *client,
+                                  const struct agent_request *request)
+{
+    const char *word = agent_upgrade_words[request->upgrade];
+    carry_out_urgent_request(agent);
+    if (!settings_chain(agent->settings)->plans_have_time ||
+        (strcmp(word, "go") != 0 && strcmp(word, "retry") != 0))
+        return upgrade_command(agent, word);
+    upgrade_look_again(agent);
+    keep_until_facts_are_read(agent, client, request);
+    return NULL;
 }
 
 /* Passes commands on in their order. One that skips its turn is refused if the chain needs the
@@ -59,10 +106,7 @@ static void take_command(struct agent *agent, struct control_client *client,
         agent_operator(agent, client, request);
         return;
     }
-    agent->desk->urgent.client = client;
-    agent->desk->urgent.request = *request;
-    agent->desk->urgent.since_ms = zclock_mono();
-    wake_set(agent->desk->urgent.wake, BLOCKS_AGAIN_MS);
+    keep_until_facts_are_read(agent, client, request);
     feed_look(agent->feed);
 }
 
@@ -74,6 +118,7 @@ static json_t *answer(struct agent *agent, struct control_client *client,
 {
     switch (request->question) {
     case ASK_STATUS:
+        upgrade_notice_binary(agent);
         if (!request->watch)
             return agent_status(agent);
         agent_wait(agent, (struct agent_waiter){.client = client, .watch = true});
@@ -92,7 +137,7 @@ static json_t *answer(struct agent *agent, struct control_client *client,
     case ASK_FORGET:
         return agent_ask_forget(agent);
     case ASK_UPGRADE:
-        return upgrade_command(agent, agent_upgrade_words[request->upgrade]);
+        return take_upgrade_order(agent, client, request);
     case ASK_AGREE:
         return agreed_take_plan(agent, request->target, (uint64_t)request->height,
                                 request->stays_down, request->check);
@@ -101,6 +146,8 @@ static json_t *answer(struct agent *agent, struct control_client *client,
     case ASK_SIGNING_STATE:
         return agent_choose_signing_state(agent, request->choice);
     default:
+        if (agent_brings_mended_version(agent, request))
+            return agent_take_mended_version(agent, client, request);
         take_command(agent, client, request);
         return NULL;
     }
@@ -146,7 +193,7 @@ bool agent_control_start(struct agent *agent, struct fault *fault)
     assert(agent->desk);
     agent->desk->control = control_create(&config, fault);
     return agent->desk->control != NULL &&
-           wake_open(&agent->desk->urgent.wake, agent->loop, await_latest_blocks, agent, fault) &&
+           wake_open(&agent->desk->urgent.wake, agent->loop, await_latest_facts, agent, fault) &&
            wake_open(&agent->desk->naming, agent->loop, agent_await_version_name, agent, fault);
 }
 

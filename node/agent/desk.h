@@ -122,7 +122,7 @@ struct agent_desk {
     /* The request that waits for that check to end, since one of the two is a dry run. */
     struct control_client *next_client; /* NULL: none */
     struct agent_request next;
-    /* A request that skips its turn, while the node's latest blocks are being read for it. */
+    /* A request that skips its turn, or an order about an upgrade, while its facts are read. */
     struct {
         struct control_client *client; /* NULL: none */
         struct agent_request request;
@@ -232,6 +232,14 @@ void undo_join_queued_rollback(const struct agent *agent, struct agent_request *
 const char *undo_get_backup_name(const struct agent *agent, const struct agent_request *request);
 /* Returns what it would cost, as a JSON array of sentences. */
 json_t *undo_list_losses(const struct agent *agent, const struct agent_request *request);
+
+/* --- mended_version.c --- */
+
+/* Returns whether the request names a version for an export that fails during a halt. */
+bool agent_brings_mended_version(const struct agent *agent, const struct agent_request *request);
+/* Returns the answer to such a request, or NULL if it answers the client after a check. */
+json_t *agent_take_mended_version(struct agent *agent, struct control_client *client,
+                                  const struct agent_request *request);
 
 /* --- dry_run.c --- */
 

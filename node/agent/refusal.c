@@ -203,7 +203,8 @@ bool agent_accepts(const struct agent *agent, const struct shell_line *command)
 {
     struct agent_request request;
     json_t *refusal = NULL;
-    if (!agent_request_from_words(command, &request))
+    if (!agent_request_from_words(command, &request) ||
+        agent_brings_mended_version(agent, &request))
         return true;
     if (agent_is_key_release(agent, &request)) {
         refusal = agent_refuse_key_release(agent, &request);

@@ -103,8 +103,9 @@ static int open_saved_settings(const struct backup_run *run)
     return disk_folder(run->saved_settings, NULL);
 }
 
-/* Only the data are worth failing for: a version can return by its name, and the backup has the settings too. Once that exists, the
- * node's settings can be those of the version on trial. */
+/* Saves the previous version's files, settings and data. A version can return by its name, and a
+ * backup has the settings too, so they only count if no backup is made. Once that exists, the node's
+ * settings can be those of the version on trial. */
 static bool keep_previous(const struct backup_run *run, struct fault *fault)
 {
     const struct backup *backup = &run->backup;
@@ -114,9 +115,8 @@ static bool keep_previous(const struct backup_run *run, struct fault *fault)
     if (is_first && !backup->plain && cosmovisor_current(&backup->tree, version, NULL) &&
         !version_copy_find(&backup->tree, version, path))
         (void)!version_copy_make(backup, NULL);
-    if (is_first)
-        (void)save_settings(run, NULL);
-    return !*run->name || backup_make(backup, run->name, fault);
+    bool has_settings = !is_first || save_settings(run, fault);
+    return *run->name ? backup_make(backup, run->name, fault) : has_settings;
 }
 
 static void say_restored(struct backup_run *run, const struct restore_request *request,

@@ -197,13 +197,28 @@ bool version_copy_make_if_missing(const struct cosmovisor *tree, int draft, stru
     return fsync(store) == 0 || disk_fault(TREE_STORE, fault);
 }
 
+static void remove_copy(const struct cosmovisor *tree, const char *name)
+{
+    char copy[COSMOVISOR_PATH_MAX], old[COSMOVISOR_PATH_MAX];
+    snprintf(copy, sizeof copy, "%s/cosmovisor/" TREE_STORE "/%s", tree->home, name);
+    snprintf(old, sizeof old, "%s/cosmovisor/" TREE_STORE "/" COPY_OLD, tree->home);
+    (void)rename(copy, old); /* so that a part of it never looks like a copy */
+    version_copy_tidy(tree);
+}
+
 void version_copy_remove_for_trial(const struct cosmovisor *tree)
 {
-    char trial[COSMOVISOR_PATH_MAX], old[COSMOVISOR_PATH_MAX];
-    snprintf(trial, sizeof trial, "%s/cosmovisor/" TREE_STORE "/" TRIAL_COPY, tree->home);
-    snprintf(old, sizeof old, "%s/cosmovisor/" TREE_STORE "/" COPY_OLD, tree->home);
-    (void)rename(trial, old); /* so that a part of it never looks like a copy */
+    remove_copy(tree, TRIAL_COPY);
+}
+
+void version_copy_remove_outdated(const struct cosmovisor *tree, const char *version)
+{
+    static const char *const names[] = {COPY, TRIAL_COPY};
+    char copy[COSMOVISOR_PATH_MAX];
     version_copy_tidy(tree);
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+        if (find_copy(tree, names[i], version, copy) && differs_from_copy(tree, version, copy))
+            remove_copy(tree, names[i]);
 }
 
 void version_copy_tidy(const struct cosmovisor *tree)

@@ -60,6 +60,9 @@ MUST_CHECK bool version_copy_make_if_missing(const struct cosmovisor *tree, int 
 /* Removes the copy that a failed trial has left. */
 void version_copy_remove_for_trial(const struct cosmovisor *tree);
 
+/* Removes each copy of this version that differs from its folder. */
+void version_copy_remove_outdated(const struct cosmovisor *tree, const char *version);
+
 /* Removes running.old, the previous copy, if a process was killed in version_copy_make(). */
 void version_copy_tidy(const struct cosmovisor *tree);
 

@@ -32,6 +32,8 @@ static const struct {
     {"priv_validator_state_file", "priv_validator_state_file", "priv_validator.state_file", false},
     {"priv_validator_key_file", "priv_validator_key_file", "priv_validator.key_file", false},
     {"priv_validator_laddr", "priv_validator_laddr", "priv_validator.laddr", false},
+    {"statesync.enable", "statesync.enable", NULL, false},
+    {"chain-id", "chain-id", NULL, false},
     {"halt-height", "halt-height", NULL, true},
     {"halt-time", "halt-time", NULL, true},
     {"unsafe-skip-upgrades", "unsafe-skip-upgrades", NULL, true},

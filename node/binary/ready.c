@@ -270,6 +270,16 @@ static bool is_same_file(const struct stat *a, const struct stat *b)
            a->st_mtim.tv_sec == b->st_mtim.tv_sec && a->st_mtim.tv_nsec == b->st_mtim.tv_nsec;
 }
 
+/* Replaces what was said about an earlier file, or its absence. The owner hears the result only. */
+static void note_test_begun(struct ready *ready, bool is_repeated)
+{
+    if (is_repeated)
+        return;
+    ready->state = READY_TESTING;
+    snprintf(ready->text, sizeof ready->text, "%.200s is in place, and is being tried",
+             ready->path);
+}
+
 /* Tests the binary once for each state of its file and libraries, and again after a timeout. One
  * from a plan that is not confirmed runs only in the sandbox. */
 static void test_binary_if_changed(struct ready *ready)
@@ -298,7 +308,7 @@ static void test_binary_if_changed(struct ready *ready)
         (ready->is_confined
              ? start_prepare_command(ready, NULL, on_digest_computed, &fault)
              : start_child(ready, argv, false, timeout_ms, on_version_command_ended, &fault)))
-        ready->state = is_repeated ? ready->state : READY_TESTING;
+        note_test_begun(ready, is_repeated);
     else
         set_state(ready, READY_UNFIT,
                   "%.250s; `stagger upgrade prepare --name %.90s --file FILE` replaces it",
@@ -557,6 +567,17 @@ void ready_retry_download_soon(struct ready *ready)
                       (ready->state == READY_UNFIT && ready->config.driver_command);
     if (is_missing && ready->fetch_at_ms > soon_ms)
         ready->fetch_at_ms = soon_ms;
+}
+
+void ready_test_again(struct ready *ready)
+{
+    if (ready && ready->config.driver_command && !ready->errand && ready->state != READY_OK)
+        ready->fetch_at_ms = 0;
+}
+
+bool ready_is_testing(const struct ready *ready)
+{
+    return ready && ready->errand && ready->state != READY_FETCHING && ready->state != READY_OK;
 }
 
 /* --- creation, destruction and accessors --- */

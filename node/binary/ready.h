@@ -81,8 +81,13 @@ void ready_set_time_left(struct ready *ready, int64_t left_ms);
 /* Brings the retry of a failed download, or of a failed test through the driver, forward. */
 void ready_retry_download_soon(struct ready *ready);
 
+/* Has the next poll test an image or command that was not ready, as the operator might just have
+ * provided it. Each poll notices a new file anyway. `ready` can be NULL. */
+void ready_test_again(struct ready *ready);
+
 /* These report what is known about the binary. `ready` can be NULL. */
 
+bool ready_is_testing(const struct ready *ready); /* a result is about to replace the state */
 enum ready_state ready_get_state(const struct ready *ready);
 const char *ready_state_name(enum ready_state state); /* "absent", for JSON */
 /* a sentence with what to do; "" for nothing */

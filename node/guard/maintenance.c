@@ -1,6 +1,6 @@
-/* Carries a maintenance and a hold into a new journal. Without that, a damaged journal or a fork to
- * a new chain id would end them, and start a node whose disk is being worked on, or whose key is at
- * work elsewhere. */
+/* Carries a maintenance, a hold and a return to the set into a new journal. Without that, a damaged
+ * journal or a fork to a new chain id would start a node whose disk is being worked on, or whose
+ * key is at work elsewhere. A fork would also leave a validator paused that is on its way back. */
 #include "node/guard/guard.h"
 
 void guard_recover_maintenance(struct agent *agent)
@@ -13,8 +13,10 @@ void guard_recover_maintenance(struct agent *agent)
         memory.errand = ERRAND_MAINTENANCE;
         memory.expected_ms = agent->turn.kept.expected_ms;
         memory.lost = true;
+    } else if (agent->turn.kept.is_returning) {
+        memory.state = COORD_SYNCING;
     }
-    bool is_needed = has_forked ? is_in_maintenance || memory.held
+    bool is_needed = has_forked ? memory.state != COORD_IDLE || memory.held
                                 : is_in_maintenance && agent->found.kind == JOURNAL_DAMAGED;
     if (!is_needed || !coord_memory_valid(&memory))
         return;

@@ -66,6 +66,11 @@ bool runtime_forget_way_back(struct runtime *runtime, struct fault *fault)
     return set_target(runtime, runtime->target, false, fault);
 }
 
+bool runtime_has_saved_settings(const struct runtime *runtime)
+{
+    return runtime->rollback && rollback_has_settings(runtime->rollback);
+}
+
 const char *runtime_way_back(const struct runtime *runtime)
 {
     const char *id = strrchr(runtime->previous, '@'); /* an image is noted as NAME@ID */

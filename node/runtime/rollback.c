@@ -90,8 +90,7 @@ bool runtime_has_backup(const struct runtime *runtime)
     return *runtime_get_backup_name(runtime) != '\0';
 }
 
-/* Returns whether the agent's folder has a copy of the previous version's config files. */
-static bool has_saved_settings(const struct rollback *rollback)
+bool rollback_has_settings(const struct rollback *rollback)
 {
     RIGHTS_OF_AGENT(rollback->config->dir);
     return access(rollback->saved_settings, F_OK) == 0;
@@ -104,7 +103,7 @@ bool rollback_forget(struct rollback *rollback)
     char part[PLACE_MAX + 8];
     snprintf(part, sizeof part, "%s.part", rollback->saved_settings);
     if (marked_remove(AT_FDCWD, part, NULL, &marked_duplicate, NULL) &&
-        has_saved_settings(rollback) && rename(rollback->saved_settings, part) == 0)
+        rollback_has_settings(rollback) && rename(rollback->saved_settings, part) == 0)
         (void)!marked_remove(AT_FDCWD, part, NULL, &marked_duplicate, NULL);
     return !*rollback->name || save_backup_name(rollback, "");
 }
@@ -305,7 +304,7 @@ static void follow_signer(struct rollback *rollback)
 {
     const char *home = get_home(rollback);
     struct fault fault;
-    if (!home || !has_saved_settings(rollback))
+    if (!home || !rollback_has_settings(rollback))
         return;
     const struct signer_sight now = {.is_up = runtime_health(rollback->runtime) == RUNTIME_UP,
                                      .pid = node_progress_find_lock_holder(home),
@@ -417,6 +416,10 @@ static void on_copied(void *owner, bool ok, const char *text)
     struct rollback *rollback = owner;
     bool is_needed =
         *rollback->name && !runtime_is_installed(rollback->runtime, rollback->job->target);
+    if (!ok && !*rollback->name)
+        runtime_note(
+            rollback->runtime,
+            "warning: the node's settings were not saved, so no rollback restores them: %s", text);
     if (!ok && rollback->has_noted)
         (void)save_backup_name(rollback, "");
     if (!ok && is_needed) {
@@ -488,10 +491,10 @@ static bool must_restore(const struct rollback *rollback)
     bool replaces_failed =
         job->step == STEP_REINIT && rollback->config->facts->life->stage == LIFE_RETURNING;
     if (job->upgrade)
-        return job->step == STEP_REINIT && job->back && has_saved_settings(rollback);
+        return job->step == STEP_REINIT && job->back && rollback_has_settings(rollback);
     if (!(rollback->returns || replaces_failed))
         return false;
-    return *rollback->name || has_saved_settings(rollback) ||
+    return *rollback->name || rollback_has_settings(rollback) ||
            (*job->previous && is_patched(rollback->runtime));
 }
 
@@ -532,7 +535,7 @@ static void restore_then_continue(struct rollback *rollback)
     bool is_older =
         *rollback->name &&
         strcmp(rollback->name, life_get_older_backup(rollback->config->facts->life)) == 0;
-    if (has_saved_settings(rollback) || !(rollback->config->facts->at_height || is_older))
+    if (rollback_has_settings(rollback) || !(rollback->config->facts->at_height || is_older))
         config.saved_settings = rollback->saved_settings;
     config.version = rollback->returns && rollback->runtime->driver->keeps_tree && *job->previous
                          ? job->previous

@@ -50,6 +50,10 @@ void rollback_hurry(struct rollback *rollback);
  * rollback restores them. The backup stays on disk. Returns false if that cannot be noted. */
 bool rollback_forget(struct rollback *rollback);
 
+/* Return whether the agent's folder has a copy of the previous version's config files. */
+bool rollback_has_settings(const struct rollback *rollback);
+bool runtime_has_saved_settings(const struct runtime *runtime);
+
 /* Records whether the node is meant to run, with no turn or maintenance in progress. Only then does
  * the periodic upkeep work: it reserves disk space, saves the version's folder and frees a full
  * disk. It runs at once when that state begins, or a version passes its trial. */

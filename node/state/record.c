@@ -87,7 +87,7 @@ static uint32_t combine_flags(const struct agent *agent)
     return (uint32_t)agent->owner.owes_start | (uint32_t)agent->owner.is_lent << 1 |
            (uint32_t)agent->turn.kept.is_in_maintenance << 2 |
            (uint32_t)agent->turn.kept.is_held << 3 | (uint32_t)agent->turn.kept.stops_node << 4 |
-           agent->node.held_back_by << 5;
+           (uint32_t)agent->turn.kept.is_returning << 5 | agent->node.held_back_by << 6;
 }
 
 void agent_load_record(struct agent *agent)
@@ -99,6 +99,7 @@ void agent_load_record(struct agent *agent)
     agent->owner.owes_start = in_bool(file, "owes_start");
     agent->owner.is_lent = in_bool(file, "lent");
     agent->turn.kept.is_held = in_bool(file, "held");
+    agent->turn.kept.is_returning = in_bool(file, "returning");
     agent->turn.kept.stops_node = in_bool(file, "stops_node");
     node->held_back_by = (uint32_t)in_number(file, "held_back_by");
     agent->turn.kept.is_in_maintenance = json_is_object(maintenance);
@@ -156,14 +157,25 @@ static json_t *build_record_json(const struct agent *agent)
                               ? json_pack("{s:o, s:I}", "reason", json_text(agent->turn.reason),
                                           "expected_ms", (json_int_t)agent->turn.kept.expected_ms)
                               : NULL;
-    return json_pack("{s:o, s:o, s:o, s:b, s:b, s:b, s:o?, s:i, s:o, s:o*}", "era",
+    return json_pack("{s:o, s:o, s:o, s:b, s:b, s:b, s:o?, s:i, s:o, s:o*, s:o*}", "era",
                      json_number(owner->requests.era), "versions",
                      build_versions_json(&owner->versions), "watch",
                      build_watch_json(&owner->versions.watch), "owes_start", owner->owes_start,
                      "lent", owner->is_lent, "held", agent->turn.kept.is_held, "maintenance",
                      maintenance, "held_back_by", (int)agent->node.held_back_by, "requests",
                      build_requests_json(&owner->requests), "stops_node",
-                     agent->turn.kept.stops_node ? json_true() : NULL);
+                     agent->turn.kept.stops_node ? json_true() : NULL, "returning",
+                     agent->turn.kept.is_returning ? json_true() : NULL);
+}
+
+/* Returns whether the agent has paused its validator, or was told to unpause it, and no maintenance
+ * keeps it out. Only KIRA's forks leave a journal behind. */
+static bool is_return_owed(const struct agent *agent)
+{
+    const struct coord_memory *m = &agent->core.memory;
+    bool stays_out = m->errand == ERRAND_MAINTENANCE && m->state <= COORD_OFFLINE;
+    return settings_chain(agent->settings)->plans_have_time && !agent_is_follower(agent) &&
+           m->state >= COORD_PAUSING && m->state <= COORD_SETTLING && !stays_out;
 }
 
 void agent_save_record(struct agent *agent)
@@ -172,6 +184,7 @@ void agent_save_record(struct agent *agent)
     if (agent->turn.started) {
         agent->turn.kept.is_in_maintenance = agent_is_in_maintenance(agent);
         agent->turn.kept.is_held = agent->core.memory.held;
+        agent->turn.kept.is_returning = is_return_owed(agent);
         agent->turn.kept.expected_ms = agent->core.memory.expected_ms;
     }
     *has_changed |= combine_flags(agent) != agent->node.saved_flags;

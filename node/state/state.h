@@ -159,7 +159,8 @@ struct agent_turn {
     char until_boot[BOOT_ID_MAX]; /* the boot id whose end finishes the pause; "": none */
     struct {                      /* as owner.json has them, for a journal that is lost or left */
         bool is_in_maintenance, is_held;
-        bool stops_node; /* the requested maintenance is one of `pause --stop` */
+        bool is_returning; /* the validator is out of the set, or about to be, and is to return */
+        bool stops_node;   /* the requested maintenance is one of `pause --stop` */
         int64_t expected_ms;
     } kept;
 };

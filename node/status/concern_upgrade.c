@@ -289,14 +289,15 @@ static void report_attempt_failing_here(const struct agent *agent,
 {
     const struct advice log = remedy_advise_log(agent->settings);
     bool builds = summary->ladder->memory.state == LADDER_BUILDING;
-    const char *why = builds || !*agent->node.trouble ? agent->node.failure : agent->node.trouble;
-    char about[MESSAGE_ABOUT_MAX];
+    char about[MESSAGE_ABOUT_MAX], why[HALT_FAILURE_MAX], mend[FAULT_MAX];
+    halt_describe_failure(agent, why);
     snprintf(about, sizeof about, "%.100s!!", summary->name);
     struct concern *concern = concern_add(
         all, MESSAGE_UNREADY, MESSAGE_CRITICAL, about, 0,
-        "upgrade %.60s fails on this host, where %s: %s%sthe agent keeps trying; %s", summary->name,
-        builds ? "its data cannot be built" : "its node keeps exiting", why, *why ? "; " : "",
-        builds ? "`stagger explain` shows what was tried" : log.text);
+        "upgrade %.60s fails on this host, where %s: %s%sthe agent keeps trying; %s%s",
+        summary->name, builds ? "its data cannot be built" : "its node keeps exiting", why,
+        *why ? "; " : "", builds ? "`stagger explain` shows what was tried" : log.text,
+        halt_advise_old_version(agent, mend));
     if (concern_set_remedy(agent, concern, builds ? SHELL_LINE("stagger", "explain") : log.remedy))
         concern->settle_ms = RETRY_MS;
 }
@@ -337,22 +338,23 @@ static bool report_too_few_continuing(const struct agent *agent, const json_t *p
         stage = "halted";
     int64_t go = in_number(power, stage);
     bool late = stood_ms > FEW_MS;
-    char who[400], about[MESSAGE_ABOUT_MAX];
+    char who[400], about[MESSAGE_ABOUT_MAX], failure[HALT_FAILURE_MAX];
     if (!power || go >= in_number(power, "needed") || in_number(plan, "seen") > 0)
         return false;
     list_awaited_validators(agent, plan, who, sizeof who);
+    halt_describe_failure(agent, failure);
     snprintf(about, sizeof about, "%.100s%s", in_text(plan, "name"),
              late ? CONCERN_AFTER_OUTLOOK : "");
-    concern_set_remedy(agent,
-                       concern_add(all, MESSAGE_FEW_READY,
-                                   late ? MESSAGE_CRITICAL : MESSAGE_WARNING, about, 0,
-                                   "the chain has halted for upgrade %.60s as planned, but only "
-                                   "%" PRId64 " of %" PRId64
-                                   " voting power is continuing: it needs %" PRId64 "; call "
-                                   "%s; `stagger upgrade status` shows how far each is",
-                                   in_text(plan, "name"), go, in_number(power, "total"),
-                                   in_number(power, "needed"), *who ? who : "the other operators"),
-                       SHELL_LINE("stagger", "upgrade", "status"));
+    concern_set_remedy(
+        agent,
+        concern_add(
+            all, MESSAGE_FEW_READY, late ? MESSAGE_CRITICAL : MESSAGE_WARNING, about, 0,
+            "the chain has halted for upgrade %.60s as planned, but only "
+            "%" PRId64 " of %" PRId64 " voting power is continuing: it needs %" PRId64 "; call "
+            "%s; `stagger upgrade status` shows how far each is%s%s",
+            in_text(plan, "name"), go, in_number(power, "total"), in_number(power, "needed"),
+            *who ? who : "the other operators", *failure ? "; on this host, " : "", failure),
+        SHELL_LINE("stagger", "upgrade", "status"));
     return true;
 }
 
@@ -405,7 +407,7 @@ static void report_halt_progress(const struct agent *agent, const json_t *plan,
         advice = "; ";
     struct concern *concern = concern_add(all, MESSAGE_HALTED, level, about,
                                           stood_ms > 0 && !stops ? agent_now().ms - stood_ms : 0,
-                                          "upgrade %.60s %s%s: %.500s%s%s", in_text(plan, "name"),
+                                          "upgrade %.60s %s%s: %.700s%s%s", in_text(plan, "name"),
                                           trouble ? trouble : "goes as planned",
                                           is_long ? concern_format_duration(stood_ms, stood) : "",
                                           skip_to_after_colon(in_text(plan, "text")), advice, who);
@@ -519,6 +521,20 @@ static void report_upgrade_trial(const struct halt_summary *summary, const json_
     add_event_concern(all, MESSAGE_TRIAL, MESSAGE_INFO, summary->name, text);
 }
 
+/* Reports that the new version runs although the old one's settings could not be saved. */
+static void report_unsaved_settings(const struct halt_summary *summary, struct concerns *all)
+{
+    char about[MESSAGE_ABOUT_MAX], text[MESSAGE_TEXT_MAX];
+    if (!summary->lacks_settings)
+        return;
+    snprintf(about, sizeof about, "settings of %.100s", summary->name);
+    snprintf(text, sizeof text,
+             "the node's settings were not saved before upgrade %s, and `stagger explain` shows "
+             "why: if the new version changes them and the network returns, restore them by hand",
+             summary->name);
+    add_event_concern(all, MESSAGE_CARE, MESSAGE_WARNING, about, text);
+}
+
 /* Reports that the upgrade is final, or that an attempt has failed. */
 static void report_upgrade_verdict(const struct agent *agent, const struct halt_summary *summary,
                                    const json_t *plan, struct concerns *all)
@@ -562,6 +578,7 @@ void concerns_check_upgrade(const struct agent *agent, struct concerns *all)
         check_genesis_agreement(agent, &summary, all);
         report_upgrade_verdict(agent, &summary, plan, all);
         report_upgrade_trial(&summary, plan, all);
+        report_unsaved_settings(&summary, all);
     }
     check_upgrade_plan(agent, &summary, plan, all);
     concerns_check_loss(agent, all);

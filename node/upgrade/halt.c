@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "node/backup/version_copy.h"
 #include "node/base/node_options.h"
 #include "node/home/places.h"
 #include "node/upgrade/hindrance.h"
@@ -17,6 +18,7 @@
  * through, they would wait for all of LINGER_MS. */
 #define LINGER_MS 300000
 #define TOLD_MS 5000
+#define NAMED_MAX 3 /* of the agents for which it stays */
 /* A follower hears no agents. It stays up this long after the halt for a validator behind it, which
  * might still lack the last block. */
 #define FOLLOWER_AGREE_MS 10000
@@ -436,9 +438,9 @@ bool halt_confirm(struct halt *halt, struct fault *fault)
 
 /* --- the end --- */
 
-/* Returns whether every other agent that was heard has seen the block that makes the upgrade
- * final. */
-static bool have_all_seen_final_block(const struct halt *halt)
+/* Returns whether this voter's agent was heard, and has not reported the block that makes the
+ * upgrade final. */
+static bool lacks_final_block(const struct halt *halt, uint32_t who)
 {
     const struct roll_question heard = {.ask = ROLL_HEARD, .except = halt->voters.self};
     const struct ladder_rung attempt = halt_get_attempt(halt);
@@ -446,7 +448,57 @@ static bool have_all_seen_final_block(const struct halt *halt)
                                        .attempt = attempt.attempt,
                                        .height = height_after(attempt.first, halt->policy.trial),
                                        .except = halt->voters.self};
-    return roll_power(&halt->voters.roll, seen) >= roll_power(&halt->voters.roll, heard);
+    return who != halt->voters.self && roll_says(&halt->voters.roll, who, &heard) &&
+           !roll_says(&halt->voters.roll, who, &seen);
+}
+
+static bool have_all_seen_final_block(const struct halt *halt)
+{
+    for (uint32_t who = 0; who < halt->voters.roll.count; who++)
+        if (lacks_final_block(halt, who))
+            return false;
+    return true;
+}
+
+/* Appends the voter's moniker, or else the beginning of its address, to a list. */
+static void append_voter_name(const struct halt *halt, uint32_t who, char *list, size_t size)
+{
+    const struct journal_voter *voter = &halt->voters.voters[who];
+    const struct query_record *record = chain_record_of(agent_facts(halt->agent), voter->account);
+    char address[HEX_TEXT(ADDRESS_SIZE)];
+    size_t used = strlen(list);
+    hex_encode(voter->validator, ADDRESS_SIZE, address);
+    address[8] = '\0';
+    snprintf(list + used, size - used, "%s%.40s", used > 0 ? ", " : "",
+             record && *record->moniker ? record->moniker : address);
+}
+
+void halt_describe_lingering(const struct halt *halt, char *text, size_t size)
+{
+    char names[NAMED_MAX * 44] = "";
+    uint32_t count = 0;
+    *text = '\0';
+    if (halt->core.memory.state != LADDER_PROVEN || !halt->agent->instance.suspended)
+        return;
+    for (uint32_t who = 0; who < halt->voters.roll.count; who++)
+        if (lacks_final_block(halt, who) && count++ < NAMED_MAX)
+            append_voter_name(halt, who, names, sizeof names);
+    if (count > 0)
+        snprintf(text, size,
+                 "; this agent waits up to %d minutes for %s%s, whose agent has not reported the "
+                 "final block, and might need this one's news; until then no turn starts%s",
+                 LINGER_MS / 60000, names, count > NAMED_MAX ? " and others" : "",
+                 halt->agent->send.opens.n > 0 ? ", and the node accepts no transactions" : "");
+}
+
+/* Leaves no way back from the version that the upgrade has made final. That includes the agent's
+ * copy of a binary which a fix has replaced since, or the next restart would count as a patch. */
+static void forget_earlier_versions(const struct halt *halt)
+{
+    struct runtime *runtime = halt->agent->runtime;
+    (void)!runtime_forget_way_back(runtime, NULL);
+    if (halt->program->has_tree)
+        version_copy_remove_outdated(&halt->program->tree, runtime_installed(runtime));
 }
 
 /* Restarts the agent once the upgrade can no longer be rolled back and the others have had time to
@@ -467,7 +519,7 @@ static void finish_if_final(struct halt *halt)
         agent_wait_for(agent, "%s", fault.text);
         return;
     }
-    (void)!runtime_forget_way_back(agent->runtime, NULL);
+    forget_earlier_versions(halt);
     reopen_save_closed_mempool(halt);
     agent_request_restart(agent);
 }
@@ -508,6 +560,7 @@ void halt_poll(struct halt *halt)
         rehearse_if_due(halt);
     }
     halt_follow_validators(halt);
+    halt_watch_next_plan(halt);
     finish_if_final(halt);
 }
 
@@ -554,6 +607,9 @@ void halt_close(struct halt *halt)
     errand_leave(&halt->work.errand); /* it keeps running, and the next agent waits for it */
     if (halt->follow.ticket != 0)
         rpc_cancel(halt->agent->rpc, halt->follow.ticket);
+    if (halt->next_plan.ticket != 0)
+        rpc_cancel(halt->agent->rpc, halt->next_plan.ticket);
+    node_log_close(&halt->last_exit.log);
     errand_cancel(&halt->announced.errand);
     if (halt->rehearsal.errand)
         errand_end(halt->rehearsal.errand); /* it cleans up behind itself */

@@ -10,6 +10,8 @@
  *     voters.c       tracks the validators that count, and their records
  *     node_height.c  polls the node, to detect the halt and an attempt's progress
  *     halt_follow.c  finds the attempt that the validators are in, for a node that is not one
+ *     halt_exit.c    finds out why the node exits in an attempt
+ *     halt_next_plan.c  ends the trial of a chain that halts for a further plan
  *     rehearse.c     tests the next genesis days before
  *     reopen.c       keeps the mempool closed during a trial, and opens it afterwards
  *
@@ -25,6 +27,7 @@
 #include "coord/outlook.h"
 #include "node/binary/ready.h"
 #include "node/base/errand.h"
+#include "node/driver/node_log.h"
 #include "node/upgrade/attempt.h"
 #include "node/upgrade/halt.h"
 #include "node/upgrade/steps.h"
@@ -73,6 +76,21 @@ struct halt_follow {
     int64_t asked_ms;
 };
 
+/* The latest exit of the node in an attempt (halt_exit.c). */
+struct halt_exit {
+    char text[HALT_FAILURE_MAX];  /* as the driver tells it */
+    char error[FAILURE_TEXT_MAX]; /* the node's own, if it was read from the log */
+    struct node_log log;
+    struct log_position since; /* the node's latest start */
+};
+
+/* A further plan with a halt on the attempt's chain (halt_next_plan.c). */
+struct halt_next_plan {
+    uint64_t ticket;
+    int64_t asked_ms;
+    struct instant time; /* 0: there is none */
+};
+
 struct halt {
     struct agent *agent;         /* whose node it is, and whose log, journal and gossip */
     struct next_binary *program; /* the binary that the next upgrade needs */
@@ -100,6 +118,8 @@ struct halt {
     struct halt_checksum announced;
     struct halt_steps work;
     struct halt_follow follow;
+    struct halt_exit last_exit;
+    struct halt_next_plan next_plan;
 };
 
 /* Returns whether the agent's checks have proven that no version would start on this host. */
@@ -167,6 +187,20 @@ void halt_update_confirmation_need(struct halt *halt);
 /* Lets the ladder start a node that is stopped for a maintenance, once. Call it when the operator
  * asks for that. */
 void halt_lend_node(struct halt *halt);
+
+/* Describes for whom and how long this agent stays after an upgrade that is final, in a clause that
+ * begins with "; ". Writes "" if it waits for no one. */
+void halt_describe_lingering(const struct halt *halt, char *text, size_t size);
+
+/* --- halt_exit.c, halt_next_plan.c --- */
+
+/* Notes where the output of the node begins that is started now. */
+void halt_exit_note_start(struct halt *halt);
+/* Keeps what the driver says about an exit or a failed start, and looks for the node's error. */
+void halt_exit_record(struct halt *halt, const char *text);
+
+/* Makes the attempt final if its chain halts for a further plan. Call it each second. */
+void halt_watch_next_plan(struct halt *halt);
 
 /* --- halt_follow.c --- */
 

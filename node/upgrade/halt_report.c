@@ -7,6 +7,7 @@
 #include "node/feed/turns.h"
 #include "node/genesis/rollback.h"
 #include "node/guard/guard.h"
+#include "node/runtime/rollback.h"
 #include "node/upgrade/binary_groups.h"
 #include "node/upgrade/internal.h"
 #include "node/upgrade/missed_fork.h"
@@ -398,6 +399,9 @@ struct halt_summary halt_summarize(const struct agent *agent)
         .attempt = halt_get_attempt(halt),
         .stops = halt->core.memory.begun && waits && is_waiting_for_blocks(&wait),
         .is_past_return = waits && is_wait_past_return(&wait),
+        .lacks_settings = halt_is_launched(halt) && halt->kept.placed == 1 &&
+                          halt->core.memory.attempt == 0 && !halt->core.memory.over &&
+                          !runtime_has_saved_settings(agent->runtime),
         .roll = &halt->voters.roll,
         .voters = halt->voters.voters,
         .self = halt->voters.self,
@@ -444,17 +448,48 @@ static void describe_return(const struct halt *halt, const struct halt_power *co
                  "them are running");
 }
 
+/* Describes an upgrade whose chain has halted. The error of a build or of the node comes before
+ * the rest, since alerts cut long texts. */
+static void describe_attempt(const struct halt *halt, const struct ladder_wait *wait,
+                             const char *waiting, char *text, size_t size)
+{
+    const struct ladder_memory *m = &halt->core.memory;
+    char failure[HALT_FAILURE_MAX], more[FAULT_MAX] = "";
+    const char *state = describe_ladder_state(m->state);
+    bool has_failed = *halt_describe_failure(halt->agent, failure) != '\0';
+    if (is_waiting_for_blocks(wait)) {
+        snprintf(text, size, "upgrade %.60s: %s%s%s", halt->kept.name, failure,
+                 has_failed ? "; " : "", waiting);
+        return;
+    }
+    if (m->state == LADDER_LAUNCHED && m->ends > 0) {
+        state = "the node has exited without a block, and is started again";
+        waiting = "";
+    } else if (m->state == LADDER_BUILDING && m->ends > 0) {
+        state = "data and genesis could not be made, and that is tried again";
+        halt_advise_old_version(halt->agent, more);
+    } else if (m->state == LADDER_ENROLLED) {
+        snprintf(more, sizeof more,
+                 "%s nothing is final before block %" PRIu64 ": a rollback loses it",
+                 has_failed ? ";" : ", and", halt_get_attempt(halt).first.n + halt->policy.trial);
+    } else {
+        halt_describe_lingering(halt, more, sizeof more);
+    }
+    snprintf(text, size, "upgrade %.60s, attempt %" PRIu32 ": %s%s%s%s%s%s", halt->kept.name,
+             m->attempt, state, has_failed ? ": " : "", failure, more, *waiting ? "; " : "",
+             waiting);
+}
+
 void halt_describe(const struct halt *halt, char *text, size_t size)
 {
     const struct ladder_memory *m = &halt->core.memory;
     const struct halt_power count = halt_sum_power(halt);
-    char when[TURNS_TIME_MAX], network[160] = "", trial[100] = "", waiting[300] = "";
+    char when[TURNS_TIME_MAX], network[160] = "", waiting[300] = "";
     struct ladder_wait wait = {.question.ask = ROLL_HEARD};
     const char *why = *describe_missing_needs(halt) ? describe_missing_needs(halt)
                                                     : ready_get_text(halt->program->ready);
     bool is_ready = get_own_record(halt).word == ROLL_READY && !*rehearse_get_failure(halt) &&
                     !halt->is_host_unfit;
-    const char *fell = m->ends > 0 ? halt->agent->node.failure : "";
     if (halt_has_network_left(halt->agent)) {
         snprintf(text, size,
                  "upgrade %.60s was due at %s: the network has forked without this node",
@@ -469,10 +504,6 @@ void halt_describe(const struct halt *halt, char *text, size_t size)
         snprintf(network, sizeof network,
                  "; of %" PRId64 " voting power %" PRId64 " is ready, %" PRId64 " is needed",
                  count.total, count.ready, count.needed);
-    if (m->state == LADDER_ENROLLED)
-        snprintf(trial, sizeof trial,
-                 ", and nothing is final before block %" PRIu64 ": a rollback loses it",
-                 halt_get_attempt(halt).first.n + halt->policy.trial);
     if (halt_is_planned(halt))
         snprintf(text, size, "upgrade %.60s %s at %s: %s%s%s%s%s%s%s", halt->kept.name,
                  m->plan.time.ms + LATE_MS < agent_now().ms ? "was due" : "comes",
@@ -481,17 +512,8 @@ void halt_describe(const struct halt *halt, char *text, size_t size)
                  *why ? ": " : "", why, network,
                  halt->asks ? "; it needs your confirmation: `stagger upgrade go`" : "",
                  *waiting ? "; " : "", waiting);
-    else if (is_waiting_for_blocks(&wait))
-        snprintf(text, size, "upgrade %.60s: %s%s%.200s", halt->kept.name, waiting,
-                 *fell ? "; " : "", fell);
-    else if (m->state == LADDER_LAUNCHED && m->ends > 0)
-        snprintf(text, size,
-                 "upgrade %.60s, attempt %" PRIu32
-                 ": the node has exited without a block, and is started again%s%s",
-                 halt->kept.name, m->attempt, *fell ? ": " : "", fell);
     else
-        snprintf(text, size, "upgrade %.60s, attempt %" PRIu32 ": %s%s%s%s", halt->kept.name,
-                 m->attempt, describe_ladder_state(m->state), trial, *waiting ? "; " : "", waiting);
+        describe_attempt(halt, &wait, waiting, text, size);
 }
 
 json_t *report_build_common_json(const char *name, json_t *height, enum ready_state program,

@@ -9,9 +9,12 @@
  *     OWNER_INSTALL    the journal records it, to do it only once */
 #include <inttypes.h>
 #include <string.h>
+#include <strings.h>
 
 #include "node/base/argv.h"
+#include "node/base/json_value.h"
 #include "node/guard/guard.h"
+#include "node/home/launch_settings.h"
 #include "node/upgrade/internal.h"
 #include "proto/base/encoding.h"
 
@@ -142,11 +145,55 @@ static void on_data_command_ended(void *owner, bool ok, const char *text)
         end_data_step(halt, ok, *halt->work.line ? halt->work.line : text);
 }
 
-/* Writes the version to which a rollback returns to `before`. */
+/* Writes the version that exports the state, and to which a rollback returns, to `before`. */
 static void get_previous_version(const struct halt *halt, char before[RUNTIME_TARGET_MAX])
 {
-    if (!attempt_read_previous_version(halt->home, format_plan_id(halt).text, before))
+    const json_t *mended = plan_notes_get(&halt->agent->upgrade->notes, "previous");
+    if (strcmp(in_text(mended, "plan"), format_plan_id(halt).text) == 0)
+        snprintf(before, RUNTIME_TARGET_MAX, "%s", in_text(mended, "version"));
+    else if (!attempt_read_previous_version(halt->home, format_plan_id(halt).text, before))
         snprintf(before, RUNTIME_TARGET_MAX, "%s", runtime_way_back(halt->agent->runtime));
+}
+
+bool halt_takes_old_version(const struct agent *agent, const char *version)
+{
+    const struct halt *halt = &agent->upgrade->halt;
+    const struct ladder_memory *m = &halt->core.memory;
+    return agent->instance.suspended && agent->runtime && m->state == LADDER_BUILDING &&
+           m->ends > 0 && halt_get_attempt(halt).form != FORM_DATA &&
+           strcasecmp(version, halt->kept.name) != 0;
+}
+
+bool halt_replace_old_version(struct agent *agent, const char *version, struct fault *fault)
+{
+    struct halt *halt = &agent->upgrade->halt;
+    json_t *note = json_pack("{s:s, s:s}", "plan", format_plan_id(halt).text, "version", version);
+    if (!plan_notes_put(&agent->upgrade->notes, "previous", note, fault)) {
+        plan_notes_put(&agent->upgrade->notes, "previous", NULL, NULL); /* it was refused */
+        return false;
+    }
+    agent_say(agent, LEVEL_INFO, "upgrade %.60s: %.100s takes the place of the old version",
+              halt->kept.name, version);
+    halt->event(halt, (struct ladder_event){.kind = LADDER_OPERATOR, .command = LADDER_RETRY});
+    return true;
+}
+
+const char *halt_advise_old_version(const struct agent *agent, char text[FAULT_MAX])
+{
+    char name[RUNTIME_TARGET_MAX], line[SHELL_TEXT_MAX];
+    *text = '\0';
+    if (!halt_takes_old_version(agent, ""))
+        return text;
+    snprintf(name, sizeof name, "before-%.60s", agent->upgrade->halt.kept.name);
+    struct shell_line command = SHELL_LINE("stagger", "reboot", "--to", "VERSION");
+    if (runtime_traits(agent->runtime)->takes_image)
+        command = SHELL_LINE("stagger", "reboot", "--to", "IMAGE");
+    else if (agent->upgrade->program.has_tree)
+        command = SHELL_LINE("stagger", "reboot", "--to", name, "--file", "FILE");
+    snprintf(text, FAULT_MAX,
+             "; if the old version cannot export its state, bring a fixed build of it: `%.250s`",
+             shell_write_line(&command, line));
+    return text;
 }
 
 /* Finds how to run the new binary. Fails if it is not here yet: nothing begins then, and that
@@ -303,6 +350,21 @@ void halt_steps_begin_data(struct halt *halt)
 
 /* --- the node itself --- */
 
+/* Changes the settings that would keep the node from starting on a genesis. A return restores the
+ * old settings, so this comes before each start. If it fails, the node's own error tells the
+ * rest. */
+static void adapt_settings_to_genesis(const struct halt *halt)
+{
+    char changes[FAULT_MAX];
+    struct fault fault;
+    if (!launch_settings_adapt(halt->home, get_chain_id(halt, &halt->work.served), changes, &fault))
+        agent_say(halt->agent, LEVEL_UNUSUAL, "upgrade %.60s: %s", halt->kept.name, fault.text);
+    if (*changes)
+        agent_say(halt->agent, LEVEL_INFO,
+                  "upgrade %.60s: the node starts from a genesis, so it now has %s",
+                  halt->kept.name, changes);
+}
+
 bool halt_steps_prepare(struct halt *halt, struct node_step *step, struct fault *fault)
 {
     struct agent *agent = halt->agent;
@@ -323,6 +385,9 @@ bool halt_steps_prepare(struct halt *halt, struct node_step *step, struct fault 
         return runtime_forget_way_back(agent->runtime, fault);
     if (step->kind != STEP_START)
         return true;
+    if (halt->work.served.form != FORM_DATA)
+        adapt_settings_to_genesis(halt);
+    halt_exit_note_start(halt);
     node_height_schedule_poll(agent);
     return attempt_unhide_signing_state(halt->home, fault);
 }
@@ -385,10 +450,12 @@ static void report_build_result(struct halt *halt, bool ok)
 
 void halt_steps_end_change(struct halt *halt, enum owner_goal goal, bool ok)
 {
-    if (goal == WANT_BUILD)
+    if (goal == WANT_BUILD) {
         report_build_result(halt, ok);
-    else if (goal == WANT_STOP)
+    } else if (goal == WANT_STOP) {
         halt->event(halt, (struct ladder_event){.kind = LADDER_STOPPED, .ok = ok});
-    else if (!ok)
+    } else if (!ok) {
+        halt_exit_record(halt, halt->agent->node.failure);
         halt->event(halt, (struct ladder_event){.kind = LADDER_ENDED});
+    }
 }

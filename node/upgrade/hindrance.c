@@ -4,6 +4,7 @@
 
 #include "node/base/json_value.h"
 #include "node/base/node_options.h"
+#include "node/home/launch_settings.h"
 #include "node/home/places.h"
 #include "node/upgrade/internal.h"
 
@@ -38,6 +39,21 @@ static bool would_exit_for_own_signature(const struct agent *agent, const json_t
            node_options_read_double_sign_check(home) > 0;
 }
 
+/* Returns the scheduled plan with a halt if the node has a setting that the agent cannot adapt to a
+ * genesis, with the remedy in `why`; otherwise NULL. A switch needs a genesis only for a return. */
+static const struct query_plan *find_plan_against_settings(const struct agent *agent,
+                                                           struct fault *why)
+{
+    const struct query_plan *plan = plan_find_scheduled(agent, METHOD_HALT);
+    const char *home = place_home(agent->settings);
+    if (!plan || !home)
+        return NULL;
+    bool has_new_id = plan_get_halt_kind(agent, plan) == LADDER_FORK_ID;
+    return launch_settings_check(home, has_new_id ? plan->new_chain_id : agent->self.chain_id, why)
+               ? NULL
+               : plan;
+}
+
 static void add_replaced_binary(const struct agent *agent, json_t *upgrade)
 {
     enum fetch_change change = ready_get_change(agent->upgrade->program.ready);
@@ -64,7 +80,9 @@ static bool is_still_to_come(const struct agent *agent, const json_t *upgrade)
 
 bool hindrance_applies_to_halt(const struct agent *agent)
 {
-    return upgrade_is_host_unfit(&agent->node.findings) ||
+    struct fault why;
+    const struct query_plan *hindered = find_plan_against_settings(agent, &why);
+    return upgrade_is_host_unfit(&agent->node.findings) || (hindered && !hindered->instate) ||
            would_exit_for_own_signature(agent, NULL) ||
            ready_get_change(agent->upgrade->program.ready) == FETCH_REPLACED_DESPITE_CHECKSUM;
 }
@@ -81,5 +99,9 @@ void hindrance_add_to_report(const struct agent *agent, json_t *upgrade)
                       "double_sign_check_height would make the new version exit: set it to 0 in "
                       "the node's config.toml, which needs no restart, and set it again after the "
                       "upgrade");
+    struct fault why;
+    const struct query_plan *hindered = find_plan_against_settings(agent, &why);
+    if (hindered)
+        add_hindrance(upgrade, !hindered->instate, why.text);
     add_replaced_binary(agent, upgrade);
 }

@@ -96,6 +96,25 @@ void upgrade_poll(struct agent *agent)
     rolling_request_if_due(agent);
 }
 
+void upgrade_notice_binary(struct agent *agent)
+{
+    const struct upgrade *upgrade = agent->upgrade;
+    if (upgrade->timed && upgrade_mode(agent) != UPGRADE_OFF && agent->runtime &&
+        upgrade->at_height.plan.height == 0)
+        prepare_next_binary(agent);
+}
+
+void upgrade_look_again(struct agent *agent)
+{
+    ready_test_again(agent->upgrade->program.ready);
+    upgrade_notice_binary(agent);
+}
+
+bool upgrade_is_testing_binary(const struct agent *agent)
+{
+    return ready_is_testing(agent->upgrade->program.ready);
+}
+
 void upgrade_note_turn_step(struct agent *agent, enum coord_step_kind step)
 {
     if (!agent->upgrade->timed || !agent->runtime || step != agent->core.memory.step)
@@ -165,6 +184,19 @@ static json_t *confirm_proposal(struct agent *agent, const struct query_plan *pl
     json_t *answer = add_loss(agent, json_pack("{s:b, s:o}", "ok", 1, "text", json_text(text)));
     json_set(answer, "asking", json_boolean(agent->upgrade->loss.is_asking));
     return answer;
+}
+
+/* Also confirms a proposal that is about to replace the plan which `go` has just confirmed, and
+ * says so in the answer. The operator has voted for it, or it has passed. */
+static void confirm_replacement(struct agent *agent, json_t *answer)
+{
+    const struct query_plan *plan = find_proposal_to_confirm(agent);
+    json_t *more = plan ? confirm_proposal(agent, plan) : NULL;
+    if (more)
+        json_set(answer, "text",
+                 json_sprintf("%s; proposal %" PRIu64 " would replace that plan: %s",
+                              in_text(answer, "text"), plan->proposal, in_text(more, "text")));
+    json_decref(more);
 }
 
 #define WAY_BACK "; `stagger tx submit-upgrade --back` proposes to return from one that is final"
@@ -335,6 +367,8 @@ json_t *upgrade_command(struct agent *agent, const char *word)
     if (*kept)
         json_set(answer, "text", json_sprintf("%s; %s", in_text(now, "text"), kept));
     json_decref(now);
+    if (go)
+        confirm_replacement(agent, answer);
     return go ? add_loss(agent, answer) : answer;
 }
 

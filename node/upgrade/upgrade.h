@@ -39,6 +39,13 @@ void upgrade_restore_state(struct agent *agent);
  * reported its plan. */
 void upgrade_poll(struct agent *agent);
 
+/* Looks whether the operator has just put the binary of KIRA's next upgrade in place. */
+void upgrade_notice_binary(struct agent *agent);
+/* Does the same, and also tests an image or command again that was not ready. */
+void upgrade_look_again(struct agent *agent);
+/* Returns whether such a test has not ended yet. */
+bool upgrade_is_testing_binary(const struct agent *agent);
+
 /* Takes note that a step of a turn has succeeded, before the core begins the next one. After a
  * stop, this can cancel the turn: a plan's version is installed only while that plan is known to
  * stand. */

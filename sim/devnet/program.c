@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "proto/base/node_config.h"
 #include "sim/devnet/internal.h"
 #include "sim/devnet/peers.h"
 
@@ -122,6 +123,15 @@ static const char *find_startup_problem(const struct invocation *call,
     return wrong;
 }
 
+/* Returns whether the node would try a state sync, which it does only on empty data. No node of a
+ * devnet serves the trusted block, as on a chain that has just begun. */
+static bool tries_state_sync(const struct invocation *call, const struct devnet_data *data)
+{
+    char value[NODE_CONFIG_VALUE_MAX];
+    return !data->begun && node_config_value(call->home, "statesync.enable", value) &&
+           strcmp(value, "true") == 0;
+}
+
 /* Reads the home's consensus key into `node`. Fails unless it is the key of validator node->number,
  * because two nodes with one key would sign twice. */
 static bool load_validator_key(const struct devnet_dir *dir, struct devnet_node *node,
@@ -180,6 +190,9 @@ static int run_start_command(struct invocation *call)
                             : fault.text;
     if (wrong)
         return 1 + print_error("panic: %s\n", wrong);
+    if (tries_state_sync(call, &data))
+        return print_error("Error: failed to start state sync: %s\n",
+                           "failed to set up light client state provider");
     if (!devnet_key_read(devnet_home_file(call->home, "config/priv_validator_key.json", path),
                          &node.key, &fault))
         return devnet_fail(&fault);

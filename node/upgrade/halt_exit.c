@@ -1,0 +1,63 @@
+/* Finds out why a node exits during an attempt, for the status and the alerts. Most drivers quote
+ * the node's error themselves. For the others, it is read from the node's log. */
+#include <string.h>
+
+#include "node/upgrade/internal.h"
+#include "proto/base/text.h"
+
+static void on_log_line(void *owner, const char *line)
+{
+    struct halt_exit *last = &((struct halt *)owner)->last_exit;
+    if (*line)
+        reason_follow(last->error, sizeof last->error, line);
+}
+
+static void on_log_read(void *owner, const struct failure_line *found)
+{
+    (void)found;
+    agent_changed(((struct halt *)owner)->agent);
+}
+
+void halt_exit_note_start(struct halt *halt)
+{
+    struct halt_exit *last = &halt->last_exit;
+    node_log_close(&last->log);
+    last->log = (struct node_log){.loop = halt->agent->loop,
+                                  .settings = halt->agent->settings,
+                                  .dir = agent_dir(halt->agent),
+                                  .owner = halt,
+                                  .line = on_log_line,
+                                  .done = on_log_read};
+    last->since = node_log_find_end(&last->log);
+}
+
+void halt_exit_record(struct halt *halt, const char *text)
+{
+    struct halt_exit *last = &halt->last_exit;
+    enum runtime_keeper keeper = runtime_driver(halt->agent->settings)->keeper;
+    const char *again = strstr(text, RUNTIME_AGAIN);
+    text_fit(last->text, sizeof last->text, "%.*s", again ? (int)(again - text) : RUNTIME_TEXT_MAX,
+             text);
+    bool quotes_node =
+        runtime_driver(halt->agent->settings)->is_parent || keeper == KEEPER_CONTAINER;
+    if (quotes_node || !last->log.settings || node_log_is_reading(&last->log))
+        return;
+    last->error[0] = '\0';
+    node_log_read(&last->log, last->since);
+}
+
+const char *halt_describe_failure(const struct agent *agent, char text[HALT_FAILURE_MAX])
+{
+    const struct halt *halt = &agent->upgrade->halt;
+    const struct halt_exit *last = &halt->last_exit;
+    bool adds_error = *last->error && !strstr(last->text, last->error);
+    *text = '\0';
+    if (halt->core.memory.ends == 0)
+        return text;
+    if (halt->core.memory.state == LADDER_BUILDING)
+        text_fit(text, HALT_FAILURE_MAX, "%s", agent->node.failure);
+    else
+        text_fit(text, HALT_FAILURE_MAX, "%s%s%s", adds_error ? last->error : "",
+                 adds_error ? "; " : "", last->text);
+    return text;
+}
