@@ -19,6 +19,7 @@ add_library(stagger_coord STATIC
     life.c
     lots.c
     member.c
+    misses.c
     open.c
     outlook.c
     owner.c

@@ -494,6 +494,7 @@ add_library(stagger_node STATIC
     status/alarm.c
     status/alarm_evidence.c
     status/alarm_file.c
+    status/alarm_misses.c
     status/blocker.c
     status/concern.c
     status/concern_agreed.c
@@ -505,6 +506,7 @@ add_library(stagger_node STATIC
     status/concern_key.c
     status/concern_list.c
     status/concern_memory.c
+    status/concern_misses.c
     status/concern_network.c
     status/concern_node.c
     status/concern_outage.c
@@ -530,6 +532,7 @@ add_library(stagger_node STATIC
     notify/alerts.c
     notify/brief.c
     notify/delivery.c
+    notify/heartbeat.c
     web/page_state.c
     notify/sender.c
     control/control.c

@@ -1,7 +1,7 @@
 /* Reports the agent's concerns (concern.h) to the log and to the notifier (notify/queue.h),
  * which knows what has been sent before. */
 #include "node/agent/internal.h"
-#include "node/status/concern.h"
+#include "node/status/concern_misses.h"
 #include "node/notify/queue.h"
 #include "proto/base/text.h"
 
@@ -48,9 +48,11 @@ void agent_notifications_poll(struct agent *agent)
         (urgent || zclock_mono() - log->warned_ms >= WARN_MS))
         log_new_warnings(agent, all);
     concerns_remember(agent, all);
-    if (agent->messages)
+    if (agent->messages) {
+        concerns_add_pages_for_misses(agent, all);
         message_queue_report_changes(agent->messages, agent->self.moniker, agent->self.chain_id,
                                      all);
+    }
     free(all);
 }
 

@@ -20,14 +20,14 @@ static bool has_any_route(const struct receivers *receivers)
 static void judge_last_delivery(struct finding *finding, const char *dir, enum receiver_type type,
                                 const char *fingerprint, char accepted[FAULT_MAX])
 {
-    const char *name = receiver_type_names[type];
+    const char *name = receiver_type_names[type], *key = receiver_get_setting_key(type);
     char age[INPUT_DURATION_MAX];
     struct delivery last;
     if (!delivery_load(dir, type, fingerprint, &last)) {
         finding_add(finding, RESULT_UNKNOWN,
                     "not checked whether notify.%s accepts messages, as no delivery is known: "
                     "`stagger notify --test` sends one",
-                    name);
+                    key);
         return;
     }
     const int64_t age_ms = zclock_time() - last.time_ms;
@@ -39,7 +39,7 @@ static void judge_last_delivery(struct finding *finding, const char *dir, enum r
         finding_add(finding, RESULT_FAILED,
                     "notify.%s has not accepted its last message, %s ago: %s; fix that, then "
                     "`stagger notify --test`",
-                    name, age, last.text);
+                    key, age, last.text);
 }
 
 void check_receivers(struct finding *finding, const struct settings *settings,
@@ -52,12 +52,12 @@ void check_receivers(struct finding *finding, const struct settings *settings,
     const json_t *loaded =
         running->settings ? json_object_get(running->answer, "receivers") : present;
     for (enum receiver_type type = 0; type < RECEIVER_TYPE_COUNT; type++) {
-        const char *name = receiver_type_names[type];
+        const char *name = receiver_type_names[type], *key = receiver_get_setting_key(type);
         const char *fingerprint =
-            in_text(running_withholds_setting(running, "notify", name) ? loaded : present, name);
+            in_text(running_withholds_setting(running, "notify", key) ? loaded : present, name);
         if (strcmp(fingerprint, in_text(loaded, name)) != 0)
             finding_add(finding, RESULT_WARNING,
-                        "the agent has not loaded the change in the file of notify.%s: %s", name,
+                        "the agent has not loaded the change in the file of notify.%s: %s", key,
                         running_advise_restart(running, advice));
         else if (*fingerprint)
             judge_last_delivery(finding, settings_text(settings, SETTING_AGENT_DIR), type,
@@ -67,6 +67,10 @@ void check_receivers(struct finding *finding, const struct settings *settings,
         finding_add(finding, RESULT_NOTE,
                     "no one is notified: `stagger setup --notify-slack FILE`, "
                     "with a webhook's URL in that file");
+    else if (count == 1 && receivers.list[RECEIVER_HEARTBEAT].url)
+        finding_add(finding, RESULT_NOTE,
+                    "there is a heartbeat, but no one gets alerts: `stagger setup --notify-slack "
+                    "FILE`, with a webhook's URL in that file");
     else if (!has_any_route(&receivers))
         finding_add(finding, RESULT_WARNING,
                     "no one is notified, because of notify.rules: `stagger notify` shows who gets "

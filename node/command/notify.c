@@ -25,11 +25,13 @@ struct notify_run {
 /* --- listing the receivers --- */
 
 /* Returns the kinds of alert that the receiver of this type gets, separated by blanks in `out`, or
- * "nothing". */
+ * "nothing". The heartbeat's monitor gets only its requests. */
 static const char *list_alert_kinds(const struct notify_run *run, enum receiver_type type,
                                     char *out, size_t size)
 {
     size_t used = 0;
+    if (type == RECEIVER_HEARTBEAT)
+        return "a request each minute";
     out[0] = '\0';
     for (enum message_kind kind = 0; kind < MESSAGE_TEST; kind++)
         if (run->receivers.routes[kind] >> type & 1)
@@ -162,7 +164,9 @@ static void free_receivers(void *wishes)
 }
 
 static const struct command_option options[] = {
-    {"test", NULL, "send a test message to each receiver; exit status 4 if one does not accept it",
+    {"test", NULL,
+     "send a test message to each receiver, and one heartbeat; exit status 4 if one does not "
+     "accept it",
      .at = offsetof(struct notify_run, test)},
     {"to", "RECEIVER", "only this receiver, such as slack", offsetof(struct notify_run, to),
      .rule = {VALUE_CHOICE, .words = receiver_type_names}},

@@ -29,7 +29,7 @@ static void write_problem(const json_t *concerns, char *text, size_t size)
         more++;
     if (more > 0)
         snprintf(others, sizeof others, " (and %zu more problem%s)", more, more == 1 ? "" : "s");
-    text_fit(text, size, "%s: %.*s%s", words[level], (int)concern_measure_first_clause(worst),
+    text_fit(text, size, "%s: %.*s%s", words[level], (int)message_measure_first_clause(worst),
              worst, others);
 }
 

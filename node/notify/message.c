@@ -30,8 +30,7 @@ static const struct {
     [MESSAGE_TRIAL] = {"trial", "the new chain can still be rolled back",
                        "the new chain is final, or was rolled back"},
     [MESSAGE_VERDICT] = {"verdict", "how the upgrade ended", "the upgrade is over"},
-    [MESSAGE_NODE] = {"node", "its node or its agent does not work",
-                      "its node and its agent work again"},
+    [MESSAGE_NODE] = {"node", NULL, "its node and its agent work again"},
     [MESSAGE_SIGNING] = {"signing", "it misses blocks", "it signs again"},
     [MESSAGE_NETWORK] = {"network", "the network is short of validators",
                          "the network has its validators again"},
@@ -55,7 +54,7 @@ const char *const receiver_type_names[RECEIVER_TYPE_COUNT + 1] = {
     [RECEIVER_WEBHOOK] = "webhook",   [RECEIVER_SLACK] = "slack",
     [RECEIVER_DISCORD] = "discord",   [RECEIVER_MATRIX] = "matrix",
     [RECEIVER_TELEGRAM] = "telegram", [RECEIVER_PAGERDUTY] = "pagerduty",
-    [RECEIVER_COMMAND] = "command",
+    [RECEIVER_COMMAND] = "command",   [RECEIVER_HEARTBEAT] = "heartbeat",
 };
 
 const char *message_kind_name(enum message_kind kind)
@@ -109,6 +108,15 @@ const char *message_get_headline(const struct message *message)
     return info ? info : kinds[message->kind].begins;
 }
 
+size_t message_measure_first_clause(const char *text)
+{
+    size_t length = 0;
+    for (; text[length]; length++)
+        if (strchr(":;.", text[length]) && text[length + 1] == ' ' && memchr(text, ' ', length))
+            break; /* one word alone is the name of a setting */
+    return length;
+}
+
 /* --- cleaning and escaping text --- */
 
 /* Terminates a buffer of `size` bytes, and replaces the characters in it that are unsafe to
@@ -135,9 +143,10 @@ const char *message_format_line(const struct message *message, char *out, size_t
 {
     char line[LINE_MAX_BYTES];
     const char *moniker = *message->moniker ? message->moniker : "a validator";
+    const char *headline = message_get_headline(message);
     snprintf(line, sizeof line, "%s%s%s%s: %s%s%s", moniker, *message->chain_id ? " (" : "",
-             message->chain_id, *message->chain_id ? ")" : "", message_get_headline(message),
-             *message->text ? ": " : "", message->text);
+             message->chain_id, *message->chain_id ? ")" : "", headline ? headline : "",
+             headline && *message->text ? ": " : "", message->text);
     return text_shown(line, out, size);
 }
 
@@ -189,12 +198,14 @@ static json_t *escape_for_telegram(const char *line)
 static json_t *make_webhook_body(const struct message *message)
 {
     char time[UTC_TEXT_MAX], line[LINE_MAX_BYTES];
-    return json_pack("{s:i, s:s, s:s, s:s, s:s, s:s, s:s, s:s, s:s, s:s, s:s, s:s}", "version", 1,
+    const char *headline = message_get_headline(message);
+    size_t length = headline ? strlen(headline) : message_measure_first_clause(message->text);
+    return json_pack("{s:i, s:s, s:s, s:s, s:s, s:s, s:s, s:s, s:s, s:s%, s:s, s:s}", "version", 1,
                      "id", message->id, "began", message->began, "kind", kinds[message->kind].name,
                      "state", message->over ? "over" : "begins", "level", levels[message->level],
                      "time", utc_text(message->time_ms, time), "moniker", message->moniker,
-                     "chain_id", message->chain_id, "headline", message_get_headline(message),
-                     "text", message->text, "line",
+                     "chain_id", message->chain_id, "headline", headline ? headline : message->text,
+                     length, "text", message->text, "line",
                      message_format_line(message, line, sizeof line));
 }
 

@@ -15,6 +15,7 @@
  *     telegram    sendMessage without a parse mode; an invisible character keeps @name from being a mention
  *     pagerduty   Events API v2: trigger, and resolve when it is over, with one dedup_key
  *     command     the environment: STAGGER_NEWS_...
+ *     heartbeat   gets no messages, only a GET without a body (heartbeat.h)
  */
 #ifndef STAGGER_NODE_NOTIFY_MESSAGE_H
 #define STAGGER_NODE_NOTIFY_MESSAGE_H
@@ -28,7 +29,8 @@
 #define MESSAGE_TEXT_MAX 1200 /* bytes of text; every service accepts this many */
 #define MESSAGE_ABOUT_MAX 160
 #define MESSAGE_MONIKER_MAX 120
-#define MESSAGE_ID_MAX 40 /* of an id: the name of the message file, and a number */
+#define MESSAGE_ID_MAX 40               /* of an id: the name of the message file, and a number */
+#define MESSAGE_ABOUT_RECEIVER "notify" /* what the concern about a failing receiver is about */
 
 /* The kinds' names, in message.c, are stored in files and settings. Each kind is raised by
  * concern_add() in node/status/, and concern_list.c says whom it concerns. */
@@ -61,15 +63,17 @@ struct concern {
     enum message_kind kind;
     enum concern_subject whose;
     enum message_level level;
-    bool once;           /* a single event, whose end is not reported */
-    bool is_recovering;  /* fixed, but this validator does not sign yet */
-    bool is_earlier;     /* seen by a previous agent, and nothing is known since */
-    bool is_outage;      /* the node or the validator does not do its job */
-    bool is_same_outage; /* it is not reported while the report of an outage stands */
-    int64_t settle_ms;   /* it is not reported before it lasts this long; 0: the default */
-    int64_t since_ms;    /* Unix time */
-    int64_t listed_ms;   /* how long it has been in the list */
-    int64_t due_ms;      /* Unix time: when the upgrade comes that it is about; 0: none */
+    bool once;          /* a single event, whose end is not reported */
+    bool is_recovering; /* fixed, but this validator does not sign yet */
+    bool is_earlier;    /* seen by a previous agent, and nothing is known since */
+    bool is_outage;     /* the node or the validator does not do its job */
+    /* A bit for each kind whose standing alert of an outage stands for this concern too. */
+    uint32_t same_outage_as;
+    int64_t settle_ms;  /* it is not reported before it lasts this long; 0: the default */
+    int64_t relapse_ms; /* its end is not reported before it is gone this long; 0: the default */
+    int64_t since_ms;   /* Unix time */
+    int64_t listed_ms;  /* how long it has been in the list */
+    int64_t due_ms;     /* Unix time: when the upgrade comes that it is about; 0: none */
     /* tells one case of a kind from the next: message_is_same_case() */
     char about[MESSAGE_ABOUT_MAX];
     char text[MESSAGE_TEXT_MAX];
@@ -82,7 +86,8 @@ struct concern {
 struct concerns {
     struct concern list[CONCERNS_MAX];
     uint32_t count;
-    uint32_t known; /* a bit for each kind whose absence from the list is certain */
+    uint32_t known;         /* a bit for each kind whose absence from the list is certain */
+    bool is_relapse_likely; /* many of the latest blocks are missed, so no outage is over yet */
 };
 
 struct message {
@@ -114,8 +119,11 @@ enum message_kind message_parse_kind(const char *name);
 bool message_is_same_case(const char *about, const char *other);
 
 /* Returns the message's subject in a few words, such as "its turn has failed" or "the failed turn
- * is over". */
+ * is over". It is NULL if the kind has so many causes that only the text says what is wrong. */
 const char *message_get_headline(const struct message *message);
+
+/* Returns the length of the text's first clause, which serves as its summary. */
+size_t message_measure_first_clause(const char *text);
 
 enum receiver_type {
     RECEIVER_WEBHOOK,
@@ -125,6 +133,7 @@ enum receiver_type {
     RECEIVER_TELEGRAM,
     RECEIVER_PAGERDUTY,
     RECEIVER_COMMAND,
+    RECEIVER_HEARTBEAT,
     RECEIVER_TYPE_COUNT,
 };
 
@@ -132,7 +141,7 @@ enum receiver_type {
 extern const char *const receiver_type_names[RECEIVER_TYPE_COUNT + 1];
 
 /* Returns the JSON request body for a service, which the caller frees. `to` is Telegram's chat or
- * PagerDuty's key. `type` must not be RECEIVER_COMMAND. */
+ * PagerDuty's key. `type` must be below RECEIVER_COMMAND. */
 char *message_format_body(const struct message *message, enum receiver_type type, const char *to);
 
 /* Writes the whole message as one line of at most `size` bytes into `out`, and returns it. */

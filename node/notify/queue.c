@@ -10,6 +10,7 @@
 #include "node/base/file.h"
 #include "node/base/wake.h"
 #include "node/notify/delivery.h"
+#include "node/notify/heartbeat.h"
 #include "node/notify/sender.h"
 #include "node/notify/queue_file.h"
 #include "proto/base/shown.h"
@@ -22,7 +23,6 @@
 #define DEDUPLICATING (1u << RECEIVER_PAGERDUTY | 1u << RECEIVER_MATRIX)
 /* These keep an incident open until a message ends it. */
 #define KEEPING_INCIDENTS (1u << RECEIVER_PAGERDUTY)
-#define ALL_RECEIVERS UINT32_MAX
 
 /* The delivery state of one receiver. Times are from zclock_mono(). */
 struct channel {
@@ -42,6 +42,9 @@ struct message_queue {
     struct queue_file file;
     struct channel channels[RECEIVER_TYPE_COUNT];
     struct wake *wake;
+    struct heartbeat *heartbeat; /* NULL: there is none */
+    /* Since when a critical concern is meant only for misconfigured receivers; 0: none is. */
+    int64_t stranded_ms;
     bool broken;  /* the file cannot be written, which is logged once */
     bool closing; /* nothing more is sent */
 };
@@ -84,6 +87,15 @@ static bool is_in_flight(const struct message_queue *queue, const struct queued_
     return false;
 }
 
+/* Notes that these receivers will not get a message, so that its alert stands for no other there.
+ */
+static void mark_unsent(struct queue_file *file, const struct message *message, uint32_t receivers)
+{
+    for (uint32_t i = 0; i < file->reported_count; i++)
+        if (strcmp(file->reported[i].id, message->id) == 0)
+            file->reported[i].sent_to &= ~receivers;
+}
+
 /* Makes room in a full queue by dropping the oldest message that is not in flight. */
 static void drop_oldest_if_full(struct message_queue *queue)
 {
@@ -96,6 +108,7 @@ static void drop_oldest_if_full(struct message_queue *queue)
     log_line(queue, LEVEL_UNUSUAL,
              "%d messages are waiting for their receivers; the oldest is dropped: %.200s",
              MESSAGE_QUEUE_MAX, file->queue[place]->message.text);
+    mark_unsent(file, &file->queue[place]->message, file->queue[place]->due);
     queue_file_remove_message(file, place);
 }
 
@@ -133,13 +146,14 @@ static void enqueue_message(struct message_queue *queue, struct message *message
     *queued = (struct queued_message){.message = *message, .due = due};
 }
 
-/* Queues the message about a problem's start. A single event also gets its end, but only for a
- * receiver that has opened an incident (N4). */
+/* Queues the message about a problem's start for the receivers `due`. A single event also gets its
+ * end, but only for a receiver that has opened an incident (N4). */
 static void enqueue_beginning(struct message_queue *queue, struct message *message,
-                              struct reported_concern *reported)
+                              struct reported_concern *reported, uint32_t due)
 {
-    enqueue_message(queue, message, reported, ALL_RECEIVERS);
-    uint32_t opened = receivers_select_for_message(&queue->receivers, message) & KEEPING_INCIDENTS;
+    enqueue_message(queue, message, reported, due);
+    reported->sent_to |= due;
+    uint32_t opened = due & KEEPING_INCIDENTS;
     if (!reported->once || opened == 0)
         return;
     struct message end = {.kind = message->kind, .level = MESSAGE_INFO, .over = true};
@@ -224,6 +238,7 @@ static void retry_or_drop_refused(struct message_queue *queue, enum receiver_typ
         if (!dropped)
             continue;
         queued->due &= ~(1u << type);
+        mark_unsent(&queue->file, &queued->message, 1u << type);
         log_line(
             queue, LEVEL_UNUSUAL,
             "notify.%s: %s accepts other messages but refuses this one, which is dropped: %.200s",
@@ -244,6 +259,7 @@ static void on_delivery_done(void *owner, enum receiver_type type,
     queued->begun &= ~(1u << type);
     if (taken)
         queued->due &= ~(1u << type);
+    queued->has_arrived |= taken;
     queue->channels[type].sent = NULL;
     if (answer->outcome == SENDER_REFUSED) {
         queued->refused |= 1u << type;
@@ -301,12 +317,24 @@ static struct reported_concern *find_reported(struct queue_file *file,
     return NULL;
 }
 
-static bool is_outage_reported(const struct queue_file *file)
+/* Returns the receivers that are to get an alert about a concern. It leaves out those that have
+ * one about the same outage (N3), and for a receiver's failure those that fail (N7). */
+static uint32_t select_receivers(const struct message_queue *queue, const struct concern *concern)
 {
-    for (uint32_t i = 0; i < file->reported_count; i++)
-        if (file->reported[i].is_outage)
-            return true;
-    return false;
+    const struct queue_file *file = &queue->file;
+    const struct message alert = {.kind = concern->kind, .level = concern->level};
+    uint32_t due = receivers_select_for_message(&queue->receivers, &alert);
+    for (uint32_t i = 0; i < file->reported_count; i++) {
+        const struct reported_concern *earlier = &file->reported[i];
+        if (earlier->is_outage && (concern->same_outage_as >> earlier->kind & 1))
+            due &= ~(earlier->sent_to & queue->receivers.routes[earlier->kind]);
+    }
+    if (concern->kind != MESSAGE_CARE || strcmp(concern->about, MESSAGE_ABOUT_RECEIVER) != 0)
+        return due;
+    for (enum receiver_type type = 0; type < RECEIVER_TYPE_COUNT; type++)
+        if (queue->channels[type].failing_ms != 0)
+            due &= ~(1u << type);
+    return due;
 }
 
 /* Returns whether a problem is more urgent than it was reported, and notes since when its level is
@@ -322,17 +350,14 @@ static bool track_worsening(struct reported_concern *reported, const struct conc
 }
 
 /* Queues a message for a problem that is new and has lasted long enough, or has become more urgent,
- * and records it as reported. Returns whether it did. It also resets the time since which the
- * problem was gone. */
+ * and records it as reported. Returns whether it did, which needs a receiver that is to get it. */
 static bool report_begin_if_due(struct message_queue *queue, const struct concern *concern)
 {
     struct queue_file *file = &queue->file;
     struct reported_concern *reported = find_reported(file, concern);
     int64_t settle_ms = concern->settle_ms > 0 ? concern->settle_ms : MESSAGE_SETTLE_MS;
-    if (reported)
-        reported->gone_ms = 0;
-    if (concern->is_recovering || (reported && !track_worsening(reported, concern)) ||
-        (concern->is_same_outage && is_outage_reported(file)) ||
+    uint32_t due = select_receivers(queue, concern);
+    if (concern->is_recovering || (reported && !track_worsening(reported, concern)) || due == 0 ||
         (!reported && file->reported_count == REPORTED_MAX) ||
         (!concern->once && concern->listed_ms < settle_ms))
         return false;
@@ -350,26 +375,95 @@ static bool report_begin_if_due(struct message_queue *queue, const struct concer
     brief_move_command_up(message.text, &concern->remedy,
                           BRIEF_WORDS_MAX - count_heading_words(queue, &message),
                           "`stagger status`");
-    enqueue_beginning(queue, &message, reported);
+    enqueue_beginning(queue, &message, reported, due);
     return true;
 }
 
-/* Queues the "over" message for a reported problem once it has been gone for MESSAGE_SETTLE_MS,
- * counted from the first call. A one-time event gets none. Returns true if the entry can be
- * removed. */
-static bool report_end_if_due(struct message_queue *queue, struct reported_concern *reported)
+/* Returns the concern of the same case as a reported problem, or NULL if the list has none. */
+static const struct concern *find_concern(const struct concerns *all,
+                                          const struct reported_concern *reported)
+{
+    for (uint32_t i = 0; i < all->count; i++)
+        if (all->list[i].kind == reported->kind &&
+            message_is_same_case(all->list[i].about, reported->about))
+            return &all->list[i];
+    return NULL;
+}
+
+/* Returns whether a reported outage continues, with its first symptom or a different one. */
+static bool does_outage_continue(const struct concerns *all,
+                                 const struct reported_concern *reported)
+{
+    const struct concern *first = find_concern(all, reported);
+    for (uint32_t i = 0; reported->is_outage && i < all->count; i++) {
+        const struct concern *concern = &all->list[i];
+        bool is_serious = concern->level >= MESSAGE_ERROR || concern->is_recovering;
+        if ((concern == first && concern->is_outage) ||
+            (is_serious && (concern->same_outage_as >> reported->kind & 1)))
+            return true;
+    }
+    return false;
+}
+
+/* Keeps in *since_ms since when `is_so` has held without a break, and returns for how long, or -1
+ * if it does not hold. */
+static int64_t track_duration_ms(int64_t *since_ms, bool is_so)
+{
+    if (!is_so)
+        *since_ms = 0;
+    else if (*since_ms == 0)
+        *since_ms = zclock_mono();
+    return is_so ? zclock_mono() - *since_ms : -1;
+}
+
+/* Lets an alert stand for no further outage once its own has long been over. It can stay open for
+ * days after that, as a lesser concern or for lack of news. Returns whether it has changed. */
+static bool retire_outage_if_due(struct reported_concern *reported, const struct concerns *all)
+{
+    const struct concern *rest = find_concern(all, reported);
+    bool is_calm = reported->is_outage && !does_outage_continue(all, reported);
+    if (track_duration_ms(&reported->calm_ms, is_calm) < MESSAGE_RELAPSE_MS)
+        return false;
+    reported->is_outage = false;
+    if (rest)
+        reported->level = rest->level;
+    return true;
+}
+
+/* Queues the "over" message for a reported problem once it has been gone for long enough (N6). A
+ * one-time event gets none. Returns true if the entry can be removed. */
+static bool report_end_if_due(struct message_queue *queue, struct reported_concern *reported,
+                              const struct concerns *all)
 {
     struct message message = {.kind = reported->kind, .level = MESSAGE_INFO, .over = true};
-    int64_t now_ms = zclock_mono();
-    if (reported->gone_ms == 0)
-        reported->gone_ms = now_ms;
+    const struct concern *concern = find_concern(all, reported);
+    bool is_gone =
+        !concern && (all->known >> reported->kind & 1) && !does_outage_continue(all, reported);
+    if (concern)
+        reported->relapse_ms = concern->relapse_ms;
+    int64_t least_ms = reported->relapse_ms > 0 ? reported->relapse_ms : MESSAGE_SETTLE_MS;
+    if (reported->is_outage && reported->kind != MESSAGE_HALTED && all->is_relapse_likely)
+        least_ms = MESSAGE_RELAPSE_MS;
     if (reported->once)
-        return true;
-    if (now_ms - reported->gone_ms < MESSAGE_SETTLE_MS)
+        return is_gone;
+    if (track_duration_ms(&reported->gone_ms, is_gone) < least_ms)
         return false;
     (void)queue->config.ended(queue->config.owner, reported->kind, reported->about, message.text);
-    enqueue_message(queue, &message, reported, ALL_RECEIVERS);
+    enqueue_message(queue, &message, reported, reported->sent_to);
     return true;
+}
+
+/* Returns whether a critical concern is meant for receivers, and all of them are misconfigured. */
+static bool has_stranded_concern(const struct message_queue *queue, const struct concerns *all)
+{
+    for (uint32_t i = 0; i < all->count; i++) {
+        const struct message alert = {.kind = all->list[i].kind, .level = all->list[i].level};
+        if (alert.level == MESSAGE_CRITICAL &&
+            (queue->receivers.routes[alert.kind] & queue->receivers.misconfigured) &&
+            receivers_select_for_message(&queue->receivers, &alert) == 0)
+            return true;
+    }
+    return false;
 }
 
 void message_queue_report_changes(struct message_queue *queue, const char *moniker,
@@ -381,18 +475,17 @@ void message_queue_report_changes(struct message_queue *queue, const char *monik
     queue->chain_id = chain_id;
     for (uint32_t i = 0; i < file->reported_count; i++) {
         struct reported_concern *reported = &file->reported[i];
-        bool present = !(all->known >> reported->kind & 1);
-        for (uint32_t k = 0; k < all->count && !present; k++)
-            present = all->list[k].kind == reported->kind &&
-                      message_is_same_case(all->list[k].about, reported->about);
-        if (present || !report_end_if_due(queue, reported))
+        if (!report_end_if_due(queue, reported, all)) {
+            changed |= retire_outage_if_due(reported, all);
             continue;
+        }
         memmove(reported, reported + 1, (--file->reported_count - i) * sizeof *reported);
         i--;
         changed = true;
     }
     for (uint32_t i = 0; i < all->count; i++)
         changed |= report_begin_if_due(queue, &all->list[i]);
+    (void)track_duration_ms(&queue->stranded_ms, has_stranded_concern(queue, all));
     if (changed) {
         save_queue(queue);
         send_due_messages(queue);
@@ -408,7 +501,8 @@ void message_queue_report_event(struct message_queue *queue, const char *moniker
     queue->moniker = moniker;
     queue->chain_id = chain_id;
     text_fit(message.text, sizeof message.text, "%s", text);
-    enqueue_beginning(queue, &message, &event);
+    enqueue_beginning(queue, &message, &event,
+                      receivers_select_for_message(&queue->receivers, &message));
     save_queue(queue);
     send_due_messages(queue);
 }
@@ -429,7 +523,21 @@ bool message_queue_explain_failure(const struct message_queue *queue, char *text
                  receiver_type_names[type], queue->receivers.list[type].host, channel->why);
         return true;
     }
-    return false;
+    return heartbeat_explain_failure(queue->heartbeat, text, size);
+}
+
+bool message_queue_has_unheard_alert(const struct message_queue *queue)
+{
+    int64_t now_ms = zclock_time();
+    for (uint32_t i = 0; i < queue->file.count; i++) {
+        const struct queued_message *queued = queue->file.queue[i];
+        const struct message *message = &queued->message;
+        if (message->level == MESSAGE_CRITICAL && !queued->has_arrived &&
+            now_ms - message->time_ms >= MESSAGE_UNHEARD_MS &&
+            receivers_get_quiet_delay_ms(&queue->receivers, message, now_ms) == 0)
+            return true;
+    }
+    return queue->stranded_ms != 0 && zclock_mono() - queue->stranded_ms >= MESSAGE_UNHEARD_MS;
 }
 
 const struct receivers *message_queue_get_receivers(const struct message_queue *queue)
@@ -493,6 +601,7 @@ struct message_queue *message_queue_create(const struct message_queue_config *co
         log_line(queue, LEVEL_UNUSUAL, "%s", fault.text);
     prune_loaded_queue(queue);
     wake_set(queue->wake, 0);
+    queue->heartbeat = heartbeat_create(config, &queue->receivers, queue);
     return queue;
 }
 
@@ -503,6 +612,7 @@ void message_queue_destroy(struct message_queue **queue_pointer)
     if (!queue)
         return;
     queue->closing = true;
+    heartbeat_destroy(&queue->heartbeat);
     for (int i = 0; i < RECEIVER_TYPE_COUNT; i++)
         left |= i != RECEIVER_COMMAND && queue->channels[i].sent && queue->channels[i].sent->begun;
     if (left)

@@ -15,10 +15,14 @@
  *      MESSAGE_QUEUE_MAX, and the oldest makes room. A refused message is dropped only if the next
  *      one is accepted at once: until then the key or the URL might be wrong.
  *   N3 A concern that becomes more urgent is reported again, as the same case. One that becomes
- *      less urgent is not, nor is a further symptom of an outage that has been reported.
+ *      less urgent is not. A further symptom of an outage goes only to the receivers that have no
+ *      alert about that outage, and each receiver gets an end only for what it was sent.
  *   N4 Every incident that is opened at PagerDuty is resolved. That of a single event, which has no
  *      end, is resolved at once.
  *   N5 Nothing here blocks, and nothing here decides anything for the agent.
+ *   N6 The alert of an outage ends when no symptom is left. While many of the latest blocks are
+ *      missed, that has to last for MESSAGE_RELAPSE_MS.
+ *   N7 A receiver's failure is not reported through a receiver that fails.
  */
 #ifndef STAGGER_NODE_NOTIFY_QUEUE_H
 #define STAGGER_NODE_NOTIFY_QUEUE_H
@@ -30,6 +34,8 @@
 
 #define MESSAGE_QUEUE_MAX 64
 #define MESSAGE_SETTLE_MS 5000
+#define MESSAGE_RELAPSE_MS 120000
+#define MESSAGE_UNHEARD_MS 300000
 #define MESSAGE_RETRY_MS 5000
 #define MESSAGE_RETRY_MAX_MS 600000
 
@@ -45,8 +51,9 @@ struct message_queue_config {
 
 struct message_queue;
 
-/* Creates the queue of notifications and loads it from its file. Returns NULL if no receiver is
- * configured. Mistakes in [notify] are logged, and the other receivers still work. */
+/* Creates the queue of notifications, loads it from its file, and starts the heartbeat. Returns
+ * NULL if no receiver is configured. Mistakes in [notify] are logged, and the other receivers still
+ * work. */
 struct message_queue *message_queue_create(const struct message_queue_config *config);
 /* Waits up to two seconds for the answers to requests in flight, then frees the queue. Must not be
  * called while the loop runs. */
@@ -67,6 +74,10 @@ void message_queue_report_event(struct message_queue *queue, const char *moniker
 /* Returns the delay before a retry: the doubled backoff, or the receiver's `asked_ms` if that is
  * longer. *pause_ms holds the backoff, and is 0 at first. */
 int64_t message_queue_next_backoff_ms(int64_t *pause_ms, int64_t asked_ms);
+
+/* Returns whether a critical alert has for MESSAGE_UNHEARD_MS reached none of the receivers that it
+ * is meant for, because they fail or are misconfigured. */
+bool message_queue_has_unheard_alert(const struct message_queue *queue);
 
 /* Writes into `text` which receiver is misconfigured or has been failing, and why. Returns false if
  * none is. */

@@ -62,6 +62,8 @@ static void load_reported_concern(struct queue_file *file, const json_t *object)
     reported->kind = kind;
     reported->once = in_bool(object, "once");
     reported->is_outage = in_bool(object, "outage");
+    const json_t *sent_to = json_object_get(object, "to"); /* earlier releases lack it */
+    reported->sent_to = sent_to ? parse_receiver_list(sent_to) : UINT32_MAX;
     const char *level = in_text(object, "level"); /* earlier releases have not stored it */
     reported->level = *level ? message_parse_level(level) : MESSAGE_CRITICAL;
     copy_string_member(object, "id", reported->id, sizeof reported->id);
@@ -79,6 +81,7 @@ static void load_queued_message(struct queue_file *file, const json_t *object)
     struct queued_message *queued = file->queue[file->count++] = calloc(1, sizeof *queued);
     assert(queued);
     queued->due = due;
+    queued->has_arrived = in_bool(object, "arrived");
     queued->begun = parse_receiver_list(json_object_get(object, "begun")) & due;
     struct message *message = &queued->message;
     message->kind = kind;
@@ -157,12 +160,12 @@ static json_t *make_receiver_list(uint32_t bits)
 static json_t *make_queued_message_json(const struct queued_message *queued)
 {
     const struct message *m = &queued->message;
-    return json_pack("{s:s, s:s, s:s, s:s, s:b, s:I, s:s, s:s, s:s, s:o, s:o}", "kind",
+    return json_pack("{s:s, s:s, s:s, s:s, s:b, s:I, s:s, s:s, s:s, s:o, s:o, s:b}", "kind",
                      message_kind_name(m->kind), "id", m->id, "began", m->began, "level",
                      message_level_name(m->level), "over", m->over, "time_ms",
                      (json_int_t)m->time_ms, "who", m->moniker, "chain_id", m->chain_id, "text",
                      m->text, "due", make_receiver_list(queued->due), "begun",
-                     make_receiver_list(queued->begun));
+                     make_receiver_list(queued->begun), "arrived", queued->has_arrived);
 }
 
 static json_t *make_file_json(const struct queue_file *file)
@@ -171,10 +174,11 @@ static json_t *make_file_json(const struct queue_file *file)
     for (uint32_t i = 0; i < file->reported_count; i++) {
         const struct reported_concern *one = &file->reported[i];
         json_array_append_new(reported,
-                              json_pack("{s:s, s:s, s:s, s:b, s:b, s:s}", "kind",
+                              json_pack("{s:s, s:s, s:s, s:b, s:b, s:s, s:o}", "kind",
                                         message_kind_name(one->kind), "id", one->id, "about",
                                         one->about, "once", one->once, "outage", one->is_outage,
-                                        "level", message_level_name(one->level)));
+                                        "level", message_level_name(one->level), "to",
+                                        make_receiver_list(one->sent_to)));
     }
     for (uint32_t i = 0; i < file->count; i++)
         json_array_append_new(queue, make_queued_message_json(file->queue[i]));

@@ -12,8 +12,11 @@ struct reported_concern {
     enum message_kind kind;
     enum message_level level; /* the highest that was reported */
     bool once, is_outage;
-    int64_t worse_ms; /* since when its level is higher; 0: it is not; not stored */
-    int64_t gone_ms;  /* since when it is absent; 0: it is present; not stored */
+    uint32_t sent_to;   /* a bit for each receiver that has got its alert, or will get it */
+    int64_t relapse_ms; /* that of its concern; not stored */
+    int64_t calm_ms;    /* since when nothing is left of its outage, or 0; not stored */
+    int64_t worse_ms;   /* since when its level is higher; 0: it is not; not stored */
+    int64_t gone_ms;    /* since when it is absent; 0: it is present; not stored */
     char id[MESSAGE_ID_MAX];
     char about[MESSAGE_ABOUT_MAX];
 };
@@ -23,6 +26,7 @@ struct queued_message {
     uint32_t due;     /* a bit for each receiver that has yet to get it */
     uint32_t begun;   /* those of them that might have it, with no answer yet */
     uint32_t refused; /* those that refused it, and get the next one first; not stored */
+    bool has_arrived; /* at any receiver */
 };
 
 struct queue_file {

@@ -16,7 +16,7 @@
 #define SECRET_MAX 2000
 #define MINUTE_MS 60000
 #define DAY_MIN 1440
-#define ALL_RECEIVERS ((1u << RECEIVER_TYPE_COUNT) - 1)
+#define ALL_RECEIVERS ((1u << RECEIVER_HEARTBEAT) - 1) /* that get messages */
 #define WORD_MAX 24
 
 /* The setting that enables each receiver, and that of its separate secret, if it has one. */
@@ -30,7 +30,13 @@ static const struct {
     [RECEIVER_TELEGRAM] = {SETTING_NOTIFY_TELEGRAM, SETTING_COUNT},
     [RECEIVER_PAGERDUTY] = {SETTING_NOTIFY_PAGERDUTY, SETTING_COUNT},
     [RECEIVER_COMMAND] = {SETTING_NOTIFY_COMMAND, SETTING_COUNT},
+    [RECEIVER_HEARTBEAT] = {SETTING_NOTIFY_HEARTBEAT_FILE, SETTING_COUNT},
 };
+
+const char *receiver_get_setting_key(enum receiver_type type)
+{
+    return setting_row(sources[type].setting)->key;
+}
 
 static char *copy_string(const char *text)
 {
@@ -310,7 +316,7 @@ static bool parse_receiver_name(const struct receivers *receivers, const char *w
         *routes = ALL_RECEIVERS;
         return true;
     }
-    for (enum receiver_type type = 0; type < RECEIVER_TYPE_COUNT; type++)
+    for (enum receiver_type type = 0; type < RECEIVER_HEARTBEAT; type++)
         if (strcmp(receiver_type_names[type], word) == 0) {
             *routes |= 1u << type;
             return receivers->list[type].url ||
@@ -407,6 +413,7 @@ uint32_t receivers_read(struct receivers *receivers, const struct settings *sett
         }
         keep_first_error(receivers, &fault);
         clear_receiver(&receivers->list[type]);
+        receivers->misconfigured |= 1u << type;
     }
     for (int i = 0; i < MESSAGE_KIND_COUNT; i++)
         receivers->routes[i] = ALL_RECEIVERS;

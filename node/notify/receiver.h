@@ -7,7 +7,7 @@
  *     quiet = 22:00-07:00                         UTC; what is not urgent waits
  *
  * Without rules, every kind goes to every configured receiver. PagerDuty never gets good news,
- * which would wake people.
+ * which would wake people. The heartbeat's monitor is read like a receiver, but gets no kind.
  *
  * A misconfigured receiver is left out and described in `trouble`. An agent that refused to start
  * because of it could leave its validator paused. */
@@ -31,6 +31,7 @@ struct receivers {
     int32_t quiet_from_min, quiet_to_min;      /* minutes of the day; equal: no quiet hours */
     uint32_t urgent;                           /* a bit for each kind */
     bool by_level;                             /* errors of any kind are urgent too */
+    uint32_t misconfigured;                    /* a bit for each type of receiver */
     char trouble[FAULT_MAX];                   /* the first thing that is wrong; "" for nothing */
 };
 
@@ -40,6 +41,9 @@ struct receivers {
 uint32_t receivers_read(struct receivers *receivers, const struct settings *settings);
 /* Wipes and frees the URLs and secrets of all receivers. */
 void receivers_clear(struct receivers *receivers);
+
+/* Returns the key in [notify] that enables a receiver, such as "slack" or "heartbeat_file". */
+const char *receiver_get_setting_key(enum receiver_type type);
 
 /* Returns the configured receivers that get this message, as a bit for each type of receiver.
  * PagerDuty gets none of level info, unless it ends an incident. */

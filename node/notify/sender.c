@@ -110,7 +110,7 @@ static bool leaks_secret(const struct receiver *receiver, const char *text)
 static void extract_error_text(const struct receiver *receiver, const json_t *object,
                                const char *body, size_t size, char out[WORDS_MAX])
 {
-    static const char *const keys[] = {"description", "error", "message"};
+    static const char *const keys[] = {"description", "error", "message", "msg"};
     char plain[WORDS_MAX];
     const char *text = NULL;
     for (size_t i = 0; i < sizeof keys / sizeof *keys && !text; i++)
@@ -152,6 +152,15 @@ static enum sender_outcome classify_http_status(long status)
     return status == 400 || status == 413 || status == 422 ? SENDER_REFUSED : SENDER_RETRY;
 }
 
+/* Returns whether a monitor has ignored the heartbeat in spite of its status 200. Healthchecks then
+ * adds a remark to its "OK", as in "OK (not found)". Uptime Kuma's answer has the member `ok`. */
+static bool is_heartbeat_ignored(const struct rpc_http_answer *answer, const json_t *object)
+{
+    static const char remark[] = "OK (";
+    return json_is_false(json_object_get(object, "ok")) ||
+           (answer->size >= strlen(remark) && memcmp(answer->body, remark, strlen(remark)) == 0);
+}
+
 /* Fills `out` with the outcome of an HTTP answer, the pause that it asks for, and a text for the
  * operator. */
 static void interpret_answer(const struct sender *sender, const struct delivery *delivery,
@@ -161,6 +170,9 @@ static void interpret_answer(const struct sender *sender, const struct delivery 
     const struct receiver *receiver = &sender->config.receivers->list[delivery->type];
     struct sender_result result = {.outcome = classify_http_status(answer->status)};
     char words[WORDS_MAX] = "", pause[INPUT_DURATION_MAX] = "";
+    if (delivery->type == RECEIVER_HEARTBEAT && result.outcome == SENDER_DELIVERED &&
+        is_heartbeat_ignored(answer, object))
+        result.outcome = SENDER_RETRY;
     if (result.outcome != SENDER_DELIVERED)
         result.after_ms = read_retry_after_ms(object, answer);
     if (result.after_ms > 0)
@@ -281,14 +293,21 @@ static void send_over_http(struct sender *sender, struct delivery *delivery,
     submit_request(sender, delivery);
 }
 
+static const char *choose_method(enum receiver_type type)
+{
+    if (type == RECEIVER_HEARTBEAT)
+        return "GET";
+    return type == RECEIVER_MATRIX ? "PUT" : "POST";
+}
+
 /* Sends a delivery's prepared request, and creates the HTTP client first if there is none. */
 static void submit_request(struct sender *sender, struct delivery *delivery)
 {
     const struct rpc_http_request request = {
         .url = &delivery->address,
-        .method = delivery->type == RECEIVER_MATRIX ? "PUT" : "POST",
+        .method = choose_method(delivery->type),
         .body = delivery->body,
-        .size = strlen(delivery->body),
+        .size = delivery->body ? strlen(delivery->body) : 0,
         .headers = delivery->headers,
         .leaves = on_sending_started,
     };
@@ -300,6 +319,12 @@ static void submit_request(struct sender *sender, struct delivery *delivery)
         sender->http = rpc_http_create(sender->config.loop, &config, on_http_answer, sender);
     }
     (void)rpc_http_send(sender->http, &request, delivery);
+}
+
+static void request_heartbeat_url(struct sender *sender, struct delivery *delivery)
+{
+    set_request_url(delivery, &sender->config.receivers->list[RECEIVER_HEARTBEAT], "");
+    submit_request(sender, delivery);
 }
 
 /* --- the command --- */
@@ -381,6 +406,8 @@ void sender_start_delivery(struct sender *sender, enum receiver_type type,
     delivery->busy = true;
     if (type == RECEIVER_COMMAND)
         send_through_command(sender, delivery, message);
+    else if (type == RECEIVER_HEARTBEAT)
+        request_heartbeat_url(sender, delivery);
     else
         send_over_http(sender, delivery, message);
 }

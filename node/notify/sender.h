@@ -45,7 +45,8 @@ struct sender *sender_create(const struct sender_config *config);
 void sender_destroy(struct sender **sender);
 
 /* Starts delivering a message to the receiver of this type, which must be idle. The message is not
- * needed afterwards. done() is never called from within this call. */
+ * needed afterwards, and RECEIVER_HEARTBEAT needs none. done() is never called from within this
+ * call. */
 void sender_start_delivery(struct sender *sender, enum receiver_type type,
                            const struct message *message);
 

@@ -367,6 +367,10 @@ IS_TEXT(NOTIFY_QUIET, "notify", "quiet", "notify-quiet", NULL, 1, 40, "FROM-TO",
 IS_TEXT(NOTIFY_URGENT, "notify", "urgent", "notify-urgent",
         "failed away halted digest node signing network", 1, 200, "KINDS",
         "the kinds of alert that are urgent; unless this is set, all errors are urgent too")
+IS_SECRET(NOTIFY_HEARTBEAT_FILE, "notify", "heartbeat_file", "notify-heartbeat-file", SECRET_URL,
+          "URL",
+          "a URL of Healthchecks or Uptime Kuma that the agent requests once a minute, so that "
+          "you hear of a dead agent")
 IS_PATH(NOTIFY_CA_FILE, "notify", "ca_file", "notify-ca-file", NULL, "FILE",
         "certificates to trust for the receivers of alerts, instead of the system's")
 

@@ -4,6 +4,7 @@
 #define STAGGER_NODE_STATE_ALARM_STATE_H
 
 #include "coord/alarm.h"
+#include "coord/misses.h"
 #include "coord/work.h"
 #include "node/rpc/reply.h"
 #include "node/state/guard_state.h"
@@ -60,6 +61,15 @@ struct node_exits {
     int64_t at_ms[ALARM_EXITS_KEPT]; /* of those after which it had been back, the latest first */
 };
 
+/* The rule of missed blocks, and what it has to know of planned work. */
+struct alarm_misses {
+    struct misses rule;
+    int64_t critical_ms; /* since when its answer has not been MISSES_FEW; 0: it is */
+    bool is_planned;     /* work explains the missed blocks that are read now */
+    /* The time of the latest block that finished work explains. A new agent reads it again. */
+    struct instant planned_until;
+};
+
 struct agent_alarm {
     struct alarm_sight sight;
     struct dated_block evidence; /* the latest block with a signature; of a sentry, in sync */
@@ -75,11 +85,14 @@ struct agent_alarm {
     struct work work;
     struct jail_distance jail;
     struct node_exits exits;
+    struct alarm_misses misses;
     struct { /* what alarm.json has */
         bool is_loaded;
         int64_t saved_ms;
         struct work work;
         struct jail_distance jail;
+        struct instant planned_until;
+        bool are_misses_recurring;
     } file;
     uint64_t step_mark; /* changes when an upgrade's step makes progress */
     struct node_progress works;

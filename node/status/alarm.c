@@ -310,6 +310,8 @@ void alarm_poll(struct agent *agent)
     alarm->answer_for_restart = decide_with_excuse(alarm, &facts, &alarm->excused_for_restart);
     alarm->is_silent = alarm_is_node_silent(&facts);
     planned_follow_turn(agent);
+    if (agent_is_ready(agent))
+        alarm_count_misses(agent, agent_view(agent));
     decide_shown_answer(agent, facts);
     alarm->jail = status_find_jail_distance(agent);
     alarm_save_file(agent);

@@ -26,14 +26,21 @@ bool alarm_watches_sentry(const struct agent *agent);
 /* Returns how old the latest evidence is, or ALARM_NEVER. */
 int64_t alarm_measure_evidence_ms(const struct agent *agent);
 
+/* --- alarm_misses.c --- */
+
+/* Passes the view's new blocks to the rule of missed blocks, in agent->alarm.misses. Call it after
+ * each block, and each second. */
+void alarm_count_misses(struct agent *agent, const struct view *view);
+
 /* --- alarm_file.c --- */
 
 #define ALARM_TURN_FILE "turn-began"
 
-/* Reads the work in progress and the distance to jail, as the previous agent has left them. */
+/* Reads the work in progress, the distance to jail and the state of missed blocks, as the previous
+ * agent has left them. */
 void alarm_load_file(struct agent *agent);
 
-/* Writes both if they have changed. After a failure the next call tries again. */
+/* Writes them if they have changed. After a failure the next call tries again. */
 void alarm_save_file(struct agent *agent);
 
 /* Returns for how long an excuse has lasted, even across restarts of the agent, and begins it if it

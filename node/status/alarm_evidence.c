@@ -52,6 +52,7 @@ void alarm_take_block(struct agent *agent, const struct view *view, bool is_new)
     struct height head = view_head(view);
     const struct dated_block block = date_block(head.n, view_pulse(view, head)->time, is_new);
     uint32_t self = view_find(view, agent->self.validator);
+    alarm_count_misses(agent, view);
     keep_later_block(&agent->alarm.latest, block);
     if (self != VALIDATOR_NONE && head.n > 1 && view_in_set(view, self, height_before(head, 1)) &&
         view_signed(view, self, head))

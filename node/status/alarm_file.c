@@ -1,8 +1,10 @@
 /* Keeps in alarm.json what the last alarm must not forget with a restart of the agent or a boot:
- * the work in progress, and the distance to jail, which a dead node cannot be asked for.
+ * the work in progress, the distance to jail, which a dead node cannot be asked for, and what the
+ * blocks that are read again do not show about the missed ones.
  *
  *     {"version":1,"work":{"task":3,"repair":false,"began_ms":...,"expected_ms":300000,"renewed":0},
- *      "jail":{"limit_ms":57000000,"left_ms":56400000,"counted_ms":...}}
+ *      "jail":{"limit_ms":57000000,"left_ms":56400000,"counted_ms":...},
+ *      "misses":{"recurring":false,"planned_until_ms":...}}
  *
  * Times are Unix times. `counted_ms` is 0 while the validator signs. A file that cannot be read
  * counts as empty, and nothing that is done to the node depends on it. */
@@ -55,6 +57,11 @@ void alarm_load_file(struct agent *agent)
                                          .left_ms = read_span_ms(jail, "left_ms"),
                                          .counted_ms = read_time_ms(jail, "counted_ms"),
                                          .is_shrinking = true};
+    const json_t *misses = json_object_get(kept, "misses");
+    alarm->misses.planned_until.ms = read_span_ms(misses, "planned_until_ms");
+    alarm->misses.rule.answer = in_bool(misses, "recurring") ? MISSES_RECURRING : MISSES_FEW;
+    alarm->file.planned_until = alarm->misses.planned_until;
+    alarm->file.are_misses_recurring = in_bool(misses, "recurring");
     alarm->file.work = alarm->work;
     alarm->file.jail = alarm->jail;
     alarm->file.jail.is_shrinking = read_span_ms(jail, "counted_ms") > 0;
@@ -93,16 +100,24 @@ void alarm_save_file(struct agent *agent)
 {
     struct agent_alarm *alarm = &agent->alarm;
     const struct jail_distance *jail = &alarm->jail;
-    if (!has_work_changed(&alarm->file.work, &alarm->work) && !has_jail_changed(alarm))
+    const struct instant planned_until = alarm->misses.planned_until;
+    bool is_recurring = alarm->misses.rule.answer == MISSES_RECURRING;
+    if (!has_work_changed(&alarm->file.work, &alarm->work) && !has_jail_changed(alarm) &&
+        alarm->file.planned_until.ms == planned_until.ms &&
+        alarm->file.are_misses_recurring == is_recurring)
         return;
-    json_t *object = json_pack(
-        "{s:i, s:o, s:{s:I, s:I, s:I}}", "version", 1, "work", build_work_json(&alarm->work),
-        "jail", "limit_ms", (json_int_t)jail->limit_ms, "left_ms", (json_int_t)jail->left_ms,
-        "counted_ms", jail->is_shrinking ? convert_to_unix_ms(jail->counted_ms) : 0);
+    json_t *object =
+        json_pack("{s:i, s:o, s:{s:I, s:I, s:I}, s:{s:b, s:I}}", "version", 1, "work",
+                  build_work_json(&alarm->work), "jail", "limit_ms", (json_int_t)jail->limit_ms,
+                  "left_ms", (json_int_t)jail->left_ms, "counted_ms",
+                  jail->is_shrinking ? convert_to_unix_ms(jail->counted_ms) : 0, "misses",
+                  "recurring", is_recurring, "planned_until_ms", (json_int_t)planned_until.ms);
     if (!json_save(agent_dir(agent), NAME, object, NULL))
         return;
     alarm->file.work = alarm->work;
     alarm->file.jail = *jail;
+    alarm->file.planned_until = planned_until;
+    alarm->file.are_misses_recurring = is_recurring;
     alarm->file.saved_ms = zclock_mono();
 }
 

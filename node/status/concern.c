@@ -63,7 +63,7 @@ static void write_headline(const struct agent *agent, const struct concerns *all
 {
     const struct concern *first = all->count > 0 ? &all->list[0] : NULL;
     if (first && (first->level > MESSAGE_INFO || first->whose != CONCERN_NETWORK))
-        snprintf(text, size, "%.*s", (int)concern_measure_first_clause(first->text), first->text);
+        snprintf(text, size, "%.*s", (int)message_measure_first_clause(first->text), first->text);
     else
         concerns_describe_status(agent, text, size);
 }

@@ -17,7 +17,9 @@
  *   C6 no command and no restart of the agent lowers the level of an outage. Only evidence does.
  *   C7 an outage is notified once, however it is repaired. A node that is on its way back is not
  *      notified for a minute, unless the last alarm rings. Each change for the worse is
- *      notified. */
+ *      notified.
+ *   C8 a validator that misses most blocks or comes close to jail is notified, whatever else is in
+ *      the list (concern_misses.h). */
 #ifndef STAGGER_NODE_STATUS_CONCERN_H
 #define STAGGER_NODE_STATUS_CONCERN_H
 
@@ -29,7 +31,12 @@
 
 #define CONCERNS_PAST 6
 #define CONCERN_ELSEWHERE "elsewhere" /* what the concern about a second signer is about */
+#define CONCERN_JAIL "jail"           /* what the concern about the approach of jail is about */
 #define CONCERN_BEHIND_BLOCKS 10      /* a node that lags by fewer is only slow */
+
+/* The kinds that an outage of this node or validator can have, for concern->same_outage_as. */
+#define CONCERN_OUTAGE_KINDS                                                                       \
+    (1u << MESSAGE_NODE | 1u << MESSAGE_AWAY | 1u << MESSAGE_SIGNING | 1u << MESSAGE_FAILED)
 
 /* Values of concern->settle_ms. */
 #define CONCERN_DOWN_SETTLE_MS 30000 /* a restart is not worth reporting */
@@ -119,6 +126,10 @@ void concerns_check_alarm(const struct agent *agent, struct concerns *all);
 void concerns_check_outage(const struct agent *agent, struct concerns *all);
 /* Marks the concerns of the complete list that belong to one outage, and when they are notified. */
 void concerns_join_outage(const struct agent *agent, struct concerns *all);
+/* Returns the first concern in the list that is an outage, or NULL. */
+struct concern *concerns_find_outage(struct concerns *all);
+/* Removes the concerns of this case, or else the last one if the list is full. */
+void concerns_make_room_for_case(struct concerns *all, enum message_kind kind, const char *about);
 /* Adds to `all` the outage that was listed last, unless it is known to be over. */
 void concerns_add_standing_outage(const struct agent *agent, struct concerns *all);
 /* Returns whether such a concern says that the node or the validator does not do its job. A
@@ -142,8 +153,6 @@ void concern_mark_known(struct concerns *all, enum message_kind kind, bool known
 bool concern_has_error(const struct concerns *all, enum message_kind kind);
 /* Returns whether the list has an error or worse about the node itself. */
 bool concern_has_node_error(const struct concerns *all);
-/* Returns the length of the text's first clause, which serves as its summary. */
-size_t concern_measure_first_clause(const char *text);
 /* Gives the concern, which can be NULL, this remedy, unless it has one or the remedy is not
  * safe. Returns the concern. */
 struct concern *concern_set_remedy(const struct agent *agent, struct concern *concern,

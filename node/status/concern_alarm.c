@@ -84,8 +84,7 @@ static struct advice advise_on_silent_node(const struct agent *agent)
     return advice;
 }
 
-/* Removes a less urgent concern of this case, or the last one if the list is full. */
-static void make_room_for_case(struct concerns *all, enum message_kind kind, const char *about)
+void concerns_make_room_for_case(struct concerns *all, enum message_kind kind, const char *about)
 {
     uint32_t kept = 0;
     for (uint32_t i = 0; i < all->count && kept < CONCERNS_MAX - 1; i++)
@@ -104,7 +103,7 @@ static void report_overdue_evidence(const struct agent *agent, struct concerns *
     char took[INPUT_DURATION_MAX], jail[JAIL_TEXT_MAX];
     if (silent_ms == ALARM_NEVER)
         silent_ms = zclock_mono() - agent->alarm.started_ms;
-    make_room_for_case(all, kind, about);
+    concerns_make_room_for_case(all, kind, about);
     concern_set_remedy(agent,
                        concern_add(all, kind, MESSAGE_CRITICAL, about, agent_now().ms - silent_ms,
                                    "nothing has shown for %s that %s: %s%s",

@@ -67,15 +67,6 @@ bool concern_has_node_error(const struct concerns *all)
     return false;
 }
 
-size_t concern_measure_first_clause(const char *text)
-{
-    size_t length = 0;
-    for (; text[length]; length++)
-        if (strchr(":;.", text[length]) && text[length + 1] == ' ' && memchr(text, ' ', length))
-            break; /* one word alone is the name of a setting */
-    return length;
-}
-
 const char *concern_format_duration(int64_t ms, char text[INPUT_DURATION_MAX])
 {
     static const int64_t units[] = {86400000, 3600000, 60000};

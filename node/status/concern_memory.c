@@ -133,7 +133,7 @@ static struct known_concern make_memory_entry(const struct concern_memory *memor
         memcpy(known.gist, before->gist, sizeof known.gist);
     else
         snprintf(known.gist, sizeof known.gist, "%.*s",
-                 (int)concern_measure_first_clause(concern->text), concern->text);
+                 (int)message_measure_first_clause(concern->text), concern->text);
     return known;
 }
 

@@ -6,10 +6,12 @@
 #include "node/guard/guard.h"
 #include "node/status/alarm.h"
 #include "node/status/concern.h"
+#include "node/status/concern_misses.h"
 #include "node/status/planned.h"
 #include "node/status/status.h"
 
 #define DOWN_MS 15000        /* without an answer, after which a node counts as down */
+#define CRASH_MS 45000       /* a node that answers again within this time pages no one */
 #define ASK_WHY_MS 15000     /* in which a new agent learns why the validator is out of the set */
 #define EXITS_MS 900000      /* ALARM_EXITS_KEPT exits within this time are too many */
 #define FRESH_EXIT_MS 120000 /* after a longer run, they are only a warning */
@@ -42,11 +44,11 @@ static void check_repeated_exits(const struct agent *agent, struct concerns *all
         "runs out of memory, or something stops the node; %s",
         ALARM_EXITS_KEPT, concern_format_duration(exits_ms[0] - first_ms, span), *why ? "; " : "",
         why, log.text);
-    if (concern_set_remedy(agent, concern, log.remedy))
-        concern->is_same_outage = true;
+    if (concern_set_remedy(agent, concern, log.remedy) && !is_fresh)
+        concern->settle_ms = CONCERN_NEVER_SENT; /* it is what remains of an outage */
 }
 
-static struct concern *find_outage(struct concerns *all)
+struct concern *concerns_find_outage(struct concerns *all)
 {
     for (uint32_t i = 0; i < all->count; i++)
         if (concern_is_outage(all->list[i].kind, all->list[i].about, all->list[i].level))
@@ -82,13 +84,13 @@ static void keep_outage_listed(const struct agent *agent, struct concerns *all)
     const struct agent_alarm *alarm = &agent->alarm;
     if (agent->instance.suspended || guard_signs_elsewhere(agent))
         return;
-    if (!find_outage(all) && concerns_await_signature(agent))
+    if (!concerns_find_outage(all) && concerns_await_signature(agent))
         concerns_add_standing_outage(agent, all);
     if (alarm->answer == ALARM_MIGRATION || alarm->answer == ALARM_UPGRADE_STEP)
         return;
-    if (!find_outage(all) && (alarm->work.is_repair || is_node_still_away(agent)))
+    if (!concerns_find_outage(all) && (alarm->work.is_repair || is_node_still_away(agent)))
         concerns_add_standing_outage(agent, all);
-    if (!find_outage(all) && alarm->work.is_repair && alarm->work.task != WORK_NONE &&
+    if (!concerns_find_outage(all) && alarm->work.is_repair && alarm->work.task != WORK_NONE &&
         !status_node_answers(agent) &&
         (alarm->is_silent || planned_measure_work_ms(agent) >= DOWN_MS))
         report_node_in_repair(agent, all);
@@ -99,21 +101,60 @@ void concerns_check_outage(const struct agent *agent, struct concerns *all)
     keep_outage_listed(agent, all);
     concerns_check_alarm(agent, all);
     concerns_add_from_before_restart(agent, all);
+    concerns_check_most_missed(agent, all);
     check_repeated_exits(agent, all);
+}
+
+/* Returns whether the concern, at whichever level, is one of the ways in which an outage shows. */
+static bool is_symptom(const struct concern *concern)
+{
+    if (concern->kind == MESSAGE_HALTED)
+        return false;
+    if (concern->kind == MESSAGE_FAILED) /* a turn that has failed is news of its own */
+        return concern->is_outage;
+    return concern_is_outage(concern->kind, concern->about, MESSAGE_CRITICAL) ||
+           (concern->kind == MESSAGE_NODE &&
+            (strcmp(concern->about, "rpc") == 0 || strcmp(concern->about, "exits") == 0));
+}
+
+/* Returns a bit for each kind whose alert of an outage stands for this concern. The approach of
+ * jail is a change for the worse, and so is a spare that falls silent after the node has. */
+static uint32_t find_kinds_of_same_outage(const struct concern *concern, bool is_repair,
+                                          bool is_mending)
+{
+    bool is_signing = concern->kind == MESSAGE_SIGNING;
+    if (is_signing && strcmp(concern->about, CONCERN_JAIL) == 0)
+        return 0;
+    if ((concern->is_outage && (is_repair || is_mending || concern->is_earlier)) ||
+        (concern->kind == MESSAGE_FAILED && is_repair))
+        return CONCERN_OUTAGE_KINDS | 1u << MESSAGE_HALTED;
+    if (is_signing && strcmp(concern->about, "spare") == 0)
+        return 1u << MESSAGE_SIGNING;
+    return is_symptom(concern) ? CONCERN_OUTAGE_KINDS : 0;
+}
+
+/* Returns whether the node has ceased to answer so lately that this can be a single crash. */
+static bool might_be_short_crash(const struct agent *agent)
+{
+    int64_t unanswered_ms = status_measure_unanswered_ms(agent);
+    return unanswered_ms > 0 && unanswered_ms < CRASH_MS;
 }
 
 void concerns_join_outage(const struct agent *agent, struct concerns *all)
 {
     const struct work *work = &agent->alarm.work;
-    struct concern *first = find_outage(all);
+    struct concern *first = concerns_find_outage(all);
     int64_t age_ms = zclock_mono() - agent->guard.key.opened_ms; /* of this agent */
     bool is_mending = first && is_node_mending(agent), rings = agent->alarm.answer == ALARM_RINGS;
     for (uint32_t i = 0; i < all->count; i++) {
         struct concern *concern = &all->list[i];
         concern->is_outage = concern_is_outage(concern->kind, concern->about, concern->level);
-        concern->is_same_outage |=
-            (concern->is_outage && (work->is_repair || is_mending || concern->is_earlier)) ||
-            (concern->kind == MESSAGE_FAILED && work->is_repair);
+        concern->same_outage_as = find_kinds_of_same_outage(concern, work->is_repair, is_mending);
+        if (concern->kind == MESSAGE_NODE && is_symptom(concern))
+            concern->relapse_ms = CONCERN_DOWN_SETTLE_MS;
+        if (concern->kind == MESSAGE_NODE && concern->is_outage && !rings &&
+            might_be_short_crash(agent))
+            concern->settle_ms = CRASH_MS;
         if (concern->is_outage && is_mending && !rings && concern->whose == CONCERN_VALIDATOR)
             concern->settle_ms = WORK_START_MS;
         if (concern->kind == MESSAGE_AWAY && concern->listed_ms > age_ms && age_ms < ASK_WHY_MS)

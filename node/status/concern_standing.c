@@ -11,10 +11,10 @@ bool concern_is_outage(enum message_kind kind, const char *about, enum message_l
     static const struct {
         enum message_kind kind;
         const char *about;
-    } cases[] = {{MESSAGE_NODE, "down"}, {MESSAGE_NODE, "turn"},     {MESSAGE_NODE, "key"},
-                 {MESSAGE_NODE, "fork"}, {MESSAGE_NODE, "agent"},    {MESSAGE_AWAY, ""},
-                 {MESSAGE_SIGNING, ""},  {MESSAGE_SIGNING, "spare"}, {MESSAGE_FAILED, ""},
-                 {MESSAGE_HALTED, ""}};
+    } cases[] = {{MESSAGE_NODE, "down"}, {MESSAGE_NODE, "turn"},         {MESSAGE_NODE, "key"},
+                 {MESSAGE_NODE, "fork"}, {MESSAGE_NODE, "agent"},        {MESSAGE_AWAY, ""},
+                 {MESSAGE_SIGNING, ""},  {MESSAGE_SIGNING, "spare"},     {MESSAGE_FAILED, ""},
+                 {MESSAGE_HALTED, ""},   {MESSAGE_SIGNING, CONCERN_JAIL}};
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
         if (cases[i].kind == kind && message_is_same_case(cases[i].about, about))
             return level == MESSAGE_CRITICAL;

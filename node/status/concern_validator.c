@@ -8,6 +8,7 @@
 #include "node/guard/evidence.h"
 #include "node/runtime/services.h"
 #include "node/status/concern.h"
+#include "node/status/concern_misses.h"
 #include "node/status/planned.h"
 #include "node/status/status.h"
 #include "node/upgrade/upgrade.h"
@@ -17,11 +18,6 @@
 
 #define SILENT_MS 15000 /* the blocks that a restart costs are not reported */
 #define SETTLE_MS 30000 /* nor are those before a new version's first signature */
-#define NEAR_JAIL 4     /* jail is near when one in so many of the forgiven blocks is left */
-#define RATE_BLOCKS 24  /* fewer blocks than these show no rate */
-#define MISSED_SHARE 10 /* missing one in so many of the view's blocks is reported, */
-#define MISSED_LATELY 8 /* if one of so many latest blocks is among them */
-#define VOTING_LAG 3    /* a node that is more blocks behind votes too late for the chain */
 #define RETURN_MS 60000
 #define MINUTE_MS 60000
 #define OUTRANKED_NEWS_MS 3600000
@@ -34,38 +30,6 @@ static bool is_turn_in_progress(const struct agent *agent)
 }
 
 /* --- membership in the set --- */
-
-/* Explains where to look if the validator misses blocks, or signs none `at_all`. `cure` is what
- * might help, and can be empty if it signs some. */
-static struct advice explain_missing_signatures(const struct agent *agent, bool at_all,
-                                                struct advice cure)
-{
-    const struct feed_own *own = agent_get_own_node(agent);
-    const struct advice log = remedy_advise_log(agent->settings);
-    uint64_t head = guard_chain_height(agent);
-    /* A small lag is enough to cost every signature, and a restart would only add to it. */
-    uint64_t most = at_all && !guard_is_node_stalled(agent) ? VOTING_LAG : CONCERN_BEHIND_BLOCKS;
-    bool is_behind = own->ours && own->latest.n + most < head;
-    struct advice why = {.remedy = shell_has_command(&cure.remedy) && !is_behind ? cure.remedy
-                                                                                 : log.remedy};
-    char peers[STATUS_PEERS_MAX];
-    if (is_behind)
-        text_fit(why.text, sizeof why.text, "its node is %" PRIu64 " blocks behind%s%s; %s",
-                 head - own->latest.n,
-                 guard_is_node_stalled(agent) ? "" : ", and signs again when it has caught up",
-                 status_describe_peers(agent, peers), log.text);
-    else if (at_all)
-        text_fit(why.text, sizeof why.text, "its node is in sync; %s; or check its signer: %s",
-                 cure.text, log.text);
-    else if (*cure.text)
-        text_fit(why.text, sizeof why.text, "it runs a new version; %s", cure.text);
-    else
-        text_fit(why.text, sizeof why.text,
-                 "its log shows whether it was restarted: %s; if not, check its signer (key file "
-                 "or remote signer)",
-                 log.text);
-    return why;
-}
 
 /* Writes "19:33 UTC" for a time of today, and otherwise the full date and time. */
 static const char *format_clock_time(int64_t at_ms, char text[TURNS_TIME_MAX])
@@ -83,7 +47,7 @@ static void report_not_signing(const struct agent *agent, enum message_kind kind
                                struct instant since, struct concerns *all)
 {
     const struct advice why =
-        explain_missing_signatures(agent, true, advise_on_no_signature(agent));
+        advise_on_missing_signatures(agent, true, advise_on_no_signature(agent));
     char time[TURNS_TIME_MAX];
     struct concern *concern = concern_add(all, kind, MESSAGE_CRITICAL, "", since.ms, "%s", "");
     if (!concern)
@@ -445,84 +409,6 @@ static void check_set_membership(const struct agent *agent, struct concerns *all
 
 /* --- its signatures --- */
 
-struct missed {
-    uint32_t blocks, count, lately;
-    uint32_t times;   /* runs of missed blocks after which it signed again */
-    uint32_t longest; /* the length of the longest run */
-};
-
-/* Counts the validator's missed blocks among the latest ones in the view. Those up to `excused`
- * count as signed, and so does a vote for nil, as for the chain. */
-static struct missed count_missed_blocks(const struct agent *agent, struct height excused)
-{
-    const struct view *view = agent_view(agent);
-    const struct feed_validator known = status_get_validator(agent, agent->core.self);
-    struct missed missed = {0};
-    struct height h = view_head(view);
-    bool signs_next = false;
-    uint32_t run = 0;
-    for (uint32_t i = 0; i + 2 < VIEW_BLOCKS_KEPT && view_pulse(view, h); i++, h.n--) {
-        char sign = turns_sign(view, agent->core.self, h);
-        bool signs = sign == '1' || h.n <= excused.n || feed_has_voted_nil(&known, h);
-        if (sign == '.' || h.n < agent->follow.signatures_from.n)
-            break;
-        missed.blocks++;
-        missed.count += !signs;
-        missed.lately += !signs && i < MISSED_LATELY;
-        missed.times += !signs && signs_next;
-        run = signs ? 0 : run + 1;
-        missed.longest = run > missed.longest ? run : missed.longest;
-        signs_next = signs;
-    }
-    return missed;
-}
-
-/* Returns whether the validator is close to jail, or will get there at its present rate of
- * missed blocks. */
-static bool is_bound_for_jail(const struct agent *agent, const struct missed *missed)
-{
-    const struct query_slashing *limit = &agent_facts(agent)->patience.limit;
-    int64_t left = agent_misses_left(agent);
-    uint64_t forgiven = limit->window - limit->must;
-    if (left < 0 || left == INT64_MAX || missed->lately == 0)
-        return false;
-    return (uint64_t)left * NEAR_JAIL < forgiven ||
-           (missed->blocks >= RATE_BLOCKS && missed->times > 1 &&
-            missed->count * limit->window > missed->blocks * forgiven);
-}
-
-/* Advises undoing a version on trial if it misses blocks again and again. */
-static struct advice advise_on_missed_blocks(const struct agent *agent, const struct missed *missed)
-{
-    return agent->guard.trial.evidence.misses > 0 && missed->times > 1
-               ? advise_undo(agent)
-               : (struct advice){.text = ""};
-}
-
-/* Reports a validator that misses blocks repeatedly or is bound for jail. A single outage that
- * is over is not reported, nor are the blocks that a turn has cost. */
-static void check_missed_blocks(const struct agent *agent, struct concerns *all)
-{
-    const struct missed missed = count_missed_blocks(agent, planned_find_last_block(agent));
-    bool is_urgent = is_bound_for_jail(agent, &missed);
-    char jail[80] = "";
-    if (!is_urgent && (missed.lately == 0 || missed.times <= 1 ||
-                       (missed.count - missed.longest) * MISSED_SHARE < missed.blocks))
-        return;
-    const struct advice why =
-        explain_missing_signatures(agent, false, advise_on_missed_blocks(agent, &missed));
-    if (is_urgent)
-        snprintf(jail, sizeof jail, ", and the chain jails it after %" PRId64 " more",
-                 agent_misses_left(agent));
-    concern_set_remedy(agent,
-                       concern_add(all, MESSAGE_SIGNING,
-                                   is_urgent ? MESSAGE_CRITICAL : MESSAGE_WARNING,
-                                   is_urgent ? "!" : "", 0,
-                                   "it has missed %" PRIu32 " of the last %" PRIu32 " blocks%s: %s",
-                                   missed.count, missed.blocks, jail, why.text),
-                       why.remedy);
-}
-
 /* Reports a validator in the set that signs nothing or misses blocks, unless another concern
  * explains that. */
 static void check_signatures(const struct agent *agent, struct concerns *all)
@@ -546,47 +432,10 @@ static void check_signatures(const struct agent *agent, struct concerns *all)
     if (answers && status_signs_nothing(agent, SILENT_MS, &since))
         report_not_signing(agent, MESSAGE_SIGNING, since, all);
     else
-        check_missed_blocks(agent, all);
+        concerns_check_missed_blocks(agent, all);
     for (uint32_t i = 0; i < all->count; i++)
         if (all->list[i].kind == MESSAGE_SIGNING)
             all->list[i].settle_ms = SILENT_MS;
-}
-
-static bool has_critical_concern(const struct concerns *all)
-{
-    for (uint32_t i = 0; i < all->count; i++)
-        if (all->list[i].level == MESSAGE_CRITICAL)
-            return true;
-    return false;
-}
-
-/* Reports a validator that is close to jail, even if its missed blocks are planned, as in a turn
- * or a maintenance. */
-static void check_jail_distance(const struct agent *agent, struct concerns *all)
-{
-    const struct jail_distance jail = status_find_jail_distance(agent);
-    char left[INPUT_DURATION_MAX];
-    if (jail.limit_ms == 0 || !settings_watches_only(agent->settings) ||
-        status_does_spare_sign(agent) || has_critical_concern(all) ||
-        guard_judge_chain(agent) == VERDICT_CHAIN_HALTED)
-        return;
-    /* The view lacks the missed blocks if the absent node is its only source. */
-    bool is_stopped = ((agent_is_away(agent) && !status_node_answers(agent)) ||
-                       agent->core.memory.state == COORD_SYNCING) &&
-                      !settings_bool(agent->settings, SETTING_RUNTIME_SIGNS_ON);
-    int64_t jail_ms = status_get_time_to_jail_ms(agent);
-    if (!is_stopped && jail.left_ms > jail_ms) /* a node that runs shows the blocks that count */
-        jail_ms = jail.left_ms;
-    bool misses = agent_is_ready(agent) && count_missed_blocks(agent, HEIGHT_NONE).lately > 0;
-    if ((!is_stopped && !misses) || jail_ms > jail.limit_ms / NEAR_JAIL)
-        return;
-    const struct advice next = advise_on_absence(agent);
-    concern_set_remedy(
-        agent,
-        concern_add(all, MESSAGE_SIGNING, MESSAGE_CRITICAL, "!", 0,
-                    "it is close to jail: the chain jails it in %s unless it signs; %s",
-                    concern_format_duration(jail_ms, left), next.text),
-        next.remedy);
 }
 
 /* --- its turn --- */
@@ -681,6 +530,6 @@ void concerns_check_validator(const struct agent *agent, struct concerns *all)
         check_set_membership(agent, all);
     check_signatures(agent, all);
     check_turn_failure(agent, all);
-    check_jail_distance(agent, all);
+    concerns_check_jail_distance(agent, all);
     concerns_check_care(agent, all);
 }

@@ -30,9 +30,16 @@ static struct forgiveness count_forgiven_blocks(const struct agent *agent)
     if (!settings_watches_only(agent->settings))
         return (struct forgiveness){facts->properties_at.known, in_a_row, (int64_t)in_a_row,
                                     signed_at};
-    return (struct forgiveness){facts->patience.known, slashing->window - slashing->must,
-                                agent_misses_left(agent),
-                                told_at > signed_at ? told_at : signed_at};
+    /* The chain is asked once a minute. What was missed between then and the latest signature
+     * counts too, and the caller takes all blocks after that signature as missed. */
+    const struct misses *seen = &agent->alarm.misses.rule;
+    uint64_t after = told_at > signed_at ? told_at : signed_at;
+    int64_t left = agent_misses_left(agent);
+    if (told_at > 0 && left > 0)
+        left -= misses_count_above(seen, height_at(told_at)) -
+                misses_count_above(seen, height_at(after));
+    return (struct forgiveness){facts->patience.known, slashing->window - slashing->must, left,
+                                after};
 }
 
 static bool is_without_limit(struct forgiveness blocks)

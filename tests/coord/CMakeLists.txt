@@ -22,6 +22,7 @@ foreach(name IN ITEMS alone crash follower idle limits operator force properties
 endforeach()
 stagger_test(test_member_table SOURCES test_member_table.c LIBS stagger_coord)
 stagger_test(test_alarm SOURCES test_alarm.c LIBS stagger_coord)
+stagger_test(test_misses SOURCES test_misses.c LIBS stagger_coord)
 stagger_test(test_work SOURCES test_work.c LIBS stagger_coord)
 stagger_test(test_life SOURCES test_life.c LIBS stagger_coord)
 target_compile_definitions(test_life PRIVATE HOST_PAGE="${PROJECT_SOURCE_DIR}/coord/HOST.md")

@@ -1,0 +1,303 @@
+/* Finds the concerns about missed blocks and the approach of jail (concern_misses.h). */
+#include "node/status/concern_misses.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "node/feed/turns.h"
+#include "node/guard/guard.h"
+#include "node/notify/queue.h"
+#include "node/status/alarm.h"
+#include "node/status/planned.h"
+#include "node/status/status.h"
+#include "node/status/symptoms.h"
+#include "proto/base/shown.h"
+
+#define NEAR_JAIL 4     /* jail is near when one in so many of the forgiven blocks is left */
+#define RATE_BLOCKS 24  /* fewer blocks than these show no rate */
+#define MISSED_SHARE 10 /* missing one in so many of the view's blocks is reported, */
+#define MISSED_LATELY 8 /* if one of so many latest blocks is among them */
+#define VOTING_LAG 3    /* a node that is more blocks behind votes too late for the chain */
+#define READ_MS 15000   /* in which a new agent reads the blocks, if anyone shows them */
+
+struct advice advise_on_missing_signatures(const struct agent *agent, bool at_all,
+                                           struct advice cure)
+{
+    const struct feed_own *own = agent_get_own_node(agent);
+    const struct advice log = remedy_advise_log(agent->settings);
+    uint64_t head = guard_chain_height(agent);
+    /* A small lag is enough to cost every signature, and a restart would only add to it. */
+    uint64_t most = at_all && !guard_is_node_stalled(agent) ? VOTING_LAG : CONCERN_BEHIND_BLOCKS;
+    bool is_behind = own->ours && own->latest.n + most < head;
+    struct advice why = {.remedy = shell_has_command(&cure.remedy) && !is_behind ? cure.remedy
+                                                                                 : log.remedy};
+    char peers[STATUS_PEERS_MAX];
+    if (is_behind)
+        text_fit(why.text, sizeof why.text, "its node is %" PRIu64 " blocks behind%s%s; %s",
+                 head - own->latest.n,
+                 guard_is_node_stalled(agent) ? "" : ", and signs again when it has caught up",
+                 status_describe_peers(agent, peers), log.text);
+    else if (at_all)
+        text_fit(why.text, sizeof why.text, "its node is in sync; %s; or check its signer: %s",
+                 cure.text, log.text);
+    else if (*cure.text)
+        text_fit(why.text, sizeof why.text, "it runs a new version; %s", cure.text);
+    else
+        text_fit(why.text, sizeof why.text,
+                 "its log shows whether it was restarted: %s; if not, check its signer (key file "
+                 "or remote signer)",
+                 log.text);
+    return why;
+}
+
+/* --- some blocks --- */
+
+struct missed {
+    uint32_t blocks, count, lately;
+    uint32_t times;   /* runs of missed blocks after which it signed again */
+    uint32_t longest; /* the length of the longest run */
+};
+
+/* Counts the validator's missed blocks among the latest ones in the view. Those up to `excused`
+ * count as signed, and so does a vote for nil, as for the chain. */
+static struct missed count_missed_blocks(const struct agent *agent, struct height excused)
+{
+    const struct view *view = agent_view(agent);
+    const struct feed_validator known = status_get_validator(agent, agent->core.self);
+    struct missed missed = {0};
+    struct height h = view_head(view);
+    bool signs_next = false;
+    uint32_t run = 0;
+    for (uint32_t i = 0; i + 2 < VIEW_BLOCKS_KEPT && view_pulse(view, h); i++, h.n--) {
+        char sign = turns_sign(view, agent->core.self, h);
+        bool signs = sign == '1' || h.n <= excused.n || feed_has_voted_nil(&known, h);
+        if (sign == '.' || h.n < agent->follow.signatures_from.n)
+            break;
+        missed.blocks++;
+        missed.count += !signs;
+        missed.lately += !signs && i < MISSED_LATELY;
+        missed.times += !signs && signs_next;
+        run = signs ? 0 : run + 1;
+        missed.longest = run > missed.longest ? run : missed.longest;
+        signs_next = signs;
+    }
+    return missed;
+}
+
+/* Returns whether the validator is close to jail, or will get there at its present rate of
+ * missed blocks. */
+static bool is_bound_for_jail(const struct agent *agent, const struct missed *missed)
+{
+    const struct query_slashing *limit = &agent_facts(agent)->patience.limit;
+    int64_t left = agent_misses_left(agent);
+    uint64_t forgiven = limit->window - limit->must;
+    if (left < 0 || left == INT64_MAX || missed->lately == 0)
+        return false;
+    return (uint64_t)left * NEAR_JAIL < forgiven ||
+           (missed->blocks >= RATE_BLOCKS && missed->times > 1 &&
+            missed->count * limit->window > missed->blocks * forgiven);
+}
+
+/* Advises undoing a version on trial if it misses blocks again and again. */
+static struct advice advise_on_missed_blocks(const struct agent *agent, const struct missed *missed)
+{
+    return agent->guard.trial.evidence.misses > 0 && missed->times > 1
+               ? advise_undo(agent)
+               : (struct advice){.text = ""};
+}
+
+void concerns_check_missed_blocks(const struct agent *agent, struct concerns *all)
+{
+    const struct missed missed = count_missed_blocks(agent, planned_find_last_block(agent));
+    bool is_urgent = is_bound_for_jail(agent, &missed);
+    char jail[80] = "";
+    if (!is_urgent && (missed.lately == 0 || missed.times <= 1 ||
+                       (missed.count - missed.longest) * MISSED_SHARE < missed.blocks))
+        return;
+    const struct advice why =
+        advise_on_missing_signatures(agent, false, advise_on_missed_blocks(agent, &missed));
+    if (is_urgent)
+        snprintf(jail, sizeof jail, ", and the chain jails it after %" PRId64 " more",
+                 agent_misses_left(agent));
+    concern_set_remedy(agent,
+                       concern_add(all, MESSAGE_SIGNING,
+                                   is_urgent ? MESSAGE_CRITICAL : MESSAGE_WARNING,
+                                   is_urgent ? "!" : "", 0,
+                                   "it has missed %" PRIu32 " of the last %" PRIu32 " blocks%s: %s",
+                                   missed.count, missed.blocks, jail, why.text),
+                       why.remedy);
+}
+
+/* --- jail --- */
+
+static bool is_jail_near(const struct agent *agent)
+{
+    const struct jail_distance jail = status_find_jail_distance(agent);
+    return jail.limit_ms > 0 && settings_watches_only(agent->settings) &&
+           jail.left_ms <= jail.limit_ms / NEAR_JAIL;
+}
+
+/* Returns the time until jail if that is near and comes nearer, or else -1. */
+static int64_t measure_near_jail_ms(const struct agent *agent)
+{
+    const struct jail_distance jail = status_find_jail_distance(agent);
+    const char *penalty = concern_find_recent(agent, MESSAGE_AWAY);
+    if (jail.limit_ms == 0 || !settings_watches_only(agent->settings) ||
+        (penalty && *penalty && !agent_is_ready(agent)) ||
+        guard_judge_chain(agent) == VERDICT_CHAIN_HALTED)
+        return -1;
+    /* The view lacks the missed blocks if the absent node is its only source. */
+    bool is_stopped = ((agent_is_away(agent) && !status_node_answers(agent)) ||
+                       agent->core.memory.state == COORD_SYNCING) &&
+                      !settings_bool(agent->settings, SETTING_RUNTIME_SIGNS_ON) &&
+                      !status_does_spare_sign(agent);
+    int64_t jail_ms = status_get_time_to_jail_ms(agent);
+    if (!is_stopped && jail.left_ms > jail_ms) /* the blocks that count are seen */
+        jail_ms = jail.left_ms;
+    bool misses = agent_is_ready(agent) && count_missed_blocks(agent, HEIGHT_NONE).lately > 0;
+    return (is_stopped || misses) && jail_ms <= jail.limit_ms / NEAR_JAIL ? jail_ms : -1;
+}
+
+/* Advises on a validator that misses blocks, whichever host signs for it. */
+static struct advice advise_on_signer(const struct agent *agent)
+{
+    if (guard_signs_elsewhere(agent))
+        return (struct advice){.text = "its key signs on a different host: check the node there"};
+    return advise_on_absence(agent);
+}
+
+static struct concern *report_near_jail(const struct agent *agent, int64_t jail_ms,
+                                        struct concerns *all)
+{
+    const struct advice next = advise_on_signer(agent);
+    char left[INPUT_DURATION_MAX];
+    return concern_set_remedy(
+        agent,
+        concern_add(all, MESSAGE_SIGNING, MESSAGE_CRITICAL, CONCERN_JAIL, 0,
+                    "it is close to jail: the chain jails it in %s unless it signs; %s",
+                    concern_format_duration(jail_ms, left), next.text),
+        next.remedy);
+}
+
+void concerns_check_jail_distance(const struct agent *agent, struct concerns *all)
+{
+    int64_t jail_ms = concerns_find_outage(all) ? -1 : measure_near_jail_ms(agent);
+    if (jail_ms >= 0)
+        (void)report_near_jail(agent, jail_ms, all);
+}
+
+/* --- most blocks --- */
+
+/* Returns the rule's answer, as far as it is about a validator in the set. A run of missed blocks
+ * can be over already while the agent is still reading it. */
+static enum misses_answer get_answer(const struct agent *agent)
+{
+    enum misses_answer answer = agent->alarm.misses.rule.answer;
+    if (agent_is_follower(agent) || status_is_known_out_of_set(agent) ||
+        agent->instance.suspended || (answer == MISSES_IN_A_ROW && !agent_is_ready(agent)))
+        return MISSES_FEW;
+    return answer;
+}
+
+static struct concern *find_signing_case(struct concerns *all, const char *about)
+{
+    for (uint32_t i = 0; i < all->count; i++)
+        if (all->list[i].kind == MESSAGE_SIGNING && message_is_same_case(all->list[i].about, about))
+            return &all->list[i];
+    return NULL;
+}
+
+/* Reports that most blocks are missed, in place of any other concern of that case. */
+static struct concern *report_most_missed(const struct agent *agent, struct concerns *all)
+{
+    const struct misses_tally *tally = &agent->alarm.misses.rule.tally;
+    const struct advice next = advise_on_signer(agent);
+    bool is_local = !guard_signs_elsewhere(agent) && !agent_is_in_maintenance(agent);
+    char count[80] = "it has missed most blocks, and too few new ones show that this is over";
+    if (misses_are_frequent(&agent->alarm.misses.rule))
+        snprintf(count, sizeof count, "it has missed %" PRIu32 " of the last %" PRIu32 " blocks",
+                 tally->missed, tally->blocks);
+    concerns_make_room_for_case(all, MESSAGE_SIGNING, "");
+    return concern_set_remedy(
+        agent,
+        concern_add(all, MESSAGE_SIGNING, MESSAGE_CRITICAL, "", 0, "%s: %s%s", count,
+                    is_local ? "check whether its node stalls or restarts, and its signer; " : "",
+                    next.text),
+        next.remedy);
+}
+
+static bool is_signature_awaited(const struct concerns *all)
+{
+    for (uint32_t i = 0; i < all->count; i++)
+        if (all->list[i].is_recovering)
+            return true;
+    return false;
+}
+
+void concerns_check_most_missed(const struct agent *agent, struct concerns *all)
+{
+    enum misses_answer answer = get_answer(agent);
+    const struct concern *listed = find_signing_case(all, "");
+    bool says_more = listed && listed->level == MESSAGE_CRITICAL && *listed->about;
+    bool is_explained = concerns_find_outage(all) || is_signature_awaited(all);
+    if (answer == MISSES_RECURRING ? !says_more : answer == MISSES_IN_A_ROW && !is_explained)
+        (void)report_most_missed(agent, all);
+}
+
+/* --- for the receivers of alerts --- */
+
+/* Lets a concern, which can be NULL, be sent at once. */
+static void end_delay(struct concern *concern)
+{
+    if (!concern)
+        return;
+    concern->is_outage = true;
+    concern->settle_ms = concern->listed_ms = MESSAGE_SETTLE_MS;
+}
+
+/* Adds the concern of the kind `signing` for the receivers that get no alert about its cause. */
+static void add_page_for_outage(const struct agent *agent, const struct concern *cause,
+                                struct concerns *all)
+{
+    uint32_t kinds = CONCERN_OUTAGE_KINDS | (cause ? cause->same_outage_as : 0);
+    struct concern *concern = find_signing_case(all, "");
+    if (!concern || concern->level < MESSAGE_CRITICAL) {
+        const struct concern copy = cause ? *cause : (struct concern){.text = ""};
+        concern = report_most_missed(agent, all);
+        if (concern && cause) {
+            memcpy(concern->text, copy.text, sizeof concern->text);
+            concern->remedy = copy.remedy;
+        }
+    }
+    if (concern)
+        concern->same_outage_as |= kinds;
+    end_delay(concern);
+}
+
+void concerns_add_pages_for_misses(const struct agent *agent, struct concerns *all)
+{
+    const struct agent_alarm *alarm = &agent->alarm;
+    int64_t jail_ms = measure_near_jail_ms(agent), now_ms = zclock_mono();
+    if (jail_ms >= 0 && (agent_is_ready(agent) || now_ms - alarm->started_ms >= READ_MS)) {
+        struct concern *listed = find_signing_case(all, CONCERN_JAIL);
+        end_delay(listed ? listed : report_near_jail(agent, jail_ms, all));
+    }
+    struct concern *warning = find_signing_case(all, "");
+    if (warning && warning->level == MESSAGE_WARNING && misses_are_sparse(&alarm->misses.rule))
+        warning->settle_ms = CONCERN_NEVER_SENT;
+    all->is_relapse_likely = misses_are_frequent(&alarm->misses.rule) || is_jail_near(agent);
+    enum misses_answer answer = get_answer(agent);
+    struct concern *cause = concerns_find_outage(all);
+    if (cause && (cause->kind == MESSAGE_HALTED || cause->settle_ms == CONCERN_NEVER_SENT))
+        cause = NULL;
+    bool misses_most = answer != MISSES_FEW && alarm->misses.critical_ms != 0 &&
+                       now_ms - alarm->misses.critical_ms >= MESSAGE_SETTLE_MS;
+    /* An agent whose only source is down sees no blocks, and has only the last alarm. */
+    bool is_unseen = alarm->answer == ALARM_RINGS && !alarm_watches_sentry(agent) && cause &&
+                     cause->listed_ms >= CONCERN_DOWN_SETTLE_MS;
+    if (!misses_most && !is_unseen)
+        return;
+    if (answer != MISSES_RECURRING)
+        end_delay(cause);
+    add_page_for_outage(agent, cause, all);
+}

@@ -1,0 +1,336 @@
+/* Tests that an outage is one alert and one end to each receiver, whatever its symptoms, and that
+ * missed blocks are sent even if their cause is not (node/notify/queue.h, concern_misses.h). */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "node/agent/internal.h"
+#include "node/base/file.h"
+#include "node/notify/queue.h"
+#include "node/status/alarm.h"
+#include "node/upgrade/internal.h"
+#include "tests/node/incidents.h"
+
+#define LISTED(array) (sizeof(array) / sizeof *(array))
+#define TICK_MS 3000
+
+int __wrap_runtime_pid(const struct runtime *runtime);
+
+int __wrap_runtime_pid(const struct runtime *runtime)
+{
+    (void)runtime;
+    return 0;
+}
+
+static void pass_time(int64_t ms)
+{
+    for (; ms > 0; ms -= TICK_MS) {
+        night_advance(TICK_MS);
+        alarm_take_block(night.agent, night.chain.view, true);
+        alarm_poll(night.agent);
+    }
+}
+
+static int begin_test(void **state)
+{
+    (void)state;
+    night_begin();
+    alarm_take_block(night.agent, night.chain.view, true);
+    alarm_poll(night.agent);
+    return 0;
+}
+
+static int end_test(void **state)
+{
+    (void)state;
+    night_end();
+    return 0;
+}
+
+static void change_setting(enum setting setting, const char *value)
+{
+    struct fault fault;
+    assert_true(
+        settings_read_flag((struct settings *)night.agent->settings, setting, value, &fault));
+}
+
+static void restart_agent(void)
+{
+    night_restart_agent();
+    alarm_poll(night.agent);
+}
+
+/* Adds PagerDuty to the webhook. Without a `key`, its file is missing. */
+static void add_pagerduty(const char *key, const char *rules)
+{
+    char path[FILE_PATH_MAX];
+    struct fault fault;
+    text_fit(path, sizeof path, "%s/pagerduty", agent_dir(night.agent));
+    assert_true(!key || file_save(agent_dir(night.agent), "pagerduty", key, strlen(key), &fault));
+    change_setting(SETTING_NOTIFY_PAGERDUTY, path);
+    change_setting(SETTING_NOTIFY_PAGERDUTY_URL, "http://127.0.0.1:9/");
+    change_setting(SETTING_NOTIFY_RULES, rules);
+    restart_agent();
+}
+
+enum symptom { FROZEN, EXITED, STUCK, MUTE, SYMPTOM_COUNT };
+
+static void set_symptom(enum symptom symptom, bool is_on)
+{
+    night.process_runs = symptom == FROZEN;
+    night.chain.node.up = !is_on || symptom == STUCK || symptom == MUTE;
+    night.chain.node.stuck = is_on && symptom == STUCK;
+    night.chain.silent[US] = is_on;
+    snprintf(night.agent->node.trouble, sizeof night.agent->node.trouble, "%s",
+             is_on && symptom == EXITED ? "it has exited" : "");
+}
+
+static void fail_once(enum symptom symptom, int64_t down_ms, int64_t up_ms)
+{
+    set_symptom(symptom, true);
+    pass_time(down_ms);
+    set_symptom(symptom, false);
+    pass_time(up_ms);
+}
+
+static void print_messages(const struct message *messages, uint32_t count)
+{
+    char line[MESSAGE_TEXT_MAX];
+    for (uint32_t i = 0; i < count; i++)
+        print_message("%s: %s\n", message_level_name(messages[i].level),
+                      message_format_line(&messages[i], line, sizeof line));
+}
+
+/* Asserts that there is one critical alert, and its end if it `is_over`. Only a warning that it
+ * makes worse can come before it. */
+static void assert_one_outage(const struct message *messages, uint32_t count, bool is_over)
+{
+    bool was_warned = count > 0 && messages[0].level == MESSAGE_WARNING;
+    const struct message *alert = &messages[was_warned];
+    bool is_own_case = was_warned && count > 1 && strcmp(alert->began, messages[0].began) != 0;
+    uint32_t due = was_warned + 1u + is_over * (1u + is_own_case);
+    if (count != due)
+        print_messages(messages, count);
+    assert_int_equal(count, due);
+    assert_int_equal(alert->level, MESSAGE_CRITICAL);
+    assert_true(!is_over || messages[count - 1].over);
+}
+
+/* The times lie around the delays of the alerts: 15, 30, 45 and 60 seconds. */
+static void a_trouble_that_comes_and_goes_is_one_outage(void **state)
+{
+    static const int64_t downs_ms[] = {18000, 30000, 36000, 48000, 66000, 96000};
+    for (enum symptom symptom = 0; symptom <= SYMPTOM_COUNT; symptom++)
+        for (size_t i = 0; i < LISTED(downs_ms); i++) {
+            for (int64_t round = 0; round * downs_ms[i] < 6 * MINUTE_MS; round++) {
+                enum symptom now = symptom < SYMPTOM_COUNT ? symptom : round % SYMPTOM_COUNT;
+                fail_once(now, downs_ms[i], downs_ms[i] < 30000 ? 6000 : 12000);
+                if (round * downs_ms[i] >= 2 * MINUTE_MS)
+                    assert_one_outage(night.sent, night.sent_count, false);
+            }
+            pass_time(5 * MINUTE_MS);
+            assert_one_outage(night.sent, night.sent_count, true);
+            (void)end_test(state);
+            (void)begin_test(state);
+        }
+}
+
+static void a_restart_of_the_agent_neither_ends_nor_repeats_it(void **state)
+{
+    (void)state;
+    for (int round = 0; round < 8; round++) {
+        fail_once(FROZEN, 36000, 6000);
+        if (round >= 3)
+            restart_agent();
+        pass_time(6000);
+    }
+    assert_one_outage(night.sent, night.sent_count, false);
+    pass_time(5 * MINUTE_MS);
+    assert_one_outage(night.sent, night.sent_count, true);
+}
+
+static void a_crash_of_forty_seconds_pages_no_one(void **state)
+{
+    (void)state;
+    fail_once(EXITED, 42000, 5 * MINUTE_MS);
+    fail_once(FROZEN, 42000, 5 * MINUTE_MS);
+    print_messages(night.sent, night.sent_count);
+    assert_int_equal(night.sent_count, 0);
+}
+
+static void a_tenth_at_random_pages_no_one_and_a_quarter_warns(void **state)
+{
+    uint32_t chance = 1;
+    (void)state;
+    for (int block = 0; block < 600; block++) {
+        chance = chance * 1103515245 + 12345;
+        night.chain.silent[US] = (chance >> 16) % 10 == 0;
+        pass_time(WORLD_BLOCK_MS);
+    }
+    night.chain.silent[US] = false;
+    assert_int_equal(night.sent_count, 0);
+    night.miss_every = 4;
+    pass_time(20 * MINUTE_MS);
+    assert_int_equal(night.sent_count, 1);
+    assert_int_equal(night.sent[0].level, MESSAGE_WARNING);
+}
+
+static void a_page_begins_with_what_is_wrong(void **state)
+{
+    char line[MESSAGE_TEXT_MAX];
+    (void)state;
+    fail_once(EXITED, MINUTE_MS, 0);
+    assert_one_outage(night.sent, night.sent_count, false);
+    assert_ptr_equal(strstr(message_format_line(&night.sent[0], line, sizeof line),
+                            "v0 (night-1): its node is down: it has exited"),
+                     line);
+    char *body = message_format_body(&night.sent[0], RECEIVER_WEBHOOK, "");
+    assert_non_null(strstr(body, "\"headline\":\"its node is down\""));
+    free(body);
+}
+
+static void an_alert_stands_for_others_only_where_it_was_sent(void **state)
+{
+    (void)state;
+    add_pagerduty("0123456789abcdef0123456789abcdef", "all: all, node: webhook");
+    fail_once(EXITED, 3 * MINUTE_MS, 0);
+    restart_agent();
+    fail_once(MUTE, 2 * MINUTE_MS, 5 * MINUTE_MS);
+    assert_one_outage(night.sent, night.sent_count, true);
+    assert_int_equal(night.sent[0].kind, MESSAGE_NODE);
+    assert_one_outage(night.paged, night.paged_count, true);
+    assert_int_equal(night.paged[0].kind, MESSAGE_SIGNING);
+    assert_non_null(strstr(night.paged[0].text, "it has exited"));
+}
+
+static void a_warning_that_outlasts_an_outage_hides_no_later_one(void **state)
+{
+    (void)state;
+    night.miss_every = 5;
+    fail_once(MUTE, 2 * MINUTE_MS, 10 * MINUTE_MS);
+    for (enum symptom symptom = EXITED; symptom <= MUTE; symptom += MUTE - EXITED) {
+        uint32_t before = night.sent_count;
+        fail_once(symptom, 2 * MINUTE_MS, 10 * MINUTE_MS);
+        assert_true(night.sent_count > before);
+        assert_int_equal(night.sent[before].level, MESSAGE_CRITICAL);
+    }
+}
+
+static void a_receivers_failure_is_sent_only_through_the_others(void **state)
+{
+    (void)state;
+    add_pagerduty("0123456789abcdef0123456789abcdef", "all: all");
+    night.receiver_refuses = true;
+    fail_once(EXITED, 3 * MINUTE_MS, 0);
+    assert_int_equal(night.paged_count, 2);
+    assert_non_null(strstr(night.paged[1].text, "notify.webhook"));
+    night.receiver_refuses = false;
+    pass_time(15 * MINUTE_MS);
+    assert_one_outage(night.sent, night.sent_count, true);
+    assert_int_equal(night.paged_count, 4);
+}
+
+static bool is_alert_unheard(void)
+{
+    return message_queue_has_unheard_alert(night.agent->messages);
+}
+
+static void an_alert_is_unheard_after_five_minutes_at_no_receiver(void **state)
+{
+    (void)state;
+    add_pagerduty("0123456789abcdef0123456789abcdef", "all: webhook, care: all");
+    night.receiver_refuses = true;
+    set_symptom(MUTE, true);
+    pass_time(5 * MINUTE_MS);
+    assert_false(is_alert_unheard());
+    pass_time(MINUTE_MS);
+    assert_true(is_alert_unheard());
+    restart_agent();
+    assert_true(is_alert_unheard());
+    night.receiver_refuses = false;
+    pass_time(MINUTE_MS);
+    assert_false(is_alert_unheard());
+}
+
+static void one_receiver_is_enough_to_hear_an_alert(void **state)
+{
+    (void)state;
+    add_pagerduty("0123456789abcdef0123456789abcdef", "all: all");
+    night.receiver_refuses = true;
+    set_symptom(MUTE, true);
+    pass_time(10 * MINUTE_MS);
+    restart_agent();
+    assert_false(is_alert_unheard());
+}
+
+static void an_alert_for_a_misconfigured_receiver_is_unheard(void **state)
+{
+    (void)state;
+    change_setting(SETTING_NOTIFY_WEBHOOK, "/nowhere/webhook");
+    restart_agent();
+    pass_time(10 * MINUTE_MS);
+    assert_false(is_alert_unheard());
+    set_symptom(MUTE, true);
+    pass_time(6 * MINUTE_MS);
+    assert_true(is_alert_unheard());
+}
+
+static void an_alert_that_is_meant_for_no_one_is_not_unheard(void **state)
+{
+    (void)state;
+    add_pagerduty(NULL, "all: none");
+    set_symptom(MUTE, true);
+    pass_time(10 * MINUTE_MS);
+    assert_false(is_alert_unheard());
+}
+
+/* Each attempt builds its data, starts a node that keeps exiting, and is given up. */
+static void failed_attempts_of_a_return_are_one_outage(void **state)
+{
+    static const enum ladder_state states[] = {LADDER_BUILDING, LADDER_AGREEING, LADDER_LAUNCHED,
+                                               LADDER_FAILED};
+    struct ladder_memory *memory = &night.agent->upgrade->halt.core.memory;
+    uint32_t after_first = 0;
+    (void)state;
+    night.chain_stopped = true;
+    night_set_upgrade(LADDER_HALTED, -MINUTE_MS);
+    for (memory->attempt = 1; memory->attempt <= 5; memory->attempt++) {
+        for (size_t i = 0; i < LISTED(states); i++) {
+            night_set_upgrade(states[i], 0);
+            memory->ends = states[i] == LADDER_LAUNCHED ? 3 : 0;
+            night_advance(states[i] == LADDER_LAUNCHED ? 2 * MINUTE_MS : 15000);
+        }
+        after_first = memory->attempt == 1 ? night.sent_count : after_first;
+    }
+    print_messages(&night.sent[after_first], night.sent_count - after_first);
+    assert_true(after_first > 0);
+    assert_int_equal(night.sent_count, after_first);
+    for (uint32_t i = 0; i < night.sent_count; i++)
+        assert_false(night.sent[i].over);
+}
+
+int main(void)
+{
+#define TEST(name) cmocka_unit_test_setup_teardown(name, begin_test, end_test)
+    const struct CMUnitTest tests[] = {
+        TEST(a_trouble_that_comes_and_goes_is_one_outage),
+        TEST(a_restart_of_the_agent_neither_ends_nor_repeats_it),
+        TEST(a_crash_of_forty_seconds_pages_no_one),
+        TEST(a_tenth_at_random_pages_no_one_and_a_quarter_warns),
+        TEST(a_page_begins_with_what_is_wrong),
+        TEST(an_alert_stands_for_others_only_where_it_was_sent),
+        TEST(a_warning_that_outlasts_an_outage_hides_no_later_one),
+        TEST(a_receivers_failure_is_sent_only_through_the_others),
+        TEST(an_alert_is_unheard_after_five_minutes_at_no_receiver),
+        TEST(one_receiver_is_enough_to_hear_an_alert),
+        TEST(an_alert_for_a_misconfigured_receiver_is_unheard),
+        TEST(an_alert_that_is_meant_for_no_one_is_not_unheard),
+        TEST(failed_attempts_of_a_return_are_one_outage),
+    };
+#undef TEST
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
