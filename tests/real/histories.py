@@ -4,7 +4,7 @@ model, which must agree with it block by block. A history that shows a differenc
 
     STAGGER=build/dev/stagger python3 -m tests.real.histories APP_TOOL MODEL_TOOL [--seed N] [--count N] [--play STEPS]
 
-Steps are those of script.py. $HISTORY_SEED is --seed; without it every commit has seeds of its own.
+Steps are those of script.py. $HISTORY_SEED is --seed, by default 1.
 """
 import argparse
 import os
@@ -12,7 +12,6 @@ import random
 import sys
 import time
 
-from tests.scenarios.fresh_seeds import commit, first_seed
 from tests.real.jobs import results
 from tests.real.network import RealNet
 from tests.support.net import PATIENCE_S, Refused, need_stagger
@@ -215,7 +214,7 @@ def check(name, count, steps, tools, wrong=None):
 def main():
     parser = argparse.ArgumentParser()
     parser.add_argument("tools", nargs=2)
-    parser.add_argument("--seed", type=int, default=int(os.environ.get("HISTORY_SEED") or first_seed(commit(), 0) % 10**9))
+    parser.add_argument("--seed", type=int, default=int(os.environ.get("HISTORY_SEED") or 1))
     parser.add_argument("--count", type=int, default=6)
     parser.add_argument("--at-once", type=int, default=3)
     parser.add_argument("--play", metavar="STEPS")

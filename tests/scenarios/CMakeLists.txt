@@ -17,8 +17,8 @@ stagger_pytest(test_sim_summary run 300 test_sim_summary.py)
 stagger_pytest(test_sim_options sweep 900 test_sim_options.py)
 stagger_pytest(test_open_sim command 300 test_open_sim.py)
 
-# Sweeps in parts, and seeds that nobody has run before: of the commit's own.
+# Sweeps in parts. Seeds that nobody has run before can show old faults, so they judge no commit.
 stagger_pytest(test_shard run 300 test_shard.py ONLY Merge)
 stagger_pytest(test_shard_all sweep 600 test_shard.py)
-stagger_script(fresh_seeds run 600)
+stagger_script(fixed_seeds run 600)
 stagger_script(fresh_seeds_all sweep 900)

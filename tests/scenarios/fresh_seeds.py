@@ -1,13 +1,16 @@
-"""Seeds that nobody has run before: a slice of fresh ones for every commit, taken from its hash.
+"""Simulates a slice of seeds: a fixed one, or one that nobody has run before.
 
-    STAGGER=build/dev/stagger python3 -m tests.scenarios.fresh_seeds                 as the test does
-    STAGGER=build/dev/stagger python3 -m tests.scenarios.fresh_seeds --hash abc123   another commit's slice
-    STAGGER=build/dev/stagger python3 -m tests.scenarios.fresh_seeds --times 5       all of the slice, as the long test does
+    STAGGER=build/dev/stagger python3 -m tests.scenarios.fresh_seeds                 the fixed slice
+    STAGGER=build/dev/stagger python3 -m tests.scenarios.fresh_seeds --fresh         this commit's
+    STAGGER=build/dev/stagger python3 -m tests.scenarios.fresh_seeds --hash abc123   a different one's
+
+A new seed can show a fault that is years old. So .ci/run, which judges a commit, plays the fixed
+slice, and only the suite `seeds` searches with fresh ones.
 
 Random faults of all kinds and a twentieth of hostile members, at several sizes. No run may violate
 an invariant, and when the faults have ended everybody gets done. What fails prints the command
 that repeats it and a small scenario that fails in the same way. Without git, or in a tree without
-its history, the slice is always the same one.
+its history, the fresh slice is the fixed one.
 """
 import argparse
 import hashlib
@@ -48,8 +51,10 @@ def sweep(commit_hash, validators, count):
 
 
 def main():
-    parser = argparse.ArgumentParser(description="Runs fresh seeds.")
-    parser.add_argument("--hash", default=commit(), help="of the commit (default: the tree's)")
+    parser = argparse.ArgumentParser(description="Simulates a slice of seeds.")
+    parser.add_argument("--hash", default=NO_COMMIT, help="of the commit whose slice is played")
+    parser.add_argument("--fresh", dest="hash", action="store_const", const=commit(),
+                        help="play the slice of the tree's commit")
     parser.add_argument("--times", type=int, default=1, help="so many times as many seeds")
     options = parser.parse_args()
     print(f"commit {options.hash}")

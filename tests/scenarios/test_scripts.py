@@ -10,8 +10,8 @@ SCRIPTS = {
     "test_upgrades": "tests.scenarios.upgrades",
     "test_upgrades_all": "tests.scenarios.upgrades --long",
     "test_golden": "tests.scenarios.golden",
-    "fresh_seeds": "tests.scenarios.fresh_seeds",
-    "fresh_seeds_all": "tests.scenarios.fresh_seeds --times 5",
+    "fixed_seeds": "tests.scenarios.fresh_seeds",
+    "fresh_seeds_all": "tests.scenarios.fresh_seeds --fresh --times 5",
 }
 
 
