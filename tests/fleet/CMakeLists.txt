@@ -2,6 +2,7 @@
 # without namespaces.
 
 stagger_script(fleet_judge_test run 60)
+stagger_pytest(test_late_votes unit 60 test_late_votes.py)
 stagger_script(fleet_small run 900)
 stagger_script(fleet_fork run 900 ON_CLOCK PROPERTIES COST 60)
 stagger_script(fleet_switch run 300 ON_CLOCK)
@@ -30,5 +31,5 @@ stagger_script(fleet_fork_updated real 1800)
 
 # dockerd is not on the clock.
 foreach(name IN ITEMS fork_docker switch_docker switch_building rolling_building)
-    stagger_script(fleet_${name} real 1800)
+    stagger_script(fleet_${name} real 1800 PROPERTIES ${network})
 endforeach()

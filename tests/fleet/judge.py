@@ -9,6 +9,10 @@ of an epoch beside them must be what is counted here.
 A fault is (begin, end, what) in Unix seconds, of one validator's node: a signature is excused when it is missing from
 a fault on, or shortly before its end was seen, and the validator has not signed since; and when whoever proposed the
 block that should hold it had a fault just before (tests/real/proposer.py).
+
+A real node also misses a block if it has to wait for a processor, and stagger promises nothing
+about that. So for real nodes the judge is told when their agents have stopped them (`stops`), and
+demands `no-missed-block` of coord/README.md instead of every signature: see is_late_vote().
 """
 import base64
 import json
@@ -23,7 +27,9 @@ from tests.support.protobuf import fields
 
 PAUSE = b"/kira.slashing.MsgPause"
 FOR_BLOCK = 2
+SILENT_BLOCKS = 3  # without a signature, after which a member is no longer live
 BACK_S = 45  # in which a node that was killed votes again, on a machine under load
+BUSY_S = 20  # for which a busy machine can keep a running node from voting
 CLOCK_S = 1  # a block's time is that of votes, which begin as soon as the block before it
 
 
@@ -191,14 +197,36 @@ def forgotten(record, height, faults):
     return any(begin <= proposed and voted <= end for begin, end, _ in faults.get(proposer, []))
 
 
-def judge_signatures(record, faults, first=2):
-    """Nobody in a set misses a block but by a fault; returns how many such there were. The last one is judge_end's."""
+def is_late_vote(record, who, height, stops):
+    """Returns whether this signature can be missing although the agent has kept its promise. It has
+    not if it stopped the node before the last missed block was voted on, or brought the validator
+    back into the set too early, or if the node stayed silent for longer than a busy one does."""
+    def is_missed(other):
+        return other in record.signed and who in record.sets[other] - record.signed[other]
+
+    first = last = height
+    while is_missed(first - 1):
+        first -= 1
+    while is_missed(last + 1):
+        last += 1
+    # A block has the time of the votes for the one before it.
+    since, until = record.times[max(1, first - 1)], record.times[last + 1]
+    has_just_returned = first > 1 and who not in record.sets[first - 1]
+    return not (any(since <= stop <= until for stop in stops)
+                or (has_just_returned and last - first + 1 >= SILENT_BLOCKS)
+                or until - record.times[first + 1] > BUSY_S)
+
+
+def judge_signatures(record, faults, first=2, stops=None):
+    """Nobody in a set misses a block but by a fault, or with `stops` by a late vote; returns how many such there were.
+    The last one is judge_end's."""
     missed = 0
     spans = sorted(b - a for a, b in zip(list(record.times.values()), list(record.times.values())[1:]))
     slack_s = 2 * spans[len(spans) // 2] + CLOCK_S
     for height in range(first, record.head):
         for who in record.sets[height] - record.signed[height]:
-            assert excused(record, who, height, faults.get(who, []), slack_s) or forgotten(record, height, faults), (
+            is_late = stops is not None and is_late_vote(record, who, height, stops[who])
+            assert is_late or excused(record, who, height, faults.get(who, []), slack_s) or forgotten(record, height, faults), (
                 f"block {height} at {record.times[height + 1]:.1f}: {who} is in the set and has not signed; its pauses: "
                 f"{[h for h, paused in record.happened() if paused == who]}, its faults: "
                 f"{[(round(b, 1), round(e, 1), w) for b, e, w in faults.get(who, [])]}")
@@ -206,23 +234,24 @@ def judge_signatures(record, faults, first=2):
     return missed
 
 
-def judge_end(record, everybody):
+def judge_end(record, everybody, is_real=False):
+    """On real nodes the last block can lack a late vote; read() has seen all sign just before it."""
     assert record.sets[record.head + 1] == everybody, f"left out: {everybody - record.sets[record.head + 1]}"
-    assert record.signed[record.head] == everybody, f"silent: {everybody - record.signed[record.head]}"
+    assert is_real or record.signed[record.head] == everybody, f"silent: {everybody - record.signed[record.head]}"
 
 
-def judge_all(record, faults, turns, first=2):
-    """`faults`: {address: [(begin, end, what)]}, of the nodes; first: from which block on all have to sign. Returns a line of
-    figures."""
+def judge_all(record, faults, turns, first=2, stops=None):
+    """`faults`: {address: [(begin, end, what)]}, of the nodes; first: from which block on all have to sign. `stops`: {address: [time]}
+    for real nodes, and None for others. Returns a line of figures."""
     rule = Rule(record, turns[0]["charter"])
     least = judge_floor(record, rule)
-    if not faults:
+    if not faults and stops is None:  # otherwise members can fall silent, which judge_floor() counts
         assert least[0] >= least[2], f"block {least[1]}: {least[0]} live, floor {least[2]}"
     used = judge_permits(record, rule, turns)
-    missed = judge_signatures(record, faults, first)
-    judge_end(record, frozenset(record.accounts.values()))
+    missed = judge_signatures(record, faults, first, stops)
+    judge_end(record, frozenset(record.accounts.values()), stops is not None)
     return (f"{record.head} blocks, {used} pauses each by a permit, never fewer than {least[0]} live (block {least[1]}, "
-            f"floor {least[2]}), {missed} signatures missed in faults")
+            f"floor {least[2]}), {missed} signatures missed in faults or late")
 
 
 def read(fleet):
@@ -239,7 +268,7 @@ def judge_fleet(fleet, node_faults=None):
     assert first, "wait_all_sign() comes before whatever is judged"
     record = read(fleet)
     try:
-        return record, judge_all(record, faults, turns_of(fleet.net.urls[0], fleet.charter), first)
+        return record, judge_all(record, faults, turns_of(fleet.net.urls[0], fleet.charter), first, fleet.list_stops())
     except AssertionError as error:
         tell_nodes(fleet, str(error))
         raise

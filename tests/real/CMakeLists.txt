@@ -7,12 +7,12 @@ stagger_pytest(test_resume unit 120 test_resume.py)
 
 # Hosts as people set them up, from `setup` to removal; cosmovisor is built for them where there is a Go.
 foreach(hosts IN ITEMS KIRA container DCL cosmovisor unit)
-    stagger_script(host_lifecycle_${hosts} real 7200)
+    stagger_script(host_lifecycle_${hosts} real 7200 PROPERTIES ${builds})
 endforeach()
 
 # They need ansible-core: setup-debian.sh --real
-stagger_script(ansible_role real 3600)
-stagger_script(fleet_guide real 3600)
+stagger_script(ansible_role real 3600 PROPERTIES ${builds})
+stagger_script(fleet_guide real 3600 PROPERTIES ${builds})
 stagger_pytest(ansible_order real 1800 test_ansible_order.py)
 
 if(STAGGER_FUZZ)
@@ -20,17 +20,19 @@ if(STAGGER_FUZZ)
 endif()
 stagger_script(real_peers real 7200 PROPERTIES FIXTURES_SETUP peers)
 
-# tests/tools/resume.py runs as many of them at once as the processors have room for. Those with the highest limit of time start first.
+# tests/tools/resume.py runs as many of them at once as their weights allow. Those with the highest limit of time start first.
 # Much of a node's work is Go's many short sleeps. With one processor they wake no second thread, and with coarse timers they end together.
-set(with_peers ENV GOMAXPROCS=1 TIMER_SLACK_NS=5000000 PROPERTIES FIXTURES_REQUIRED peers)
+set(with_few_peers ENV GOMAXPROCS=1 TIMER_SLACK_NS=5000000 PROPERTIES FIXTURES_REQUIRED peers) # up to three nodes
+set(with_peers ${with_few_peers} ${network})
 stagger_pytest(real_network_test real 900 network_test.py ${with_peers})
 stagger_pytest(real_proposals real 900 test_proposals.py ${with_peers})
 stagger_script(real_cometbft real 900 TOOLS feed_tool reply_tool ${with_peers})
 stagger_script(real_takeover real 900 ${with_peers})
+stagger_script(real_proposer real 900 ${with_peers})
 
-# These demand every signature of every block, and a node that waits a second for a processor misses one. So they run alone.
-foreach(name IN ITEMS proposer reboot reboot_killed reboot_docker upgrade)
-    stagger_script(real_${name} real 900 ${with_peers} RUN_SERIAL ON)
+# Seven nodes and seven agents, with blocks of a second or less.
+foreach(name IN ITEMS reboot reboot_killed reboot_docker upgrade)
+    stagger_script(real_${name} real 900 ${with_few_peers} PROCESSORS 4)
 endforeach()
 
 # reboot_docker and height_drivers need root and docker.io, the latter also mmdebstrap: setup-debian.sh --real
@@ -44,7 +46,7 @@ foreach(sdk IN ITEMS 0.46 0.50)
     stagger_script(real_open_${sdk} real 2400 ${with_peers})
 endforeach()
 foreach(chain IN ITEMS simd gaiad gaiad_tmkms wasmd)
-    stagger_script(real_scenario_${chain} real 2700 ${with_peers})
+    stagger_script(real_scenario_${chain} real 2700 ${with_few_peers})
 endforeach()
 stagger_script(real_urgent real 2400 ${with_peers})
 stagger_script(real_outlook_alerts real 1800 ${with_peers})

@@ -50,14 +50,16 @@ def main():
         for attempts in range(1, ATTEMPTS + 1):
             height, killed, when = kill_next_proposer(net)
             faults[net.address(killed)].append((when, when, "node killed"))
-            if forgotten := [number for number in missing(net, height) if number != killed]:
+            # If the node was too slow to propose, a missing vote was merely late.
+            has_proposed = proposer(net, height + 1) == killed
+            if forgotten := [number for number in missing(net, height) if number != killed and has_proposed]:
                 break
         assert forgotten, f"nobody's vote was forgotten in {attempts} attempts"
-        assert proposer(net, height + 1) == killed
         print(f"attempt {attempts}: node {killed} proposed block {height + 1} without the vote of {forgotten}")
         net.next_blocks(3)
         record = judge.Record(net.urls, {v["account"]: v["address"].upper() for v in net.public["validators"]})
-        assert judge.judge_signatures(record, faults) > 0
+        record.head = height + 1  # only this block is judged, since any other can lack a late vote
+        assert judge.judge_signatures(record, faults, first=height) > 0
         try:
             judge.judge_signatures(record, {}, first=height)
         except AssertionError as error:

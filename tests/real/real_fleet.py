@@ -15,6 +15,13 @@ class RealHost(Host):
                         f'exec "{self.fleet.net.home_of(self.number)}/run" {version}\n')
         path.chmod(0o700)
 
+    def configure(self, settings):
+        """The configuration ends with its hooks. One more notes when the agent stops the node."""
+        super().configure(settings)
+        (self.dir / "stops").touch()
+        with self.conf.open("a") as conf:
+            conf.write(f"pre_stop = sh -c 'date +%s.%N >>{self.dir}/stops'\n")
+
     def version(self):
         try:
             return ask(self.fleet.url(self.number), "status")["node_info"]["moniker"]
@@ -24,3 +31,9 @@ class RealHost(Host):
 
 class RealFleet(Fleet):
     net_class, host_class = RealNet, RealHost
+
+    def list_stops(self):
+        return {
+            self.net.address(host.number): [*map(float, (host.dir / "stops").read_text().split())]
+            for host in self.hosts
+        }
