@@ -71,7 +71,9 @@ for preset in $runs; do
     "" | 0 | false) ;;
     *)
         mkdir -p "build/$preset"
-        set -- "$@" --output-junit "$PWD/build/$preset/junit.xml"
+        # with the tests' whole output, in which tools/skips.py finds the cases that were skipped
+        set -- "$@" --output-junit "$PWD/build/$preset/junit.xml" \
+            --test-output-size-passed 10000000 --test-output-size-failed 10000000
         ;;
     esac
     ctest "$@"

@@ -1,11 +1,16 @@
-# Tests each change, and makes a draft of the release for each tag. The secret SIGNING_KEY holds the maintainers' key, by `gpg --armor
-# --export-secret-keys`, and SIGNING_PASSPHRASE its passphrase if it has one. release.sh tries the key before it builds.
+# Tests each change, runs the suite `long` each night, and makes a draft of the release for each
+# tag. This file was checked with actionlint, and has not run on GitHub.
+#
+# The secret SIGNING_KEY holds the maintainers' key, by `gpg --armor --export-secret-keys`, and
+# SIGNING_PASSPHRASE its passphrase if it has one. release.sh tries the key before it builds.
 name: build
 on:
   push:
     branches: [main]
     tags: ["v*"]
   pull_request:
+  schedule:
+    - cron: "17 2 * * *"
 
 permissions:
   contents: read
@@ -14,13 +19,31 @@ jobs:
   test:
     if: github.ref_type == 'branch'
     runs-on: ubuntu-latest
-    container: debian:12
-    timeout-minutes: 60
+    container:
+      image: debian:12
+      # The chaos test needs namespaces and mounts, which Docker forbids otherwise. The first process
+      # has to reap the nodes that tests kill.
+      options: --privileged --init
+    timeout-minutes: ${{ github.event_name == 'schedule' && 240 || 90 }}
+    env:
+      CCACHE_DIR: /var/cache/ccache
+      CCACHE_MAXSIZE: 1G
     steps:
-      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git
+      # tests/run.sh uses ccache only if it is there at the start.
+      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates ccache git iproute2 zstd
       - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # `long` builds the latest release from its commit
       - run: git config --global --add safe.directory "$PWD"
-      - run: .ci/run
+      - uses: actions/cache@v4
+        with:
+          path: ${{ env.CCACHE_DIR }}
+          key: ccache-${{ github.run_id }}
+          restore-keys: ccache-
+      - if: github.event_name != 'schedule'
+        run: .ci/run
+      - if: github.event_name == 'schedule'
+        run: sh tests/run.sh long
 
   release:
     if: github.ref_type == 'tag'

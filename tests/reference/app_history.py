@@ -166,6 +166,7 @@ def main():
     here = Path(__file__).resolve().parent
     folder = Path(os.environ.get("STAGGER_SHARED", here.parents[2] / "shared")) / FOLDER
     if not (folder / "history.jsonl.gz").exists():
+        print(f"skipped: there is no recorded history in {folder}")
         sys.exit(77)
     run(sys.argv[1], History(folder))
 

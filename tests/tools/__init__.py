@@ -1,1 +1,1 @@
-"""Scripts that write PROOF.md, check coverage and run long sweeps."""
+"""Scripts that write PROOF.md, check coverage and skips, and run long suites and sweeps."""

@@ -26,13 +26,12 @@ from dataclasses import asdict, dataclass
 from pathlib import Path
 
 from tests import SOURCE
+from tests.tools.skips import find_skip_reasons
 
 PASSED, FAILED, SKIPPED = "passed", "failed", "skipped"
 PAGES = ("*.md", "*.png")
 REASON_WIDTH = 110
 AFTER_A_FAILURE = "after a failure: "
-# the test's own line, which can follow its file's name, or pytest's
-SKIP_REASON = r"(?m)^(?:\S+\.py )?\W*skipped: (.+)|^SKIPPED \[\d+\] \S+: (.+)"
 # The fourth quarter of each processor stays free for nodes that start.
 CAPACITY = 3 * len(os.sched_getaffinity(0))
 
@@ -67,8 +66,10 @@ def digest_sources(source: Path) -> str:
 
 
 def find_reason(outcome: str, output: str) -> str:
-    pattern = SKIP_REASON if outcome == SKIPPED else r"(?m)^(?:E +|\w+Error: )(.+)|\*\*\*(Timeout)"
-    found = re.search(pattern, output) if outcome != PASSED else None
+    if outcome == SKIPPED:
+        return "; ".join(find_skip_reasons(output))
+    pattern = r"(?m)^(?:E +|\w+Error: )(.+)|\*\*\*(Timeout)"
+    found = re.search(pattern, output) if outcome == FAILED else None
     return found[found.lastindex or 0] if found else ""
 
 
