@@ -22,7 +22,7 @@ def make_record(missed: list[int]) -> SimpleNamespace:
         sets=sets,
         signed={height: {"other"} if height in missed else sets[height] for height in heights[:-1]},
         times={height: float(height) for height in heights},
-        blocks=dict.fromkeys(heights, {"block": {"header": {"proposer_address": "other"}}}),
+        blocks={height: {"block": {"header": {"proposer_address": "other"}}} for height in heights},
         happened=list,
     )
 

@@ -10,14 +10,14 @@
 #include "tests/node/hostile_input.h"
 
 #define NAME "node@0.service"
-#define USERS "root:x:0:0::/root:/bin/sh\nnode:x:1000:1000::/home/node:/bin/sh\n"
+#define USERS "root:x:0:0::/root:/bin/sh\nnode:x:1000:1000::/srv/node:/bin/sh\n"
 
 static const struct host *open_host(void)
 {
     static struct host host;
     if (!*host.root) {
         hostile_write_file("etc/passwd", USERS, strlen(USERS));
-        hostile_write_file("home/node/.node", "", 0);
+        hostile_write_file("srv/node/.node", "", 0);
         assert(host_open(&host, hostile_get_folder(), NULL));
     }
     return &host;
