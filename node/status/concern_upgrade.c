@@ -475,14 +475,12 @@ static void check_genesis_agreement(const struct agent *agent, const struct halt
         .ask = ROLL_GENESIS, .attempt = m->attempt, .hash = m->genesis, .except = summary->self};
     int64_t ours = summary->self == VALIDATOR_NONE ? 0 : summary->roll->voices[summary->self].power;
     int64_t with = roll_power(summary->roll, same) + ours, rival = roll_rival(summary->roll, same);
-    char about[MESSAGE_ABOUT_MAX];
-    snprintf(about, sizeof about, "%.100s, attempt %" PRIu32, summary->name, m->attempt);
     if (m->state == LADDER_AGREEING && rival > 0 &&
         (rival >= with || roll_third(summary->roll, rival)))
         concern_set_remedy(
             agent,
             concern_add(
-                all, MESSAGE_DIGEST, MESSAGE_CRITICAL, about, 0,
+                all, MESSAGE_DIGEST, MESSAGE_CRITICAL, summary->name, 0,
                 "%" PRId64 " of %" PRId64 " voting power has a different genesis for upgrade "
                 "%.60s, and %" PRId64
                 " has this node's: compare the exports, then run `stagger upgrade retry`, or "
@@ -535,7 +533,7 @@ static void report_unsaved_settings(const struct halt_summary *summary, struct c
     add_event_concern(all, MESSAGE_CARE, MESSAGE_WARNING, about, text);
 }
 
-/* Reports that the upgrade is final, or that an attempt has failed. */
+/* Reports that the upgrade is final, or that it has failed. All failed attempts are one case. */
 static void report_upgrade_verdict(const struct agent *agent, const struct halt_summary *summary,
                                    const json_t *plan, struct concerns *all)
 {
@@ -543,8 +541,8 @@ static void report_upgrade_verdict(const struct agent *agent, const struct halt_
     bool proven = m->state == LADDER_PROVEN, fresh = summary->attempt.new_program;
     uint32_t left = m->attempt + (m->state == LADDER_FAILED);
     char about[MESSAGE_ABOUT_MAX], text[MESSAGE_TEXT_MAX];
-    snprintf(about, sizeof about, "%.100s %" PRIu32 " %d", summary->name, left, proven);
     if (proven) {
+        snprintf(about, sizeof about, "%.100s %" PRIu32 " 1", summary->name, left);
         const char *loss = loss_describe_present(agent);
         snprintf(text, sizeof text, "upgrade %s %s: block %" PRIu64 " makes it final%s%s",
                  summary->name,
@@ -554,6 +552,7 @@ static void report_upgrade_verdict(const struct agent *agent, const struct halt_
         add_event_concern(all, MESSAGE_VERDICT, fresh && !*loss ? MESSAGE_INFO : MESSAGE_WARNING,
                           about, text);
     } else if (left > 0) {
+        snprintf(about, sizeof about, "%.100s failed", summary->name);
         snprintf(text, sizeof text, "upgrade %s has failed, and the network %s: %s", summary->name,
                  fresh ? "tries it again" : "returns to the old version",
                  skip_to_after_colon(in_text(plan, "text")));
@@ -564,6 +563,15 @@ static void report_upgrade_verdict(const struct agent *agent, const struct halt_
 }
 
 /* --- the entry point --- */
+
+/* Returns whether an attempt has failed, and no later one has made a block. Each attempt begins
+ * without the troubles of the previous one, which does not show that they are over. */
+static bool is_between_attempts(const struct ladder_memory *memory)
+{
+    return memory->state == LADDER_FAILED ||
+           (memory->attempt > 0 && memory->state != LADDER_ENROLLED &&
+            memory->state != LADDER_PROVEN);
+}
 
 void concerns_check_upgrade(const struct agent *agent, struct concerns *all)
 {
@@ -581,6 +589,8 @@ void concerns_check_upgrade(const struct agent *agent, struct concerns *all)
         report_unsaved_settings(&summary, all);
     }
     check_upgrade_plan(agent, &summary, plan, all);
+    if (some && is_between_attempts(&summary.ladder->memory))
+        all->known &= ~(1u << MESSAGE_UNREADY | 1u << MESSAGE_DIGEST);
     concerns_check_loss(agent, all);
     json_decref(plan);
 }
