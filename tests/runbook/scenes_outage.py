@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import signal
+import time
 
 from tests.runbook.world import Acts, World, scene
 from tests.support.spare import Spare
@@ -56,6 +57,18 @@ def killed_again_and_again(world: World) -> None:
     for _ in range(3):
         net.next_blocks(20, 1)
         world.signal(0, signal.SIGKILL)
+
+
+@scene("report_most_missed", "check whether its node stalls", informs=True, chains=("cosmos",))
+def stalls_again_and_again(world: World) -> None:
+    """The node stalls for 25 seconds at a time, and works for a few blocks in between."""
+    net = world.devnet("cosmos", 4, "--signed-blocks-window", "10000")
+    world.ready()
+    for _ in range(4):
+        world.signal(0, signal.SIGSTOP)
+        time.sleep(25)
+        world.signal(0, signal.SIGCONT)
+        net.next_blocks(5, 1)
 
 
 @scene("report_silent_spare", "no node has been seen to sign", chains=("cosmos",))

@@ -374,7 +374,7 @@ def forgotten(world: World) -> None:
     world.ready().command("pause", "--reason", "a disk", "--expected", "1s", "--wait")
 
 
-@scene("check_jail_distance", says="it is close to jail", chains=("cosmos",), limit_s=240)
+@scene("report_near_jail", says="it is close to jail", chains=("cosmos",), limit_s=240)
 def paused_close_to_jail(world: World) -> None:
     """A pause that is planned for longer than the chain forgives."""
     world.devnet("cosmos", 4, *QUICK, "--signed-blocks-window", "400")
@@ -535,7 +535,7 @@ def signer_lost(world: World) -> Acts:
     return {"start the signer": (home / "signer-away").unlink}
 
 
-@scene("check_missed_blocks", "it has missed", informs=True)
+@scene("concerns_check_missed_blocks", "it has missed", informs=True)
 def now_and_then(world: World) -> None:
     """The node goes down and returns several times."""
     net = world.devnet()
