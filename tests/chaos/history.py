@@ -188,6 +188,8 @@ class Message:
     kind: str
     level: str
     line: str
+    is_end: bool = False
+    began: str = ""  # the id that all messages about one problem share
 
 
 @dataclass(frozen=True)
@@ -223,6 +225,15 @@ class Ailment:
 
 
 @dataclass
+class Recurrence:
+    """A time in which one part has failed again and again."""
+
+    since: float
+    until: float
+    part: str
+
+
+@dataclass
 class Period:
     since: float
     until: float = FOREVER
@@ -245,6 +256,7 @@ class History:
     has_other_rpcs: bool = False  # that can be relied on
     expected_s: float = 300  # agent.expected
     has_little_room: bool = False
+    has_pager: bool = False
     is_calm: bool = False  # it has only planned work, and a pager
     # of binaries that the node's user can replace
     runs_as_root: list[tuple[float, str]] = field(default_factory=list)
@@ -258,6 +270,7 @@ class History:
     shifts: list[Period] = field(default_factory=list)
     # in which the node was cut off, frozen or broken
     outages: list[Period] = field(default_factory=list)
+    recurrences: list[Recurrence] = field(default_factory=list)
     # in which the only node of chain.others was behind or slow
     stale_sources: list[Period] = field(default_factory=list)
     # in which the remote signer was away
@@ -282,7 +295,7 @@ class History:
     inventories: list[Inventory] = field(default_factory=list)
     losses: list[Loss] = field(default_factory=list)
     events: list[tuple[float, Event]] = field(default_factory=list)
-    messages: list[Message] = field(default_factory=list)  # that the pager of a calm story has got
+    messages: list[Message] = field(default_factory=list)  # that the pager has got
     # at which the agent could have been killed: moments.py
     moments: list[str] = field(default_factory=list)
     end_state: EndState = field(default_factory=dict)

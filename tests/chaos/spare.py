@@ -7,7 +7,9 @@ freeze he does not notice that the node is back, and both run.
 """
 
 import asyncio
+import contextlib
 import signal
+from collections.abc import Iterator
 from pathlib import Path
 
 from .history import FOREVER, Event, Period
@@ -15,6 +17,7 @@ from .host.host import Host, wait_until
 from .host.outages import OUTAGES
 from .host.source import copy_home, write_peers
 from .machine.clock import now
+from .machine.processes import Process
 from .network import DEVNET, FOLDER
 
 HOME = Path("/run/spare")
@@ -42,7 +45,9 @@ def is_taken_back(host: Host, since: float) -> bool:
     return bool(released) or any(node.is_serving for node in host.nodes.list_running())
 
 
-async def sign_for(host: Host, seconds: float, yields: bool = True) -> None:
+@contextlib.contextmanager
+def start_spare(host: Host) -> Iterator[Process]:
+    """Runs the spare, and kills it afterwards."""
     network = host.network
     shift = Period(now(), FOREVER)
     host.history.shifts.append(shift)
@@ -59,13 +64,18 @@ async def sign_for(host: Host, seconds: float, yields: bool = True) -> None:
     ]
     process = host.processes.spawn(host.user.launch(words), network.node_log)
     try:
-        await wait_until(
-            lambda: yields and any(node.is_serving for node in host.nodes.list_running()), seconds
-        )
+        yield process
     finally:
         process.send(signal.SIGKILL)
         shift.until = now()
         host.recorder.log("spare", "stops")
+
+
+async def sign_for(host: Host, seconds: float, yields: bool = True) -> None:
+    with start_spare(host) as process:
+        await wait_until(
+            lambda: yields and any(node.is_serving for node in host.nodes.list_running()), seconds
+        )
     await process.wait()
 
 

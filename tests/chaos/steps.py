@@ -12,7 +12,7 @@ from collections.abc import Awaitable, Callable, Coroutine, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from . import idle_steps, mishaps, troubles
+from . import idle_steps, mishaps, recurring, troubles
 from .ending import follow_advice, repair_by_hand
 from .history import FOREVER, Actor, Event, Version
 from .host.agent import CONFIG
@@ -633,6 +633,12 @@ STEPS = {
     ),
     "break the node": StepKind(
         troubles.break_node, 0, {"fault": troubles.FAULTS, "seconds": (330,)}
+    ),
+    "fail again and again": StepKind(
+        recurring.fail_again_and_again,
+        0,
+        {"part": recurring.PARTS, "down_s": recurring.DOWNS_S, "up_s": (9,), "seconds": (300,)},
+        is_awaited=True,
     ),
     "start the old unit": StepKind(troubles.start_old_unit, 0, {"seconds": (120,)}),
     "mistype the node's settings": StepKind(troubles.mistype_settings, 0, {"seconds": (240,)}),

@@ -39,7 +39,8 @@ HOST_DIMENSIONS: dict[str, dict[str, int]] = {
     "node_user": {"root": 3, "its own": 1},
     # only the stories of groups have one
     "group": {"none": 1, "keeps one": 0, "keeps two": 0, "tells versions": 0},
-    "pager": {"none": 1, "a command": 0},  # never drawn: calm stories get one
+    # Never drawn: calm stories get "a command", and those of recurring_stories.py the last value.
+    "pager": {"none": 1, "a command": 0, "for any story": 0},
     # Only FURTHER_DIMENSIONS gives these a weight.
     "sidecar": {"no": 1},
     "stranger": {"no": 1},

@@ -14,7 +14,9 @@ from tests.support.notify_services import (
     BOT,
     CHAT,
     DISCORD_PATH,
+    HEALTHCHECKS_PATH,
     KEY,
+    KUMA_PATH,
     ROOM,
     SLACK_PATH,
     SMALL_CHAT,
@@ -30,6 +32,8 @@ SECRETS = (
     SLACK_PATH.rsplit("/", 1)[1],
     DISCORD_PATH.rsplit("/", 1)[1],
     "a-secret-of-both",
+    HEALTHCHECKS_PATH[1:9],
+    "tokenOfTheMonitor",
 )
 
 
@@ -72,6 +76,38 @@ class Notify(Case):
             [body["event_action"] for body in self.services.bodies("pagerduty")],
             ["trigger", "resolve"],
         )
+
+    def write_heartbeat_file(self, text: str, encoding: str = "utf-8") -> str:
+        file = self.enterContext(tempfile.NamedTemporaryFile())
+        file.write(text.encode(encoding))
+        file.flush()
+        return file.name
+
+    def test_both_monitors_count_the_heartbeat(self) -> None:
+        for count, (path, end, encoding) in enumerate(
+            ((HEALTHCHECKS_PATH, "\n", "utf-8"), (KUMA_PATH, "\r\n", "utf-8-sig")), 1
+        ):
+            file = self.write_heartbeat_file(self.services.url + path + end, encoding)
+            done = self.notify(heartbeat_file=file)
+            self.assertEqual((done.status, done.out), (SENT, "heartbeat  has accepted it\n"))
+            self.assertIn("a request each minute", self.notify("", heartbeat_file=file).out)
+            self.assertEqual(len(self.services.beats), count)
+
+    def test_a_heartbeat_that_is_not_counted_has_failed(self) -> None:
+        for path, said in {
+            HEALTHCHECKS_PATH + "0": "HTTP 200, OK (not found)",
+            KUMA_PATH.replace("9?", "?"): "HTTP 404, Monitor not found or not active",
+        }.items():
+            done = self.notify(heartbeat_file=self.write_heartbeat_file(self.services.url + path))
+            self.assertEqual(done.status, FAILED, done)
+            self.assertIn(said, done.out)
+        self.services.fail["healthchecks"] = (500, f"no {HEALTHCHECKS_PATH}", {})
+        file = self.write_heartbeat_file(self.services.url + HEALTHCHECKS_PATH)
+        self.assertIn("HTTP 500\n", self.notify(heartbeat_file=file).out)
+        done = self.notify(heartbeat_file=self.write_heartbeat_file(HEALTHCHECKS_PATH[1:]))
+        self.assertEqual(done.status, WRONG, done)
+        self.assertIn("notify.heartbeat_file", done.err)
+        self.assertIn("it is not a URL", done.err)
 
     def test_print_config_keeps_secrets(self) -> None:
         done = self.run_command("run --print-config", env=self.services.environment())

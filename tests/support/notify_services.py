@@ -20,6 +20,7 @@ import json
 import re
 import ssl
 import threading
+import time
 import urllib.parse
 from typing import Self
 
@@ -32,6 +33,8 @@ TOKEN = "syt_c3RhZ2dlcg_token"
 SIGNED = "a secret of both"
 SLACK_PATH = "/services/T00000000/B00000000/XXXXXXXXXXXXXXXXXXXXXXXX"
 DISCORD_PATH = "/api/webhooks/1234567890/token-of-the-webhook"
+HEALTHCHECKS_PATH = "/0e6a3b1c-7d52-4f89-a4c0-91b2d3e4f5a6"  # a check's UUID
+KUMA_PATH = "/api/push/Zk3tokenOfTheMonitor9?status=up&msg=OK&ping="  # as its page shows it
 
 
 class Mishap(Exception):
@@ -234,6 +237,24 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     do_POST = do_PUT = take
 
+    def do_GET(self) -> None:
+        """Answers a heartbeat. Healthchecks has the status 200 even for an unknown UUID. Older
+        releases of Uptime Kuma accept no other method, and it marks any status but "up" as down."""
+        url = urllib.parse.urlsplit(self.path)
+        is_kuma = url.path.startswith("/api/push/")
+        name = "kuma" if is_kuma else "healthchecks"
+        self.services.asked[name] += 1
+        if answer := self.services.fail.get(name):
+            self.reply(*answer)
+        elif is_kuma and url.path != urllib.parse.urlsplit(KUMA_PATH).path:
+            self.reply(404, '{"ok":false,"msg":"Monitor not found or not active."}', {})
+        elif not is_kuma and url.path != HEALTHCHECKS_PATH:
+            self.reply(200, "OK (not found)", {})
+        else:
+            if urllib.parse.parse_qs(url.query).get("status", ["up"]) == ["up"]:
+                self.services.beats.append(time.monotonic())
+            self.reply(200, '{"ok":true}' if is_kuma else "OK", {})
+
     def reply(self, status: int, body: str, headers: dict[str, str]) -> None:
         data = body.encode()
         self.send_response(status)
@@ -259,6 +280,7 @@ class Services:
         self.kept: dict[str, list[tuple[str, dict]]] = collections.defaultdict(list)
         self.fail: dict[str, Answer | None] = {}
         self.asked: collections.Counter[str] = collections.Counter()
+        self.beats: list[float] = []  # when a monitor has counted a heartbeat
         self.mishaps: list[str] = []
         self.poison: dict[str, str] = {}
         self.transactions: set[str] = set()

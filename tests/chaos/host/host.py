@@ -299,7 +299,8 @@ class Host:
         if self.drawn["configuration"] == "no home" and not self.driver.agent_runs_node:
             CONFIG.write_text(re.sub(r"(?m)^(home|name|backup_dir) *=.*\n", "", CONFIG.read_text()))
         if self.drawn["pager"] != "none":
-            self.history.is_calm = True
+            self.history.has_pager = True
+            self.history.is_calm = self.drawn["pager"] == "a command"
             self.puppets.add_command("page", self.take_message)
             CONFIG.write_text(CONFIG.read_text() + "\n[notify]\ncommand = /usr/local/bin/page\n")
         if self.drawn["hooks"] == "all":
@@ -551,12 +552,12 @@ class Host:
         return 0
 
     async def take_message(self, puppet: Puppet) -> int:
-        kind, level, state, line = (
+        kind, level, state, began, line = (
             puppet.environment[f"STAGGER_NEWS_{name}"]
-            for name in ("KIND", "LEVEL", "STATE", "LINE")
+            for name in ("KIND", "LEVEL", "STATE", "BEGAN", "LINE")
         )
         self.recorder.log("pager", f"{level}, {state}: {line}")
-        self.history.messages.append(Message(now(), kind, level, line))
+        self.history.messages.append(Message(now(), kind, level, line, state == "over", began))
         return 0
 
     async def run_journalctl(self, puppet: Puppet) -> int:

@@ -19,6 +19,7 @@ from .group import check_group_keeps
 from .heights import check_halts_at_height
 from .installs import check_runs_installed
 from .key import check_key_watched, check_own_is_own
+from .misses import check_misses_page
 from .outcome import check_no_crash, check_recovers, check_replays
 from .requests import check_can_restart, check_converges, check_requests_end
 from .starts import check_held_down, check_one_signer, check_state_rises
@@ -68,6 +69,7 @@ INVARIANTS: dict[str, Callable[[History], Violations] | None] = {
     "stopped-is-seen": check_stopped_is_seen,
     "checked-before-stop": check_checked_before_stop,
     "undone-on-evidence": check_undone_on_evidence,
+    "misses-page": check_misses_page,
     "recovers": check_recovers,
     "replays": check_replays,
     "no-crash": check_no_crash,

@@ -22,6 +22,7 @@ from ..story import Story
 from .cells import CALM_CELLS, explain_impossible
 from .hosts import VARIED, choose_calm_hosts, choose_hosts
 from .play import CellRunner
+from .recurring import list_recurring_cells
 
 SKIP = 77
 
@@ -65,6 +66,7 @@ def select_stories(options: argparse.Namespace) -> list[Story]:
         for name in CALM_CELLS
         for host in choose_calm_hosts(name)
     ]
+    entries += [(name, host, "") for name, host in list_recurring_cells()]
     for pattern in options.cells:
         if not any(fnmatch(name, pattern) for name, _, _ in entries):
             sys.exit(f"no cell has the name {pattern}; --list shows all")

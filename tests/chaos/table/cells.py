@@ -65,7 +65,8 @@ DUES = {
     # The validator signs, and its node is meant to run. It only must not be called stopped.
     "TRUTH": Due(""),
 }
-CALM_CELLS = ("first-start", "patch", "failover")
+BRIEF_CELLS = ("crash", "tenth")  # status shows these, and no one is paged
+CALM_CELLS = ("first-start", "patch", "failover", *BRIEF_CELLS)
 
 
 @dataclass(frozen=True)

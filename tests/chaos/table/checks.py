@@ -173,10 +173,14 @@ def check_stopped_is_seen(record: Record) -> Findings:
             )
 
 
-def check_calm(history: History, alerts: list[Alert], until: float) -> Findings:
+def check_no_page(alerts: list[Alert], until: float) -> Findings:
     for alert in alerts:
         if alert.at < until and alert.is_page:
             yield NOISE, Violation(alert.at, "planned work pages", alert.text)
+
+
+def check_calm(history: History, alerts: list[Alert], until: float) -> Findings:
+    yield from check_no_page(alerts, until)
     for status in history.statuses:
         is_urgent = any(concern["level"] in URGENT_LEVELS for concern in status.answer["concerns"])
         if status.at < until and is_urgent:

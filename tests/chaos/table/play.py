@@ -15,8 +15,9 @@ from ..play import measure_processor_time
 from ..recorder import Recorder
 from ..runner import Result, Runner
 from ..story import Story
-from .cells import NODE_TROUBLES, list_cells
-from .checks import check_calm, check_cell
+from .cells import BRIEF_CELLS, NODE_TROUBLES, list_cells
+from .checks import check_calm, check_cell, check_no_page
+from .recurring import check_recurring_story, tell_recurring_story
 from .stories import CellStory, tell_calm_story, watch_status
 from .troubles import TroubledHost, Unreached
 
@@ -29,7 +30,8 @@ def choose_chain(story: Story) -> str:
     is_silent = order == "before" and trouble in NODE_TROUBLES
     if story.host["chain"] == "idle":
         return "dcl-idle"
-    return YOUNG if is_silent or situation in ("rest", "waiting", "upgrade") else NEAR_TURN
+    has_no_turn = situation in ("rest", "waiting", "upgrade", "recurring") or trouble in BRIEF_CELLS
+    return YOUNG if is_silent or has_no_turn else NEAR_TURN
 
 
 async def tell_and_check(story: Story, host: TroubledHost) -> list[tuple[str, Violation]]:
@@ -42,18 +44,27 @@ async def tell_and_check(story: Story, host: TroubledHost) -> list[tuple[str, Vi
         del host.history.statuses[:-1]
     host.history.began_at = now()
     try:
-        await (telling.tell() if telling else tell_calm_story(name.split("/")[1], host))
+        if name.startswith("recurring/"):
+            await tell_recurring_story(name, host)
+        else:
+            await (telling.tell() if telling else tell_calm_story(name.split("/")[1], host))
     except Unreached as error:
         findings.append(("converges", Violation(now(), "the story does not reach", str(error))))
     host.history.ended_at = now()
     if telling:
         return [*findings, *check_cell(telling.record)]
+    if name.startswith("recurring/"):
+        return [*findings, *check_recurring_story(host.history)]
+    if name.split("/")[1] in BRIEF_CELLS:
+        return [*findings, *check_no_page(host.alerts, FOREVER)]
     return [*findings, *check_calm(host.history, host.alerts, FOREVER)]
 
 
 async def run_cell(result: Result, clock: Clock, recorder: Recorder) -> None:
     story, processes = result.story, Processes()
     drawn = story.complete_host() | {"chain": choose_chain(story), "pager": "a command"}
+    if story.host["cell"].startswith("recurring/signer/"):
+        drawn["remote_signer"] = "yes"
     host = TroubledHost(drawn, clock, processes, recorder)
     telling = asyncio.create_task(tell_and_check(story, host))
     await asyncio.wait((telling, processes.failure), return_when=asyncio.FIRST_COMPLETED)

@@ -1,13 +1,16 @@
 """Tells the story of one cell: what the operator types in each situation, and when."""
 
 import asyncio
+import random
 
 from ..history import FOREVER, Command
 from ..host.host import wait_until
+from ..host.outages import freeze_node
 from ..machine.clock import now
 from ..network import BLOCK_S, UPGRADE_NAME
 from ..spare import NOTICE_S
 from ..steps import let_agent_switch, prepare_upgrade
+from ..troubles import kill_node
 from .cells import ALERT_S, NODE_TROUBLES, SHORT_WORK_S, Cell, find_due
 from .checks import LOOK_S, Record
 from .troubles import CAUSES, TroubledHost, Unreached, reach
@@ -17,6 +20,8 @@ LONG_WORK_S = 30 * 60  # no story lasts so long, so an overdue turn cannot pass 
 REPEAT_S = 45
 WATCH_S = 100  # after the command and the alert; longer than the last alarm and its message take
 UPGRADE_BLOCKS = 9
+CRASH_S = 36  # the node answers at the next step of the clock, within 40 s
+TENTH_BLOCKS = 100
 NOT_READY = 3  # an exit status
 GOOD = {"behaviour": "good"}
 
@@ -249,5 +254,12 @@ async def tell_calm_story(name: str, host: TroubledHost) -> None:
         await host.stop_spare()
         await asyncio.sleep(20)
         require_success(await host.type("stagger unpause --wait"))
+    if name == "crash":
+        host.nodes.are_loading = True
+        await kill_node(host)
+        await asyncio.sleep(CRASH_S)
+        host.nodes.are_loading = False
+    for _ in range(TENTH_BLOCKS if name == "tenth" else 0):
+        await (freeze_node(host, BLOCK_S) if random.random() < 0.1 else asyncio.sleep(BLOCK_S))
     await host.await_signatures(2)
     await asyncio.sleep(WATCH_S)
