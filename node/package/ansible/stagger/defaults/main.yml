@@ -16,6 +16,8 @@ stagger_key: ""
 
 # Options of `stagger setup` that name a file with a secret, each with the secret itself. The role writes the files, for the agent's user alone.
 #   stagger_secrets: {web-token-file: "{{ vault_token }}", notify-slack: "{{ vault_slack_url }}"}
+# For a heartbeat, give each host the URL of a monitor of its own. One that they share stays quiet while any of them lives.
+#   stagger_secrets: {notify-heartbeat-file: "{{ vault_heartbeat_urls[inventory_hostname] }}"}
 stagger_secrets: {}
 # How the paths of those files begin. Each further agent of a host needs its own, such as /etc/stagger/juno-1.
 stagger_secrets_prefix: /etc/stagger/
