@@ -1,12 +1,18 @@
 /* Computes the concerns: one list of what an operator should know now, worst first. The outputs
  * that show it add nothing.
  *
- *     this node               concern_node.c      --+                         +--> `status`, --check,
- *     this validator          concern_validator.c --+                         |    metrics, page
- *     the next upgrade        concern_upgrade.c   --+--> concerns_collect() --+
- *     this node's group       concern_group.c     --+                         |
- *     the chain, the others   concern_network.c   --+                         |
- *     the last alarm          concern_alarm.c     --+                         +--> notifications
+ *     a node that should be down   concern_stopped.c   --+
+ *     this node and its agent      concern_node.c      --+
+ *     the signing state            concern_key.c       --+
+ *     a node that is no validator  concern_follower.c  --+                         +--> `status`,
+ *     this validator and its host  concern_validator.c --+                         |    --check,
+ *     the next upgrade             concern_upgrade.c   --+--> concerns_collect() --+    metrics, page
+ *     an agreed height             concern_agreed.c    --+                         |
+ *     the chain, the others        concern_network.c   --+                         +--> notifications
+ *     this node's group            concern_group.c     --+
+ *     a draw that gives no turn    draw_wait.c         --+
+ *     an outage, the last alarm    concern_outage.c    --+
+ *     proposals in their vote      concern_proposal.c  --+
  *
  *   C1 one cause is reported once: a node that is down is not also one that misses blocks.
  *   C2 what goes as planned is MESSAGE_INFO at most.

@@ -67,7 +67,14 @@ TYPISTS = {
     ),
 }
 NOT_TYPED = {
-    "it builds, or runs the tests": ["sh sim/", "sh tests/", "sh node/package/", "cmake", "ctest"],
+    "it builds, or runs the tests": [
+        "sh sim/",
+        "sh tests/",
+        "sh node/package/",
+        "cmake",
+        "ctest",
+        ".ci/run",
+    ],
     "it changes the packages or services of the machine": ["apt ", "systemctl restart stagger"],
     "it reboots the machine": ["stagger pause --until-boot", "stagger host reboot"],
     "it needs systemd's journal": ["journalctl"],
