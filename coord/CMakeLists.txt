@@ -36,6 +36,7 @@ add_library(stagger_coord STATIC
     silent.c
     source.c
     start.c
+    takeover.c
     turn.c
     turn_change.c
     turn_maintenance.c

@@ -67,6 +67,7 @@ add_library(stagger_node STATIC
     agent/page.c
     agent/peers.c
     agent/precheck.c
+    agent/records.c
     agent/refusal.c
     agent/rehearsal.c
     agent/request.c
@@ -232,11 +233,17 @@ add_library(stagger_node STATIC
     command/setup_move.c
     command/setup_output.c
     command/setup_role.c
+    command/setup_takeover.c
+    command/setup_unit.c
     command/setup_write.c
     command/status.c
     command/status_check.c
     command/status_page.c
     command/status_verdict.c
+    command/takeover_chain.c
+    command/takeover_facts.c
+    command/takeover_steps.c
+    command/takeover_wait.c
     command/turns.c
     command/tx.c
     command/tx_guard.c
@@ -468,6 +475,7 @@ add_library(stagger_node STATIC
     setup/network.c
     setup/node.c
     setup/node_binary.c
+    setup/node_unit.c
     setup/old_unit.c
     setup/process.c
     setup/program.c
@@ -476,6 +484,7 @@ add_library(stagger_node STATIC
     setup/service.c
     setup/shell_words.c
     setup/supervisor.c
+    setup/systemctl.c
     setup/tighten.c
     setup/unit.c
     setup/unit_links.c

@@ -21,6 +21,7 @@
 #include "node/home/free_space.h"
 #include "node/home/places.h"
 #include "node/base/record_file.h"
+#include "node/command/no_agent.h"
 
 #define COMMAND "check"
 
@@ -187,6 +188,8 @@ static json_t *check_agent(struct host_check *check, const struct settings *sett
         return NULL;
     }
     running_ask_agent(&check->running, settings);
+    if (no_agent_explain_bar(settings, &fault))
+        add_finding(check, TOPIC_AGENT, RESULT_FAILED, "%s", fault.text);
     bool is_ready = *in_text(status, "state") != '\0';
     add_finding(check, TOPIC_AGENT, is_ready ? RESULT_OK : RESULT_NOTE, "%s",
                 in_text(status, "state_sentence"));

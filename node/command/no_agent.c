@@ -12,6 +12,8 @@
 
 #include "node/driver/remedy.h"
 #include "node/base/rights.h"
+#include "node/setup/handover.h"
+#include "proto/base/shown.h"
 
 #define SYSTEMD "org.freedesktop.systemd1"
 #define ANSWER_US UINT64_C(2000000)
@@ -115,10 +117,18 @@ static bool equals_either(const char *word, const char *one, const char *other)
 /* Writes advice to `fault` if the service is stopped, keeps exiting, or uses a configuration other
  * than `file`. Returns false if systemd shows nothing wrong. */
 static bool explain_service_state(const struct service *service, const char *command,
-                                  const char *file, struct fault *fault)
+                                  const char *file, bool runs_node, struct fault *fault)
 {
     const char *sudo = rights_find_caller() == 0 ? "" : "sudo ";
-    if (equals_either(service->active, "inactive", "deactivating"))
+    bool is_stopped = equals_either(service->active, "inactive", "deactivating");
+    if (is_stopped && runs_node) {
+        char line[SHELL_TEXT_MAX];
+        const struct shell_line start = remedy_make_setup_command(file, "--start");
+        (void)fault_set(fault,
+                        "the service %s is not running: `%s%s` starts it, and takes the node from "
+                        "its old unit",
+                        service->name, sudo, shell_write_line(&start, line));
+    } else if (is_stopped)
         (void)fault_set(fault,
                         "the service %s is not running: start it with `%ssystemctl start %s`",
                         service->name, sudo, service->name);
@@ -163,6 +173,38 @@ static void format_run_command(const struct settings *settings, const char *comm
                    names ? file : "");
 }
 
+bool no_agent_explain_bar(const struct settings *settings, struct fault *fault)
+{
+    const struct host here = {.root_fd = -1};
+    char service[SETTINGS_SERVICE_MAX], unit[HOST_WORD_MAX], path[HOST_PATH_MAX];
+    char line[SHELL_TEXT_MAX];
+    const char *config = remedy_find_service(settings, service);
+    if (!config || handover_read_bar(&here, text_fit(unit, sizeof unit, "%s.service", service)) ==
+                       TAKEOVER_UNBARRED)
+        return false;
+    const struct shell_line start = remedy_make_setup_command(config, "--start");
+    (void)fault_set(fault,
+                    "%s keeps the agent's own service from starting: `%s%s` removes that file",
+                    handover_name_bar(unit, path), rights_find_caller() == 0 ? "" : "sudo ",
+                    shell_write_line(&start, line));
+    return true;
+}
+
+/* Returns whether a unit can start the node that the agent is to run. Starting the agent's service
+ * alone would then leave two services for one node. */
+static bool has_open_old_unit(const struct settings *settings)
+{
+    RIGHTS_AS(0);
+    const struct host here = {.root_fd = -1};
+    json_t *units = handover_list_old_units(&here, settings);
+    bool has = false;
+    for (size_t i = 0; i < json_array_size(units); i++)
+        has = has || handover_read_bar(&here, json_string_value(json_array_get(units, i))) ==
+                         TAKEOVER_UNBARRED;
+    json_decref(units);
+    return has;
+}
+
 /* Rewrites `fault` with the advice that fits the errno `why` of a failed connection to the agent.
  * no_agent.h has the table of cases. */
 static void explain_connect_error(const struct settings *settings, const char *command, int why,
@@ -189,7 +231,10 @@ static void explain_connect_error(const struct settings *settings, const char *c
                             sudo);
         return;
     }
-    if (known && explain_service_state(&service, command, file, fault))
+    if (meant && why != EACCES && why != EPERM && no_agent_explain_bar(settings, fault))
+        return;
+    if (known &&
+        explain_service_state(&service, command, file, file && has_open_old_unit(settings), fault))
         return;
     format_run_command(settings, "run", run);
     if (why == EACCES || why == EPERM)

@@ -3,6 +3,7 @@
  *     the configuration is        and the service stagger
  *     still the example           has nothing else to read      `stagger setup`
  *     the installed one, or none  is stopped, or exited         `systemctl start stagger`, its log
+ *                                 is barred, or has a rival    `stagger setup --start`
  *                                 runs with another file        `--config` with that one
  *                                 runs, but not in this folder  `systemctl restart stagger`
  *                                 is not known                  `stagger run`, as the user whose folder it is
@@ -17,6 +18,10 @@
  * errno of that call. */
 void no_agent_explain_error(const struct settings *settings, const char *command, int why,
                             struct fault *fault);
+
+/* Returns whether the service of the agent with these settings is barred, as the advice of release
+ * 0.5.0 has left some. The fault then names the file, and the command that removes it. */
+bool no_agent_explain_bar(const struct settings *settings, struct fault *fault);
 
 /* Returns whether this process is allowed to run the agent of these settings. Root is refused if
  * the configuration was not specified and agent.dir belongs to a different user, because the

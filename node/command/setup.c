@@ -14,12 +14,14 @@
 #include "node/home/node_user.h"
 #include "node/settings/limits.h"
 #include "node/setup/access.h"
+#include "node/setup/handover.h"
 #include "node/setup/instances.h"
 #include "node/setup/auto_updates.h"
 #include "node/setup/jobs.h"
 #include "node/setup/node_binary.h"
 #include "node/setup/program.h"
 #include "node/setup/protect.h"
+#include "node/setup/systemctl.h"
 #include "node/upgrade/versions.h"
 #include "proto/base/shown.h"
 
@@ -345,12 +347,25 @@ static bool keep_node_root(struct setup *setup, struct fault *fault)
     return !is_root || settings_read_flag(setup->after, SETTING_PROCESS_USER, "root", fault);
 }
 
+/* Returns whether a unit runs the node, and a boot would start that unit again. */
+static bool is_run_by_open_unit(const struct setup *setup)
+{
+    const struct host_node *node = setup->node;
+    if (!node || !node->runs || !*node->unit)
+        return false;
+    json_t *links = systemctl_list_boot_links(&setup->host, node->unit);
+    bool is_enabled = json_array_size(links) > 0;
+    json_decref(links);
+    return is_enabled && handover_read_bar(&setup->host, node->unit) == TAKEOVER_UNBARRED;
+}
+
 /* Checks that an agent that takes the node over starts the same binary. One that was set up to run
- * this node before can have installed newer versions since. */
+ * this node before can have installed newer versions since, unless it has given the node back. */
 static bool check_takeover(struct setup *setup, struct fault *fault)
 {
     const struct host_node *node = setup->node;
-    bool was_agents = setup->same_node && runtime_driver(setup->before)->keeps_tree;
+    bool was_agents = setup->same_node && runtime_driver(setup->before)->keeps_tree &&
+                      !(setup->starts && is_run_by_open_unit(setup));
     return !node || node->by_agent || was_agents || !runtime_driver(setup->after)->keeps_tree ||
            node_binary_check_takeover(&setup->host, node, setup->notes, fault);
 }
@@ -461,6 +476,23 @@ static void note_compose_hook(struct setup *setup)
                    shell_write_line(&enable, line));
 }
 
+/* Prints the result, and carries out --start. Its steps follow the text, and are a part of the
+ * JSON. */
+static void finish_setup(struct setup *setup, struct fault *fault)
+{
+    if (!setup->json)
+        setup_print_result(setup);
+    if (setup->starts && setup_is_ready(setup)) {
+        setup->status = setup_start(setup, fault);
+    } else if (setup->starts) {
+        setup->status = COMMAND_USAGE;
+        (void)fflush(stdout);
+        (void)fault_set(fault, "nothing was started, since the configuration is not complete yet");
+    }
+    if (setup->json)
+        setup_print_result(setup);
+}
+
 /* Finds the node, asks the questions, shows the configuration, writes and checks it unless this is
  * a dry run, and prints the result. */
 static bool run_setup_steps(struct setup *setup, struct fault *fault)
@@ -468,16 +500,19 @@ static bool run_setup_steps(struct setup *setup, struct fault *fault)
     bool write = !setup->dry_run;
     if (!host_open(&setup->host, setup->root, fault))
         return fault_within(fault, "--root");
-    if (!read_existing_config(setup, fault))
+    if ((setup->starts && !setup_check_can_hand_over(setup, fault)) ||
+        !read_existing_config(setup, fault))
         return false;
     host_find_nodes(&setup->host, settings_text(setup->given, SETTING_DOCKER_SOCKET),
                     &setup->nodes);
+    setup_recall_units(setup);
     setup_look_for_move(setup);
     if (!choose_node(setup, fault)) {
         setup_print_search_notes(setup);
         return false;
     }
-    if (!choose_config_file(setup, fault) || !setup_follow_move(setup, fault))
+    if (!choose_config_file(setup, fault) || !setup_follow_move(setup, fault) ||
+        !setup_settle_unit(setup, fault))
         return false;
     probe_node_rpc(setup);
     setup_print_detected_node(setup);
@@ -503,7 +538,36 @@ static bool run_setup_steps(struct setup *setup, struct fault *fault)
         setup_check_config(setup);
     if (!write)
         setup_preview_service(setup);
-    setup_print_result(setup);
+    finish_setup(setup, fault);
+    return true;
+}
+
+/* Carries out --give-back, which writes no settings and asks nothing. */
+static bool run_way_back(struct setup *setup, struct fault *fault)
+{
+    if (!host_open(&setup->host, setup->root, fault))
+        return fault_within(fault, "--root");
+    if (!setup_check_can_hand_over(setup, fault) || !read_existing_config(setup, fault))
+        return false;
+    host_find_nodes(&setup->host, settings_text(setup->given, SETTING_DOCKER_SOCKET),
+                    &setup->nodes);
+    setup_recall_units(setup);
+    if (setup->node_home &&
+        (!select_node_by_home(setup, fault) || !choose_config_file(setup, fault)))
+        return false;
+    if (!setup->before ||
+        (setup->node && !instances_config_matches_node(setup->before, setup->node)))
+        return fault_set(fault, "--give-back: no agent has been set up for %.250s",
+                         setup->node ? setup->node->home : setup->config);
+    if (!setup->node && !select_matching_node(setup, true))
+        setup->node = NULL;
+    setup_choose_paths(setup);
+    setup->status = setup_give_back(setup, fault);
+    if (setup->json)
+        json_line(json_pack("{s:b,s:s,s:O,s:O}", "changed",
+                            !setup->dry_run && json_array_size(setup->steps) > 0, "config",
+                            setup->config, "steps", setup->steps, "notes", setup->notes),
+                  stdout);
     return true;
 }
 
@@ -514,6 +578,8 @@ static bool run_config_protection(struct setup *setup, struct fault *fault)
         return fault_set(fault, "--protect-config: only root can do that; run this with sudo");
     if (setup->dry_run || setup->json)
         return fault_set(fault, "--protect-config goes with neither --dry-run nor --json");
+    if (setup->starts || setup->gives_back)
+        return fault_set(fault, "--protect-config goes with neither --start nor --give-back");
     if (!host_open(&setup->host, setup->root, fault))
         return fault_within(fault, "--root");
     bool good = protect_config(&setup->host, setup->config, setup->changes, fault);
@@ -535,11 +601,15 @@ static int run_setup(struct command_call *call)
     setup->differences = json_array();
     setup->notes = json_array();
     setup->next = json_array();
+    setup->steps = json_array();
     if (!resolve_config_path(setup, config, &call->fault))
         return COMMAND_USAGE;
-    if (setup->protects_config ? !run_config_protection(setup, &call->fault)
-                               : !run_setup_steps(setup, &call->fault))
+    bool (*run)(struct setup *, struct fault *) =
+        setup->gives_back ? run_way_back : run_setup_steps;
+    if (!(setup->protects_config ? run_config_protection : run)(setup, &call->fault))
         return COMMAND_USAGE;
+    if (setup->status != COMMAND_DONE)
+        return (int)setup->status;
     *call->fault.text = '\0'; /* drops a stale error: no configuration yet, or a wrong answer */
     return setup->faults == 0 ? COMMAND_DONE : COMMAND_USAGE;
 }
@@ -556,6 +626,7 @@ static void free_setup(void *wishes)
     json_decref(setup->differences);
     json_decref(setup->notes);
     json_decref(setup->next);
+    json_decref(setup->steps);
     free(setup->text);
 }
 
@@ -563,7 +634,14 @@ static void free_setup(void *wishes)
 
 static const struct command_option options[] = {
     {"yes", NULL, "use the default for every question", .at = offsetof(struct setup, yes)},
-    {"dry-run", NULL, "show what would be written, and write nothing",
+    {"start", NULL,
+     "also start the agent; if it is to run the node, take that from its old unit, and wait until "
+     "it signs",
+     .at = offsetof(struct setup, starts)},
+    {"give-back", NULL,
+     "stop the agent, and let the old unit run the node again, with its present version",
+     .at = offsetof(struct setup, gives_back)},
+    {"dry-run", NULL, "show what would be written or done, and change nothing",
      .at = offsetof(struct setup, dry_run)},
     {"json", NULL, "print JSON; asks no questions, like --yes", .at = offsetof(struct setup, json)},
     {"tighten", NULL,
@@ -600,7 +678,8 @@ const struct command command_setup = {
     "the node's RPC), asks\n"
     "what it cannot find out, writes the agent's configuration, shows it and checks it. "
     "Every setting\n"
-    "can be passed as an option, and is then not asked for. A second run changes nothing.\n\n"
+    "can be passed as an option, and is then not asked for. A second run changes nothing.\n"
+    "No service is started or stopped without --start or --give-back.\n\n"
     "The file is --config, $STAGGER_CONFIG or /etc/stagger/agent.conf. "
     "Each further node on this host\n"
     "(--node-home) gets a file /etc/stagger/NAME.conf, and a service stagger@NAME that reads it.",

@@ -3,12 +3,15 @@
  *     setup.c        the options, the choice of the node, and the order of the steps
  *     setup_ask.c    questions to the person at the terminal
  *     setup_move.c   follows a home that has moved
+ *     setup_unit.c   settles which unit is the node's
  *     setup_write.c  writes the files, and checks them as the agent's user
  *     setup_output.c the output, as text or JSON, and the next commands to run
+ *     setup_takeover.c  --start and --give-back (takeover.h)
  */
 #ifndef STAGGER_NODE_COMMAND_SETUP_H
 #define STAGGER_NODE_COMMAND_SETUP_H
 
+#include "node/base/exit_status.h"
 #include "node/setup/answers.h"
 #include "node/setup/key.h"
 #include "node/setup/host.h"
@@ -21,7 +24,7 @@
 
 struct setup {
     /* options; NULL: not given */
-    bool yes, dry_run, json, tighten, protects_config;
+    bool yes, dry_run, json, tighten, protects_config, starts, gives_back;
     const char *root, *node_home, *user_name, *import;
     const char *config; /* its path on the host, without --root */
     bool config_is_named;
@@ -55,12 +58,17 @@ struct setup {
     uint32_t faults;
     json_t *changes; /* lines: what was written, made, or would be */
     json_t *differences, *notes, *next;
+    json_t *steps;              /* of --start or --give-back */
+    enum command_status status; /* of those steps */
 };
 
 /* --- setup_ask.c: --yes asks nothing; false means no terminal, or a wrong answer --- */
 
 /* Asks which of several nodes to set up. */
 MUST_CHECK bool setup_ask_node(struct setup *setup, struct fault *fault);
+/* Asks for the unit of a node that runs inside a service which might not be its own. With --yes it
+ * fails, and says what was seen. */
+MUST_CHECK bool setup_ask_unit(struct setup *setup, struct fault *fault);
 /* Asks for the settings that are not set yet: whether the agent replaces cosmovisor, other nodes'
  * RPC, and the hours in which the node can go down. With --yes it asks nothing. */
 MUST_CHECK bool setup_ask_settings(struct setup *setup, struct fault *fault);
@@ -93,6 +101,23 @@ void setup_find_role(struct setup *setup);
 bool setup_expects_no_key(const struct setup *setup, const char *key);
 /* Adds a note if the node is not a validator, might be none, or is not what it should be. */
 void setup_note_role(struct setup *setup);
+
+/* --- setup_unit.c --- */
+
+/* Gives each node the service in which it runs as its unit, if an option or a configuration names
+ * that service. Call it before a node is chosen. */
+void setup_recall_units(struct setup *setup);
+/* Asks for the chosen node's unit if that is in doubt, or notes that it has none. */
+MUST_CHECK bool setup_settle_unit(struct setup *setup, struct fault *fault);
+
+/* --- setup_takeover.c --- */
+
+/* Checks, before anything is written, that --start or --give-back can work on this host. */
+MUST_CHECK bool setup_check_can_hand_over(const struct setup *setup, struct fault *fault);
+/* These carry out the steps, or list them in a dry run. The first needs `setup->after`, and the
+ * second `setup->before`. */
+enum command_status setup_start(struct setup *setup, struct fault *fault);
+enum command_status setup_give_back(struct setup *setup, struct fault *fault);
 
 /* --- setup_write.c --- */
 
@@ -129,6 +154,8 @@ void setup_print_detected_node(const struct setup *setup);
 void setup_print_config(const struct setup *setup);
 /* Prints the changes, the notes and the commands to run next, as text or JSON. */
 void setup_print_result(struct setup *setup);
+/* Returns whether the configuration is written and complete, or would be after a dry run. */
+bool setup_is_ready(const struct setup *setup);
 /* Explains why no node was chosen: lists the candidates, or the places that were searched. */
 void setup_print_search_notes(const struct setup *setup);
 /* Formats a line, makes it safe to print, and appends it to the JSON array. */

@@ -9,6 +9,7 @@
 #include "node/settings/limits.h"
 #include "node/base/stderr.h"
 #include "proto/base/input.h"
+#include "proto/base/shown.h"
 #include "proto/base/text.h"
 
 /* Prints the reason and the question, and reads one line from the terminal. An empty line gives
@@ -79,6 +80,24 @@ bool setup_ask_node(struct setup *setup, struct fault *fault)
     return true;
 }
 
+bool setup_ask_unit(struct setup *setup, struct fault *fault)
+{
+    const struct host_node *node = setup->node;
+    char seen[FAULT_MAX];
+    text_fit(
+        seen, sizeof seen,
+        "process %ld of the node runs inside %.80s, but neither the files nor the processes of "
+        "that unit show that it is the node's",
+        (long)node->pid, node->seen_unit);
+    if (!setup->yes && ask_setting(setup, SETTING_SYSTEMD_UNIT, seen,
+                                   "Which unit runs the node, or `none`?", "none", fault))
+        return true;
+    return fault_set(fault,
+                     "%s. If it is, add `--systemd-unit %.80s`; if the node was started by hand, "
+                     "stop it and repeat this",
+                     seen, node->seen_unit);
+}
+
 /* Returns whether neither the command line nor the existing configuration sets this setting. */
 static bool is_setting_unset(const struct setup *setup, enum setting setting)
 {
@@ -89,7 +108,7 @@ static bool is_setting_unset(const struct setup *setup, enum setting setting)
 bool setup_ask_settings(struct setup *setup, struct fault *fault)
 {
     const struct host_node *node = setup->node;
-    if (setup->yes)
+    if (setup->yes || (setup->starts && setup->same_node))
         return true;
     if (node && node->cosmovisor && node->keeper == KEEPER_UNIT && !setup->same_node &&
         settings_is_default(setup->given, SETTING_RUNTIME_DRIVER) &&

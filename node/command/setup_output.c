@@ -14,6 +14,7 @@
 #include "node/setup/shell_words.h"
 #include "node/control/control.h"
 #include "node/driver/bus_unit.h"
+#include "node/driver/remedy.h"
 #include "proto/base/shown.h"
 
 #define LINE_MAX_SHOWN 4096
@@ -194,29 +195,53 @@ static void add_handover_commands(struct setup *setup, const char *unit)
 {
     char bar[HANDOVER_LINE_MAX], word[SHELL_TEXT_MAX];
     setup_add_line(setup->next, "%s    # keeps the old unit from starting",
-                   handover_format_bar(unit, bar));
+                   handover_format_bar(unit, TAKEOVER_START_BARRED, bar));
     setup_add_line(setup->next,
                    "systemctl disable --now %s    # the agent starts the node from now on",
                    shell_quote_word(unit, word));
 }
 
-/* Adds a note for each old unit that can still start the node, apart from one that the next steps
- * hand over. Earlier releases only had it disabled. */
+/* Returns whether `setup --start` can do the next steps: on this host, or on the one that boots
+ * from the tree. */
+static bool can_use_start(const struct setup *setup)
+{
+    return setup->service && (setup->host.root_fd >= 0 || host_has_systemd(&setup->host));
+}
+
+static const char *format_setup_command(const struct setup *setup, const char *option,
+                                        char line[SHELL_TEXT_MAX])
+{
+    const struct shell_line command = remedy_make_setup_command(setup->config, option);
+    return shell_write_line(&command, line);
+}
+
+/* Adds a note for each old unit that lacks a part of its bar, apart from one that the next steps
+ * hand over. Release 0.4.0 had it disabled, and 0.5.0 barred only its start. */
 static void note_unbarred_units(struct setup *setup, const char *handed_over)
 {
     char bar[HANDOVER_LINE_MAX], word[SHELL_TEXT_MAX];
     json_t *units = handover_list_old_units(&setup->host, setup->after);
     for (size_t i = 0; i < json_array_size(units); i++) {
         const char *name = in_list(units, i);
+        enum takeover_bar found = handover_read_bar(&setup->host, name);
         struct unit unit;
-        if (strcmp(name, handed_over) == 0 || handover_is_barred(&setup->host, name) ||
+        if (strcmp(name, handed_over) == 0 || found == TAKEOVER_WHOLLY_BARRED ||
             !unit_read(&setup->host, name, &unit))
             continue;
         unit_clear(&unit);
-        setup_add_line(setup->notes,
-                       "%s can still start the node, even in a maintenance. To prevent that, run "
-                       "`%s`, and then `systemctl disable --now %s`",
-                       name, handover_format_bar(name, bar), shell_quote_word(name, word));
+        if (can_use_start(setup))
+            setup_add_line(setup->notes, "%s %s: `%s` prevents that", name,
+                           found == TAKEOVER_UNBARRED
+                               ? "can still start the node, even in a maintenance"
+                               : "still accepts a stop, which leaves the node running",
+                           format_setup_command(setup, "--start", word));
+        else if (found == TAKEOVER_UNBARRED)
+            setup_add_line(
+                setup->notes,
+                "%s can still start the node, even in a maintenance. To prevent that, run "
+                "`%s`, and then `systemctl disable --now %s`",
+                name, handover_format_bar(name, TAKEOVER_START_BARRED, bar),
+                shell_quote_word(name, word));
     }
     json_decref(units);
 }
@@ -227,17 +252,16 @@ static void add_unbar_commands(struct setup *setup)
     char line[HANDOVER_LINE_MAX], unit[BUS_UNIT_NAME_MAX];
     const char *given = settings_text(setup->after, SETTING_SYSTEMD_UNIT);
     if (runtime_driver(setup->after)->keeper != KEEPER_UNIT || !given ||
-        !bus_unit_name(given, unit) || !handover_is_barred(&setup->host, unit))
+        !bus_unit_name(given, unit) || handover_read_bar(&setup->host, unit) == TAKEOVER_UNBARRED)
         return;
     setup_add_line(setup->next, "%s    # lets the unit start again",
-                   handover_format_unbar(unit, line));
+                   handover_format_bar(unit, TAKEOVER_UNBARRED, line));
     setup_add_line(setup->next, "systemctl daemon-reload");
 }
 
-/* Fills `setup->next` with the commands that the operator still has to run. */
-static void list_next_steps(struct setup *setup)
+/* Adds the commands that the operator has to run before the agent can start. */
+static void add_preparing_commands(struct setup *setup)
 {
-    const struct host_node *node = setup->node;
     char config[SHELL_TEXT_MAX];
     bool installed = setup->service && !strchr(setup->service_name, '@');
     const char *flag = installed ? "" : " --config ",
@@ -254,6 +278,12 @@ static void list_next_steps(struct setup *setup)
         setup_add_line(setup->next,
                        "stagger run --check-config%s%s    # prints ok once the problems are fixed",
                        flag, file);
+}
+
+/* Adds the commands with which a script hands the node over and starts the agent. */
+static void add_service_commands(struct setup *setup)
+{
+    const struct host_node *node = setup->node;
     bool is_in_force =
         setup->before && json_array_size(setup->changes) == 0 && is_agent_running(setup);
     note_unbarred_units(setup, !is_in_force && agent_takes_over(setup) ? node->unit : "");
@@ -273,6 +303,32 @@ static void list_next_steps(struct setup *setup)
             (long)node->pid, script ? ", such as the script that did" : "");
     }
     add_start_commands(setup, setup->before && is_agent_running(setup));
+}
+
+bool setup_is_ready(const struct setup *setup)
+{
+    bool is_written = setup->dry_run || json_array_size(setup->differences) == 0 ||
+                      json_array_size(setup->changes) > 0;
+    return is_written && setup->faults == 0 && !setup->key_missing;
+}
+
+/* Fills `setup->next` with the commands that the operator still has to run. A person gets one
+ * command for all services. The JSON keeps the single lines, on which released scripts rely. */
+static void list_next_steps(struct setup *setup)
+{
+    char line[SHELL_TEXT_MAX];
+    if (setup->starts && setup_is_ready(setup))
+        return;
+    add_preparing_commands(setup);
+    size_t count = json_array_size(setup->next);
+    add_service_commands(setup);
+    if (setup->json || !can_use_start(setup) || json_array_size(setup->next) == count)
+        return;
+    while (json_array_size(setup->next) > count)
+        (void)json_array_remove(setup->next, count);
+    setup_add_line(setup->next, "%s    # %s", format_setup_command(setup, "--start", line),
+                   agent_takes_over(setup) ? "starts the agent, which restarts the node once"
+                                           : "starts the agent");
 }
 
 /* Returns the node as a new JSON object, or JSON null without a node. */
@@ -298,15 +354,19 @@ static void print_json_result(const struct setup *setup)
 {
     const struct settings *after = setup->after;
     const char *id = settings_text(after, SETTING_CHAIN_ID);
-    json_t *object = json_pack(
-        "{s:b,s:b,s:s,s:s,s:s?,s:s,s:o,s:O,s:O,s:O,s:O}", "changed",
-        json_array_size(setup->changes) > 0, "ready", setup->faults == 0 && !setup->key_missing,
-        "config", setup->config, "chain", get_choice_name(after, SETTING_CHAIN_KIND), "chain_id",
-        id, "runtime", get_choice_name(after, SETTING_RUNTIME_DRIVER), "node",
-        describe_node(setup->node), "differences", setup->differences, "changes", setup->changes,
-        "notes", setup->notes, "next", setup->next);
+    json_t *object =
+        json_pack("{s:b,s:b,s:s,s:s,s:s?,s:s,s:o,s:O,s:O,s:O,s:O}", "changed",
+                  json_array_size(setup->changes) > 0 ||
+                      (!setup->dry_run && json_array_size(setup->steps) > 0),
+                  "ready", setup->faults == 0 && !setup->key_missing, "config", setup->config,
+                  "chain", get_choice_name(after, SETTING_CHAIN_KIND), "chain_id", id, "runtime",
+                  get_choice_name(after, SETTING_RUNTIME_DRIVER), "node",
+                  describe_node(setup->node), "differences", setup->differences, "changes",
+                  setup->changes, "notes", setup->notes, "next", setup->next);
     if (setup->role.kind != FOUND_ROLE_UNKNOWN && setup->role.kind != FOUND_IN_DOUBT)
         json_set(object, "validator", json_boolean(setup->role.kind == FOUND_VALIDATOR));
+    if (setup->starts)
+        json_set(object, "steps", json_incref(setup->steps));
     json_line(object, stdout);
 }
 
@@ -321,13 +381,18 @@ void setup_print_result(struct setup *setup)
     print_titled_list("Please note:", setup->notes, "  ");
     bool news = setup->dry_run || json_array_size(setup->changes) > 0;
     const struct service_plan plan = setup_plan_service(setup);
-    if (news && agent_takes_over(setup) && *setup->node->unit)
+    char line[SHELL_TEXT_MAX];
+    if (news && agent_takes_over(setup) && *setup->node->unit) {
         old_unit_explain_switch(&plan, stdout);
+        if (can_use_start(setup))
+            printf("\nTo return to the old unit later: %s\n",
+                   format_setup_command(setup, "--give-back", line));
+    }
     if (setup->dry_run)
         puts("\nNothing was written.");
-    else if (json_array_size(setup->changes) == 0)
+    else if (json_array_size(setup->changes) == 0 && !setup->starts)
         puts("\nNothing has changed.");
-    else if (setup->faults == 0 && !setup->key_missing)
+    else if (news && setup->faults == 0 && !setup->key_missing)
         puts("\nThe configuration is good.");
     print_titled_list("Next:", setup->next, "    ");
 }

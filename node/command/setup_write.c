@@ -11,6 +11,7 @@
 #include "node/base/disk.h"
 #include "node/command/setup.h"
 #include "node/setup/dropin.h"
+#include "node/setup/handover.h"
 #include "node/setup/install.h"
 #include "node/setup/protect.h"
 #include "node/setup/tighten.h"
@@ -390,6 +391,18 @@ static bool update_service_file(struct setup *setup, const struct service_file *
     return good;
 }
 
+/* Removes the bar that the advice of release 0.5.0 has put on the agent's own service. */
+static bool lift_own_bar(struct setup *setup, struct fault *fault)
+{
+    char unit[HOST_WORD_MAX], path[HOST_PATH_MAX];
+    text_fit(unit, sizeof unit, "%s.service", setup->service_name);
+    if (handover_read_bar(&setup->host, unit) == TAKEOVER_UNBARRED)
+        return true;
+    setup_add_line(setup->changes, "%s: removed, since it has kept the agent from starting",
+                   handover_name_bar(unit, path));
+    return handover_write_bar(&setup->host, unit, TAKEOVER_UNBARRED, fault);
+}
+
 /* Writes or removes the drop-ins, variables and polkit rules of the agent's systemd service, if it
  * has one. */
 static bool write_service_files(struct setup *setup, struct fault *fault)
@@ -405,7 +418,7 @@ static bool write_service_files(struct setup *setup, struct fault *fault)
         good = good && update_service_file(setup, &files[i], fault);
         free(files[i].text);
     }
-    return good;
+    return good && lift_own_bar(setup, fault);
 }
 
 void setup_preview_service(struct setup *setup)

@@ -8,6 +8,7 @@
 #include "node/command/status_check.h"
 #include "node/command/status_page.h"
 #include "node/rollcall/rollcall.h"
+#include "node/command/no_agent.h"
 #include "proto/base/shown.h"
 
 #define SHOWN_MAX 512
@@ -161,6 +162,9 @@ static int show(struct command_call *call)
         control_talk(&talk, json_pack("{s:s, s:o*}", "command", "status", "watch",
                                       wishes->watch ? json_true() : NULL));
     json_decref(watch.roll_call);
+    struct fault bar;
+    if (status == COMMAND_DONE && !wishes->json && no_agent_explain_bar(call->settings, &bar))
+        print_line(stdout, "%-10s %s", "warning", bar.text);
     if (!wishes->json && !wishes->watch)
         others_print(call->settings);
     return (int)status;

@@ -1,6 +1,7 @@
 #include "node/driver/remedy.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "node/base/stderr.h"
 #include "node/driver/daemon.h"
@@ -14,6 +15,22 @@ struct advice remedy_advise(struct shell_line remedy, const char *effect)
     snprintf(advice.text, sizeof advice.text, "`%s`%.250s", shell_write_line(&remedy, line),
              effect);
     return advice;
+}
+
+struct shell_line remedy_make_setup_command(const char *config, const char *option)
+{
+    char installed[SETTINGS_PATH_MAX];
+    (void)settings_installed(installed);
+    return strcmp(config, installed) == 0
+               ? SHELL_LINE("stagger", "setup", option)
+               : SHELL_LINE("stagger", "setup", option, "--config", config);
+}
+
+const char *remedy_find_service(const struct settings *settings, char service[SETTINGS_SERVICE_MAX])
+{
+    bool is_unnamed;
+    const char *config = settings_file(settings, &is_unnamed);
+    return config && settings_service(config, service) ? config : NULL;
 }
 
 /* Splits `command` into words and appends them. Marks `words` as invalid if it is NULL or cannot be

@@ -21,6 +21,14 @@ struct advice remedy_advise(struct shell_line remedy, const char *effect);
  * ... --wait`, followed by && and agent.reboot_command. */
 struct shell_line remedy_make_reboot_command(const struct settings *settings);
 
+/* Returns `stagger setup` with this option, and with --config unless that is the installed file. */
+struct shell_line remedy_make_setup_command(const char *config, const char *option);
+
+/* Returns the configuration of these settings if a service reads it, and writes that service's
+ * name. Returns NULL for an agent that is started by hand. */
+const char *remedy_find_service(const struct settings *settings,
+                                char service[SETTINGS_SERVICE_MAX]);
+
 /* Returns advice on how to start the node, or to see why it does not start. */
 struct advice remedy_advise_start(const struct settings *settings);
 

@@ -10,17 +10,17 @@
 #include "node/base/file.h"
 #include "node/base/json_value.h"
 #include "node/guard/key_internal.h"
+#include "node/guard/stored.h"
 
 #define NAME "key.json"
 #define MARK "signs-elsewhere"
 
-static bool has_mark(const struct agent *agent)
+static bool has_mark(const char *dir)
 {
     char text[2];
     size_t size;
     bool is_missing = false;
-    return file_load(agent_dir(agent), MARK, text, sizeof text, &size, &is_missing, NULL) ||
-           !is_missing;
+    return file_load(dir, MARK, text, sizeof text, &size, &is_missing, NULL) || !is_missing;
 }
 
 /* The mark is written and removed first. A kill in between then leaves the node held, or releases
@@ -59,7 +59,7 @@ void key_load_record(struct agent *agent)
     key->history.is_file_unused = in_bool(kept, "state_unused");
     key->is_in_doubt = in_bool(kept, "in_doubt");
     key->is_unused_file_accepted = in_bool(kept, "unused_accepted");
-    seen->is_open = json_is_object(evidence) || has_mark(agent);
+    seen->is_open = json_is_object(evidence) || has_mark(agent_dir(agent));
     seen->is_marked = in_bool(evidence, "marked");
     snprintf(seen->key, sizeof seen->key, "%s", in_text(evidence, "key"));
     snprintf(seen->member, sizeof seen->member, "%s", in_text(evidence, "member"));
@@ -70,9 +70,19 @@ void key_load_record(struct agent *agent)
         key_save_record(agent);
 }
 
+void stored_add_key_facts(const char *dir, struct start_facts *facts)
+{
+    json_t *kept = json_load(dir, NAME), *evidence = json_object_get(kept, "elsewhere");
+    facts->signs_elsewhere |=
+        has_mark(dir) || (json_is_object(evidence) && !in_bool(evidence, "marked"));
+    facts->has_left_its_state |= in_bool(kept, "in_doubt");
+    json_decref(kept);
+}
+
 bool guard_is_key_mark_removed(const struct agent *agent)
 {
-    return guard_signs_elsewhere(agent) && agent->guard.key.evidence.is_marked && !has_mark(agent);
+    return guard_signs_elsewhere(agent) && agent->guard.key.evidence.is_marked &&
+           !has_mark(agent_dir(agent));
 }
 
 void guard_restore_key_mark(struct agent *agent)

@@ -8,6 +8,9 @@
 #include "node/base/file.h"
 #include "node/base/json_value.h"
 #include "node/guard/guard.h"
+#include "node/guard/stored.h"
+#include "node/home/places.h"
+#include "node/base/rights.h"
 #include "node/state/damage.h"
 #include "proto/base/encoding.h"
 
@@ -97,6 +100,44 @@ static void name_copy_aside(const struct signing_owner *owner, char name[ASIDE_N
     SHA256((const uint8_t *)text, strlen(text), hash);
     hex_encode(hash, NAME_HASH_BYTES, digits);
     snprintf(name, ASIDE_NAME_MAX, "signing-state-%s.json", digits);
+}
+
+/* Reads the copy of this owner's signing state, wherever it is stored. */
+static struct guard_signing read_copy_of(const char *dir, const struct signing_owner *owner)
+{
+    RIGHTS_OF_AGENT(dir);
+    struct guard_signing s = {.path = NULL};
+    char name[ASIDE_NAME_MAX];
+    json_t *kept = json_load(dir, NAME);
+    read_copy_json(&s, kept);
+    json_decref(kept);
+    if (signing_compare_owners(owner, &s.owner) != OWNER_OTHER)
+        return s;
+    signing_state_clear(&s.copy);
+    name_copy_aside(owner, name);
+    kept = json_load(dir, name);
+    read_copy_json(&s, kept);
+    json_decref(kept);
+    return s;
+}
+
+struct signing_facts stored_gather_signing_facts(const char *dir, const char *home)
+{
+    const struct signing_owner owner = signing_owner_read(home);
+    struct guard_signing s = read_copy_of(dir, &owner);
+    struct signing_state file = {.content = NULL};
+    char path[PLACE_MAX];
+    place_signed(home, path);
+    bool is_guarded = !place_signs_remotely(home) && signing_state_read(path, &file);
+    const struct signing_facts facts = {
+        .is_guarded = is_guarded,
+        .file = file.point,
+        .copy = s.copy.point,
+        .has_chain_halted = s.has_chain_halted,
+        .has_network_restarted = signing_compare_owners(&owner, &s.owner) == OWNER_NEW_GENESIS};
+    signing_state_clear(&file);
+    signing_state_clear(&s.copy);
+    return facts;
 }
 
 void guard_exchange_signing_copy(struct agent *agent, const struct signing_owner *owner,

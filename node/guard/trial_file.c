@@ -7,6 +7,7 @@
 #include "node/base/file.h"
 #include "node/base/json_value.h"
 #include "node/guard/guard.h"
+#include "node/guard/stored.h"
 #include "node/base/rights.h"
 #include "node/base/record_file.h"
 
@@ -174,6 +175,15 @@ static json_t *build_trial_json(const struct agent *agent)
         "upgrade", build_upgrade_json(life), "seen", build_seen_json(&life->seen),
         "replaced_content", json_fingerprint(life->replaced_content), "genesis_chain",
         json_fingerprint(record->genesis_chain));
+}
+
+enum life_stage stored_read_life_stage(const char *dir)
+{
+    struct life life;
+    json_t *kept = record_load_part(dir, RECORD_TRIAL);
+    parse_life(kept, &life);
+    json_decref(kept);
+    return life.stage;
 }
 
 void guard_load_trial(struct agent *agent)

@@ -4,6 +4,8 @@
 #include <assert.h>
 #include <errno.h>
 #include <inttypes.h>
+#include <limits.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -166,6 +168,31 @@ static enum reader_step rescue(struct journal *j, struct journal_reader *r)
         if (reader_rescue(r, types[i], &record) && !take_kept(j, &record))
             return wrong_content(r, &record);
     return READER_TORN;
+}
+
+void journal_peek(const char *dir, struct journal_found *found)
+{
+    const struct journal_disk disk = journal_disk_here();
+    struct journal *j = create(&disk, "anyone");
+    struct journal_reader reader;
+    char path[PATH_MAX];
+    assert(j);
+    snprintf(path, sizeof path, "%.4000s/" JOURNAL_NAME, dir);
+    enum reader_step step = reader_open(&reader, &j->disk, path);
+    if (step == READER_RECORD)
+        step = read_records(j, &reader);
+    if (step == READER_TORN)
+        step = rescue(j, &reader);
+    bool is_read = step == READER_END || step == READER_TORN;
+    *found = is_read ? j->found : (struct journal_found){.kind = JOURNAL_NONE};
+    reader_close(&reader);
+    destroy(&j);
+}
+
+bool journal_shows_halt(const struct journal_found *found)
+{
+    enum ladder_state state = found->upgrade.memory.state;
+    return found->upgraded && state >= LADDER_HALTED && state != LADDER_PROVEN;
 }
 
 /* --- going on with it --- */

@@ -142,6 +142,13 @@ MUST_CHECK bool journal_open_on(const struct journal_disk *disk, const char *own
                                 struct instant now, struct journal **journal,
                                 struct journal_found *found, struct fault *fault);
 
+/* Reads the latest memory and upgrade without the lock, and changes nothing. A running agent can have it open. One that is
+ * missing or damaged has neither. */
+void journal_peek(const char *dir, struct journal_found *found);
+
+/* Returns whether the chain has halted for an upgrade whose result is not final yet. */
+bool journal_shows_halt(const struct journal_found *found);
+
 /* The journal there is put aside as the one before when it is of this owner, who is somebody else now. */
 MUST_CHECK bool journal_leave(const char *dir, const char *owner, struct fault *fault);
 

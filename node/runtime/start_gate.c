@@ -1,5 +1,6 @@
 #include "node/runtime/start_gate.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 #include "node/backup/backup.h"
@@ -17,6 +18,7 @@ static const char *const sentences[] = {
         "a node that this agent has not started is using its databases: stop that one, "
         "and whatever starts it",
     [START_NOT_ON_A_MIXTURE] = "the previous version has not returned yet",
+    [START_NOT_AT_HALT_HEIGHT] = "it has reached its halt-height",
     [START_NOT_BELOW_HALT] =
         "its signing state is lower than when the chain halted, so it could sign a height twice",
     [START_NOT_BELOW_COPY] = "its signing state is lower than it was, as after a snapshot, "
@@ -29,6 +31,12 @@ static const char *const sentences[] = {
         "one of the agent's records cannot be read, and its disk is full: make room",
     [START_NOT_ON_FULL_DISK] = "its signing state cannot be written: make room on its disk",
 };
+
+const char *start_gate_explain(enum start_answer answer)
+{
+    assert(!start_is_allowed(answer));
+    return sentences[answer];
+}
 
 /* Sets in `facts` whether the databases are in use, a restore is unfinished, or the halt height is
  * reached, with details in `why`. It first finishes an interrupted restore if that needs no

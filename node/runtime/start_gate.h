@@ -12,4 +12,7 @@
 enum start_answer start_gate_ask(struct runtime *runtime, const struct runtime_config *config,
                                  struct start_facts known, struct fault *why);
 
+/* Returns the reason of a refusal in a few words, such as "it is stopped for maintenance". */
+const char *start_gate_explain(enum start_answer answer);
+
 #endif

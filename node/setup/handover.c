@@ -1,45 +1,80 @@
-/* Finds the node's old units, and builds the commands that bar them (handover.h). */
+/* Finds the node's old units, and bars them (handover.h). */
 #include "node/setup/handover.h"
 
+#include <errno.h>
+#include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
+#include "node/base/disk.h"
 #include "node/base/shell.h"
 #include "node/base/stderr.h"
 #include "node/home/places.h"
 #include "node/setup/dropin.h"
+#include "node/setup/install.h"
+#include "node/setup/node_unit.h"
 #include "node/setup/shell_words.h"
 #include "proto/base/shown.h"
 
 #define FOLDER "/etc/systemd/system/%s.d"
 #define BAR_NAME "stagger.conf"
-#define BAR_TEXT "[Unit]\\nRefuseManualStart=yes\\nConditionPathExists=!/\\n"
+#define STOP_LINE "RefuseManualStop=yes"
+#define FORMAT_BAR(end) "[Unit]" end "RefuseManualStart=yes" end "ConditionPathExists=!/" end
 
-const char *handover_format_bar(const char *unit, char line[HANDOVER_LINE_MAX])
+const char *handover_name_bar(const char *unit, char path[HOST_PATH_MAX])
 {
-    char folder[HOST_PATH_MAX], word[SHELL_TEXT_MAX];
-    text_fit(folder, sizeof folder, FOLDER, unit);
+    return text_fit(path, HOST_PATH_MAX, FOLDER "/" BAR_NAME, unit);
+}
+
+enum takeover_bar handover_read_bar(const struct host *host, const char *unit)
+{
+    char path[HOST_PATH_MAX];
+    char *text = host_read_text(host, handover_name_bar(unit, path));
+    enum takeover_bar bar = TAKEOVER_UNBARRED;
+    /* One that root's umask has hidden from this user counts. An empty one is a failed write. */
+    if (text ? strstr(text, "RefuseManualStart=yes") != NULL : host_has_path(host, path))
+        bar = text && strstr(text, STOP_LINE) ? TAKEOVER_WHOLLY_BARRED : TAKEOVER_START_BARRED;
+    free(text);
+    return bar;
+}
+
+bool handover_write_bar(const struct host *host, const char *unit, enum takeover_bar bar,
+                        struct fault *fault)
+{
+    const struct conf_owner of_file = {.mode = 0644}, of_folder = {.mode = 0755};
+    char path[HOST_PATH_MAX], folder[HOST_PATH_MAX], seen[HOST_PATH_MAX];
+    host_split_path(handover_name_bar(unit, path), folder);
+    if (bar != TAKEOVER_UNBARRED)
+        return install_folder(host, folder, &of_folder, fault) &&
+               conf_replace_file(host, path,
+                                 bar == TAKEOVER_START_BARRED ? FORMAT_BAR("\n")
+                                                              : FORMAT_BAR("\n") STOP_LINE "\n",
+                                 &of_file, NULL, fault);
+    host_resolve_path(host, path, seen);
+    if (unlink(seen) != 0 && errno != ENOENT)
+        return disk_fault(path, fault);
+    host_resolve_path(host, folder, seen);
+    (void)rmdir(seen); /* It stays if it has other drop-ins. */
+    return true;
+}
+
+const char *handover_format_bar(const char *unit, enum takeover_bar bar,
+                                char line[HANDOVER_LINE_MAX])
+{
+    char path[HOST_PATH_MAX], folder[HOST_PATH_MAX], word[SHELL_TEXT_MAX];
+    host_split_path(handover_name_bar(unit, path), folder);
+    if (bar == TAKEOVER_UNBARRED)
+        return text_fit(line, HANDOVER_LINE_MAX, "rm -f %s", shell_quote_word(path, word));
     /* It is one command, so that it also works after `sudo`. */
     return text_fit(line, HANDOVER_LINE_MAX,
-                    "sh -c 'mkdir -p \"$0\" && printf \"" BAR_TEXT "\" >\"$0/" BAR_NAME "\"' %s",
+                    "sh -c 'mkdir -p \"$0\" && printf \"%s%s\" >\"$0/" BAR_NAME "\"' %s",
+                    FORMAT_BAR("\\n"), bar == TAKEOVER_WHOLLY_BARRED ? STOP_LINE "\\n" : "",
                     shell_quote_word(folder, word));
 }
 
-const char *handover_format_unbar(const char *unit, char line[HANDOVER_LINE_MAX])
-{
-    char path[HOST_PATH_MAX], word[SHELL_TEXT_MAX];
-    text_fit(path, sizeof path, FOLDER "/" BAR_NAME, unit);
-    return text_fit(line, HANDOVER_LINE_MAX, "rm -f %s", shell_quote_word(path, word));
-}
-
-bool handover_is_barred(const struct host *host, const char *unit)
-{
-    char path[HOST_PATH_MAX];
-    return host_has_path(host, text_fit(path, sizeof path, FOLDER "/" BAR_NAME, unit));
-}
-
-/* Returns whether the unit starts the node of these settings. A sidecar can have the same home, but
- * has a different binary. If the files do not tell, as with a script that this user cannot read,
- * it counts that `setup` has taken the node from this unit. */
+/* Returns whether the unit starts the node of these settings. A sidecar can have the same home and
+ * variables, but has a different binary. If the files do not tell, as with a script that this user
+ * cannot read, it counts that `setup` has taken the node from this unit. */
 static bool does_unit_start_node(const struct host *host, const struct settings *settings,
                                  const char *unit, bool was_taken_over)
 {
@@ -48,7 +83,7 @@ static bool does_unit_start_node(const struct host *host, const struct settings 
     if (!host_read_unit_node(host, unit, false, &node))
         return was_taken_over;
     bool starts = was_taken_over;
-    if (*node.home)
+    if (*node.home && !node.is_known_by_variables)
         starts = host_is_same_folder(host, node.home, place_home(settings)) &&
                  (was_taken_over || node.cosmovisor || (name && strcmp(node.name, name) == 0));
     host_node_clear(&node);
@@ -67,7 +102,8 @@ json_t *handover_list_old_units(const struct host *host, const struct settings *
         words_add_once(units, "%s", taken);
     for (size_t i = 0; i < json_array_size(units); i++) {
         const char *unit = in_list(units, i);
-        if (does_unit_start_node(host, settings, unit, strcmp(unit, taken) == 0))
+        if (does_unit_start_node(host, settings, unit, strcmp(unit, taken) == 0) &&
+            !node_unit_runs_agent(host, unit))
             words_add(found, unit);
     }
     json_decref(units);
@@ -81,7 +117,7 @@ json_t *handover_list_for_agent(const struct settings *settings)
     if (!host_has_systemd(&here))
         return json_array();
     json_t *units = handover_list_old_units(&here, settings);
-    stderr_find_unit(own); /* the operator might have made the old unit start the agent */
+    stderr_find_unit(own); /* the old unit might start the agent through a compiled wrapper */
     for (size_t i = json_array_size(units); i-- > 0;)
         if (unit_matches_name(own, in_list(units, i)))
             (void)json_array_remove(units, i);

@@ -291,6 +291,9 @@ static void merge_nodes(const struct host *host, struct host_node *known, struct
             snprintf(node->program, sizeof node->program, "%s", known->program);
         if (*known->log)
             snprintf(node->log, sizeof node->log, "%s", known->log);
+    } else if (node->keeper == KEEPER_UNIT && known->keeper == KEEPER_UNIT) {
+        /* A sidecar's unit can have the node's variables too. */
+        replaces = !known->runs && known->is_known_by_variables && !node->is_known_by_variables;
     } else if (node->has_open_databases && !known->has_open_databases &&
                known->keeper == KEEPER_PROCESS && !known->cosmovisor) {
         replaces = true; /* a terminal or a shell, whose words only name the node */
@@ -354,7 +357,7 @@ void host_find_nodes(const struct host *host, const char *socket, struct host_no
     host_add_container_nodes(host, HOST_PODMAN, nodes);
     host_add_process_nodes(host, nodes);
     host_add_unit_nodes(host, nodes);
-    /* whatever its command is, systemd has started it */
+    /* its unit starts it through a wrapper that cannot be followed */
     for (uint32_t i = 0; i < nodes->count; i++)
         if (nodes->list[i].keeper == KEEPER_PROCESS && *nodes->list[i].unit)
             nodes->list[i].keeper = KEEPER_UNIT;

@@ -90,9 +90,15 @@ struct host_node {
     bool cosmovisor;            /* it runs between the supervisor and the node */
     bool runs, by_agent;        /* by_agent: an agent has started it (driver process) */
     bool has_open_databases;
+    bool is_agent;              /* what was looked at runs an agent, and is no node */
+    bool is_known_by_variables; /* only cosmovisor's variables point to it, and no command does */
     unsigned likeness;        /* of a container to one in which the node runs, and not a sidecar */
     pid_t pid;                /* 0: not known */
     char unit[HOST_WORD_MAX]; /* "dcld.service" */
+    /* The service in whose control group it runs, if that is not known to be its unit. With
+     * `is_unit_in_doubt` that service might still restart it (node_unit.h). */
+    char seen_unit[HOST_WORD_MAX];
+    bool is_unit_in_doubt;
     char container[HOST_WORD_MAX]; /* its name */
     char service[HOST_WORD_MAX];   /* of Docker Compose; "" for none */
     const char *engine;            /* its socket, where that is none of Docker's; NULL */
@@ -150,6 +156,9 @@ void host_node_clear(struct host_node *node);
 /* Adds the nodes in the containers of the Engine at `socket` to the list. */
 void host_add_container_nodes(const struct host *host, const char *socket,
                               struct host_nodes *nodes);
+
+/* Returns the NUL-separated strings of a file in a process's /proc folder as a new list. */
+json_t *process_read_strings(const char *folder, const char *name);
 
 /* Adds the nodes among the host's running processes to the list. */
 void host_add_process_nodes(const struct host *host, struct host_nodes *nodes);

@@ -13,6 +13,7 @@
 #include "node/setup/access.h"
 #include "node/setup/install.h"
 #include "node/setup/shell_words.h"
+#include "node/setup/unit.h"
 #include "proto/base/shown.h"
 
 #define USUAL_PLACES "/usr/local/bin:/usr/bin:/bin"
@@ -188,4 +189,75 @@ bool node_binary_check_takeover(const struct host *host, const struct host_node 
                        strncmp(path, "/proc/", 6) == 0 ? "FILE" : shell_quote_word(path, word));
     }
     return true;
+}
+
+/* --- the way back to the unit --- */
+
+/* Returns whether a unit starts a different node with the binary at this path. */
+static bool is_binary_shared(const struct host *host, const struct host_node *node,
+                             const char *path)
+{
+    char other_path[HOST_PATH_MAX];
+    json_t *units = unit_list_services(host);
+    bool is_shared = false;
+    for (size_t i = 0; i < json_array_size(units) && !is_shared; i++) {
+        struct host_node other;
+        if (!host_read_unit_node(host, in_list(units, i), false, &other))
+            continue;
+        int OPENED binary = node_binary_open(host, &other, other_path);
+        is_shared = binary >= 0 && strcmp(other_path, path) == 0 &&
+                    !host_is_same_folder(host, other.home, node->home);
+        host_node_clear(&other);
+    }
+    json_decref(units);
+    return is_shared;
+}
+
+/* Compares the binary of the unit's node with the current one. It is not replaced if it belongs to
+ * a version in cosmovisor's folders, or if the current one might start it. */
+static enum node_binary_return compare_with_unit(const struct host *host,
+                                                 const struct host_node *node,
+                                                 const struct host_node *of_unit, bool is_first,
+                                                 char path[HOST_PATH_MAX])
+{
+    char tree[HOST_PATH_MAX];
+    text_fit(tree, sizeof tree, "%s/cosmovisor", node->home);
+    if (of_unit->cosmovisor || strstr(of_unit->program, "/cosmovisor/current/"))
+        return NODE_BINARY_KEPT;
+    int OPENED binary = node_binary_open(host, of_unit, path);
+    int OPENED current = open_version(host, node, tree, "current");
+    if (binary >= 0 && file_have_same_bytes(binary, current))
+        return NODE_BINARY_KEPT;
+    bool is_certain = (binary >= 0 || *of_unit->program == '/') && current >= 0 &&
+                      strcmp(launch_base_name(path), node->name) == 0 &&
+                      !might_be_wrapper(current, binary, path);
+    if (!is_certain)
+        return is_first ? NODE_BINARY_KEPT : NODE_BINARY_LOST;
+    return strstr(path, "/cosmovisor/") || is_binary_shared(host, node, path)
+               ? NODE_BINARY_LOST
+               : NODE_BINARY_NEEDS_LINK;
+}
+
+enum node_binary_return node_binary_judge_return(const struct host *host,
+                                                 const struct host_node *node, const char *unit,
+                                                 char path[HOST_PATH_MAX], struct fault *fault)
+{
+    char tree[HOST_PATH_MAX], first[HOST_PATH_MAX], current[HOST_PATH_MAX];
+    struct host_node of_unit;
+    text_fit(tree, sizeof tree, "%s/cosmovisor", node->home);
+    bool is_first =
+        node_binary_is_current_file(host, node, name_version(host, node, tree, "genesis", first));
+    enum node_binary_return found = is_first ? NODE_BINARY_KEPT : NODE_BINARY_LOST;
+    if (host_read_unit_node(host, unit, false, &of_unit) ||
+        host_read_unit_node(host, unit, true, &of_unit)) {
+        found = compare_with_unit(host, node, &of_unit, is_first, path);
+        host_node_clear(&of_unit);
+    }
+    node_binary_name_current(node, current);
+    if (found == NODE_BINARY_LOST)
+        (void)fault_set(fault,
+                        "%.60s cannot keep the node's version: make its ExecStart= run %.220s, and "
+                        "repeat this",
+                        unit, current);
+    return found;
 }

@@ -5,13 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "node/base/disk.h"
-#include "node/base/shell.h"
-#include "node/setup/access.h"
 #include "node/setup/confine.h"
 #include "node/setup/environment.h"
-#include "node/setup/handover.h"
-#include "node/setup/node_binary.h"
 #include "node/setup/shell_words.h"
 #include "proto/base/shown.h"
 
@@ -372,56 +367,6 @@ static void explain_line(const struct service_plan *plan, const char *line, FILE
     json_decref(variables);
 }
 
-/* Prints how to make the old unit start the agent's version, unless it follows cosmovisor's link.
- * Its own binary stays that of today. A link in its place would lead in a circle if it is the
- * current binary itself. */
-static void print_binary_return(const struct service_plan *plan, FILE *out)
-{
-    const struct host_node *node = plan->node;
-    char path[HOST_PATH_MAX], current[HOST_PATH_MAX], folder[HOST_PATH_MAX];
-    char one[SHELL_TEXT_MAX], other[SHELL_TEXT_MAX];
-    if (node->cosmovisor || strstr(node->program, "/cosmovisor/current/"))
-        return;
-    int OPENED binary = node_binary_open(plan->host, node, path);
-    node_binary_name_current(node, current);
-    shell_quote_word(current, one);
-    if (binary < 0 || strcmp(host_split_path(path, folder), node->name) != 0 ||
-        strstr(path, "/cosmovisor/") || node_binary_is_current_file(plan->host, node, path)) {
-        fprintf(out, "    # make sure that the unit starts %s\n", one);
-        return;
-    }
-    fputs("    ", out);
-    if (*node->user && access_find_controller(plan->host, folder).uid != 0)
-        fprintf(out, "runuser -u %s -- ", shell_quote_word(node->user, other));
-    fprintf(out, "ln -sfT %s %s    # or the unit would start the version of today\n", one,
-            shell_quote_word(path, other));
-}
-
-/* Prints the commands that return the node to its old unit. The node's user controls stagger.pid,
- * so that user runs those that read it. */
-static void print_revert_commands(const struct service_plan *plan, FILE *out)
-{
-    char path[HOST_PATH_MAX], file[SHELL_TEXT_MAX], word[SHELL_TEXT_MAX];
-    char as_user[SHELL_TEXT_MAX + 20] = "", unbar[HANDOVER_LINE_MAX];
-    snprintf(path, sizeof path, "%.4000s/stagger.pid", plan->node->home);
-    shell_quote_word(path, file);
-    if (strcmp(plan->user, "root") != 0)
-        snprintf(as_user, sizeof as_user, "runuser -u %s -- ", shell_quote_word(plan->user, word));
-    fprintf(out,
-            "\nTo return to the old unit, while no turn is in progress (`stagger status%s`); the "
-            "folders stay cosmovisor's:\n\n    systemctl disable --now %s\n",
-            strchr(plan->service, '@') ? " --config FILE" : "", plan->service);
-    fprintf(out,
-            "    %ssh -c 'kill $(cut -d \" \" -f 2 \"$0\")' %s    # the node keeps running without "
-            "the agent\n",
-            as_user, file);
-    fprintf(out, "    %sflock %s rm %s    # once it has exited\n", as_user, file, file);
-    print_binary_return(plan, out);
-    fprintf(out, "    %s    # lets the unit start again\n",
-            handover_format_unbar(plan->node->unit, unbar));
-    fprintf(out, "    systemctl enable --now %s\n", shell_quote_word(plan->node->unit, word));
-}
-
 void old_unit_explain_switch(const struct service_plan *plan, FILE *out)
 {
     struct unit unit;
@@ -434,5 +379,4 @@ void old_unit_explain_switch(const struct service_plan *plan, FILE *out)
     for (size_t i = 0; i < json_array_size(unit.lines); i++)
         explain_line(plan, in_list(unit.lines, i), out);
     unit_clear(&unit);
-    print_revert_commands(plan, out);
 }

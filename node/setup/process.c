@@ -10,6 +10,7 @@
 #include "node/base/disk.h"
 #include "node/base/launch.h"
 #include "node/setup/environment.h"
+#include "node/setup/node_unit.h"
 #include "node/setup/program.h"
 #include "node/setup/unit.h"
 #include "node/setup/shell_words.h"
@@ -20,8 +21,7 @@
 
 /* --- processes --- */
 
-/* Returns the NUL-separated strings of a file in /proc as a new array. */
-static json_t *read_proc_strings(const char *folder, const char *name)
+json_t *process_read_strings(const char *folder, const char *name)
 {
     char path[HOST_PATH_MAX], *text = malloc(TEXT_ROOM + 1);
     json_t *parts = json_array();
@@ -38,7 +38,7 @@ static json_t *read_proc_strings(const char *folder, const char *name)
 
 static void read_cgroup(const char *folder, char out[HOST_PATH_MAX])
 {
-    json_t *parts = read_proc_strings(folder, "cgroup");
+    json_t *parts = process_read_strings(folder, "cgroup");
     snprintf(out, HOST_PATH_MAX, "%s", in_list(parts, 0));
     json_decref(parts);
 }
@@ -53,23 +53,6 @@ static const char *find_container_id(const char *cgroup)
             return c + 1 - ID_DIGITS;
     }
     return NULL;
-}
-
-/* Writes the control group's service; "" for one that only starts others' commands, such as cron or
- * ssh. */
-static void find_cgroup_unit(const char *cgroup, char out[HOST_WORD_MAX])
-{
-    static const char *const others[] = {"user@",      "cron",       "ssh",     "docker",
-                                         "containerd", "supervisor", "stagger", "getty@"};
-    const char *end = strstr(cgroup, ".service"), *begin = end;
-    *out = '\0';
-    while (begin && begin > cgroup && begin[-1] != '/')
-        begin--;
-    for (size_t i = 0; begin && i < sizeof others / sizeof others[0]; i++)
-        if (strncmp(begin, others[i], strlen(others[i])) == 0)
-            return;
-    if (begin)
-        snprintf(out, HOST_WORD_MAX, "%.*s.service", (int)(end - begin), begin);
 }
 
 bool process_read_user(const char *folder, uid_t *uid)
@@ -146,6 +129,20 @@ static bool identify_node_by_exe(const char *folder, const json_t *words, struct
     return *node->name;
 }
 
+/* Fills in the binary and the arguments of the node that a process is or starts. Returns false if
+ * it is none. Cosmovisor's variables alone prove nothing here, since an agent, its hooks and an
+ * operator's shell have them too. */
+static bool identify_node(const struct host *host, const char *folder, const json_t *words,
+                          bool has_databases, struct host_node *node)
+{
+    static const char *const cosmovisor[] = {"cosmovisor", NULL};
+    if (program_find_node(host, words, node->environment, node) &&
+        (!node->is_known_by_variables || has_databases ||
+         launch_is_one_of(in_list(words, 0), cosmovisor)))
+        return true;
+    return has_databases && identify_node_by_exe(folder, words, node);
+}
+
 /* Changes the node's home, if the databases that its process has open are not in it, to the one in
  * the usual places that has them. That happens when data/ is a link. */
 static void find_home_by_databases(const struct host *host, const char *folder,
@@ -182,8 +179,8 @@ static void add_process_node(const struct host *whole, const char *folder, pid_t
     named.reader.gid = named.reader.uid;
     char cgroup[HOST_PATH_MAX], cwd[HOST_PATH_MAX], program[HOST_PATH_MAX];
     struct host_node node = {.keeper = KEEPER_PROCESS, .runs = true, .pid = pid};
-    json_t *words = read_proc_strings(folder, "cmdline"),
-           *variables = read_proc_strings(folder, "environ");
+    json_t *words = process_read_strings(folder, "cmdline"),
+           *variables = process_read_strings(folder, "environ");
     node.environment = json_object();
     assert(node.environment);
     words_assign_all(node.environment, variables);
@@ -192,13 +189,12 @@ static void add_process_node(const struct host *whole, const char *folder, pid_t
     bool elsewhere = container && !strstr(own_cgroup, container); /* the Engine tells of it */
     struct node_open_files held;
     bool works = !elsewhere && node_options_read_open_files(folder, "", &held);
-    bool found = !elsewhere && (program_find_node(host, words, node.environment, &node) ||
-                                (works && identify_node_by_exe(folder, words, &node)));
+    bool found = !elsewhere && identify_node(host, folder, words, works, &node);
     if (found) {
         node.has_open_databases = works;
         if (has_user)
             get_user_name(host, named.reader.uid, node.user);
-        find_cgroup_unit(cgroup, node.unit);
+        node_unit_read_cgroup(cgroup, node.unit);
         supervisor_find(folder, cgroup, &node);
         read_proc_link(folder, "cwd", cwd);
         read_proc_link(folder, "exe", program);
@@ -235,7 +231,7 @@ pid_t host_find_parent_script(const struct host *host, pid_t pid)
         return 0;
     snprintf(path, sizeof path, "%.4000s/%ld", proc, about.parent);
     /* "bash" alone, or "-bash", is somebody's terminal */
-    json_t *words = read_proc_strings(path, "cmdline");
+    json_t *words = process_read_strings(path, "cmdline");
     const char *shell = in_list(words, 0);
     bool is_script =
         json_array_size(words) > 1 && (launch_is_shell(shell) || launch_is_one_of(shell, busybox));
@@ -257,6 +253,9 @@ void host_add_process_nodes(const struct host *host, struct host_nodes *nodes)
         snprintf(folder, sizeof folder, "%.4000s/%ld", path, pid);
         add_process_node(host, folder, (pid_t)pid, own, nodes);
     }
+    for (uint32_t i = 0; i < nodes->count; i++)
+        if (nodes->list[i].keeper == KEEPER_PROCESS)
+            node_unit_confirm(host, &nodes->list[i]);
 }
 
 /* --- units --- */
@@ -311,7 +310,7 @@ bool host_read_unit_node(const struct host *host, const char *name, bool guesses
     named.reader = find_command_writer(host, &unit);
     bool found = program_find_node(&named, unit.words, node.environment, &node);
     if (guesses)
-        found = !found && strcmp(unit_value(&unit, "Type"), "oneshot") != 0 &&
+        found = !found && !node.is_agent && strcmp(unit_value(&unit, "Type"), "oneshot") != 0 &&
                 program_guess_node(&named, unit.words, node.environment, &node);
     const char *folder = in_text(node.environment, "PWD"); /* where a script has gone */
     found = found && node_find_home(host, folder, NULL, &node);

@@ -24,14 +24,19 @@ static bool is_one_of(const char *word, const char *const list[])
     return false;
 }
 
+static bool is_stagger(const char *name)
+{
+    static const char *const names[] = {"stagger", "stagger[-_.]*", NULL};
+    return words_match_pattern(name, names);
+}
+
 /* Returns whether the program is a tool such as docker or systemctl, whose `start` starts no node
  * that could be found here. */
 static bool is_non_node_program(const char *name)
 {
-    static const char *const others[] = {"docker",  "podman", "systemctl", "service",
-                                         "stagger", "lxc",    "kubectl",   "docker-compose",
-                                         "scaller", NULL};
-    return is_one_of(name, others);
+    static const char *const others[] = {"docker",  "podman",         "systemctl", "service", "lxc",
+                                         "kubectl", "docker-compose", "scaller",   NULL};
+    return is_one_of(name, others) || is_stagger(name);
 }
 
 static bool is_cosmovisor(const char *word)
@@ -142,6 +147,7 @@ static bool parse_node_command(const struct host *host, const json_t *words, siz
     const char *name = launch_base_name(in_list(words, at));
     for (size_t i = 0; i < at; i++)
         (void)words_assign(environment, in_list(words, i));
+    node->is_agent |= is_stagger(name) && strcmp(in_list(words, start), "run") == 0;
     if (!*name || is_non_node_program(name))
         return false;
     node->cosmovisor = is_cosmovisor(name);
@@ -336,10 +342,10 @@ bool program_find_node(const struct host *host, const json_t *words, json_t *env
     if (find_node_in_command(host, words, environment, node, 0))
         return true;
     /* cosmovisor behind a script that cannot be followed: its variables say enough */
-    if (!*in_text(environment, "DAEMON_NAME") || !*in_text(environment, "DAEMON_HOME") ||
-        unit_is_default_variable(host, "DAEMON_NAME"))
+    if (node->is_agent || !*in_text(environment, "DAEMON_NAME") ||
+        !*in_text(environment, "DAEMON_HOME") || unit_is_default_variable(host, "DAEMON_NAME"))
         return false;
-    node->cosmovisor = true;
+    node->cosmovisor = node->is_known_by_variables = true;
     snprintf(node->name, sizeof node->name, "%s", in_text(environment, "DAEMON_NAME"));
     return true;
 }

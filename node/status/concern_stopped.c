@@ -7,6 +7,17 @@
 
 #define AT_ONCE_MS 1
 
+/* Advises how to stop the old unit for good. A barred unit refuses `systemctl stop`, and `setup`
+ * lifts that bar first. It needs the agent's service, without which no unit gets that bar. */
+static struct advice advise_on_old_unit(const struct agent *agent, const char *unit)
+{
+    char service[SETTINGS_SERVICE_MAX];
+    const char *config = remedy_find_service(agent->settings, service);
+    if (config)
+        return remedy_advise(remedy_make_setup_command(config, "--start"), " stops it for good");
+    return remedy_advise(SHELL_LINE("systemctl", "disable", "--now", unit), " stops it");
+}
+
 /* Advises how to stop the process. Its unit is stopped only if that is known to be the node's: a
  * node can also run in the unit of cron or of sshd. */
 static struct advice advise_on_stop(const struct agent *agent, const struct holder *holder)
@@ -16,7 +27,7 @@ static struct advice advise_on_stop(const struct agent *agent, const struct hold
     bool is_drivers = runtime_sees_node(agent->runtime);
     char pid[16];
     if (*old_unit)
-        return remedy_advise(SHELL_LINE("systemctl", "disable", "--now", old_unit), " stops it");
+        return advise_on_old_unit(agent, old_unit);
     if (is_drivers && keeper == KEEPER_UNIT)
         return remedy_advise(
             SHELL_LINE("systemctl", "stop", settings_text(agent->settings, SETTING_SYSTEMD_UNIT)),
@@ -49,12 +60,11 @@ struct advice status_explain_old_unit(const struct agent *agent)
     const char *unit = stopped_get_old_unit(agent);
     if (!*unit)
         return (struct advice){.text = ""};
-    const struct advice stop =
-        remedy_advise(SHELL_LINE("systemctl", "disable", "--now", unit), " stops it");
+    const struct advice stop = advise_on_old_unit(agent, unit);
     struct advice advice = {.remedy = stop.remedy};
     text_fit(advice.text, sizeof advice.text,
              "the node's old unit %s is active or retrying: it starts the node whenever the agent "
-             "stops it; %s, and `stagger setup` shows how to keep it from starting",
+             "stops it; %s",
              unit, stop.text);
     return advice;
 }

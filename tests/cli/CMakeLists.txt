@@ -55,6 +55,7 @@ stagger_pytest(test_root_rights_evidence command 300 test_root_rights_evidence.p
 set_property(TEST test_root_rights_evidence PROPERTY ENVIRONMENT_MODIFICATION "ASAN_OPTIONS=string_append::detect_leaks=0")
 stagger_pytest(test_setup command 600 test_setup.py EXCEPT FirstTurn)
 stagger_pytest(test_setup_takeover command 300 test_setup_takeover.py)
+stagger_pytest(test_setup_start command 120 test_setup_start.py)
 stagger_pytest(test_setup_move command 120 test_setup_move.py)
 stagger_pytest(test_setup_rights command 600 test_setup_rights.py)
 stagger_pytest(test_setup_height command 120 test_setup_height.py)

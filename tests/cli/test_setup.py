@@ -277,10 +277,9 @@ class Found(Host):
             "no effect",
             "= EnvironmentFile=/etc/dcl.env",
             "= User=dcl",
-            "systemctl disable --now cosmovisor.service",
-            "systemctl enable --now cosmovisor.service",
+            "To return to the old unit later: stagger setup --give-back\n",
             "The configuration is good.",
-            "systemctl enable --now stagger\n",
+            "Next:\n    stagger setup --start    #",
         ):
             self.assertIn(part, done.out)
         for line in (
@@ -293,8 +292,7 @@ class Found(Host):
         (self.root / CONF).unlink()
         tried = self.succeeds(self.words("--yes", "--dry-run", "--import", "key"))
         self.assertLess(
-            tried.out.index("stagger setup "),
-            tried.out.index("systemctl disable --now cosmovisor.service    #"),
+            tried.out.index("stagger setup    #"), tried.out.index("stagger setup --start    #")
         )
         self.succeeds(self.words("--yes", "--import", "key"))
         # cosmovisor may stay
@@ -371,7 +369,7 @@ class Found(Host):
             ["dcl", "process", "/var/lib/kira/.dcl", "dcld", "start"],
         )
         self.assertNotIn("DefaultEnvironment", done.out + (self.root / DROPIN).read_text())
-        self.assertIn("systemctl enable --now cosmovisor.service", done.out)
+        self.assertIn("stagger setup --give-back", done.out)
 
     def test_a_container(self):
         self.make_home("/srv/my node/data", "tcp://0.0.0.0:26657", "kira-2")
@@ -1520,7 +1518,7 @@ class FirstTurn(Host):
         self.assertNotIn("good", done.out)
         self.assertEqual(done.err, "")  # that there was no configuration before is no fault
         self.assertLess(
-            done.out.index("run --check-config"), done.out.index("enable --now stagger")
+            done.out.index("run --check-config"), done.out.index("stagger setup --start")
         )
         self.assertTrue(self.setup_host("--import", keys[1], "--key", "mine")["ready"])
 

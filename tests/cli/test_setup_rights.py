@@ -414,8 +414,13 @@ class Users(Node):
 
     def test_the_way_back_is_the_users(self):
         self.unit("node.service", COSMOVISOR)
-        lines = [line for line in self.run_setup().out.splitlines() if "stagger.pid" in line]
-        self.assertEqual([line.split()[:4] for line in lines], [["runuser", "-u", "dcl", "--"]] * 2)
+        self.run_setup()
+        self.put(f"{HOME}/stagger.pid", "pid 77 start 1")
+        self.put("proc/77/cmdline", f"/usr/bin/noded\0start\0--home\0/{HOME}\0".encode())
+        self.give(HOME)
+        said = self.succeeds(self.words("--give-back", "--dry-run")).out
+        lines = [line for line in said.splitlines() if "stagger.pid" in line]
+        self.assertEqual([line.split()[:4] for line in lines], [["runuser", "-u", "dcl", "--"]])
 
 
 class Confinement(Node):

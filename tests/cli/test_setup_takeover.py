@@ -196,9 +196,10 @@ class PlainUnit(Host):
     def test_the_way_back_has_the_agents_version(self):
         said = self.run_command(self.words("--yes", *self.WORDS)).out
         self.assertIn("a new build in the old place patches nothing", said)
-        line = next(line for line in said.splitlines() if " ln -" in line)
         self.add_version("upgrades/v4", 4)
         (self.root / self.TREE[1:] / "current").symlink_to("upgrades/v4")
+        said = self.run_command(self.words("--give-back", "--dry-run")).out
+        line = next(line for line in said.splitlines() if " ln -" in line)
         self.type(line[line.index("ln -") :])
         self.assertIn("echo 4", (self.root / self.BINARY[1:]).read_text())
 

@@ -1,36 +1,66 @@
-"""Tests what the removal of the package prints, with its script moved into a folder of the test."""
+"""Tests what the removal of the package prints, with its script moved into a host's tree."""
 
 import os
 import subprocess
 from pathlib import Path
 
+from tests.cli.test_setup import Host
 from tests.support.net import STAGGER
 
 SCRIPT = Path(__file__).parents[2] / "node/package/debian/prerm"
-# no agent runs
-FILES = {
-    "etc/stagger/agent.conf": "[runtime]\ndriver = process\n[agent]\ndir = {root}/agent\n",
-    "etc/systemd/system/stagger.service.d/setup.conf": (
-        "# Written by `stagger setup`: the agent starts the node, "
-        "with what this had of gaiad.service.\n"
-    ),
-    "stagger": '#!/bin/sh\n[ "$1" = run ] || exit 3\nexec {program} "$@"\n',
-}
+HOME = "/var/lib/dcl/.node"
+# No agent runs, and `setup` looks at the tree.
+WRAPPER = """#!/bin/sh
+[ "$1" = run ] && exec {program} "$@"
+[ "$1 $2 $3 $4" = "setup --give-back --dry-run --config" ] || exit 3
+exec {program} "$1" "$2" "$3" "$4" "/$5" --root {root}
+"""
 
 
-def test_the_way_back_to_the_old_unit_is_printed(tmp_path):
-    for name, text in FILES.items():
-        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
-        (tmp_path / name).write_text(text.format(root=tmp_path, program=Path(STAGGER).resolve()))
-    (tmp_path / "stagger").chmod(0o755)
-    script = SCRIPT.read_text().replace("/etc/", "etc/").replace("/run/", "run/")
-    said = subprocess.check_output(
-        ["sh", "-c", script, "prerm", "remove"],
-        cwd=tmp_path,
-        text=True,
-        env={"PATH": f"{tmp_path}:{os.environ['PATH']}"},
-    )
-    assert said.splitlines()[-2:] == [
-        "    rm -f etc/systemd/system/gaiad.service.d/stagger.conf",
-        "    systemctl enable --now gaiad.service",
-    ]
+class Removal(Host):
+    def setUp(self):
+        super().setUp()
+        self.make_home(HOME)
+        self.put("usr/bin/gaiad", "#!/bin/sh\necho 1\n", 0o755)
+        self.unit(
+            "gaiad.service",
+            f"[Service]\nExecStart=/usr/bin/gaiad start --home {HOME}\n"
+            "[Install]\nWantedBy=multi-user.target\n",
+        )
+        bar = self.setup_host("--chain", "cosmos", "--runtime", "process")["next"][0]
+        subprocess.run(bar.replace(" /etc/", f" {self.root}/etc/"), shell=True, check=True)
+        self.put("stagger", WRAPPER.format(root=self.root, program=Path(STAGGER).resolve()), 0o755)
+
+    def remove(self):
+        script = SCRIPT.read_text().replace("/etc/", "etc/").replace("/run/", "run/")
+        return subprocess.check_output(
+            ["sh", "-c", script, "prerm", "remove"],
+            cwd=self.root,
+            text=True,
+            env={"PATH": f"{self.root}:{os.environ['PATH']}"},
+        )
+
+    def test_the_way_back_needs_neither_the_program_nor_its_unit(self):
+        link = self.root / "etc/systemd/system/multi-user.target.wants/stagger.service"
+        link.parent.mkdir()
+        link.symlink_to("/lib/systemd/system/stagger.service")
+        self.put(f"{HOME}/cosmovisor/upgrades/v2/bin/gaiad", "#!/bin/sh\necho 2\n", 0o755)
+        (self.root / HOME[1:] / "cosmovisor/current").symlink_to("upgrades/v2")
+        lines = [line for line in self.remove().splitlines() if line.startswith("    ")]
+        self.assertEqual(
+            [line.split("#")[0].strip() for line in lines],
+            [
+                "rm -f /etc/systemd/system/multi-user.target.wants/stagger.service",
+                f"ln -sT --backup=numbered {HOME}/cosmovisor/current/bin/gaiad /usr/bin/gaiad",
+                "rm -f /etc/systemd/system/gaiad.service.d/stagger.conf",
+                "systemctl enable gaiad.service",
+                "systemctl start --no-block gaiad.service",
+            ],
+        )
+
+    def test_without_a_way_back_it_says_why_and_names_no_command_of_the_program(self):
+        (self.root / "etc/systemd/system/gaiad.service").unlink()
+        said = self.remove()
+        self.assertIn("the file of gaiad.service is missing", said)
+        self.assertNotIn("repeat this", said)
+        self.assertNotIn("\n    ", said)

@@ -1,0 +1,192 @@
+"""Tests which unit `stagger setup` takes for the node's, and which steps `--start` and
+`--give-back` choose, on hosts that are file trees. The chaos test and tests/real carry those steps
+out.
+
+pytest tests/cli/test_setup_start.py
+"""
+
+from tests.cli.test_setup import CONF, Host
+
+HOME = "/var/lib/dcl/.node"
+NODE = f"/usr/bin/noded start --home {HOME}"
+VARIABLES = f"DAEMON_NAME=noded DAEMON_HOME={HOME}"
+INSTALL = "[Install]\nWantedBy=multi-user.target\n"
+UNITS = "etc/systemd/system"
+START_BAR = "[Unit]\nRefuseManualStart=yes\nConditionPathExists=!/\n"
+
+
+class NodeHost(Host):
+    def setUp(self):
+        super().setUp()
+        self.make_home(HOME)
+        self.put("usr/bin/noded", "#!/bin/sh\necho 1\n", 0o755)
+        self.put(
+            "lib/systemd/system/stagger.service", "[Service]\nExecStart=stagger run\n" + INSTALL
+        )
+
+    def add_process(self, pid, command, unit, parent=1, variables=""):
+        self.put(f"proc/{pid}/cmdline", command.replace(" ", "\0").encode() + b"\0")
+        self.put(f"proc/{pid}/environ", variables.replace(" ", "\0").encode() + b"\0")
+        self.put(f"proc/{pid}/stat", f"{pid} (x) S {parent} 1 1")
+        self.put(f"proc/{pid}/cgroup", f"0::/system.slice/{unit}\n")
+
+    def enable(self, unit):
+        link = self.root / UNITS / "multi-user.target.wants" / unit
+        link.parent.mkdir(exist_ok=True)
+        link.symlink_to(f"/{UNITS}/{unit}")
+
+    def configure(self, *words, status=0):
+        return self.setup_host("--chain", "cosmos", *words, status=status)
+
+    def list_commands(self, *words):
+        said = self.succeeds(self.words("--yes", "--dry-run", *words)).out
+        steps = said.partition("The steps would be:\n")[2]
+        return [line.partition("    #")[0].strip() for line in steps.splitlines()]
+
+
+class WhichUnit(NodeHost):
+    def run_in_wrapper(self):
+        self.unit("wrapped.service", "[Service]\nExecStart=/opt/launcher --profile main\n")
+        self.add_process(70, "/opt/launcher --profile main", "wrapped.service")
+        self.add_process(77, NODE, "wrapped.service", parent=70)
+
+    def test_a_wrapper_that_runs_nothing_else(self):
+        self.run_in_wrapper()
+        self.add_process(78, "/usr/bin/helper", "wrapped.service", parent=77)
+        self.assertEqual(self.configure()["node"]["unit"], "wrapped.service")
+
+    def test_a_wrapper_with_other_processes_has_to_be_named(self):
+        self.run_in_wrapper()
+        self.add_process(71, "/usr/bin/other-daemon", "wrapped.service", parent=70)
+        self.assertIn("`--systemd-unit wrapped.service`", self.configure(status=1).err)
+        self.assertFalse((self.root / CONF).exists())
+        self.assertEqual(self.configure("--systemd-unit", "wrapped")["runtime"], "systemd")
+        self.assertFalse(self.configure()["changed"])
+
+    def test_a_remote_shell_is_no_unit(self):
+        self.unit("remote.service", "[Service]\nExecStart=/usr/sbin/remote\n")
+        self.add_process(60, "/usr/sbin/remote", "remote.service")
+        self.add_process(61, "-bash", "remote.service", parent=60)
+        for parent in (61, 1):
+            with self.subTest(parent):
+                self.add_process(77, NODE, "remote.service", parent)
+                said = self.configure("--dry-run")
+                self.assertEqual((said["runtime"], said["node"]["unit"]), ("process", ""))
+                self.assertIn("runs inside remote.service", " ".join(said["notes"]))
+                self.assertNotIn("remote", " ".join(said["next"]))
+
+    def test_cosmovisors_variables_make_no_node_of_an_agent_a_shell_or_a_sidecar(self):
+        self.put(f"{HOME}/cosmovisor/genesis/bin/noded", "#!/bin/sh\n", 0o755)
+        self.put("usr/bin/run-agent", "#!/bin/sh\nexec /usr/bin/stagger run\n", 0o755)
+        for name, command in (
+            ("agent", "/usr/bin/run-agent"),
+            ("backup", "/usr/bin/exporter"),
+            ("visor", "/usr/bin/cosmovisor run start"),
+        ):
+            self.unit(
+                f"{name}.service", f"[Service]\nEnvironment={VARIABLES}\nExecStart={command}\n"
+            )
+        self.add_process(50, "/usr/bin/stagger run", "agent.service", variables=VARIABLES)
+        self.add_process(51, "-bash", "session-1.scope", variables=VARIABLES)
+        for _ in range(2):
+            said = self.configure()
+            self.assertEqual(said["node"]["unit"], "visor.service")
+            printed = " ".join(said["notes"] + said["next"] + self.list_commands("--start"))
+            self.assertNotRegex(printed, r"(agent|backup|stagger)\.service\.d|kill ")
+
+
+class Steps(NodeHost):
+    def setUp(self):
+        super().setUp()
+        self.unit("noded.service", f"[Service]\nExecStart={NODE}\n{INSTALL}")
+
+    def hand_over(self, bar=START_BAR):
+        self.configure("--runtime", "process")
+        self.put(f"{UNITS}/noded.service.d/stagger.conf", bar)
+        self.enable("stagger.service")
+
+    def patch(self):
+        self.put(f"{HOME}/cosmovisor/upgrades/v2/bin/noded", "#!/bin/sh\necho 2\n", 0o755)
+        (self.root / HOME[1:] / "cosmovisor/current").symlink_to("upgrades/v2")
+
+    def test_a_dry_run_lists_the_take_over_and_changes_nothing(self):
+        self.enable("noded.service")
+        self.add_process(77, NODE, "noded.service")
+        before = sorted(self.root.rglob("*"))
+        commands = self.list_commands("--start", "--chain", "cosmos", "--runtime", "process")
+        self.assertEqual(
+            [command.split(" 'mkdir")[0] for command in commands],
+            [
+                "sh -c",
+                "systemctl disable noded.service",
+                "systemctl enable stagger.service",
+                "systemctl stop noded.service",
+                "systemctl start --no-block stagger.service",
+                "sh -c",
+                "systemctl daemon-reload",
+            ],
+        )
+        self.assertEqual([i for i, line in enumerate(commands) if "ManualStop" in line], [5])
+        self.assertEqual(sorted(self.root.rglob("*")), before)
+
+    def test_a_unit_that_is_a_link_keeps_it(self):
+        (self.root / UNITS / "noded.service").rename(self.root / "usr/noded.service")
+        (self.root / UNITS / "noded.service").symlink_to("/usr/noded.service")
+        self.enable("noded.service")
+        commands = self.list_commands("--start", "--chain", "cosmos", "--runtime", "process")
+        self.assertIn(f"rm -f /{UNITS}/multi-user.target.wants/noded.service", commands)
+        self.assertNotIn("disable", " ".join(commands))
+
+    def test_a_driver_that_leaves_the_node_only_starts_the_agent(self):
+        self.assertEqual(
+            self.list_commands("--start", "--chain", "cosmos"),
+            ["systemctl enable stagger.service", "systemctl start --no-block stagger.service"],
+        )
+
+    def test_the_bar_of_the_last_release_is_completed_without_a_stop(self):
+        self.hand_over()
+        self.put(f"{HOME}/stagger.pid", "pid 77 start 1")
+        self.add_process(77, NODE, "stagger.service")
+        self.assertIn("ManualStop", " ".join(self.list_commands("--start")))
+        self.assertNotIn("stop ", " ".join(self.list_commands("--start")))
+
+    def test_setup_removes_the_bar_of_its_own_service(self):
+        self.hand_over()
+        bar = self.put(f"{UNITS}/stagger.service.d/stagger.conf", START_BAR)
+        self.configure("--dry-run")
+        self.assertTrue(bar.exists())
+        self.assertIn(
+            "stagger.service.d/stagger.conf: removed", " ".join(self.configure()["changes"])
+        )
+        self.assertFalse(bar.exists())
+
+    def test_the_way_back_replaces_no_binary_that_is_current(self):
+        self.hand_over()
+        self.assertNotIn("ln ", " ".join(self.list_commands("--give-back")))
+
+    def test_the_way_back_says_beforehand_that_it_would_lose_the_version(self):
+        self.hand_over()
+        self.patch()
+        self.make_home("/srv/second")
+        for unit, command in (
+            ("second.service", "/usr/bin/noded start --home /srv/second"),
+            ("noded.service", "/opt/launcher"),
+            ("noded.service", f"{HOME}/cosmovisor/genesis/bin/noded start --home {HOME}"),
+        ):
+            with self.subTest(command):
+                self.unit(unit, f"[Service]\nExecStart={command}\n")
+                said = self.setup_host("--give-back", "--dry-run", status=2).err
+                self.assertIn(f"make its ExecStart= run {HOME}/cosmovisor/current/bin/noded", said)
+        command = f"{HOME}/cosmovisor/current/bin/noded start --home {HOME}"
+        self.unit("noded.service", f"[Service]\nExecStart={command}\n")
+        self.assertIn("systemctl start --no-block noded.service", self.list_commands("--give-back"))
+
+    def test_what_cannot_work_is_refused_before_anything_is_written(self):
+        for words, said in (
+            (["--start"], "no service runs in --root"),
+            (["--start", "--give-back", "--dry-run"], "opposites"),
+            (["--start", "--dry-run", "--config", "/srv/a.conf"], "no service reads"),
+            (["--give-back", "--dry-run"], "no agent has been set up"),
+        ):
+            self.assertIn(said, self.configure(*words, status=1).err)
+        self.assertFalse((self.root / CONF).exists())
