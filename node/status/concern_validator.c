@@ -14,9 +14,11 @@
 #include "node/upgrade/upgrade.h"
 #include "proto/base/input.h"
 #include "proto/base/shown.h"
+#include "node/guard/absence.h"
 #include "node/guard/guard.h"
 
 #define SILENT_MS 15000 /* the blocks that a restart costs are not reported */
+#define MUTE_MS 60000
 #define SETTLE_MS 30000 /* nor are those before a new version's first signature */
 #define RETURN_MS 60000
 #define MINUTE_MS 60000
@@ -332,7 +334,7 @@ static bool is_known_to_sign(const struct agent *agent)
 {
     enum verdict_chain chain = guard_judge_chain(agent);
     if (!agent_is_ready(agent) || !agent_in_set(agent) ||
-        !view_live(agent_view(agent), agent->core.self))
+        !view_live(agent_view(agent), agent->core.self) || absence_measure_ms(agent) >= 0)
         return false;
     if (agent->alarm.is_silent ||
         guard_chain_height(agent) > view_head(agent_view(agent)).n + CONCERN_BEHIND_BLOCKS)
@@ -409,6 +411,16 @@ static void check_set_membership(const struct agent *agent, struct concerns *all
 
 /* --- its signatures --- */
 
+/* Returns whether the node of an idle chain has been mute for a minute. A restart that was asked
+ * for explains the blocks before its start, unless an alert was open already. */
+static bool is_mute_for_long(const struct agent *agent)
+{
+    bool is_planned = agent->queries.node_started_ms > agent->follow.block_seen_ms &&
+                      agent->turn.asked_ms > agent->alarm.evidence.made_ms &&
+                      !concern_find_recent(agent, MESSAGE_SIGNING);
+    return absence_measure_ms(agent) >= MUTE_MS && absence_is_node_mute(agent) && !is_planned;
+}
+
 /* Reports a validator in the set that signs nothing or misses blocks, unless another concern
  * explains that. */
 static void check_signatures(const struct agent *agent, struct concerns *all)
@@ -429,6 +441,11 @@ static void check_signatures(const struct agent *agent, struct concerns *all)
     if (!live && answers && concerns_report_awaited_signature(agent, all))
         return;
     concern_mark_known(all, MESSAGE_SIGNING, is_known_to_sign(agent));
+    if (answers && is_mute_for_long(agent)) { /* which has had its minute */
+        since = view_pulse(agent_view(agent), view_head(agent_view(agent)))->time;
+        report_not_signing(agent, MESSAGE_SIGNING, since, all);
+        return;
+    }
     if (answers && status_signs_nothing(agent, SILENT_MS, &since))
         report_not_signing(agent, MESSAGE_SIGNING, since, all);
     else
