@@ -54,6 +54,10 @@ TYPISTS = {
             "## 6. Rehearse a fork",
         ],
     ),
+    "tests/real/dcl_guide.py": (
+        "node/guide/DCL.md",
+        ["## Install", "## Turns", "## A pool upgrade"],
+    ),
     "tests/real/fleet_guide.py": (
         "node/guide/FLEET.md",
         [
@@ -82,10 +86,6 @@ NOT_TYPED = {
         "stagger setup",
         "stagger gossip-key",
         "BINARY tx slashing unjail",
-    ],
-    "it needs a proposal or a plan on the operator's network": [
-        "stagger tx submit-upgrade",
-        "stagger tx approve-upgrade",
     ],
     "it needs the operator's own program": ["printf %s $body"],
 }

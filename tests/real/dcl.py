@@ -46,11 +46,13 @@ exec "$DAEMON_HOME/cosmovisor/start.sh"
 class DclNet(RealNet):  # type: ignore[misc]
     """A network of real dcld nodes, in which every account is a trustee and a node admin."""
 
+    first_version = VERSIONS[0]
+
     def __init__(self, _: str, *words: object) -> None:
         super().__init__("dcl", *words)
 
     def program_of(self) -> Path:
-        return PROGRAMS / VERSIONS[0] / "dcld"
+        return PROGRAMS / self.first_version / "dcld"
 
     def make_accounts(self) -> list[str]:
         for number in range(self.count):

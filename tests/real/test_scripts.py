@@ -18,6 +18,7 @@ SCRIPTS = {
     "real_supervisors": "tests.real.supervisors",
     "real_takeover": "tests.real.takeover",
     "real_dcl": "tests.real.dcl",
+    "real_dcl_guide": "tests.real.dcl_guide",
     "real_upgrade_fork": "tests.real.fork fork --kills 1",
     "real_upgrade_switch": "tests.real.fork switch --kills 1",
     "real_upgrade_public": "tests.real.fork public --kills 1",

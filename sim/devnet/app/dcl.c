@@ -303,12 +303,16 @@ struct model_result app_dcl_run(void *context, uint32_t message, struct model_ms
                : vote(tx, act, read->kind, validator, valoper, then);
 }
 
-/* A program has the handlers of all upgrades up to its own version, as `sort -V` has it. */
+bool app_version_has_handler(const char *version, const char *upgrade)
+{
+    return strverscmp(version + (*version == 'v'), upgrade + (*upgrade == 'v')) >= 0;
+}
+
 bool app_has_handler(const struct app *app, const char *upgrade)
 {
     const char *version = app->version;
     return !version || (int64_t)app->height.n <= app->done ||
-           strverscmp(version + (*version == 'v'), upgrade + (*upgrade == 'v')) >= 0;
+           app_version_has_handler(version, upgrade);
 }
 
 int64_t app_skipped(const struct app_genesis *genesis)
