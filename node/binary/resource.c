@@ -223,7 +223,7 @@ static bool choose_checksum(const struct query_resource *from, const struct sett
 }
 
 /* Makes the image's name include its digest, as in name@sha256:..., unless the checksum is
- * waived. */
+ * waived. Fails if the digest does not fit. */
 static bool pin_image_digest(const struct query_resource *from, const struct settings *settings,
                              struct resource *found, struct fault *fault)
 {
@@ -235,9 +235,15 @@ static bool pin_image_digest(const struct query_resource *from, const struct set
     const char *tag = strrchr(from->url, ':');
     if (tag && !strchr(tag, '/'))
         name = (size_t)(tag - from->url);
-    if (*found->checksum)
+    if (!*found->checksum)
+        return true;
+    int length =
         snprintf(found->url, sizeof found->url, "%.*s@%s", (int)name, from->url, found->checksum);
-    return true;
+    return (size_t)length < sizeof found->url ||
+           fault_set(fault,
+                     "the plan's resource %.40s has an image whose name is too long: get it "
+                     "elsewhere, and pass it to `stagger upgrade prepare` with --image IMAGE",
+                     from->id);
 }
 
 /* Returns whether upgrade.build is set and, if the result must be an image, is a `docker build`. No

@@ -47,6 +47,7 @@ enum rpc_refusal rpc_refusal(const struct rpc_answer *answer)
 /* Copies the text between `from` and `to` into `out` as a string, cut to fit. */
 static void copy_range(char *out, size_t room, const char *from, const char *to)
 {
+    assert(from <= to);
     size_t size = (size_t)(to - from) < room ? (size_t)(to - from) : room - 1;
     memcpy(out, from, size);
     out[size] = '\0';
@@ -66,9 +67,10 @@ static const char *find_last(const char *text, const char *words)
  * into `out`. Returns false for any other text. */
 static bool parse_invalid_tx_error(const char *text, struct reply_broadcast *out)
 {
-    static const char before[] = " is invalid: code=", space[] = "', codespace='";
-    const char *code = strstr(text, before), *log = code ? strstr(code, ", log='") : NULL;
-    const char *codespace = log ? find_last(log, space) : NULL;
+    static const char before[] = " is invalid: code=", opening[] = ", log='",
+                      space[] = "', codespace='";
+    const char *code = strstr(text, before), *log = code ? strstr(code, opening) : NULL;
+    const char *codespace = log ? find_last(log + strlen(opening), space) : NULL;
     char *end;
     if (!codespace || code - text < 2 * HASH_SIZE ||
         !hex_decode(code - 2 * HASH_SIZE, 2 * HASH_SIZE, out->hash, HASH_SIZE))
@@ -78,7 +80,7 @@ static bool parse_invalid_tx_error(const char *text, struct reply_broadcast *out
     if (*end != ',' || number == 0 || number > UINT32_MAX || !quote)
         return false;
     out->code = (uint32_t)number;
-    copy_range(out->log, sizeof out->log, log + strlen(", log='"), codespace);
+    copy_range(out->log, sizeof out->log, log + strlen(opening), codespace);
     copy_range(out->codespace, sizeof out->codespace, tail, quote);
     return true;
 }
