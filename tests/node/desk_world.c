@@ -56,6 +56,18 @@ void agent_ask_plan(struct agent *a)
     (void)a;
 }
 
+void agent_tell_plan_for_request(struct agent *a, bool is_forced)
+{
+    (void)a;
+    (void)is_forced;
+}
+
+struct coord_plan agent_derive_plan(const struct agent *a, bool is_forced)
+{
+    (void)is_forced;
+    return a->core.plan;
+}
+
 struct halt_summary halt_summarize(const struct agent *a)
 {
     (void)a;
