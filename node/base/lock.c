@@ -17,6 +17,8 @@
 
 #define TRIES 5 /* of a file that its last holder removes while we open it */
 #define STATUS_MAX 8192
+#define TURN_TRIES 2000 /* a second or two, for a probe whose process gets no processor */
+#define TURN_PAUSE_US 100
 
 /* --- finding a lock's holder --- */
 
@@ -158,10 +160,56 @@ static struct holder find_holder_of(int fd, uid_t friend, bool alone)
     return find_holder(&question);
 }
 
+/* --- taking turns --- */
+
+/* A probe holds the lock for a moment, and whoever looks then would take it for a running node. So
+ * threads and processes take turns. A process shows its turn by a read lock on one byte of the root
+ * folder, which anyone can open and no node needs. */
+static pthread_mutex_t probing = PTHREAD_MUTEX_INITIALIZER;
+
+/* Returns whether a different process shows its turn for this byte, and is no stranger. */
+static bool has_other_process_turn(int root, struct flock byte, const struct stat *file)
+{
+    struct holder_query question = {.friend = file->st_uid};
+    byte.l_type = F_WRLCK;
+    return fcntl(root, F_GETLK, &byte) == 0 && byte.l_type != F_UNLCK && byte.l_pid >= 0 &&
+           fstat(root, &question.about) == 0 &&
+           classify_lock_holder(byte.l_pid, &question) != STRANGER;
+}
+
+/* Waits until no one else probes this file. Returns the argument for end_turn(). Processes that
+ * meet both step back, for different times. */
+static int begin_turn(const struct stat *file)
+{
+    struct flock byte = {
+        .l_whence = SEEK_SET, .l_start = (off_t)(file->st_ino % INT32_MAX), .l_len = 1};
+    pthread_mutex_lock(&probing);
+    int root = open("/", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    for (int i = 0; i < TURN_TRIES; i++) {
+        byte.l_type = F_RDLCK;
+        if (fcntl(root, F_SETLK, &byte) != 0 || !has_other_process_turn(root, byte, file))
+            break;
+        byte.l_type = F_UNLCK;
+        (void)fcntl(root, F_SETLK, &byte);
+        (void)usleep(TURN_PAUSE_US * (unsigned)(1 + (getpid() + i) % 13));
+    }
+    return root;
+}
+
+static void end_turn(int root)
+{
+    disk_close(&root);
+    pthread_mutex_unlock(&probing);
+}
+
+/* --- asking about a lock --- */
+
 pid_t lock_find_holder(const struct stat *about, bool alone)
 {
+    int turn = begin_turn(about);
     const struct holder found =
         find_holder(&(struct holder_query){.about = *about, .alone = alone});
+    end_turn(turn);
     return found.standing > STRANGER ? found.pid : 0;
 }
 
@@ -185,21 +233,20 @@ static bool is_flock_refused(int fd, int kind)
     return flock(fd, kind | LOCK_NB) != 0 && errno == EWOULDBLOCK;
 }
 
-/* A stranger's lock can hide a shared one that /proc/locks does not show, but no exclusive one.
- * A probe holds the lock for a moment, so threads take turns: a backup would otherwise take the
- * agent's own probe for a running node. */
+/* A stranger's lock can hide a shared one that /proc/locks does not show, but no exclusive one. */
 bool lock_is_held(int fd)
 {
-    static pthread_mutex_t probing = PTHREAD_MUTEX_INITIALIZER;
+    struct stat about = {0};
     struct flock writer = {.l_type = F_RDLCK, .l_whence = SEEK_SET};
     struct flock anybody = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
     if (fcntl(fd, F_OFD_GETLK, &writer) == 0 && writer.l_type != F_UNLCK)
         return true;
-    pthread_mutex_lock(&probing);
+    (void)fstat(fd, &about);
+    int turn = begin_turn(&about);
     bool is_locked = is_flock_refused(fd, LOCK_EX),
          is_alone = is_locked && is_flock_refused(fd, LOCK_SH);
     (void)flock(fd, LOCK_UN);
-    pthread_mutex_unlock(&probing);
+    end_turn(turn);
     if (is_locked)
         return find_holder_of(fd, 0, is_alone).standing != STRANGER;
     return fcntl(fd, F_OFD_GETLK, &anybody) == 0 && anybody.l_type != F_UNLCK &&

@@ -1,5 +1,5 @@
-/* Tests that two threads which ask whether a file is locked do not take each other for its holder
- * (node/base/lock.h). */
+/* Tests that two threads or processes which ask whether a file is locked do not take each other for
+ * its holder (node/base/lock.h). */
 #include <fcntl.h>
 #include <pthread.h>
 #include <setjmp.h>
@@ -8,6 +8,7 @@
 #include <stddef.h>
 #include <stdlib.h>
 #include <sys/file.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include <cmocka.h>
@@ -15,6 +16,7 @@
 #include "node/base/lock.h"
 
 #define PROBES 100000
+#define PROCESS_PROBES 20000
 
 static atomic_int times_held;
 
@@ -43,8 +45,34 @@ static void a_probe_is_no_holder(void **state)
     assert_int_equal(close(one) | close(other), 0);
 }
 
+/* Probes the file through a descriptor of its own, and returns whether it has always been free. */
+static bool stays_free(const char *path)
+{
+    int fd = open(path, O_RDONLY | O_CLOEXEC), held = 0;
+    for (int i = 0; i < PROCESS_PROBES; i++)
+        held += lock_is_held(fd);
+    return close(fd) == 0 && held == 0;
+}
+
+static void the_probe_of_another_process_is_no_holder(void **state)
+{
+    char path[] = "/tmp/stagger-lock-XXXXXX";
+    int status = 0;
+    (void)state;
+    assert_int_equal(close(mkstemp(path)), 0);
+    pid_t child = fork();
+    if (child == 0)
+        _exit(!stays_free(path));
+    bool is_free = stays_free(path);
+    assert_int_equal(waitpid(child, &status, 0), child);
+    assert_int_equal(unlink(path), 0);
+    assert_true(is_free);
+    assert_int_equal(status, 0);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(a_probe_is_no_holder)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(a_probe_is_no_holder),
+                                       cmocka_unit_test(the_probe_of_another_process_is_no_holder)};
     return cmocka_run_group_tests_name("lock", tests, NULL, NULL);
 }
