@@ -35,7 +35,8 @@ void verdict_count_block(struct verdict_account *account, struct verdict_evidenc
 }
 
 /* Unseen blocks count as missed, because a version that keeps the node down also keeps the agent
- * from reading blocks. Waiting to see them would mean waiting until the validator is jailed.
+ * from reading blocks. Waiting to see them would mean waiting until the validator is jailed. A
+ * signing state that rises shows that the node is not down.
  *
  * The other conditions name the cases in which a rollback would save nothing. A validator that
  * is out of the set, or on a halted chain, misses no blocks. One that has signed the latest
@@ -44,10 +45,10 @@ bool verdict_is_over_budget(const struct verdict_account *account,
                             const struct verdict_evidence *evidence,
                             const struct verdict_sight *sight)
 {
-    bool is_missing = sight->unseen > 0 || !evidence->has_signed_last;
+    uint64_t unseen = sight->is_signing_state_rising ? 0 : sight->unseen;
+    bool is_missing = unseen > 0 || !evidence->has_signed_last;
     return account->budget != VERDICT_NO_BUDGET && sight->is_in_set && is_missing &&
-           sight->chain != VERDICT_CHAIN_HALTED &&
-           account->missed + sight->unseen >= account->budget;
+           sight->chain != VERDICT_CHAIN_HALTED && account->missed + unseen >= account->budget;
 }
 
 /* --- collecting evidence --- */
@@ -58,8 +59,8 @@ static bool has_lasted(struct instant since, const struct verdict_sight *sight, 
     return since.ms != 0 && instant_since(sight->now, since) >= least_ms;
 }
 
-/* Records the time if the node shows progress: a first answer, a higher block, work on a
- * migration, or being in sync. */
+/* Records the time if the node shows progress: a first answer, a higher block or signature, work
+ * on a migration, or being in sync. */
 static void note_progress(struct verdict_evidence *evidence, const struct verdict_sight *sight)
 {
     bool opens = sight->answers && !evidence->has_opened;
@@ -70,7 +71,8 @@ static void note_progress(struct verdict_evidence *evidence, const struct verdic
     bool rests = (sight->is_in_sync && has_no_blocks) || (sight->answers && sight->awaits_chain);
     bool awaits_block =
         sight->is_in_sync && sight->chain == VERDICT_CHAIN_MOVES && !sight->has_logged_failure;
-    if (evidence->progress.ms == 0 || opens || rises || migrates || rests || awaits_block)
+    if (evidence->progress.ms == 0 || opens || rises || migrates || rests || awaits_block ||
+        sight->is_signing_state_rising)
         evidence->progress = sight->now;
     if (rises)
         evidence->height = sight->height;

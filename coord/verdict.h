@@ -16,13 +16,14 @@
  *                                                         answers, was installed during a halt, and no one is seen ahead
  *     it misses a block and the budget is used up         it migrates, and there is no backup to return to
  *
- * Progress is a rising height. Until the node opens its RPC, work of its processes counts too, as
- * it might be migrating its data. So does waiting in sync for the next block, unless its log shows
- * a failure.
+ * Progress is a rising height, of the node or of its signing state. Until the node opens its RPC,
+ * work of its processes counts too, as it might be migrating its data. So does waiting in sync for
+ * the next block, unless its log shows a failure.
  *
  * The budget is half of the blocks that the chain still forgave when the turn began. Nothing resets
  * it: not a signature, not a restart of the node or the agent, not a further version. Blocks that
- * nobody has seen are estimated by the clock, and count as missed.
+ * nobody has seen are estimated by the clock, and count as missed. While the signing state rises,
+ * that estimate fails no version.
  *
  * Example: the chain forgave 100 blocks, so the budget is 50. The restart costs 8. The new version
  * signs every third block, and has missed 42 more after 63 blocks: it fails then at the latest,
@@ -80,6 +81,7 @@ struct verdict_sight {
     bool answers, is_in_sync;
     uint64_t height;
     bool works; /* its processes compute or write */
+    bool is_signing_state_rising;
     bool has_wrong_hash, has_wrong_key;
     bool has_logged_failure; /* and has taken no block since */
     /* the validator */

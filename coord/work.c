@@ -40,6 +40,7 @@ static void renew_once(struct work *work, enum work_task task, int64_t now_ms, i
     work->renewed |= BIT(task);
     work->began_ms = now_ms;
     work->expected_ms = expected_ms;
+    work->is_extended = false;
 }
 
 /* Returns whether the new task has nothing to do with an earlier stop. One turn can follow another
@@ -93,6 +94,17 @@ void work_advance(struct work *work, const struct work_facts *facts)
 void work_take_command(struct work *work, const struct work_facts *facts)
 {
     work->is_repair |= facts->has_outage;
+}
+
+bool work_extend(struct work *work, int64_t expected_ms, int64_t now_ms, int64_t around_ms)
+{
+    if (work->task != WORK_MAINTENANCE || expected_ms <= work->expected_ms)
+        return false;
+    if (work_is_overdue(work, now_ms, around_ms))
+        return false;
+    work->expected_ms = expected_ms;
+    work->is_extended = true;
+    return true;
 }
 
 void work_begin_return_from_spare(struct work *work, const struct work_facts *facts)

@@ -9,7 +9,8 @@
  *        +--------------------------------------> a repair: it explains nothing
  *
  *   W1 a repair ends only on evidence: the node works again, or a spare signs.
- *   W2 a repeated request changes neither the start of the work nor its expected time.
+ *   W2 a repeated request never changes the start of the work. It changes the expected time only
+ *      of a maintenance that is not overdue, and only to a longer one.
  *   W3 within one outage, each kind of task gets a time of its own at most once, and only while
  *      the work is planned and on time: a patch that ends a maintenance, a further stop of a node
  *      that works, and the return from a spare.
@@ -39,6 +40,7 @@ enum work_task {
 struct work {
     enum work_task task; /* at the latest call */
     bool is_repair;
+    bool is_extended; /* a repeated request has replaced its expected time (W2) */
     int64_t began_ms, expected_ms;
     uint32_t renewed; /* a bit for each task that has had its own time (W3) */
 };
@@ -62,6 +64,10 @@ void work_advance(struct work *work, const struct work_facts *facts);
 
 /* Takes note of an operator's command, before that has any effect. */
 void work_take_command(struct work *work, const struct work_facts *facts);
+
+/* Gives a maintenance a longer expected time, which still counts from its stop. Returns false, and
+ * changes nothing, if the work is no maintenance, is overdue, or has as much time already. */
+bool work_extend(struct work *work, int64_t expected_ms, int64_t now_ms, int64_t around_ms);
 
 /* Takes note that the operator wants the key back from a spare. Unless the spare's silence is an
  * outage already, he gets the quiet blocks, which fit into `around_ms`, and one start. */

@@ -52,10 +52,12 @@ add_library(stagger_node STATIC
     agent/chain.c
     agent/check_answer.c
     agent/check_files.c
+    agent/check_rpc.c
     agent/check_finding.c
     agent/control.c
     agent/dry_run.c
     agent/forget.c
+    agent/extension.c
     agent/host.c
     agent/key.c
     agent/mended_version.c
@@ -368,6 +370,7 @@ add_library(stagger_node STATIC
     guard/signing.c
     guard/signing_copy.c
     guard/signing_errors.c
+    guard/silence.c
     guard/start.c
     guard/stopped.c
     guard/trial.c

@@ -3,6 +3,8 @@
 #include <string.h>
 
 #include "node/agent/internal.h"
+#include "node/control/control.h"
+#include "node/state/pace.h"
 #include "node/status/planned.h"
 #include "node/agent/page.h"
 #include "node/agent/peers.h"
@@ -18,6 +20,7 @@
 #define RECORDS_MS 60000
 #define STUCK_MS 15000
 #define BEGIN_ANEW_MS 5000
+#define QUEUE_POLL_MS 300 /* at most, while the next block matters to a request in the queue */
 #define LOADING_MS 20000
 #define JAIL_FAR_MS 600000
 
@@ -87,7 +90,7 @@ static void on_progress(void *owner, const struct feed_progress *progress)
     agent->follow.read_ms = zclock_mono();
     if (agent->follow.ready || progress->head.n % PROGRESS_BLOCKS != 0)
         return;
-    agent_report_progress(agent, "reading blocks: %" PRIu64 " of %" PRIu64, progress->head.n,
+    agent_report_progress(agent, CONTROL_READING ": %" PRIu64 " of %" PRIu64, progress->head.n,
                           progress->top.n);
 }
 
@@ -136,18 +139,57 @@ static bool can_await_node_calmly(const struct agent *agent)
            agent->node.early_blocks == 0 && agent_tolerated_downtime_ms(agent) >= JAIL_FAR_MS;
 }
 
+/* Returns whether a request waits in the queue of KIRA or DCL, or for the moment to join it. */
+static bool awaits_pause_permit(const struct agent *agent)
+{
+    enum coord_state state = agent->core.memory.state;
+    return !settings_watches_only(agent->settings) && !agent_is_follower(agent) &&
+           agent_is_ready(agent) &&
+           (state == COORD_IDLE || state == COORD_JOINING || state == COORD_WAITING);
+}
+
+/* A permit comes with a boundary, and its pause should be in the next block. So that boundary is
+ * seen within a quarter of a block's time, and other blocks within half of it. All blocks matter
+ * while the validator has a permit, times its join, or depends on transactions for blocks. */
+static int64_t choose_queue_poll_ms(const struct agent *agent)
+{
+    const struct view *view = agent_view(agent);
+    const struct charter *charter = view_charter(view);
+    struct height head = view_head(view);
+    bool has_permit =
+        agent->core.self != VALIDATOR_NONE &&
+        view_validator(view, agent->core.self)->permit.n + charter->epoch_blocks > head.n;
+    bool does_next_block_matter = charter_is_boundary(charter, height_after(head, 1)) ||
+                                  has_permit || agent->core.memory.state == COORD_IDLE ||
+                                  !view_empty_blocks(view);
+    int64_t ms = pace_measure(agent).busy_ms / (does_next_block_matter ? 4 : 2);
+    int64_t longest_ms = does_next_block_matter ? QUEUE_POLL_MS : AGENT_IDLE_POLL_MS;
+    if (ms < AGENT_TURN_POLL_MS)
+        return AGENT_TURN_POLL_MS;
+    return ms < longest_ms ? ms : longest_ms;
+}
+
 /* In the open draw only a boundary brings a permit, and that lasts for a quarter of 4 s or more. */
 static int64_t choose_poll_ms(const struct agent *agent)
 {
     struct boundary latest;
-    if (!agent->turn.hasty || can_await_node_calmly(agent))
+    bool is_open_draw = agent->follow.ready && agent->follow.boundaries;
+    if (!agent->turn.hasty || (is_open_draw && can_await_node_calmly(agent)))
         return AGENT_IDLE_POLL_MS;
-    if (!draw_wait_is_queued(agent))
+    if (awaits_pause_permit(agent))
+        return choose_queue_poll_ms(agent);
+    if (!is_open_draw || !draw_wait_is_queued(agent))
         return AGENT_TURN_POLL_MS;
     bool is_boundary_far = boundaries_latest(agent->follow.boundaries, &latest) &&
                            view_head(agent_view(agent)).n + latest.terms->quarter <
                                boundaries_first(agent->follow.boundaries).n;
     return is_boundary_far ? AGENT_IDLE_POLL_MS : AGENT_BOUNDARY_POLL_MS;
+}
+
+void agent_pace_feed(struct agent *agent)
+{
+    if (agent->feed)
+        feed_pace(agent->feed, choose_poll_ms(agent));
 }
 
 static void on_block(void *owner, const struct feed *feed, struct height height)
@@ -172,9 +214,9 @@ static void on_block(void *owner, const struct feed *feed, struct height height)
     if (height.n >= coord_deadline(&agent->core, agent_view(agent)).block.n)
         agent_show_head(agent);
     agent_offer_permit(agent);
+    agent_pace_feed(agent);
     if (draw_wait_is_queued(agent)) {
         draw_wait_take_block(agent);
-        feed_pace(agent->feed, choose_poll_ms(agent));
         if (!permit_has_no_recent_misses(agent))
             feed_want_past(agent->feed); /* only the past can show that it is not rested */
     }
@@ -442,8 +484,7 @@ void agent_blocks_beat(struct agent *agent)
         agent_blocks_again(agent);
     }
     draw_wait_poll(agent);
-    if (agent->feed && agent->follow.ready && agent->follow.boundaries)
-        feed_pace(agent->feed, choose_poll_ms(agent));
+    agent_pace_feed(agent);
     look_at_records(agent);
     look_at_charter(agent);
 }

@@ -4,6 +4,7 @@
 
 #include "node/agent/internal.h"
 #include "node/chain/proposals.h"
+#include "node/guard/evidence.h"
 #include "node/state/pace.h"
 #include "node/upgrade/upgrade.h"
 #include "node/guard/absence.h"
@@ -102,18 +103,17 @@ void agent_ask_self(struct agent *agent)
  * blocks are rare, and usually mean that something has changed. */
 static bool is_outdated_by_block(const struct agent *agent, int64_t asked_ms)
 {
-    return !settings_chain(agent->settings)->empty_blocks &&
-           agent->follow.block_seen_ms > asked_ms;
+    return !settings_chain(agent->settings)->empty_blocks && agent->follow.block_seen_ms > asked_ms;
 }
 
 static void self_beat(struct agent *agent, int64_t now_ms)
 {
     struct coord_self own = agent->core.own;
     /* who cannot pay is asked more often whether coins have come, and who has left the set by no pause why that is */
-    bool lost = settings_watches_only(agent->settings)
-                    ? !agent_in_set(agent) || own.status == COORD_JAILED
-                    : is_outdated_by_block(agent, agent->queries.self_asked_ms) &&
-                          !agent_in_set(agent);
+    bool lost =
+        settings_watches_only(agent->settings)
+            ? !agent_in_set(agent) || own.status == COORD_JAILED
+            : is_outdated_by_block(agent, agent->queries.self_asked_ms) && !agent_in_set(agent);
     /* The budget of a turn is taken from the chain's count of missed blocks, so that count has to
      * be recent, unless a minute hardly changes the time until jail. */
     bool awaits_turn = settings_watches_only(agent->settings) &&
@@ -152,18 +152,23 @@ bool agent_judge_upgrade(const struct agent *agent, struct coord_node *node)
     return true;
 }
 
-/* Reports an exit if the port of a version on trial has closed; a slow node keeps it open. A step or anyone who works on the node by hand
- * can stop it too, so only a node that has answered since its latest start counts. */
+/* Reports the exit of a version on trial to a driver that does not see it. A step or anyone who
+ * works on the node by hand can stop it too, so only a node that has answered since its latest
+ * start counts. */
 static void look_closed(struct agent *agent)
 {
     const struct feed_own *own = agent_get_own_node(agent);
-    bool answered = agent->node.answered && agent->node.step == STEP_NONE;
-    agent->node.answered = own->answers && own->seen_ms > agent->queries.node_started_ms &&
-                           agent->node.step == STEP_NONE;
-    if (agent->runtime && agent->feed && answered && !own->answers &&
-        !strstr(own->why, "timed out") && agent->core.memory.trial &&
-        !coord_in_maintenance(&agent->core.memory))
-        runtime_closed(agent->runtime, own->why);
+    bool *has_answered = &agent->node.answered;
+    if (agent->node.step != STEP_NONE) {
+        *has_answered = false;
+    } else if (!*has_answered && own->answers && own->seen_ms > agent->queries.node_started_ms) {
+        *has_answered = true;
+        guard_note_answering_process(agent);
+    } else if (*has_answered && agent->feed && guard_shows_exit(agent)) {
+        *has_answered = false;
+        if (agent->core.memory.trial && !coord_in_maintenance(&agent->core.memory))
+            runtime_closed(agent->runtime, own->why);
+    }
 }
 
 /* Returns whether the core has to hear again that the node is down. After a maintenance in which the validator has stayed in the set,

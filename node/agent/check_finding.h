@@ -43,4 +43,14 @@ void check_node_files(struct finding *finding, const struct settings *settings,
 /* Parses the node's TOML files. */
 void check_node_toml(struct finding *finding, const struct settings *settings);
 
+/* --- check_rpc.c --- */
+
+/* Warns if the node's next start would move its RPC away from `present_port`, which its status
+ * tells, to a port that chain.node does not lead to. */
+void check_node_rpc_port(struct finding *finding, const struct settings *settings,
+                         uint16_t present_port);
+
+/* Returns the RPC's port in the node's config.toml if chain.node has a different one, or else 0. */
+uint16_t check_find_other_rpc_port(const struct settings *settings);
+
 #endif

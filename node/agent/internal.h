@@ -72,6 +72,9 @@ void agent_forget_files(struct agent *agent);
 
 /* --- step.c --- */
 
+/* Sets how often the node is asked for its latest block, by what the turn waits for. */
+void agent_pace_feed(struct agent *agent);
+
 #define AGENT_IDLE_POLL_MS 1000
 #define AGENT_TURN_POLL_MS 50      /* while a block might need an immediate reaction */
 #define AGENT_BOUNDARY_POLL_MS 500 /* while a request waits, shortly before the open draw */

@@ -1,5 +1,6 @@
 /* Serves /metrics. Each metric's meaning is given only here; monitoring/alerts.yml has alerting
  * rules for them. */
+#include "node/status/planned.h"
 #include "node/web/metrics.h"
 
 #include <stdio.h>
@@ -141,7 +142,8 @@ static void write_turn_metrics(struct metrics *metrics, const struct agent *agen
     metrics_write_gauge(metrics, "stagger_frozen", "1: too many are overdue, and no turn starts.",
                         m->frozen);
     write_seconds_gauge(metrics, "stagger_expected_seconds",
-                        "How long the work of a turn should take.", m->expected_ms);
+                        "How long the work of a turn should take.",
+                        planned_get_expected_ms(agent, m));
     if (agent_is_follower(agent))
         return; /* alerts would take it for a validator that is out of the set */
     metrics_write_gauge(metrics, "stagger_signing", "1: the latest commits have its signature.",

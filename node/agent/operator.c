@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "node/agent/desk.h"
+#include "node/agent/extension.h"
 #include "node/agent/internal.h"
 #include "node/agent/precheck.h"
 #include "node/agent/restart.h"
@@ -158,6 +159,19 @@ static json_t *refuse_for_core(const struct agent *agent, enum coord_reason reas
                         advise_on_core_reason(agent, reason).text);
 }
 
+/* Returns how to stop the node if a `pause` leaves that to the operator, and it is time; or NULL. */
+static json_t *advise_after_pause(const struct agent *agent, const struct agent_request *request)
+{
+    bool is_by_hand = !settings_watches_only(agent->settings) && !agent_is_follower(agent) &&
+                      !agent->group && !agent->turn.kept.stops_node;
+    bool is_agents_child = agent->runtime && runtime_traits(agent->runtime)->is_parent &&
+                           runtime_pid(agent->runtime) > 0;
+    return request->question == ASK_PAUSE && agent_is_in_maintenance(agent) && is_by_hand &&
+                   is_agents_child
+               ? json_string(advise_stop_by_hand(agent).text)
+               : NULL;
+}
+
 /* To the core; returns its answer. */
 static json_t *obey(struct agent *agent, const struct agent_request *request,
                     enum coord_reason refusal)
@@ -168,6 +182,7 @@ static json_t *obey(struct agent *agent, const struct agent_request *request,
     bool obeyed = refusal == REASON_NONE, forced = agent_request_skips_turn(request);
     json_t *risks = forced && agent_is_ready(agent) ? agent_list_force_risks(agent, request) : NULL;
     char note[FAULT_MAX];
+    const char *warning = obeyed ? extension_take_request(agent, request, note) : NULL;
     if (obeyed && reasoned) {
         keep_reason(agent, request->reason);
         agent->turn.obeyed_ms = agent->turn.asked_ms;
@@ -183,9 +198,10 @@ static json_t *obey(struct agent *agent, const struct agent_request *request,
     struct coord_event event = event_of(command, agent_expected_ms(agent, request));
     agent_event(agent, &event);
     const struct validator_status stand = status_compute(agent);
-    json_t *object = obeyed
-                         ? json_pack("{s:b, s:s*}", "ok", 1, "note", note_of(agent, request, note))
-                         : refuse_for_core(agent, refusal);
+    json_t *object = obeyed ? json_pack("{s:b, s:s*, s:o*}", "ok", 1, "note",
+                                        warning ? warning : note_of(agent, request, note), "advice",
+                                        advise_after_pause(agent, request))
+                            : refuse_for_core(agent, refusal);
     json_object_update_new(object, status_build_json(agent, &stand));
     json_object_update_new(
         object,

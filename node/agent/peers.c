@@ -8,6 +8,7 @@
 
 #include "node/gossip/key.h"
 #include "node/gossip/transport_zmq.h"
+#include "node/status/planned.h"
 #include "node/upgrade/halt.h"
 #include "node/upgrade/readiness.h"
 #include "node/upgrade/upgrade.h"
@@ -281,7 +282,7 @@ static void record_put(const struct agent *agent, struct record *record)
     if (!agent->turn.started)
         return;
     record->phase = memory->state;
-    record->expected_ms = memory->expected_ms > 0 ? (uint64_t)memory->expected_ms : 0;
+    record->expected_ms = (uint64_t)planned_get_expected_ms(agent, memory);
     if (memory->failed) {
         record->failure = RECORD_FAILURE_REINIT;
         text_ascii(record->failure_text, sizeof record->failure_text, agent->node.failure);

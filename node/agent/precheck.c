@@ -161,7 +161,9 @@ json_t *precheck_find_doubt(const struct agent *agent, const struct agent_reques
 {
     if (!is_request_checked(agent, request))
         return NULL;
-    const struct finding worst = check_home(agent, false);
+    const struct chain_witness *own = &chain_comparison(agent->chain)->witnesses[0];
+    struct finding worst = check_home(agent, false);
+    check_node_rpc_port(&worst, agent->settings, own->answered ? own->status.rpc_port : 0);
     return worst.result == RESULT_WARNING ? json_text(worst.text) : NULL;
 }
 

@@ -21,7 +21,7 @@ json_t *precheck_judge_request(struct agent *agent, const struct agent_request *
 const char *precheck_get_finding(const struct agent *agent, const struct agent_request *request);
 
 /* Returns the text with which `check` only warns of the node's files, such as a genesis that is
- * missing, if the request would stop a working node; or NULL. */
+ * missing or a moved RPC port, if the request would stop a working node; or NULL. */
 json_t *precheck_find_doubt(const struct agent *agent, const struct agent_request *request);
 
 /* Repeats the checks while a request or an upgrade waits. Call it each second. */

@@ -13,6 +13,7 @@
 
 #define RETURN_MS 60000    /* after its start, the node has so long to give evidence */
 #define RETRY_STEP_MS 5000 /* by which the pause after a failed start grows, up to limits.retry */
+#define RESTARTED "the node was restarted"
 
 /* --- the request --- */
 
@@ -193,20 +194,18 @@ void restart_add_sight(struct agent *agent, struct owner_sight *sight)
 /* Returns the failure of a restart after which the node has had its time in vain, or NULL. A node
  * that migrates or catches up is waited for. A halt or being out of the set has no deadline, and
  * does not explain a node that does not answer. */
-static json_t *judge_overdue_node(const struct agent *agent)
+static json_t *judge_overdue_node(const struct agent *agent, int64_t since_ms, const char *done)
 {
     const struct guard_progress *progress = &agent->guard.progress;
     enum alarm_answer answer = agent->alarm.answer_for_restart;
     bool is_working =
         agent->alarm.is_migrating || (progress->catches_up && guard_is_node_rising(agent));
     bool is_gone = !progress->answers && (answer == ALARM_HALT || answer == ALARM_OUT_OF_SET);
-    if (zclock_mono() - agent->queries.node_started_ms < RETURN_MS || is_working ||
-        (answer != ALARM_RINGS && !is_gone))
+    if (zclock_mono() - since_ms < RETURN_MS || is_working || (answer != ALARM_RINGS && !is_gone))
         return NULL;
     const char *lack = agent_is_follower(agent) ? "nothing shows that it is in sync"
                                                 : "nothing shows that the validator signs";
-    return json_refusal(COMMAND_FAILED, "node",
-                        "the node was restarted, but %s: `stagger status` shows more",
+    return json_refusal(COMMAND_FAILED, "node", "%s, but %s: `stagger status` shows more", done,
                         progress->answers ? lack : "it does not answer yet");
 }
 
@@ -217,6 +216,12 @@ static bool has_node_answered_since(const struct agent *agent, int64_t since_ms)
     const struct guard_progress *progress = &agent->guard.progress;
     return progress->answers &&
            (progress->height_ms >= since_ms || agent_get_own_node(agent)->seen_ms >= since_ms);
+}
+
+static bool awaits_no_block(const struct agent_alarm *alarm)
+{
+    return alarm->answer == ALARM_IDLE_CHAIN || alarm->answer == ALARM_HALT ||
+           alarm->answer == ALARM_UPGRADE_STEP;
 }
 
 json_t *restart_judge_outcome(const struct agent *agent)
@@ -234,7 +239,7 @@ json_t *restart_judge_outcome(const struct agent *agent)
         return json_refusal(COMMAND_FAILED, "node", "the node keeps exiting: %s",
                             agent->guard.cause.last_exit);
     if (!has_node_answered_since(agent, started_ms))
-        return judge_overdue_node(agent);
+        return judge_overdue_node(agent, started_ms, RESTARTED);
     /* A block has the signatures for the previous block, which can be from before the stop. */
     if (alarm->evidence.height > agent->node.restart.height + 2 &&
         alarm->evidence.made_ms > started_ms)
@@ -242,9 +247,28 @@ json_t *restart_judge_outcome(const struct agent *agent)
                                         : "restarted, and signing again";
     else if (alarm->answer == ALARM_OUT_OF_SET)
         text = "restarted; the validator is out of the set";
-    else if (alarm->answer == ALARM_IDLE_CHAIN || alarm->answer == ALARM_HALT ||
-             alarm->answer == ALARM_UPGRADE_STEP)
+    else if (awaits_no_block(alarm))
         text = "restarted; no block has come since";
     return text ? json_pack("{s:b, s:s, s:s}", "ok", 1, "code", "done", "text", text)
-                : judge_overdue_node(agent);
+                : judge_overdue_node(agent, started_ms, RESTARTED);
+}
+
+bool restart_awaits_released_node(const struct agent *agent)
+{
+    const struct guard_key *key = &agent->guard.key;
+    const struct guard_progress *progress = &agent->guard.progress;
+    const struct agent_alarm *alarm = &agent->alarm;
+    bool has_signed = alarm->evidence.height > key->released_height + 2 &&
+                      alarm->evidence.made_ms > key->released_ms;
+    if (key->released_ms == 0 || (has_signed && !progress->catches_up))
+        return false;
+    return !progress->answers || progress->catches_up ||
+           (alarm->answer != ALARM_OUT_OF_SET && !awaits_no_block(alarm));
+}
+
+json_t *restart_judge_released_node(const struct agent *agent)
+{
+    int64_t released_ms = agent->guard.key.released_ms, started_ms = agent->queries.node_started_ms;
+    return judge_overdue_node(agent, started_ms > released_ms ? started_ms : released_ms,
+                              "the key was released");
 }

@@ -34,6 +34,13 @@ void restart_add_sight(struct agent *agent, struct owner_sight *sight);
 /* Returns the JSON answer for a command that waits for the restart, or NULL while there is none. */
 json_t *restart_judge_outcome(const struct agent *agent);
 
+/* Returns whether the operator has released the key, and the node has not shown since that it
+ * signs. A node that someone else has started can answer long before that, as after a snapshot. */
+bool restart_awaits_released_node(const struct agent *agent);
+
+/* Returns the JSON failure for a command that waits for such a node, or NULL while it has time. */
+json_t *restart_judge_released_node(const struct agent *agent);
+
 /* Returns what a restart without turn and group costs, as a JSON array of sentences. */
 json_t *restart_list_costs(const struct agent *agent);
 

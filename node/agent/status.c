@@ -14,6 +14,7 @@
 #include "node/guard/witness.h"
 #include "node/status/alarm.h"
 #include "node/status/concern.h"
+#include "node/status/planned.h"
 #include "node/status/standing.h"
 #include "node/chain/proposals.h"
 #include "node/upgrade/prospect.h"
@@ -174,10 +175,10 @@ static json_t *turn_json(const struct agent *agent)
     return json_pack(
         "{s:s, s:s, s:o, s:b, s:o?, s:b, s:b, s:b, s:o?, s:b, s:o?, s:s?, s:o?, s:o?, s:b}",
         "state", coord_state_name(m->state), "errand", errands[m->errand], "expected_ms",
-        json_integer(m->expected_ms), "reboot_later", m->later_ms > 0, "operator_reason",
-        by_hand ? json_some(agent->turn.reason) : NULL, "forced", m->forced && away, "held",
-        m->held, "frozen", m->frozen, "frozen_since", number_if(m->frozen, m->frozen_since.n),
-        "gave_up", m->failed, "failure",
+        json_integer(planned_get_expected_ms(agent, m)), "reboot_later", m->later_ms > 0,
+        "operator_reason", by_hand ? json_some(agent->turn.reason) : NULL, "forced",
+        m->forced && away, "held", m->held, "frozen", m->frozen, "frozen_since",
+        number_if(m->frozen, m->frozen_since.n), "gave_up", m->failed, "failure",
         m->failed || m->attempts > 0 ? json_some(agent->node.failure) : NULL, "in_flight",
         flies ? txs[m->flight.kind] : NULL, "funded", own->known ? json_boolean(own->funded) : NULL,
         "plan", plan_json(&agent->core.plan), "failure_past",
@@ -259,7 +260,7 @@ json_t *agent_trial_json(const struct agent *agent)
                      json_some(agent->owner.life.version), "previous",
                      json_some(runtime_previous(agent->runtime)), "can_return",
                      guard_can_roll_back(agent), "needs", needs, "missed",
-                     json_number(account->missed + trial->unseen), "budget",
+                     json_number(account->missed + guard_count_unseen_misses(agent)), "budget",
                      number_if(account->budget != VERDICT_NO_BUDGET, account->budget), "signed",
                      (json_int_t)trial->evidence.signatures, "blocks",
                      (json_int_t)trial->evidence.signatures + trial->evidence.misses);

@@ -137,11 +137,8 @@ static void set_pace(struct agent *agent)
     if (state == COORD_IDLE && agent->core.memory.errand != ERRAND_NONE &&
         agent->core.told == REASON_STAND_BACK)
         haste = true; /* its join might have only one block left before the draw */
-    if (agent->turn.hasty == haste)
-        return;
     agent->turn.hasty = haste;
-    if (agent->feed)
-        feed_pace(agent->feed, haste ? AGENT_TURN_POLL_MS : AGENT_IDLE_POLL_MS);
+    agent_pace_feed(agent);
 }
 
 /* --- events --- */

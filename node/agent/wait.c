@@ -165,7 +165,7 @@ static json_t *judge_done(const struct agent *agent, const struct agent_waiter *
     return reached("done", is_on_trial ? IN_SET ON_TRIAL : IN_SET);
 }
 
-static json_t *judge(const struct agent *agent, const struct agent_waiter *waiter)
+static json_t *judge_goal(const struct agent *agent, const struct agent_waiter *waiter)
 {
     if (waiter->releases_since.ms != 0)
         return NULL; /* agent_resume_key_releases() answers it */
@@ -195,6 +195,16 @@ static json_t *judge(const struct agent *agent, const struct agent_waiter *waite
     default:
         return NULL;
     }
+}
+
+/* A validator that has stayed in the set is back only once it signs with the key that was released. */
+static json_t *judge(const struct agent *agent, const struct agent_waiter *waiter)
+{
+    json_t *answer = judge_goal(agent, waiter);
+    if (waiter->goal != GOAL_BACK || !in_bool(answer, "ok") || !restart_awaits_released_node(agent))
+        return answer;
+    json_decref(answer);
+    return restart_judge_released_node(agent);
 }
 
 /* --- telling --- */

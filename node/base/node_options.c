@@ -34,6 +34,7 @@ static const struct {
     {"priv_validator_laddr", "priv_validator_laddr", "priv_validator.laddr", false},
     {"statesync.enable", "statesync.enable", NULL, false},
     {"chain-id", "chain-id", NULL, false},
+    {"rpc.laddr", "rpc.laddr", NULL, false},
     {"halt-height", "halt-height", NULL, true},
     {"halt-time", "halt-time", NULL, true},
     {"unsafe-skip-upgrades", "unsafe-skip-upgrades", NULL, true},
@@ -215,6 +216,21 @@ bool node_options_find_data(int pid, char *path, size_t size)
                                 home) < size;
     return node_options_read_open_files(process, "", &files) &&
            (size_t)snprintf(path, size, "%s/root%s", process, files.databases) < size;
+}
+
+bool node_options_find_in_process(int pid, const char *key, char value[NODE_CONFIG_VALUE_MAX])
+{
+    char number[16];
+    struct words *words = calloc(2, sizeof *words);
+    snprintf(number, sizeof number, "%d", pid);
+    bool is_found = words && read_proc_words(number, "cmdline", &words[0]);
+    if (is_found) {
+        (void)read_proc_words(number, "environ", &words[1]);
+        is_found = node_options_find_in_command(launch_base_name(words[0].list[0]), words[0].list,
+                                                words[1].list, key, value);
+    }
+    free(words);
+    return is_found;
 }
 
 /* Returns whether a user owns the home or the node's data in it. */

@@ -68,6 +68,10 @@ bool node_options_find_value(const char *home, const char *key, char value[NODE_
 bool node_options_find_override(const char *home, const char *key,
                                 char value[NODE_CONFIG_VALUE_MAX]);
 
+/* Finds such an option among the flags and variables of this process, which can be a
+ * container's. */
+bool node_options_find_in_process(int pid, const char *key, char value[NODE_CONFIG_VALUE_MAX]);
+
 /* Makes the next search look at the node's process and unit again, and not at what was seen within
  * the last minute. */
 void node_options_forget(void);

@@ -26,6 +26,7 @@ static const char *const *const wordings[PHRASE_COUNT] = {
     [PHRASE_STACK_LINE] = ANY_OF("\ngoroutine "),
     [PHRASE_STACK_FIELD] = ANY_OF(" stack="),
     [PHRASE_COMMAND_ERROR] = ANY_OF("Error: "),
+    [PHRASE_ERROR_LINE] = ANY_OF("Error: ", "Error response"),
     [PHRASE_HELP_HINT] = ANY_OF("Use \""),
     [PHRASE_UNKNOWN_HELP_TOPIC] = ANY_OF("Unknown help topic"),
     [PHRASE_DATABASE_BROKEN] =

@@ -26,6 +26,7 @@ enum phrase {
     PHRASE_STACK_LINE,  /* the same after a line break */
     PHRASE_STACK_FIELD, /* begins the stack that a logger appends to a line */
     PHRASE_COMMAND_ERROR,
+    PHRASE_ERROR_LINE, /* of such a command, or of Docker's */
     PHRASE_HELP_HINT,
     PHRASE_UNKNOWN_HELP_TOPIC,
     PHRASE_DATABASE_BROKEN, /* as a copy can be that was made while the node wrote */

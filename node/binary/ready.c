@@ -9,6 +9,7 @@
 
 #include "node/base/argv.h"
 #include "node/base/disk.h"
+#include "node/base/phrase.h"
 #include "node/base/quote.h"
 #include "node/driver/binary_command.h"
 #include "node/base/errand.h"
@@ -20,6 +21,7 @@
 #include "proto/base/shown.h"
 #include "node/base/shell.h"
 #include "proto/base/stranger.h"
+#include "proto/base/text.h"
 
 #define VERSION_MS 20000
 #define SLOW_VERSION_MS 120000 /* for each further try, after one has timed out */
@@ -33,6 +35,7 @@
 #define RECHECK_MAX_MS 600000
 #define RECHECK_MS 120000    /* for one of them */
 #define DRIVER_TEST_MS 60000 /* between two tests of an image or command */
+#define STATUS_OF_ENGINE 125 /* with which `docker run` reports a failure of its own */
 
 struct ready {
     struct ready_config config;
@@ -40,6 +43,7 @@ struct ready {
     enum ready_state state;
     char text[READY_TEXT_MAX];
     struct errand *errand;
+    struct errand_result result;
     char line[ERRAND_LINE_MAX]; /* its last one */
     char version[100];          /* the version that the binary reports */
     uint8_t digest[HASH_SIZE];
@@ -94,8 +98,10 @@ static void on_output_line(void *owner, const char *text)
     else if (strncmp(text, READY_NOT_TRIED, strlen(READY_NOT_TRIED)) == 0)
         snprintf(ready->untried_reason, sizeof ready->untried_reason, "%s",
                  text + strlen(READY_NOT_TRIED));
-    else if (strcmp(text, READY_NO_PREUPGRADE) != 0 && !strstr(ready->line, "Error"))
-        /* a hint to the help follows that line */
+    else if (text_starts_with(text, READY_DIGEST) ||
+             (strcmp(text, READY_NO_PREUPGRADE) != 0 &&
+              !phrase_is_in(ready->line, PHRASE_ERROR_LINE)))
+        /* a hint to the help follows an error */
         text_fit(ready->line, sizeof ready->line, "%s", text);
 }
 
@@ -115,6 +121,7 @@ static bool start_child(struct ready *ready, char *const *argv, bool as_agent, i
         .as_agent = as_agent,
         .owner = ready,
         .line = on_output_line,
+        .result = &ready->result,
         .done = done};
     ready->line[0] = ready->untried_reason[0] = '\0';
     ready->seen_file = disk_fingerprint_file(ready->path);
@@ -213,7 +220,7 @@ static void report_slow(struct ready *ready, const char *how)
 static void on_digest_computed(void *owner, bool ok, const char *text)
 {
     struct ready *ready = owner;
-    const char *digits = ready->line + strlen("sha256 ");
+    const char *digits = ready->line + strlen(READY_DIGEST);
     ready->errand = NULL;
     quote_shorten_program_paths(ready->line, ready->path);
     quote_shorten_program_paths(ready->untried_reason, ready->path);
@@ -221,12 +228,12 @@ static void on_digest_computed(void *owner, bool ok, const char *text)
         report_slow(ready, "took too long in the sandbox");
     else if (ok && *ready->untried_reason && ready->is_confined)
         report_untried(ready, ready->untried_reason);
-    else if (ok && strncmp(ready->line, "sha256 ", strlen("sha256 ")) == 0 &&
+    else if (ok && text_starts_with(ready->line, READY_DIGEST) &&
              hex_decode(digits, strlen(digits), ready->digest, HASH_SIZE))
         report_ready(ready);
-    else if (strstr(ready->line, "does not run here"))
+    else if (strstr(ready->line, READY_DOES_NOT_RUN))
         set_state(ready, READY_UNFIT, "%.150s %s", ready->path,
-                  strstr(ready->line, "does not run here"));
+                  strstr(ready->line, READY_DOES_NOT_RUN));
     else
         set_state(ready, READY_UNFIT, "%.150s cannot be read: %.150s", ready->path,
                   *ready->line ? ready->line : text);
@@ -241,9 +248,9 @@ static void on_version_command_ended(void *owner, bool ok, const char *text)
     ready->errand = NULL;
     /* The Engine's own status says that the image is missing; any other can come from the missing
      * mounts. */
-    bool proves_nothing = !ok && ready->is_confined && strcmp(text, "ended with status 125") != 0;
-    ready->is_slow =
-        !ok && !proves_nothing && strncmp(text, "took longer", strlen("took longer")) == 0;
+    bool proves_nothing =
+        !ok && ready->is_confined && !errand_has_exited_with(ready->result, STATUS_OF_ENGINE);
+    ready->is_slow = !proves_nothing && ready->result.kind == ERRAND_TIMED_OUT;
     ready->wanted = !ok && !proves_nothing && !ready->is_slow;
     quote_shorten_program_paths(ready->line, ready->path);
     if (ready->is_confined)

@@ -26,6 +26,8 @@
 /* Lines of `stagger upgrade prepare` begin with these. */
 #define READY_NO_PREUPGRADE "it has no command pre-upgrade"
 #define READY_RUNS "it runs here"
+#define READY_DOES_NOT_RUN "does not run here"
+#define READY_DIGEST "sha256 "
 #define READY_NOT_TRIED "it is not tried yet: "
 #define READY_TIMED_OUT "warning: " READY_NOT_TRIED "the host might be busy; "
 

@@ -22,6 +22,7 @@
 #include "node/home/places.h"
 #include "node/base/record_file.h"
 #include "node/command/no_agent.h"
+#include "proto/base/shown.h"
 
 #define COMMAND "check"
 
@@ -235,11 +236,15 @@ static void check_chain_can_be_followed(struct host_check *check, const struct s
 static void report_silent_node(struct host_check *check, const struct settings *settings,
                                const json_t *agent, const char *why)
 {
+    uint16_t port = check_find_other_rpc_port(settings);
+    char hint[FAULT_MAX] = "";
+    if (port != 0)
+        text_fit(hint, sizeof hint, "; its config.toml has port %u, so check chain.node", port);
     if (strcmp(in_text(agent, "errand"), "maintenance") == 0)
         add_finding(check, TOPIC_NODE, RESULT_WARNING,
                     "it is down for maintenance: `stagger unpause` ends that");
     else
-        add_finding(check, TOPIC_NODE, RESULT_FAILED, "it does not answer: %s; %s", why,
+        add_finding(check, TOPIC_NODE, RESULT_FAILED, "it does not answer: %s%s; %s", why, hint,
                     agent ? "`stagger status` shows why" : remedy_advise_log(settings).text);
 }
 
@@ -260,6 +265,7 @@ static void check_node(struct host_check *check, struct settings *settings, cons
                     "%s at block %" PRId64 " of %s",
                     node.catching_up ? "it is catching up," : "it answers,", node.latest_height,
                     node.chain_id);
+        check_node_rpc_port(&check->findings[TOPIC_NODE], settings, node.rpc_port);
         check_chain_can_be_followed(check, settings, session);
         check_peers(check, session);
     } else {

@@ -11,10 +11,10 @@
 #include "node/keys/account_open.h"
 #include "proto/base/bech32.h"
 #include "proto/base/input.h"
+#include "proto/base/text.h"
 
 #define WHO_MAX 200
 #define QUIET_MS 2000 /* after which an agent that says nothing is asked whether it still answers */
-#define READING "reading blocks" /* how `waiting_for` begins while nothing else is in the way */
 #define READING_MS 60000
 #define READING_STEP_MS 15000 /* an agent that reports no progress for so long is not waited for */
 #define READING_AGAIN_MS 200
@@ -195,7 +195,7 @@ static bool is_only_reading(const struct control_talk *talk, const json_t *statu
     if (talk->only_restarts && in_bool(json_object_get(status, "evidence"), "silent"))
         return false;
     return !*in_text(status, "state") && strcmp(in_text(status, "stage"), "reading") == 0 &&
-           strncmp(in_text(status, "waiting_for"), READING, strlen(READING)) == 0;
+           text_starts_with(in_text(status, "waiting_for"), CONTROL_READING);
 }
 
 /* Replaces *status by newer ones for as long as the agent is only reading blocks, within limits.

@@ -34,7 +34,7 @@ static bool try_binary(struct command_call *call, const char *path, bool is_stag
     if (result->outcome == PREPARE_CANNOT_TRY)
         return fault_set(&call->fault, "%s", result->said.text);
     if (!is_staged)
-        return fault_set(&call->fault, "it is in place, but does not run here: %s",
+        return fault_set(&call->fault, "it is in place, but " READY_DOES_NOT_RUN ": %s",
                          result->said.text);
     return fault_set(
         &call->fault,

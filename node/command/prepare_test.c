@@ -132,5 +132,5 @@ void prepare_print_try(const struct prepare_try *result)
         puts(READY_NO_PREUPGRADE);
     hex_encode(result->digest, HASH_SIZE, digest);
     if (result->outcome != PREPARE_CANNOT_TRY)
-        printf("sha256 %s\n", digest);
+        printf(READY_DIGEST "%s\n", digest);
 }

@@ -57,13 +57,8 @@ static void print_rollback(const struct receipt *receipt, const json_t *answer)
 /* Prefers the agent's advice on a stop by hand to its state, since that names the process. */
 static const char *describe_maintenance(const json_t *answer)
 {
-    const json_t *said = json_object_get(answer, "said");
-    for (size_t i = 0; i < json_array_size(said); i++) {
-        const char *text = in_text(json_array_get(said, i), "text");
-        const char *advice = strstr(text, "you can stop the node now, by");
-        if (advice)
-            return advice;
-    }
+    if (*in_text(answer, "advice"))
+        return in_text(answer, "advice");
     const char *state = in_text(answer, "state_sentence"), *lead = "its turn: ";
     return strncmp(state, lead, strlen(lead)) == 0 ? state + strlen(lead) : state;
 }

@@ -139,7 +139,7 @@ void guard_reinstate_budget(struct agent *agent)
     record->account.missed = 0; /* the chain's count has them */
     /* After so many unseen blocks the chain has put the validator out, and no rollback helps. */
     int64_t tolerated = count_tolerated_misses(agent);
-    if (tolerated >= 0 && trial->unseen > (uint64_t)tolerated) {
+    if (tolerated >= 0 && guard_count_unseen_misses(agent) > (uint64_t)tolerated) {
         record->counts_from = record->counted_at = agent_now();
         trial->unseen = 0;
     }
@@ -306,7 +306,7 @@ void guard_poll_budget(struct agent *agent)
     }
     if (rests && record->rests_since.ms == 0) {
         if (!guard_is_validator_paused(agent) && !guard_awaits_sources(agent))
-            record->account.missed += trial->unseen;
+            record->account.missed += guard_count_unseen_misses(agent);
         record->rests_since = agent_now();
         guard_save_trial(agent);
     } else if (!rests && record->rests_since.ms != 0) {

@@ -2,7 +2,8 @@
  *
  *     execution.c       an idle chain has no next block to sign, so the latest one has to serve
  *     new_chain.c       the node has begun a chain that the agent does not follow
- *     signing_errors.c  other nodes sign for the validator too (runtime.signs_on) */
+ *     signing_errors.c  other nodes sign for the validator too (runtime.signs_on)
+ *     silence.c         its RPC gives no answer, so the agent might see no blocks */
 #ifndef STAGGER_NODE_GUARD_EVIDENCE_H
 #define STAGGER_NODE_GUARD_EVIDENCE_H
 
@@ -46,5 +47,23 @@ bool guard_is_on_new_chain(const struct agent *agent);
 void guard_poll_signing_errors(struct agent *agent);
 /* Returns the latest of them if the node logs one at every block, or else NULL. */
 const char *guard_find_signing_error(const struct agent *agent);
+
+/* --- silence.c --- */
+
+/* Notes which process the node is. Call it when the node begins to answer. */
+void guard_note_answering_process(struct agent *agent);
+/* Returns whether a node that has answered has exited since, for a driver that does not see exits
+ * by itself. If the node's process was seen, that alone decides. Otherwise its port has to be
+ * closed, and a timeout is no exit. */
+bool guard_shows_exit(const struct agent *agent);
+
+/* Follows the height of the node's signing state. Call it each second, after that was read. */
+void guard_follow_signing_state(struct agent *agent);
+/* Returns whether the node has signed a new height within the time of a few blocks. */
+bool guard_is_signing_state_rising(const struct agent *agent);
+/* Returns how many of the trial's unseen blocks count as missed. Those are all, until the signing
+ * state rises beyond the seen ones. From then on they are the heights that it has skipped, and the
+ * blocks since it has stopped rising. */
+uint64_t guard_count_unseen_misses(const struct agent *agent);
 
 #endif

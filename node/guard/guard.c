@@ -60,6 +60,7 @@ void guard_poll(struct agent *agent)
         agent->guard.cause.line.kind != FAILURE_NONE || guard_is_signer_away(agent);
     facts->is_silent = !agent->guard.progress.answers && !facts->has_logged_failure;
     guard_poll_signing_state(agent, false);
+    guard_follow_signing_state(agent);
     guard_poll_key(agent);
     guard_poll_budget(agent);
     guard_poll_trial(agent);

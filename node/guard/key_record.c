@@ -103,6 +103,8 @@ void guard_release_key(struct agent *agent)
     struct guard_key *key = &agent->guard.key;
     struct instant last = key->evidence.signature.time;
     key->evidence = (struct key_evidence){.is_open = false};
+    key->released_ms = zclock_mono();
+    key->released_height = agent->alarm.latest.height;
     key->is_in_doubt = false;
     key->is_unused_file_accepted = key->history.is_file_unused;
     guard_settle_signatures(agent, last.ms > agent_now().ms ? last : agent_now());

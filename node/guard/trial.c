@@ -270,7 +270,8 @@ static struct verdict_sight gather_verdict_facts(struct agent *agent, const stru
         .now = {zclock_mono()},
         .limit_ms = settings_ms(agent->settings, SETTING_LIMITS_TRIAL),
         .chain = guard_judge_chain(agent),
-        .unseen = guard_awaits_sources(agent) ? 0 : trial->unseen,
+        .unseen = guard_awaits_sources(agent) ? 0 : guard_count_unseen_misses(agent),
+        .is_signing_state_rising = guard_is_signing_state_rising(agent),
         .answers = answers,
         .is_in_sync = answers && !node->catching_up && node->lag <= LAG_MAX && !is_behind,
         .height = progress->height,
@@ -319,8 +320,8 @@ static void record_failure_reason(struct agent *agent, enum verdict verdict)
         text_fit(text, room,
                  "the validator missed about %" PRIu64 " blocks, and its budget was %" PRIu64
                  "%s%s",
-                 trial->record.account.missed + trial->unseen, trial->record.account.budget,
-                 *cause->text ? ": " : "", cause->text);
+                 trial->record.account.missed + guard_count_unseen_misses(agent),
+                 trial->record.account.budget, *cause->text ? ": " : "", cause->text);
     else
         text_fit(text, room, "it was running, but %s with it%s%s",
                  agent_is_follower(agent) ? "the node took no blocks"

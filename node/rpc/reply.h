@@ -32,6 +32,7 @@
 struct reply_status {
     char node_id[64], chain_id[HEADER_CHAIN_ID_MAX], version[32], moniker[REPLY_MONIKER_MAX];
     bool tx_index;
+    uint16_t rpc_port; /* on which the node has listened since its start; 0: not told */
     uint8_t latest_hash[HASH_SIZE]; /* zero before the first block */
     int64_t latest_height, earliest_height;
     int64_t latest_time_ms;   /* Unix */

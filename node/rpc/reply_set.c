@@ -5,6 +5,7 @@
 #include <time.h>
 
 #include "node/rpc/reply_parts.h"
+#include "node/rpc/url.h"
 
 #define HEAD_OLD_S 900
 
@@ -42,6 +43,8 @@ static bool read_node(const struct field *top, struct reply_status *out)
         !field_text_cut(&at, "moniker", out->moniker, sizeof out->moniker) ||
         !field_in(&at, "other", &other) || !field_in(&other, "tx_index", &index))
         return false;
+    const char *address = json_string_value(json_object_get(other.value, "rpc_address"));
+    out->rpc_port = address ? rpc_url_read_port(address) : 0;
     out->tx_index =
         json_is_string(index.value) && strcmp(json_string_value(index.value), "on") == 0;
     return out->tx_index || field_is_text(&other, "tx_index", "off");

@@ -111,3 +111,13 @@ void rpc_url_destroy(struct rpc_url *url)
     free(url->password);
     *url = (struct rpc_url){0};
 }
+
+uint16_t rpc_url_read_port(const char *text)
+{
+    const char *scheme_end = strstr(text, "://"), *host = scheme_end ? scheme_end + 3 : text;
+    const char *end = host + strcspn(host, "/?#,"), *digits = end;
+    while (digits > host && digits[-1] >= '0' && digits[-1] <= '9')
+        digits--;
+    unsigned long port = digits > host && digits[-1] == ':' ? strtoul(digits, NULL, 10) : 0;
+    return port <= UINT16_MAX ? (uint16_t)port : 0;
+}

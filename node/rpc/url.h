@@ -1,4 +1,4 @@
-/* The address of an endpoint, taken apart: what is asked, what may be shown, and who asks; for node/rpc/ only.
+/* The address of an endpoint, taken apart: what is asked, what may be shown, and who asks.
  *
  *     https://anna:secret@rpc.example.org/kira  ->  request and shown "https://rpc.example.org/kira"
  *                                                   user "anna", password "secret"
@@ -6,6 +6,8 @@
  */
 #ifndef STAGGER_NODE_RPC_URL_H
 #define STAGGER_NODE_RPC_URL_H
+
+#include <stdint.h>
 
 #include "proto/base/fault.h"
 
@@ -18,5 +20,8 @@ struct rpc_url {
 /* The fault repeats nothing of a text that may hold a password. */
 MUST_CHECK bool rpc_url_parse(const char *text, struct rpc_url *out, struct fault *fault);
 void rpc_url_destroy(struct rpc_url *url);
+
+/* Returns the port that a URL or a node's listening address names, or 0 if it names none. */
+uint16_t rpc_url_read_port(const char *text);
 
 #endif

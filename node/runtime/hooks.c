@@ -39,6 +39,8 @@ static void record_run_result(struct run *run, bool ok, const char *text)
     const struct setting_row *row = setting_row(run->setting);
     run->errand = NULL;
     run->ok = ok;
+    if (run->runtime->driver->reinit && run->setting == run->runtime->driver->reinit)
+        run->runtime->has_reinit_failed = !ok;
     bool why = !ok && run->line[0];
     snprintf(run->text, sizeof run->text, "%s.%s: %s%s%s", row->section, row->key, text,
              why ? ": " : "", why ? run->line : "");
@@ -166,6 +168,11 @@ void runtime_run(struct runtime *runtime, enum setting setting, const struct run
                  runtime_run_done *done, void *driver)
 {
     begin_run(runtime, &runtime->runs[job ? 0 : 1], setting, job, done, driver);
+}
+
+bool runtime_has_reinit_failed(const struct runtime *runtime)
+{
+    return runtime->has_reinit_failed;
 }
 
 static void report_stop_during_step(void *runtime, bool ok, const char *text)

@@ -41,6 +41,7 @@ struct run {
 
 struct runtime {
     struct runtime_config config;
+    bool has_reinit_failed;
     char *dir;
     const struct runtime_driver *driver;
     void *state;

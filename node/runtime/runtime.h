@@ -160,7 +160,7 @@ void runtime_supervise(struct runtime *runtime);
  * a START. */
 void runtime_rest(struct runtime *runtime);
 
-/* Nothing listens any more where the node has answered: for a driver that sees no process, that is an exit. */
+/* Tells a driver that does not see exits by itself that the node has exited (guard_shows_exit()). */
 void runtime_closed(struct runtime *runtime, const char *why);
 
 /* Whether the target can be installed: its directory and binary, its image, are there. checked() once, never from within
@@ -273,6 +273,9 @@ bool runtime_is_installed(const struct runtime *runtime, const char *target);
 
 /* The previous version is another one than that, by its name or by what is in its folder. */
 bool runtime_leads_back(const struct runtime *runtime);
+
+/* Returns whether the operator's command that installs a version has failed at its latest run. */
+bool runtime_has_reinit_failed(const struct runtime *runtime);
 
 /* There is a backup of the previous version's data. */
 bool runtime_has_backup(const struct runtime *runtime);

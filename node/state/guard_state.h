@@ -119,6 +119,16 @@ struct guard_signing {
     uint64_t made_up_height; /* of the node's file, if that cannot be true; otherwise 0 */
 };
 
+/* What is known of a node without its RPC (guard/silence.c). */
+struct guard_silence {
+    int pid;          /* of the node when it began to answer; 0: no process was seen */
+    uint64_t height;  /* of its signing state */
+    int64_t read_ms;  /* when that was read; 0: never */
+    int64_t rose_ms;  /* when that height last rose */
+    uint64_t counted; /* the trial's latest counted block at that reading */
+    uint64_t skipped; /* heights beyond that block, which the signing state has left out */
+};
+
 /* What has shown that the node's key signs on a different host. */
 struct key_evidence {
     bool is_open;
@@ -135,6 +145,9 @@ struct guard_key {
     bool is_in_doubt; /* the key has signed, and no signing state shows that the node did */
     bool is_unused_file_accepted; /* by `unpause`, until the signing state rises again */
     bool is_unsaved;
+    /* The operator has last released the key at this time and height; 0: not to this agent. */
+    int64_t released_ms;
+    uint64_t released_height;
     struct key_history history;
     struct key_note saved_note; /* as key-note.json has it; all zero: there is no such file */
     /* These say what is watched. */
@@ -235,6 +248,7 @@ struct guard_state {
     struct guard_cause cause;
     struct guard_signing_errors signing_errors;
     struct guard_signing signing;
+    struct guard_silence silence;
     struct guard_key key;
     struct guard_trial trial;
     struct stopped_watch *stopped; /* guard/stopped.h */

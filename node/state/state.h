@@ -236,7 +236,7 @@ struct agent_node {
     enum coord_step_kind step; /* the step in progress */
     int64_t step_ms;           /* zclock_mono() since when */
     uint64_t falls;            /* runtime_falls() as last reported to the core */
-    bool answered;             /* at the latest check */
+    bool answered;             /* since its latest start or exit */
     bool halted;               /* its own settings have stopped it */
     bool fails;                /* a binary that it needs fails, and is being retried */
     /* The version of an upgrade that this node has missed; "": none. */

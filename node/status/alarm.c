@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "node/base/json_value.h"
+#include "node/guard/evidence.h"
 #include "node/guard/guard.h"
 #include "node/guard/witness.h"
 #include "node/home/places.h"
@@ -42,8 +43,8 @@ static int64_t track_duration_ms(int64_t *since_ms, bool is_so)
 
 /* --- the node's exits --- */
 
-/* Notes the exits that no one has asked for. A driver that cannot see them leaves only the closed
- * port to go by. A trial and an upgrade judge the exits of their versions themselves. */
+/* Notes the exits that no one has asked for. A trial and an upgrade judge the exits of their
+ * versions themselves. */
 static void track_exits(struct agent *agent)
 {
     struct node_exits *exits = &agent->alarm.exits;
@@ -51,8 +52,7 @@ static void track_exits(struct agent *agent)
     if (!agent->runtime)
         return;
     bool has_fallen = runtime_falls(agent->runtime) > exits->falls;
-    bool has_closed = runtime_traits(agent->runtime)->runs_commands && agent->follow.ready &&
-                      !own->answers && !strstr(own->why, "timed out");
+    bool has_closed = agent->follow.ready && guard_shows_exit(agent);
     bool is_kept_up = agent->node.step == STEP_NONE || agent->node.step == STEP_START;
     bool is_left_alone = is_kept_up && !owner_is_restarting(&agent->owner) &&
                          agent->alarm.work.task == WORK_NONE &&
@@ -220,7 +220,7 @@ static void add_turn_facts(struct agent *agent, struct alarm_facts *facts)
     }
     facts->turn_ms = measure_request_ms(
         agent, alarm_continue_excuse(agent, &agent->alarm.turn, ALARM_TURN_FILE));
-    facts->planned_ms = memory->expected_ms + AROUND_BLOCKS * facts->pace_ms;
+    facts->planned_ms = planned_get_expected_ms(agent, memory) + AROUND_BLOCKS * facts->pace_ms;
 }
 
 /* Returns for how long the node has been in state sync, or ALARM_NEVER if it does not show that

@@ -50,6 +50,7 @@ void alarm_load_file(struct agent *agent)
     if (json_is_object(work) && task >= 0 && task < WORK_TASK_COUNT)
         alarm->work = (struct work){.task = (enum work_task)task,
                                     .is_repair = in_bool(work, "repair"),
+                                    .is_extended = in_bool(work, "extended"),
                                     .began_ms = read_time_ms(work, "began_ms"),
                                     .expected_ms = read_span_ms(work, "expected_ms"),
                                     .renewed = (uint32_t)in_number(work, "renewed")};
@@ -72,7 +73,8 @@ void alarm_load_file(struct agent *agent)
 static bool has_work_changed(const struct work *saved, const struct work *work)
 {
     return saved->task != work->task || saved->is_repair != work->is_repair ||
-           saved->began_ms != work->began_ms || saved->renewed != work->renewed;
+           saved->began_ms != work->began_ms || saved->renewed != work->renewed ||
+           saved->expected_ms != work->expected_ms;
 }
 
 static bool has_jail_changed(const struct agent_alarm *alarm)
@@ -91,9 +93,10 @@ static json_t *build_work_json(const struct work *work)
 {
     if (!has_work_changed(&(struct work){.task = WORK_NONE}, work))
         return json_null();
-    return json_pack("{s:i, s:b, s:I, s:I, s:I}", "task", (int)work->task, "repair",
+    return json_pack("{s:i, s:b, s:I, s:I, s:I, s:b}", "task", (int)work->task, "repair",
                      work->is_repair, "began_ms", convert_to_unix_ms(work->began_ms), "expected_ms",
-                     (json_int_t)work->expected_ms, "renewed", (json_int_t)work->renewed);
+                     (json_int_t)work->expected_ms, "renewed", (json_int_t)work->renewed,
+                     "extended", work->is_extended);
 }
 
 void alarm_save_file(struct agent *agent)

@@ -290,17 +290,18 @@ static struct status_estimate estimate_return_from_work(const struct agent *agen
     struct instant since = find_pause_time(agent);
     bool by_hand = m->errand == ERRAND_MAINTENANCE;
     char expected[INPUT_DURATION_MAX], began[48] = "it has begun";
-    if (m->expected_ms == 0 || since.ms == INSTANT_NEVER.ms)
+    int64_t expected_ms = planned_get_expected_ms(agent, m);
+    if (expected_ms == 0 || since.ms == INSTANT_NEVER.ms)
         return make_estimate("return", -1, "%s",
-                             by_hand && m->expected_ms == 0
+                             by_hand && expected_ms == 0
                                  ? "no expected time was given for the maintenance"
                                  : "it is no longer known when this turn began");
-    input_duration_text(m->expected_ms, expected);
+    input_duration_text(expected_ms, expected);
     if (m->pause.n > 0)
         snprintf(began, sizeof began, "%s block %" PRIu64,
                  settings_watches_only(agent->settings) ? "it began at" : "paused in", m->pause.n);
-    int64_t left_ms = m->expected_ms + 2 * get_turn_pace_ms(agent) -
-                      instant_since(agent_chain_time(agent), since);
+    int64_t left_ms =
+        expected_ms + 2 * get_turn_pace_ms(agent) - instant_since(agent_chain_time(agent), since);
     if (left_ms < 0)
         return make_estimate("return", -1, "%s, for the planned %s, which is over%s", began,
                              expected, by_hand ? "; `stagger unpause` ends it" : "");

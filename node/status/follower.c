@@ -5,6 +5,7 @@
 #include "node/notify/alerts.h"
 #include "node/state/permit.h"
 #include "node/state/role.h"
+#include "node/status/planned.h"
 
 bool follower_is_in_sync(const struct agent *agent)
 {
@@ -68,9 +69,10 @@ struct status_estimate follower_estimate_return(const struct agent *agent)
     char expected[INPUT_DURATION_MAX];
     if (m->state != COORD_OFFLINE || agent->role.turn_ms == 0)
         return (struct status_estimate){.what = NULL};
-    int64_t left_ms = m->expected_ms - (zclock_mono() - agent->role.turn_ms);
+    int64_t expected_ms = planned_get_expected_ms(agent, m);
+    int64_t left_ms = expected_ms - (zclock_mono() - agent->role.turn_ms);
     struct status_estimate estimate = {.known = left_ms >= 0, .what = "return", .in_ms = left_ms};
-    input_duration_text(m->expected_ms, expected);
+    input_duration_text(expected_ms, expected);
     snprintf(estimate.from, sizeof estimate.from, "the work is planned to take %s%s", expected,
              estimate.known ? "" : ", which is over");
     return estimate;

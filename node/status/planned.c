@@ -58,6 +58,19 @@ int64_t planned_measure_work_ms(const struct agent *agent)
     return zclock_mono() - agent->alarm.work.began_ms;
 }
 
+bool planned_extend_maintenance(struct agent *agent, int64_t expected_ms)
+{
+    return work_extend(&agent->alarm.work, expected_ms, zclock_mono(), compute_around_ms(agent));
+}
+
+int64_t planned_get_expected_ms(const struct agent *agent, const struct coord_memory *memory)
+{
+    const struct work *work = &agent->alarm.work;
+    bool is_extended = work->is_extended && work->task != WORK_NONE;
+    return is_extended && work->expected_ms > memory->expected_ms ? work->expected_ms
+                                                                  : memory->expected_ms;
+}
+
 bool planned_is_on_time(const struct agent *agent)
 {
     return work_is_on_time(&agent->alarm.work, zclock_mono(), compute_around_ms(agent));

@@ -25,6 +25,12 @@ void planned_follow_turn(struct agent *agent);
  * after the key has signed elsewhere. The remembered concerns have to be current. */
 void planned_take_command(struct agent *agent, bool releases_key);
 
+/* Gives a maintenance this longer expected time. Returns false if it is overdue. */
+bool planned_extend_maintenance(struct agent *agent, int64_t expected_ms);
+
+/* Returns the expected time of the turn with this memory: its request's, unless it was extended. */
+int64_t planned_get_expected_ms(const struct agent *agent, const struct coord_memory *memory);
+
 /* Returns how long the present work has lasted. */
 int64_t planned_measure_work_ms(const struct agent *agent);
 

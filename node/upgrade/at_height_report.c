@@ -102,7 +102,7 @@ bool at_height_lacks_version(const struct agent *agent)
     if (at_height->early || (at_height_get_failing_name(agent) && is_on_trial(agent)))
         return true;
     if (versions_are_unseen(agent)) /* only reinit can find that out */
-        return strstr(at_height->failure.text, ".reinit: ") != NULL;
+        return *at_height->failure.text && runtime_has_reinit_failed(agent->runtime);
     if (program->images && !image_watch_get(program->images)->is_container_fit)
         return false;
     return state == READY_ABSENT || state == READY_UNFIT;

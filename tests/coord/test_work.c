@@ -59,6 +59,35 @@ static void a_node_that_dies_while_leaving_gets_a_repair(void **state)
     assert_true(work.is_repair);
 }
 
+static bool extend_at(int64_t minutes, int64_t expected_minutes)
+{
+    return work_extend(&work, expected_minutes * MINUTE_MS, minutes * MINUTE_MS, AROUND_MS);
+}
+
+static void a_maintenance_on_time_takes_a_longer_time_from_its_stop(void **state)
+{
+    (void)state;
+    begin_task_at(0, WORK_MAINTENANCE);
+    assert_false(extend_at(1, 4));
+    assert_true(extend_at(6, 10));
+    assert_explains_until(11);
+    assert_true(extend_at(11, 20));
+    assert_false(extend_at(22, 60));
+    assert_explains_until(21);
+}
+
+static void a_longer_time_excuses_no_repair_and_no_patch(void **state)
+{
+    facts.does_node_work = false;
+    begin_task_at(0, WORK_MAINTENANCE);
+    assert_true(extend_at(1, 10));
+    assert_false(work_is_on_time(&work, MINUTE_MS, AROUND_MS));
+    begin_test(state);
+    begin_task_at(0, WORK_PATCH);
+    assert_false(extend_at(1, 10));
+    assert_explains_until(6);
+}
+
 static void a_repeated_request_gains_no_time(void **state)
 {
     (void)state;
@@ -161,6 +190,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(the_time_counts_from_the_stop),
         TEST(a_node_that_dies_while_leaving_gets_a_repair),
+        TEST(a_maintenance_on_time_takes_a_longer_time_from_its_stop),
+        TEST(a_longer_time_excuses_no_repair_and_no_patch),
         TEST(a_repeated_request_gains_no_time),
         TEST(a_patch_that_ends_a_maintenance_on_time_gets_its_time_once),
         TEST(a_patch_that_ends_a_late_maintenance_gets_none),

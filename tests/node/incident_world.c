@@ -382,6 +382,7 @@ static void update_own_node(void)
     if (night.is_answer_awaited)
         return;
     own->answers = node->up;
+    own->failure = node->up ? RPC_FAILURE_NONE : RPC_FAILURE_CLOSED;
     snprintf(own->why, sizeof own->why, "%s", node->up ? "" : "connection refused");
     if (!node->up)
         return;

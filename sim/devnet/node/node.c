@@ -281,7 +281,7 @@ static void end_replay(struct node *node)
 static int answer(struct node *node)
 {
     struct fault fault;
-    uint16_t port = node->start->port;
+    uint16_t port = node->rpc.port = node->start->port;
     node->http = devnet_http_start(node->loop, devnet_home_is_open(node->start->home), port,
                                    devnet_rpc_handle, &node->rpc, &fault);
     if (!node->http) {

@@ -25,6 +25,7 @@
 struct devnet_rpc { /* what the node tells its RPC; the node keeps it up to date */
     const struct devnet_dir *dir;
     uint32_t node;
+    uint16_t port;        /* on which it listens; 0: the usual one */
     const char *software; /* the application's version; NULL: the chain's own */
     struct devnet_key key;
     struct devnet_ledger *ledger;

@@ -26,7 +26,8 @@ static json_t *json_node(const struct devnet_rpc *rpc, uint32_t node)
 {
     const struct devnet_dir *dir = rpc->dir;
     char url[URL_MAX];
-    snprintf(url, sizeof url, "tcp://127.0.0.1:%u", devnet_node_port(dir, node));
+    snprintf(url, sizeof url, "tcp://127.0.0.1:%u",
+             node == rpc->node && rpc->port != 0 ? rpc->port : devnet_node_port(dir, node));
     return json_pack("{s:{s:s,s:s,s:s},s:s,s:s,s:s,s:s,s:s,s:o,s:{s:s,s:s}}", "protocol_version",
                      "p2p", "8", "block", "11", "app", "0", "id", dir->node_ids[node],
                      "listen_addr", "tcp://127.0.0.1:0", "network", dir->genesis.chain_id,
