@@ -330,11 +330,14 @@ add_library(stagger_node STATIC
     genesis/plan.c
     genesis/program.c
     genesis/proposer.c
+    genesis/program_image.c
+    genesis/rehearsal_result.c
     genesis/rollback.c
     genesis/rules.c
     genesis/scratch.c
     genesis/sorted.c
     genesis/text.c
+    genesis/throwaway.c
     genesis/trial.c
     genesis/trial_home.c
     genesis/trial_keys.c
@@ -584,6 +587,9 @@ add_library(stagger_node STATIC
     upgrade/plan.c
     upgrade/plan_requests.c
     upgrade/next_binary.c
+    upgrade/rehearsal_copy.c
+    upgrade/rehearsal_parts.c
+    upgrade/rehearsal_report.c
     upgrade/rehearse.c
     upgrade/reopen.c
     upgrade/rolling.c

@@ -87,7 +87,8 @@ static bool run_bwrap(const char *options, const char *const *words, const char 
     argv[count] = NULL;
     snprintf(log, sizeof log, "%.4000s/log", folder);
     (void)unlink(log); /* its first line is reported as the reason of a failure */
-    bool good = list && program_run_while_room(argv, folder, log, STEP_MS, fault);
+    int status;
+    bool good = list && program_run_while_room(argv, folder, log, STEP_MS, &status, fault);
     free(list);
     return good;
 }

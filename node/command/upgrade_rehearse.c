@@ -1,6 +1,7 @@
-/* `stagger upgrade rehearse`: builds an upgrade's genesis from the present state and tries it with
- * the new binary, while the node keeps running. */
+/* `stagger upgrade rehearse`: tries an upgrade and its return on the present state, while the node
+ * keeps running (upgrade/rehearsal.h). */
 #include <czmq.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,39 +10,50 @@
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include <fcntl.h>
 
+#include "node/base/disk.h"
 #include "node/base/json_value.h"
+#include "node/base/marked.h"
+#include "node/binary/fetch.h"
+#include "node/binary/unchanged.h"
 #include "node/chain/session.h"
 #include "node/command/control.h"
 #include "node/command/upgrade.h"
+#include "node/driver/binary_command.h"
+#include "node/driver/container.h"
 #include "node/genesis/program.h"
+#include "node/genesis/program_image.h"
 #include "node/genesis/scratch.h"
-#include "node/base/disk.h"
-#include "node/binary/fetch.h"
 #include "node/home/cosmovisor.h"
 #include "node/home/places.h"
-#include "node/backup/tree.h"
 #include "node/upgrade/loss.h"
+#include "node/upgrade/rehearsal.h"
 #include "node/upgrade/upgrade.h"
-#include "node/base/marked.h"
 
-#define STEP_MS (6 * 3600 * 1000)
-#define COPIES 5 /* tries to copy a database that is being written to */
 #define MB 1000000
 #define LOCK_TRIES 10
+#define LOCK_TYPED_MS (6 * 3600 * 1000)
 #define LOCK_AGENT_MS 10000
 #define LOCK_QUIET_MS 1000
 #define LOCK_POLL_MS 50
-#define PASSED_TEXT "the new version makes blocks"
 
-struct rehearsal {
-    const char *name; /* borrowed from the command line */
+struct arguments {
+    const char *name;        /* borrowed from the command line */
+    const char *for_agent;   /* the value of REHEARSAL_VARIABLE, or NULL if a person has typed it */
+    struct rehearsal agents; /* what the agent knew of this upgrade before; all zero if nothing */
+    struct rehearsal_setup setup;
+
+    /* These hold the strings of `setup`, and of the images. */
     struct cosmovisor tree;
-    char before[COSMOVISOR_PATH_MAX], after[COSMOVISOR_PATH_MAX]; /* the old and the new binary */
-    bool is_confined;  /* the operator has not accepted the new one */
-    bool only_exports; /* for the agent: REHEARSAL_VARIABLE */
+    char before[COSMOVISOR_PATH_MAX], after[COSMOVISOR_PATH_MAX];
+    struct unchanged_image images;
+    char container[DOCKER_NAME_MAX + 32];
 };
+
+static bool only_exports(const struct arguments *args)
+{
+    return args->for_agent && strcmp(args->for_agent, "export") == 0;
+}
 
 /* Gives this process the lowest CPU priority and makes it the OOM killer's first choice, so that
  * the node comes first. */
@@ -55,112 +67,80 @@ static void lower_own_priority(void)
     (void)setpriority(PRIO_PROCESS, 0, 19);
 }
 
-/* --- exporting the present state --- */
+/* --- the binaries --- */
 
-/* Creates a node home with links to the real node's configuration and genesis, an empty data
- * folder, and no key. */
-static bool create_scratch_home(const struct rehearsal *rehearsal, const char *home,
-                                struct fault *fault)
+static bool find_files(struct command_call *call)
 {
-    static const char *const files[] = {"config.toml", "app.toml", "client.toml", "genesis.json"};
-    char from[COSMOVISOR_PATH_MAX], to[COSMOVISOR_PATH_MAX];
-    snprintf(to, sizeof to, "%.4000s/config", home);
-    bool good = mkdir(home, 0700) == 0 && mkdir(to, 0700) == 0;
-    for (size_t i = 0; good && i < sizeof files / sizeof *files; i++) {
-        snprintf(from, sizeof from, "%s/config/%s", rehearsal->tree.home, files[i]);
-        snprintf(to, sizeof to, "%.4000s/config/%s", home, files[i]);
-        good = access(from, F_OK) != 0 || symlink(from, to) == 0;
-    }
-    snprintf(to, sizeof to, "%.4000s/data", home);
-    good = good && mkdir(to, 0700) == 0;
-    return good || fault_set(fault, "%.250s: %s", to, strerror(errno));
+    struct arguments *args = call->wishes;
+    struct cosmovisor *tree = &args->tree;
+    if (!cosmovisor_find(tree, call->settings, &call->fault) ||
+        !cosmovisor_executable(tree, NULL, args->before, &call->fault) ||
+        !cosmovisor_executable(tree, args->name, args->after, &call->fault))
+        return false;
+    args->setup.home = tree->home;
+    args->setup.is_confined =
+        args->name && settings_choice(call->settings, SETTING_UPGRADE_MODE) != UPGRADE_AUTO &&
+        fetch_is_from_plan(tree, args->name);
+    return true;
 }
 
-/* Copies the node's application data to `home`, without CometBFT's databases and snapshots. */
-static bool copy_application_data(const struct rehearsal *rehearsal, const char *home,
-                                  struct fault *fault)
+static bool uses_images(const struct command_call *call)
 {
-    char from[COSMOVISOR_PATH_MAX], to[COSMOVISOR_PATH_MAX];
-    static const char *const without[] = {"blockstore.db", "cs.wal",   "evidence.db",
-                                          "snapshots",     "state.db", "tx_index.db",
-                                          "lost+found",    TREE_STORE, NULL};
-    snprintf(from, sizeof from, "%s/data", rehearsal->tree.home);
-    snprintf(to, sizeof to, "%.4000s/data", home);
-    int OPENED old = disk_folder(from, fault);
-    int OPENED new = old < 0 ? -1 : disk_folder(to, fault);
-    const struct tree_copy copy = {old, new, .without = without};
-    return new >= 0 && tree_copy(&copy, fault);
+    return runtime_driver(call->settings)->takes_image && !only_exports(call->wishes);
 }
 
-/* Copies the running node's data, and exports its state to the file `out` with the old binary. A
- * copy of live data can be inconsistent, so it tries several times. */
-static bool export_state_from_copy(const struct rehearsal *rehearsal, const char *folder,
-                                   const char *out, struct fault *fault)
+/* Finds the image of the node's container, and that of the upgrade. */
+static bool find_images(struct command_call *call)
 {
-    char home[COSMOVISOR_PATH_MAX];
-    for (int i = 0; i < COPIES; i++) {
-        snprintf(home, sizeof home, "%.200s/home%d", folder, i);
-        const char *const argv[] = {rehearsal->before, "export", "--home", home, NULL};
-        (void)unlink(out);
-        if (create_scratch_home(rehearsal, home, fault) &&
-            copy_application_data(rehearsal, home, fault) &&
-            program_run_while_room(argv, home, out, STEP_MS, fault))
-            return true;
-    }
-    return false;
+    struct arguments *args = call->wishes;
+    const struct settings *settings = call->settings;
+    struct unchanged_image *images = &args->images;
+    char image[DOCKER_IMAGE_MAX];
+    container_name_image(settings, args->name, image);
+    *images = unchanged_ask_engine(settings, image);
+    if (!images->is_known)
+        return fault_set(&call->fault, "the Docker Engine does not show the node's container");
+    if (!*images->id)
+        return fault_set(&call->fault,
+                         "the image %.200s is not here: `stagger upgrade prepare` provides it",
+                         image);
+    if (!(args->setup.home = place_home(settings)))
+        return fault_set(&call->fault, "process.home is not set: expected where this host has the "
+                                       "node's home");
+    if (!container_find_program(settings, images->program, sizeof images->program, &call->fault))
+        return false;
+    snprintf(args->container, sizeof args->container, "%.100s.stagger-rehearsal",
+             settings_text(settings, SETTING_DOCKER_CONTAINER));
+    program_image_use_engine(
+        &(struct program_engine){.client = binary_command_find_engine(),
+                                 .socket = settings_text(settings, SETTING_DOCKER_SOCKET),
+                                 .entrypoint = images->program,
+                                 .container = args->container});
+    snprintf(args->before, sizeof args->before, "the old image's");
+    snprintf(args->after, sizeof args->after, "the new image's");
+    program_image_add(args->before, images->running_id);
+    program_image_add(args->after, images->id);
+    program_keep_root();
+    return true;
 }
 
-/* --- the rehearsal --- */
-
-/* Returns the file's size in bytes, or 0 if it is missing. */
-static int64_t get_file_size(const char *path)
+/* A container can start its binaries from cosmovisor's folders, which a person can rehearse too. */
+static bool find_binaries(struct command_call *call)
 {
-    struct stat about;
-    return stat(path, &about) == 0 ? (int64_t)about.st_size : 0;
-}
-
-/* Runs a `stagger genesis` command with its output in FOLDER/NAME.log. If it fails, the fault is
- * that command's own message, which is already written for people. */
-static bool run_stagger_subcommand(const char *const *argv, const char *folder, const char *name,
-                                   struct fault *fault)
-{
-    char log[SCRATCH_MAX + 16];
-    snprintf(log, sizeof log, "%s/%s.log", folder, name);
-    if (program_run_logged(argv, folder, log, STEP_MS, fault))
+    struct arguments *args = call->wishes;
+    args->setup =
+        (struct rehearsal_setup){.name = args->name, .before = args->before, .after = args->after};
+    if (!uses_images(call))
+        return find_files(call);
+    if (find_images(call))
         return true;
-    const char *words = strstr(fault->text, "stagger genesis ");
-    if (words)
-        memmove(fault->text, words, strlen(words) + 1);
-    return false;
+    const struct fault about_images = call->fault;
+    bool has_files = !args->for_agent && find_files(call);
+    call->fault = has_files ? (struct fault){""} : about_images;
+    return has_files;
 }
 
-/* Returns whether this host has lacked something, so that the error says nothing of the version. */
-static bool is_host_to_blame(const char *error)
-{
-    static const char *const signs[] = {
-        "pace left on device", "quota exceeded",  "disk is full",   "allocate memory",
-        "out of memory",       "many open files", "already in use", "temporarily unavailable"};
-    for (size_t i = 0; i < sizeof signs / sizeof *signs; i++)
-        if (strstr(error, signs[i]))
-            return true;
-    return false;
-}
-
-/* Returns COMMAND_FAILED for a rehearsal whose new binary has failed. If that ran in the sandbox,
- * it adds this to the error, because the sandbox might be the cause. */
-static int explain_new_binary_failure(struct command_call *call)
-{
-    const struct rehearsal *rehearsal = call->wishes;
-    const struct fault why = call->fault;
-    if (is_host_to_blame(why.text))
-        return COMMAND_FAILED;
-    if (!rehearsal->is_confined)
-        return command_fail(call, COMMAND_FAILED, REHEARSAL_FAILED_TEXT "%s", why.text);
-    return command_fail(call, COMMAND_FAILED,
-                        "the binary is not accepted yet, so the agent repeats this after `stagger "
-                        "upgrade go`; in the sandbox: %s",
-                        why.text);
-}
+/* --- the parts --- */
 
 /* Returns which of the records that sekaid 0.4.13 leaves out are in the export at `path`. */
 static uint32_t read_exported_modules(const char *path)
@@ -181,7 +161,7 @@ static bool has_chain_settings(const struct settings *settings)
 }
 
 /* Prints which records the node has, and the export lacks. */
-static void print_loss(const struct command_call *call, const char *export)
+static void print_loss(const struct command_call *call, const char *export, bool is_fork)
 {
     struct fault unused;
     struct session *session = has_chain_settings(call->settings)
@@ -191,56 +171,118 @@ static void print_loss(const struct command_call *call, const char *export)
     session_close(&session);
     if (result.found != 0)
         result.found &= ~read_exported_modules(export);
-    json_t *loss = unexported_describe(result, true);
+    json_t *loss = unexported_describe(result, is_fork);
     if (json_is_object(loss))
         print_line(stdout, "%s", in_text(loss, "text"));
     (void)fflush(stdout);
     json_decref(loss);
 }
 
-/* Exports the state, converts it into a genesis, and starts the new binary on it, all in `folder`.
- * Prints the time and disk space that this took, and returns the exit status. */
-static int export_convert_and_check(struct command_call *call, const char *folder)
+/* Prints a line on a part: for the agent its values, and for a person a row of a table. */
+static void print_part(const struct arguments *args, enum rehearsal_part part,
+                       const struct rehearsal_result *result)
 {
-    const struct rehearsal *rehearsal = call->wishes;
-    char export[SCRATCH_MAX + 16], genesis[SCRATCH_MAX + 16];
-    const char self[] = "/proc/self/exe", *after = rehearsal->after;
-    const char *sandbox = rehearsal->is_confined ? "--sandbox" : NULL;
-    snprintf(export, sizeof export, "%s/export.json", folder);
-    snprintf(genesis, sizeof genesis, "%s/genesis.json", folder);
-    const char *const update[] = {self,  "genesis", "update", export,  "--program",
-                                  after, "--out",   genesis,  sandbox, NULL};
-    const char *const check[] = {self,        "genesis", "check", genesis,
-                                 "--program", after,     sandbox, NULL};
-    int64_t began_ms = zclock_mono();
-    if (!export_state_from_copy(rehearsal, folder, export, &call->fault))
-        return COMMAND_FAILED;
-    int64_t exported_ms = zclock_mono();
-    char list[UNEXPORTED_TEXT_MAX];
-    if (rehearsal->only_exports) {
-        printf("the export has: %s\n", unexported_list(read_exported_modules(export), list));
-        return COMMAND_DONE;
+    const char *name = rehearsal_name_part(part), *state = rehearsal_name_state(result->state);
+    char line[REHEARSAL_LINE_MAX];
+    if (args->for_agent)
+        printf("%s %s\n", rehearsal_get_key(part), rehearsal_format_line(result, line));
+    else if (result->state == REHEARSAL_RUNNING)
+        printf("%-12s %s\n", name, state);
+    else
+        print_line(stdout, "%-12s %-9s %6.1f s  %s", name, state, (double)result->took_ms / 1000,
+                   rehearsal_explain_result(result).text);
+    (void)fflush(stdout);
+}
+
+/* Has this host's agent repeat its own rehearsal if a part has had a different result there. The
+ * state or the host has changed since then, and only the agent's result says whether the host is
+ * ready. */
+static void update_agent_result(const struct command_call *call, const struct rehearsal *typed)
+{
+    const struct arguments *args = call->wishes;
+    json_t *answer = NULL;
+    bool differs = false;
+    for (int part = 0; part < REHEARSAL_PART_COUNT; part++) {
+        const struct rehearsal_result *known = &args->agents.parts[part];
+        const struct rehearsal_result merged = rehearsal_merge_results(known, &typed->parts[part]);
+        differs |=
+            *known->text && known->state != REHEARSAL_RUNNING && merged.state != known->state;
     }
-    if (!getenv(REHEARSAL_VARIABLE))
-        print_loss(call, export);
-    if (!run_stagger_subcommand(update, folder, "update", &call->fault))
-        return explain_new_binary_failure(call);
-    int64_t made_ms = zclock_mono();
-    if (!run_stagger_subcommand(check, folder, "check", &call->fault))
-        return explain_new_binary_failure(call);
-    printf(PASSED_TEXT " with today's state: exported in %.1f s, turned into a "
-                       "genesis in %.1f s, started in %.1f s; it needed %" PRId64 " MB of disk\n",
-           (double)(exported_ms - began_ms) / 1000, (double)(made_ms - exported_ms) / 1000,
-           (double)(zclock_mono() - made_ms) / 1000,
-           (get_file_size(export) + get_file_size(genesis)) / MB + 1);
+    const struct control_talk talk = {.command = "upgrade rehearse",
+                                      .settings = call->settings,
+                                      .timeout_ms = CONTROL_ANSWER_MS,
+                                      .kept = &answer};
+    if (differs && control_talk(&talk, json_pack("{s:s, s:s}", "command", "upgrade", "do",
+                                                 "repeat-rehearsal")) == COMMAND_DONE)
+        stderr_say("upgrade rehearse", "note: the agent had a different result, and rehearses "
+                                       "again: see `stagger upgrade status`");
+    json_decref(answer);
+}
+
+/* Returns the exit status for a person. A missing fallback only warns. */
+static int conclude_typed_rehearsal(struct command_call *call, const struct rehearsal *rehearsal)
+{
+    const struct rehearsal_result *export = &rehearsal->parts[REHEARSAL_EXPORT];
+    const struct rehearsal_text fallback = rehearsal_qualify_fallback(rehearsal);
+    update_agent_result(call, rehearsal);
+    if (rehearsal->parts[REHEARSAL_NEW_VERSION].state != REHEARSAL_PASSED)
+        return command_fail(call, COMMAND_FAILED, "%s", rehearsal_summarize(rehearsal).text);
+    if (export->state != REHEARSAL_PASSED)
+        return command_fail(call, COMMAND_FAILED, "%s", fallback.text);
+    if (*fallback.text)
+        stderr_say("upgrade rehearse", "warning: %s", fallback.text);
     return COMMAND_DONE;
 }
+
+/* Exports the state, and prints which of the records at stake the export has (loss.h). */
+static int list_exported_modules(struct command_call *call, const char *export)
+{
+    const struct arguments *args = call->wishes;
+    struct rehearsal rehearsal = {.is_switch = false};
+    const struct rehearsal_result *result = &rehearsal.parts[REHEARSAL_EXPORT];
+    char list[UNEXPORTED_TEXT_MAX];
+    rehearsal_run_part(&args->setup, REHEARSAL_EXPORT, &rehearsal);
+    if (result->state != REHEARSAL_PASSED)
+        return command_fail(call, COMMAND_FAILED, "%s", result->text);
+    printf("the export has: %s\n", unexported_list(read_exported_modules(export), list));
+    return COMMAND_DONE;
+}
+
+/* Runs all parts in `folder`, and prints each when it begins and when it has ended. Returns the
+ * exit status. */
+static int run_parts(struct command_call *call, const char *folder)
+{
+    struct arguments *args = call->wishes;
+    struct rehearsal rehearsal = {.is_switch = args->for_agent
+                                                   ? strcmp(args->for_agent, "switch") == 0
+                                                   : args->agents.is_switch};
+    char export[SCRATCH_MAX + sizeof REHEARSAL_EXPORT_FILE];
+    snprintf(export, sizeof export, "%.255s/" REHEARSAL_EXPORT_FILE, folder);
+    args->setup.scratch = folder;
+    if (only_exports(args))
+        return list_exported_modules(call, export);
+    for (enum rehearsal_part part = 0; part < REHEARSAL_PART_COUNT; part++) {
+        print_part(args, part, &(struct rehearsal_result){.state = REHEARSAL_RUNNING});
+        rehearsal_run_part(&args->setup, part, &rehearsal);
+        print_part(args, part, &rehearsal.parts[part]);
+    }
+    if (args->for_agent)
+        return COMMAND_DONE;
+    if (rehearsal.parts[REHEARSAL_EXPORT].state == REHEARSAL_PASSED) {
+        print_loss(call, export, !rehearsal.is_switch);
+        printf("it needed %" PRIu64 " MB of disk\n", rehearsal.disk_bytes / MB + 1);
+    }
+    (void)fflush(stdout);
+    return conclude_typed_rehearsal(call, &rehearsal);
+}
+
+/* --- the folder --- */
 
 /* Locks the open folder. If another rehearsal has it, such as the agent's, waits until that ends.
  * The agent's own waits only briefly, or it could begin just before the halt. */
 static bool wait_for_lock(int place)
 {
-    int64_t limit_ms = getenv(REHEARSAL_VARIABLE) ? LOCK_AGENT_MS : STEP_MS;
+    int64_t limit_ms = getenv(REHEARSAL_VARIABLE) ? LOCK_AGENT_MS : LOCK_TYPED_MS;
     for (int64_t waited_ms = 0; flock(place, LOCK_EX | LOCK_NB) != 0; waited_ms += LOCK_POLL_MS) {
         if (errno != EWOULDBLOCK || waited_ms > limit_ms)
             return false;
@@ -307,74 +349,50 @@ static int rehearse_next_to_data(struct command_call *call, const char *home)
     place_next_to_data(data, "-rehearsal", path, sizeof path);
     int OPENED place = lock_work_folder(path, &call->fault);
     if (place >= 0 && reset_work_folder(place, path, &owner, &call->fault)) {
-        status = command_scratch(call, export_convert_and_check, COMMAND_FAILED);
+        program_image_remove_container();
+        status = command_scratch(call, run_parts, COMMAND_FAILED);
         (void)!marked_remove(AT_FDCWD, path, NULL, &owner, NULL);
     }
     return status;
 }
 
-/* Has this host's agent repeat its own rehearsal if that had a different result. The state or the
- * host has changed since then, and only the agent's result says whether the host is ready. */
-static void update_agent_result(const struct command_call *call, bool has_passed)
+/* --- the command --- */
+
+/* Reads what this host's agent knows about the rehearsal of the same upgrade. */
+static void read_agent_result(struct command_call *call)
 {
-    const struct rehearsal *rehearsal = call->wishes;
-    json_t *status = NULL, *answer = NULL;
+    struct arguments *args = call->wishes;
+    json_t *status = NULL;
     struct fault unused;
     (void)control_status(call->settings, "upgrade rehearse", &status, &unused);
     const json_t *upgrade = json_object_get(status, "upgrade");
-    const char *result = in_text(upgrade, "rehearsal");
-    bool differs = strcmp(in_text(upgrade, "name"), rehearsal->name) == 0 && *result &&
-                   strcmp(result, "under way") != 0 &&
-                   (strstr(result, PASSED_TEXT) != NULL) != has_passed;
-    const struct control_talk talk = {.command = "upgrade rehearse",
-                                      .settings = call->settings,
-                                      .timeout_ms = CONTROL_ANSWER_MS,
-                                      .kept = &answer};
-    if (differs && control_talk(&talk, json_pack("{s:s, s:s}", "command", "upgrade", "do",
-                                                 "repeat-rehearsal")) == COMMAND_DONE)
-        stderr_say("upgrade rehearse", "note: the agent had a different result, and rehearses "
-                                       "again: see `stagger upgrade status`");
-    json_decref(answer);
+    if (strcmp(in_text(upgrade, "name"), args->name) == 0)
+        args->agents = rehearsal_from_json(json_object_get(upgrade, "rehearsed"));
     json_decref(status);
 }
 
 static int run_upgrade_rehearse(struct command_call *call)
 {
-    struct rehearsal *rehearsal = call->wishes;
-    struct cosmovisor *tree = &rehearsal->tree;
+    struct arguments *args = call->wishes;
     lower_own_priority();
-    const char *part = getenv(REHEARSAL_VARIABLE);
-    rehearsal->only_exports = part && strcmp(part, "export") == 0;
-    if (!rehearsal->name && !rehearsal->only_exports)
+    args->for_agent = getenv(REHEARSAL_VARIABLE);
+    if (!args->name && !only_exports(args))
         return command_fail(
             call, COMMAND_FAILED,
             "--name is missing: the upgrade's name, as in `stagger upgrade status`");
-    if (!cosmovisor_find(tree, call->settings, &call->fault) ||
-        !cosmovisor_executable(tree, NULL, rehearsal->before, &call->fault) ||
-        !cosmovisor_executable(tree, rehearsal->name, rehearsal->after, &call->fault))
+    if (!find_binaries(call))
         return COMMAND_FAILED;
-    struct fault why;
-    rehearsal->is_confined =
-        !rehearsal->only_exports &&
-        settings_choice(call->settings, SETTING_UPGRADE_MODE) != UPGRADE_AUTO &&
-        fetch_is_from_plan(tree, rehearsal->name);
-    if (rehearsal->is_confined &&
-        !program_can_be_confined(rehearsal->after, tree->home, true, &why))
-        return command_fail(call, COMMAND_FAILED,
-                            "the binary is not accepted yet, and %s: the agent rehearses after "
-                            "`stagger upgrade go`",
-                            why.text);
-    int status = rehearse_next_to_data(call, tree->home);
-    if (!part && has_chain_settings(call->settings))
-        update_agent_result(call, status == COMMAND_DONE);
-    return status;
+    if (!args->for_agent && has_chain_settings(call->settings))
+        read_agent_result(call);
+    return rehearse_next_to_data(call, args->setup.home);
 }
 
-/* Declares that the command does not change the node's data, so it need not stay root for that. */
+/* Declares that the command does not change the node's data, so it need not stay root for that. The
+ * Engine needs root, and a container's data are often root's. */
 static struct command_needs list_needs(const struct command_call *call)
 {
-    (void)call;
-    return (struct command_needs){.no_data = true};
+    bool has_engine = runtime_driver(call->settings)->takes_image;
+    return (struct command_needs){.no_data = !has_engine, .root = has_engine};
 }
 
 static const struct command_input input = {
@@ -382,19 +400,19 @@ static const struct command_input input = {
         (const struct command_option[]){{"name", "NAME",
                                          "the name of the upgrade, as in `stagger upgrade "
                                          "status`",
-                                         offsetof(struct rehearsal, name), .take = take_filled},
+                                         offsetof(struct arguments, name), .take = take_filled},
                                         {0}},
     .settings = (const enum setting[]){SETTING_PROCESS_HOME, SETTING_PROCESS_NAME,
                                        SETTING_UPGRADE_MODE, SETTING_COUNT},
-    .wishes = sizeof(struct rehearsal),
+    .wishes = sizeof(struct arguments),
     .rights = COMMAND_AS_HOME_OWNER,
     .list_needs = list_needs};
 
 const struct command upgrade_rehearse = {
     "upgrade rehearse",
-    "For KIRA's upgrades with a new genesis. Makes the genesis of a scheduled upgrade from the\n"
-    "state that the node has now, starts the new version with it once, alone and offline, and\n"
-    "prints how long that took and how much disk it needed. The node keeps running: its state is\n"
-    "copied first, and the rehearsal runs at low priority. It leaves nothing on the disk. A\n"
-    "downloaded binary runs in a sandbox, unless upgrade.mode is auto.",
+    "For KIRA's forks and switches. Exports the state that the node has now, and tries the new\n"
+    "version and the return to the old one on it, alone and offline, with new keys. Prints the\n"
+    "result and the time of each part, and how much disk it needed. The node keeps running: its\n"
+    "state is copied first, and the rehearsal runs at low priority. It leaves nothing on the\n"
+    "disk. A downloaded binary runs in a sandbox, unless upgrade.mode is auto.",
     run_upgrade_rehearse, .input = &input};

@@ -11,6 +11,7 @@
 #include "node/command/upgrade.h"
 #include "node/home/halt_settings.h"
 #include "node/rpc/rpc.h"
+#include "node/upgrade/rehearsal.h"
 
 #define TEXT_MAX 4000
 #define LISTED 20
@@ -80,22 +81,43 @@ static void print_unready_validators(FILE *out, const json_t *upgrade)
         fprintf(out, "  and %zu more\n", i - LISTED);
 }
 
-/* Prints how much voting power is ready, and whether the agents have enough to roll back a failed
- * upgrade by themselves. */
-static void print_ready_power(FILE *out, const json_t *upgrade)
+/* Prints that the agents have enough voting power to roll back, with `spare` more than they need,
+ * and whether this host has tried that. */
+static void print_possible_fallback(FILE *out, const json_t *upgrade, int64_t spare)
+{
+    const json_t *rehearsed = json_object_get(upgrade, "rehearsed");
+    const struct rehearsal rehearsal = rehearsal_from_json(rehearsed);
+    const struct rehearsal_text untried = rehearsal_qualify_fallback(&rehearsal);
+    bool is_qualified = json_is_object(rehearsed) && *untried.text;
+    char margin[80] = "but only if every agent is running";
+    if (spare > 0)
+        snprintf(margin, sizeof margin, "even if agents with %" PRId64 " voting power are down",
+                 spare);
+    print_labeled_line(out, "fallback", "possible if the upgrade fails, %s%s%s", margin,
+                       is_qualified ? "; " : "", is_qualified ? untried.text : "");
+}
+
+/* Prints whether the agents can roll back a failed upgrade by themselves. */
+static void print_fallback(FILE *out, const json_t *upgrade)
 {
     const json_t *power = json_object_get(upgrade, "power");
-    int64_t needed = in_number(power, "needed"), bound = in_number(power, "remote_signers");
-    int64_t spare = in_number(power, "agents") - bound - needed;
-    print_labeled_line(out, "network",
-                       "%" PRId64 " of %" PRId64 " voting power is ready, %" PRId64 " is needed",
-                       in_number(power, "ready"), in_number(power, "total"), needed);
-    if (in_bool(upgrade, "remote_signer"))
+    const struct rehearsal rehearsal = rehearsal_from_json(json_object_get(upgrade, "rehearsed"));
+    int64_t bound = in_number(power, "remote_signers"), failed = in_number(power, "failed_returns");
+    int64_t spare = in_number(power, "agents") - bound - failed - in_number(power, "needed");
+    if (rehearsal_get_fallback(&rehearsal)->state == REHEARSAL_FAILED)
+        print_labeled_line(out, "fallback", "%s; %s", spare < 0 ? "none" : "only on other hosts",
+                           rehearsal_qualify_fallback(&rehearsal).text);
+    else if (in_bool(upgrade, "remote_signer"))
         print_labeled_line(
             out, "fallback",
             "this node cannot return to the old version by itself: a remote signer "
             "(priv_validator_laddr) knows what it signed last, so do it by hand; if the chain gets "
             "a new id, the signer's settings need it too");
+    else if (spare < 0 && failed > 0)
+        print_labeled_line(out, "fallback",
+                           "none; the return has failed its rehearsal on hosts with %" PRId64
+                           " voting power",
+                           failed);
     else if (spare < 0 && bound > 0)
         print_labeled_line(
             out, "fallback",
@@ -109,14 +131,38 @@ static void print_ready_power(FILE *out, const json_t *upgrade)
             "if the upgrade fails, the network cannot return to the old version by itself: agents "
             "with %" PRId64 " more voting power are needed",
             -spare);
-    else if (spare == 0)
-        print_labeled_line(out, "fallback",
-                           "possible if the upgrade fails, but only if every agent is running");
     else
-        print_labeled_line(out, "fallback",
-                           "possible if the upgrade fails, even if agents with %" PRId64
-                           " voting power are down",
-                           spare);
+        print_possible_fallback(out, upgrade, spare);
+}
+
+static void print_ready_power(FILE *out, const json_t *upgrade)
+{
+    const json_t *power = json_object_get(upgrade, "power");
+    print_labeled_line(
+        out, "network", "%" PRId64 " of %" PRId64 " voting power is ready, %" PRId64 " is needed",
+        in_number(power, "ready"), in_number(power, "total"), in_number(power, "needed"));
+    print_fallback(out, upgrade);
+}
+
+/* Prints a line for each part of the rehearsal. An older agent has only a sentence. */
+static void print_rehearsal(FILE *out, const json_t *upgrade)
+{
+    const json_t *rehearsed = json_object_get(upgrade, "rehearsed");
+    const struct rehearsal rehearsal = rehearsal_from_json(rehearsed);
+    if (!json_is_object(rehearsed)) {
+        print_labeled_line(out, "rehearsal", "%s", in_text(upgrade, "rehearsal"));
+        return;
+    }
+    for (enum rehearsal_part part = 0; part < REHEARSAL_PART_COUNT; part++) {
+        const struct rehearsal_result *result = &rehearsal.parts[part];
+        char rest[sizeof(struct rehearsal_text) + 32] = "";
+        if (result->state == REHEARSAL_PASSED)
+            snprintf(rest, sizeof rest, " in %.1f s", (double)result->took_ms / 1000);
+        else if (result->state != REHEARSAL_RUNNING)
+            snprintf(rest, sizeof rest, ": %s", rehearsal_explain_result(result).text);
+        print_labeled_line(out, part == 0 ? "rehearsal" : "", "%-12s %s%s",
+                           rehearsal_name_part(part), rehearsal_name_state(result->state), rest);
+    }
 }
 
 /* Prints the validators whose new binary differs from this node's. Two builds can diverge long
@@ -172,7 +218,7 @@ static void print_readiness(FILE *out, const json_t *status, const json_t *upgra
     print_labeled_line(out, "program", "%s", digest);
     if (*digest && !in_bool(upgrade, "verified"))
         print_labeled_line(out, "", "no checksum, in the plan or in your settings, confirms it");
-    print_labeled_line(out, "rehearsal", "%s", in_text(upgrade, "rehearsal"));
+    print_rehearsal(out, upgrade);
     print_labeled_line(out, "rollback", "%s",
                        in_text(json_object_get(upgrade, "rollback"), "text"));
     print_labeled_line(out, "yours", "%s", in_text(upgrade, "services"));

@@ -22,6 +22,7 @@
 #include "node/base/sandbox_memory.h"
 #include "node/base/spawn.h"
 #include "node/base/version_env.h"
+#include "node/genesis/program_image.h"
 #include "node/genesis/text.h"
 #include "proto/base/shown.h"
 #include "node/base/rights.h"
@@ -32,6 +33,7 @@
 #define LOG_MAX ((size_t)1 << 20)
 #define ERROR_LINE_MAX 1000 /* with the paths that are then shortened */
 #define ROOM_CHECK_MS 100
+#define STOP_MS 5000
 #define CONFINED_RUNS_MAX 64
 /* each thread's stack counts as memory, and Go starts one for each core */
 #define QUERY_THREADS "GOMAXPROCS=2"
@@ -42,6 +44,10 @@ bool program_find(const char *name, char path[PROGRAM_PATH_MAX], struct fault *f
 {
     char found[PATH_MAX];
     struct stat about;
+    if (program_image_is_added(name)) {
+        snprintf(path, PROGRAM_PATH_MAX, "%s", name);
+        return true;
+    }
     bool ok = spawn_find(name, found) && realpath(found, path) && stat(path, &about) == 0;
     if (ok && (!S_ISREG(about.st_mode) || !disk_allows(path, X_OK))) {
         errno = EACCES;
@@ -162,6 +168,7 @@ static void enforce_memory_limit(void)
 /* --- running the binary --- */
 
 static bool keeps_root;
+static pid_t engine_client; /* of the container that runs, or 0 */
 
 void program_keep_root(void)
 {
@@ -188,6 +195,9 @@ pid_t program_start_node(const char *const *argv, const char *home, const char *
     static const char *const kept[] = {"PATH", "LANG", "LC_ALL", "TZ", "LD_LIBRARY_PATH", "TMPDIR"};
     char home_text[PROGRAM_PATH_MAX], *environment[9], values[6][PROGRAM_PATH_MAX];
     char own[PROGRAM_PATH_MAX], threads[] = QUERY_THREADS;
+    bool is_image = program_image_is_added(argv[0]);
+    if (is_image)
+        argv = program_image_build_command(argv, home);
     bool confines = is_confined(argv[0]);
     const struct sandbox sandbox = {.landlock = confines ? sandbox_find_landlock() : 0,
                                     .readable = find_sandbox_readable_path(argv[0], own),
@@ -227,6 +237,8 @@ pid_t program_start_node(const char *const *argv, const char *home, const char *
     int OPENED process = output >= 0 ? spawn_with_shell_fallback(spawn, &started) : -1;
     if (process >= 0 && confines)
         add_confined_run(started.pid, output);
+    if (process >= 0 && is_image)
+        engine_client = started.pid;
     if (process >= 0)
         return started.pid;
     int why = errno;
@@ -250,7 +262,23 @@ bool program_wait_for_exit(pid_t pid, int ms, int *status)
     if (waitpid(pid, status, WNOHANG) != pid)
         return false;
     end_confined_run(pid);
+    if (pid != engine_client)
+        return true;
+    if (WIFSIGNALED(*status))
+        program_image_remove_container();
+    program_image_remove_links();
+    engine_client = 0;
     return true;
+}
+
+void program_stop_node(pid_t pid)
+{
+    int status;
+    (void)kill(-pid, SIGTERM);
+    bool has_exited = program_wait_for_exit(pid, STOP_MS, &status);
+    (void)kill(-pid, SIGKILL); /* a script can have left its binary */
+    while (!has_exited)
+        has_exited = program_wait_for_exit(pid, STOP_MS, &status);
 }
 
 /* Copies the log's last line that starts with "Error" or "panic" into `message`, or else its first
@@ -304,22 +332,22 @@ bool program_run_for_status(const char *const *argv, const char *home, const cha
 }
 
 bool program_run_while_room(const char *const *argv, const char *home, const char *log, int ms,
-                            struct fault *fault)
+                            int *status, struct fault *fault)
 {
-    int status;
     int OPENED disk = disk_folder(home, fault);
     pid_t pid = disk < 0 ? -1 : program_start_node(argv, home, log, no_ports, fault);
+    *status = -errno;
     if (pid < 0)
         return false;
     bool has_room = true;
     for (int waited_ms = 0; has_room && waited_ms < ms; waited_ms += ROOM_CHECK_MS) {
-        if (program_wait_for_exit(pid, ROOM_CHECK_MS, &status))
-            return status == 0 ||
+        if (program_wait_for_exit(pid, ROOM_CHECK_MS, status))
+            return *status == 0 ||
                    (disk_has_room(disk, 0, fault) && explain_failure(argv, log, true, fault));
         has_room = disk_has_room(disk, 0, fault);
     }
-    (void)kill(pid, SIGKILL);
-    (void)waitpid(pid, &status, 0);
+    program_stop_node(pid);
+    *status = has_room ? PROGRAM_TIMED_OUT : PROGRAM_NO_ROOM;
     return has_room && explain_failure(argv, log, false, fault);
 }
 

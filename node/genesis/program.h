@@ -14,7 +14,8 @@
 
 #define PROGRAM_PATH_MAX 4096
 
-/* Resolves a command name or a path to the absolute path of an executable file. */
+/* Resolves a command name or a path to the absolute path of an executable file. The name of an
+ * image (program_image.h) stays as it is. */
 MUST_CHECK bool program_find(const char *name, char path[PROGRAM_PATH_MAX], struct fault *fault);
 
 /* Makes this process run the binary at `path` only in a sandbox (node/base/sandbox.h) from now on.
@@ -37,6 +38,9 @@ pid_t program_start_node(const char *const *argv, const char *home, const char *
  * (node/base/sandbox_memory.h). */
 bool program_wait_for_exit(pid_t pid, int ms, int *status);
 
+/* Ends a child that has not exited, by force if it ignores SIGTERM, and waits for that. */
+void program_stop_node(pid_t pid);
+
 /* Runs `argv` in the folder `home`, with its output appended to run.log there, and waits at most
  * `ms`. Returns true if it exits with status 0; otherwise the fault quotes its error message. After
  * a timeout only a sandboxed binary is killed here. */
@@ -46,16 +50,18 @@ MUST_CHECK bool program_run(const char *const *argv, const char *home, int ms, s
 MUST_CHECK bool program_run_logged(const char *const *argv, const char *home, const char *log,
                                    int ms, struct fault *fault);
 
-/* Does what program_run_logged() does, but kills the program after a timeout, and as soon as the
- * disk of `home` has only the node's spare room left (disk_has_room()). */
-MUST_CHECK bool program_run_while_room(const char *const *argv, const char *home, const char *log,
-                                       int ms, struct fault *fault);
-
 /* The status of a program that has not exited in time. */
 #define PROGRAM_TIMED_OUT INT_MIN
 /* Does what program_run_logged() does, and sets *status: as from wait(2), PROGRAM_TIMED_OUT, or
  * minus errno if the binary was not executed. */
 MUST_CHECK bool program_run_for_status(const char *const *argv, const char *home, const char *log,
+                                       int ms, int *status, struct fault *fault);
+
+/* The status of a program that was stopped because the disk had no room. */
+#define PROGRAM_NO_ROOM (INT_MIN + 1)
+/* Does what program_run_for_status() does, but stops the program after a timeout, and as soon as
+ * the disk of `home` has only the node's spare room left (disk_has_room()). */
+MUST_CHECK bool program_run_while_room(const char *const *argv, const char *home, const char *log,
                                        int ms, int *status, struct fault *fault);
 
 /* Does what program_run_logged() does for the command `program` followed by the arguments `words`.

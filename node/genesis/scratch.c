@@ -14,6 +14,7 @@
 
 #include "node/base/disk.h"
 #include "node/base/thread.h"
+#include "node/genesis/program_image.h"
 #include "proto/base/shown.h"
 #include "node/base/marked.h"
 
@@ -41,10 +42,11 @@ static void kill_all_children(void)
     }
 }
 
-/* Kills all descendants and removes the scratch folder. */
+/* Kills all descendants, and removes their container and the scratch folder. */
 static void clean_up_scratch(const char *folder)
 {
     kill_all_children();
+    program_image_remove_container();
     (void)!marked_remove(AT_FDCWD, folder, NULL, &(struct mark_owner){.data = folder}, NULL);
 }
 

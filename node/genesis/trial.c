@@ -19,15 +19,12 @@
 
 /* --- starting and watching the nodes --- */
 
-/* Writes the configuration of the node with this index and starts it. */
 static bool start_node(struct trial *trial, unsigned number, struct fault *fault)
 {
     struct trial_node *node = &trial->nodes[number];
     const char *const argv[] = {trial->program, "start", "--home", node->home, NULL};
     const uint16_t ports[SANDBOX_PORTS] = {node->rpc, node->p2p};
-    node->pid = trial_home_configure(trial, number, fault)
-                    ? program_start_node(argv, trial->scratch, node->log, ports, fault)
-                    : -1;
+    node->pid = program_start_node(argv, trial->scratch, node->log, ports, fault);
     return node->pid > 0;
 }
 
@@ -67,13 +64,17 @@ bool trial_start_nodes(struct trial *trial, const char *scratch, struct state *g
         ok = trial_home_create(trial, i, chain.old_id, fault);
     ok = ok && install_genesis(trial, genesis, fault);
     for (unsigned i = 0; ok && i < trial->count; i++)
-        ok = start_node(trial, i, fault);
+        ok = trial_home_configure(trial, i, fault) && start_node(trial, i, fault);
     return ok;
 }
 
-/* Reads the latest block height from the node's RPC on this local port. Returns false if the node
- * does not answer yet. */
-static bool query_height(uint16_t port, uint64_t *height)
+bool trial_restart_node(struct trial *trial, const char *program, struct fault *fault)
+{
+    (void)unlink(trial->nodes[0].log);
+    return program_find(program, trial->program, fault) && start_node(trial, 0, fault);
+}
+
+bool trial_query_height(uint16_t port, uint64_t *height)
 {
     char url[64], reply[REPLY_MAX] = "";
     CURL *curl = curl_easy_init();
@@ -106,7 +107,7 @@ bool trial_wait_for_block(struct trial *trial, int64_t ms, struct fault *fault)
             if (program_wait_for_exit(trial->nodes[i].pid, i ? 0 : POLL_MS, &status))
                 return trial_report_failure(trial->nodes[i].log,
                                             "the binary exited without a message", fault);
-        answered |= query_height(trial->nodes[0].rpc, &height);
+        answered |= trial_query_height(trial->nodes[0].rpc, &height);
         if (answered && (!trial->blocks || height > trial->height)) {
             trial->height = height > trial->height ? height : trial->height;
             return true;

@@ -37,6 +37,13 @@ struct trial {
 MUST_CHECK bool trial_start_nodes(struct trial *trial, const char *scratch, struct state *genesis,
                                   const char *program, unsigned nodes, struct fault *fault);
 
+/* Starts the first node again, which has ended, with this binary and a new log. */
+MUST_CHECK bool trial_restart_node(struct trial *trial, const char *program, struct fault *fault);
+
+/* Reads the latest block height from a node's RPC on this local port. Returns false if the node
+ * does not answer yet. */
+bool trial_query_height(uint16_t port, uint64_t *height);
+
 /* Waits about `ms` for a new block, or for the first RPC answer if the nodes cannot produce blocks.
  * A fault gives the module and field if the binary's error does. */
 MUST_CHECK bool trial_wait_for_block(struct trial *trial, int64_t ms, struct fault *fault);

@@ -62,6 +62,27 @@ static void check_passed_proposal(const struct agent *agent, const json_t *upgra
                            SHELL_LINE("stagger", "upgrade", "go"));
 }
 
+/* Warns if this host has no fallback. Where the same failure keeps it from being ready, that
+ * concern says it all. */
+static void check_fallback(const json_t *upgrade, struct concerns *all)
+{
+    const struct rehearsal rehearsal = rehearsal_from_json(json_object_get(upgrade, "rehearsed"));
+    char about[MESSAGE_ABOUT_MAX];
+    if (rehearsal_get_fallback(&rehearsal)->state != REHEARSAL_FAILED ||
+        rehearsal_find_blocker(&rehearsal) == REHEARSAL_EXPORT)
+        return;
+    snprintf(about, sizeof about, "fallback of %.100s", in_text(upgrade, "name"));
+    struct concern *concern =
+        concern_add(all, MESSAGE_CARE, MESSAGE_WARNING, about, 0,
+                    "upgrade %.60s has no fallback if it fails: %s; a fixed build of the running "
+                    "version provides one",
+                    in_text(upgrade, "name"), rehearsal_qualify_fallback(&rehearsal).text);
+    if (concern) {
+        concern->whose = CONCERN_UPGRADE;
+        concern->once = true;
+    }
+}
+
 void concerns_check_outlook(const struct agent *agent, const json_t *upgrade,
                             int64_t until_height_ms, struct concerns *all)
 {
@@ -73,6 +94,7 @@ void concerns_check_outlook(const struct agent *agent, const json_t *upgrade,
     concern_mark_known(all, MESSAGE_FEW_READY,
                        agent_is_ready(agent) && !prospect_is_overtaken(agent));
     check_passed_proposal(agent, upgrade, all);
+    check_fallback(upgrade, all);
     if (prospect.name && alert != OUTLOOK_QUIET && !is_only_own_concern(&prospect, level, all))
         report_outlook(agent, &prospect, level, all);
     prospect_free(&prospect);

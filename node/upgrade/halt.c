@@ -308,7 +308,6 @@ static void remember_new_plan(struct halt *halt, const struct query_plan *plan,
              kind == LADDER_FORK_ID ? plan->new_chain_id : halt->agent->self.chain_id);
     kept->go = false;
     kept->placed = 0;
-    rehearse_forget(halt);
     halt->agent->upgrade->node.falls = 0;
 }
 

@@ -12,7 +12,7 @@
  *     halt_follow.c  finds the attempt that the validators are in, for a node that is not one
  *     halt_exit.c    finds out why the node exits in an attempt
  *     halt_next_plan.c  ends the trial of a chain that halts for a further plan
- *     rehearse.c     tests the next genesis days before
+ *     rehearse.c     has the upgrade and its return tried days before
  *     reopen.c       keeps the mempool closed during a trial, and opens it afterwards
  *
  * While the node belongs to an attempt the agent does nothing else: the core that takes turns is
@@ -30,6 +30,7 @@
 #include "node/driver/node_log.h"
 #include "node/upgrade/attempt.h"
 #include "node/upgrade/halt.h"
+#include "node/upgrade/rehearsal.h"
 #include "node/upgrade/steps.h"
 #include "node/upgrade/upgrade.h"
 
@@ -45,13 +46,23 @@ struct halt_voters {
     bool noted; /* the voters are saved in the journal */
 };
 
+/* What a rehearsal tries. */
+struct rehearsal_subject {
+    char plan[2 * HASH_SIZE + 1];    /* its id in hex */
+    char before[RUNTIME_TARGET_MAX]; /* the running version */
+    char after[RUNTIME_TARGET_MAX];  /* the digest of the new binary or image; "" if unknown */
+    bool is_accepted;                /* that can run outside the sandbox */
+};
+
+/* The latest run of the rehearsal. Its results are among the notes (notes.h). */
 struct halt_rehearsal {
     struct errand *errand;
+    struct errand_result end;
+    struct rehearsal_subject subject;
     bool interrupted;
-    bool awaits_go;             /* it has not passed in the sandbox, and is repeated outside */
-    int64_t again_ms;           /* when it is repeated with the same binary */
-    uint8_t program[HASH_SIZE]; /* the digest of the binary that was rehearsed */
-    char text[ERRAND_LINE_MAX]; /* its result, "" until there is one */
+    bool has_reported[REHEARSAL_PART_COUNT];
+    int64_t began_ms, again_ms; /* by zclock_mono(); it is repeated at the latter */
+    char line[ERRAND_LINE_MAX]; /* the last one that it has printed */
 };
 
 /* The rollback_checksum that the plan should name. */
@@ -256,15 +267,14 @@ void voters_free(struct halt_voters *voices);
 
 /* --- rehearse.c, reopen.c --- */
 
-/* Starts `stagger upgrade rehearse` for an upgrade with a new genesis: once for each binary, and
- * again after the operator's confirmation if it has not passed in the sandbox. Stops it once the
- * upgrade is no longer READY, as at the halt. */
+/* Starts `stagger upgrade rehearse` for each plan and pair of binaries, and again from time to
+ * time. Stops it once the plan is due, or the upgrade is no longer READY. */
 void rehearse_if_due(struct halt *halt);
-/* Ends the rehearsal of an earlier plan, so that a new plan gets its own. */
-void rehearse_forget(struct halt *halt);
-/* Returns how the present binary has failed its latest rehearsal for this plan, or "" if it has
- * not. One that could not run has not failed. */
-const char *rehearse_get_failure(const struct halt *halt);
+/* Returns what is known about the present plan and binaries. A part that is about to begin counts
+ * as running. */
+struct rehearsal rehearse_get_results(const struct halt *halt);
+/* Returns rehearsal_find_blocker() of that. */
+enum rehearsal_part rehearse_find_blocker(const struct halt *halt);
 /* Starts a child process that computes from this node's genesis the rollback_checksum that the
  * scheduled plan should have, into halt->announced.text. Does nothing if that is running or done,
  * or failed recently. */

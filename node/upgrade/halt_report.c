@@ -72,7 +72,7 @@ static bool is_before_halt(const struct halt *halt)
 
 static enum statement_intent get_own_intent(const struct halt *halt)
 {
-    if (*rehearse_get_failure(halt))
+    if (rehearse_find_blocker(halt) != REHEARSAL_PART_COUNT)
         return STATEMENT_REHEARSAL_FAILED;
     return halt->asks ? STATEMENT_UNCONFIRMED : STATEMENT_CONFIRMED;
 }
@@ -170,24 +170,42 @@ struct halt_power halt_sum_power(const struct halt *halt)
     return count;
 }
 
-/* Returns whether the voter has said that it cannot leave an attempt. */
-static bool has_remote_signer(const struct halt *halt, uint32_t who)
+/* Returns the bits of `missing` with which this agent says that it cannot return, and why. */
+static unsigned explain_own_return(const struct halt *halt)
 {
-    struct statement statement;
-    if (who == halt->voters.self)
-        return halt->remote;
-    return read_voter_statement(halt, who, &statement) && (statement.missing & STATEMENT_NO_RETURN);
+    const struct rehearsal rehearsal = rehearse_get_results(halt);
+    if (halt->remote)
+        return STATEMENT_NO_RETURN;
+    return rehearsal_get_fallback(&rehearsal)->state == REHEARSAL_FAILED
+               ? STATEMENT_NO_RETURN | STATEMENT_RETURN_FAILED
+               : 0;
 }
 
-/* Returns the power of those voters, counting only the ones that have come at least as far as
- * `least`. */
-static int64_t sum_power_without_return(const struct halt *halt, enum roll_word least)
+/* The voting power of the hosts that have said that they cannot return. */
+struct power_without_return {
+    int64_t remote_signers, failed_rehearsals;
+};
+
+/* Sums that power, of the voters that have come at least as far as `least`. */
+static struct power_without_return sum_power_without_return(const struct halt *halt,
+                                                            enum roll_word least)
 {
-    int64_t power = 0;
-    for (uint32_t i = 0; i < halt->voters.roll.count; i++)
-        if (get_voter_record(halt, i).word >= least && has_remote_signer(halt, i))
-            power += halt->voters.voices[i].power;
-    return power;
+    struct power_without_return sums = {0};
+    for (uint32_t i = 0; i < halt->voters.roll.count; i++) {
+        struct statement statement;
+        unsigned missing = 0;
+        if (i == halt->voters.self)
+            missing = explain_own_return(halt);
+        else if (read_voter_statement(halt, i, &statement))
+            missing = statement.missing;
+        if (get_voter_record(halt, i).word < least || !(missing & STATEMENT_NO_RETURN))
+            continue;
+        if (missing & STATEMENT_RETURN_FAILED)
+            sums.failed_rehearsals += halt->voters.voices[i].power;
+        else
+            sums.remote_signers += halt->voters.voices[i].power;
+    }
+    return sums;
 }
 
 /* --- the validators that are waited for --- */
@@ -312,8 +330,8 @@ static bool is_restored_but_not_started(const struct halt *halt)
     return halt->on && !halt->begun && state != LADDER_NONE && state != LADDER_PROVEN;
 }
 
-/* Returns what is missing to start the new binary, with the remedy, or "". */
-static const char *describe_missing_needs(const struct halt *halt)
+/* Returns what the home or the new binary lacks, with the remedy, or "". */
+static const char *describe_missing_files(const struct halt *halt)
 {
     const struct ladder_memory *m = &halt->core.memory;
     enum ready_state program = ready_get_state(halt->program->ready);
@@ -324,14 +342,21 @@ static const char *describe_missing_needs(const struct halt *halt)
                    : "";
     if (*describe_hindrance(halt))
         return describe_hindrance(halt);
-    if (program == READY_OK && is_before_halt(halt))
-        return rehearse_get_failure(halt);
     return program != READY_OK ? ready_get_text(halt->program->ready) : "";
+}
+
+/* Returns what keeps this host from being ready, with the remedy, or "". */
+static struct rehearsal_text describe_missing_needs(const struct halt *halt)
+{
+    const struct rehearsal rehearsal = rehearse_get_results(halt);
+    struct rehearsal_text needs;
+    text_fit(needs.text, sizeof needs.text, "%s", describe_missing_files(halt));
+    return !*needs.text && is_before_halt(halt) ? rehearsal_describe_blocker(&rehearsal) : needs;
 }
 
 bool halt_is_ready(const struct halt *halt)
 {
-    return halt_is_planned(halt) && !*describe_missing_needs(halt);
+    return halt_is_planned(halt) && !*describe_missing_needs(halt).text;
 }
 
 /* Builds what this agent's gossip record says about the upgrade. Before the halt that includes what
@@ -349,8 +374,7 @@ static struct statement build_own_statement(const struct halt *halt)
     if (halt->is_host_unfit)
         missing |= STATEMENT_UNFIT;
     missing |= (*program->source.checksum ? 0U : STATEMENT_UNVERIFIED) |
-               (program->undecided ? STATEMENT_UNDECIDED : 0U) |
-               (halt->remote ? STATEMENT_NO_RETURN : 0U);
+               (program->undecided ? STATEMENT_UNDECIDED : 0U) | explain_own_return(halt);
     statement.words.word = get_own_record(halt).word;
     if (statement.words.word == ROLL_PREPARING || statement.words.word == ROLL_READY)
         statement.missing = (uint8_t)(missing | get_own_intent(halt));
@@ -435,17 +459,28 @@ static void describe_return(const struct halt *halt, const struct halt_power *co
                             size_t size)
 {
     bool can_begin = count->prepared >= count->needed;
-    int64_t bound = sum_power_without_return(halt, can_begin ? ROLL_READY : ROLL_SILENT);
-    int64_t able = (can_begin ? count->prepared : count->heard) - bound;
-    if (bound > 0 && able < count->needed)
+    const struct rehearsal rehearsal = rehearse_get_results(halt);
+    const struct power_without_return bound =
+        sum_power_without_return(halt, can_begin ? ROLL_READY : ROLL_SILENT);
+    int64_t able = (can_begin ? count->prepared : count->heard) - bound.remote_signers -
+                   bound.failed_rehearsals;
+    if (bound.failed_rehearsals > 0 && able < count->needed)
+        snprintf(text, size,
+                 "if the upgrade fails, the agents cannot bring the network back: the return has "
+                 "failed its rehearsal on hosts with %" PRId64 " voting power",
+                 bound.failed_rehearsals);
+    else if (bound.remote_signers > 0 && able < count->needed)
         snprintf(text, size,
                  "if the upgrade fails, the agents cannot bring the network back: validators with "
                  "%" PRId64 " voting power have a remote signer, and must return by hand",
-                 bound);
+                 bound.remote_signers);
     else if (!*text && able == count->needed && count->total > 1)
         snprintf(text, size,
                  "if the upgrade fails, the agents can bring the network back, but only if all of "
-                 "them are running");
+                 "them are running%s",
+                 *rehearsal_qualify_fallback(&rehearsal).text
+                     ? ", and the return has not passed a rehearsal here"
+                     : "");
 }
 
 /* Describes an upgrade whose chain has halted. The error of a build or of the node comes before
@@ -486,10 +521,10 @@ void halt_describe(const struct halt *halt, char *text, size_t size)
     const struct halt_power count = halt_sum_power(halt);
     char when[TURNS_TIME_MAX], network[160] = "", waiting[300] = "";
     struct ladder_wait wait = {.question.ask = ROLL_HEARD};
-    const char *why = *describe_missing_needs(halt) ? describe_missing_needs(halt)
-                                                    : ready_get_text(halt->program->ready);
-    bool is_ready = get_own_record(halt).word == ROLL_READY && !*rehearse_get_failure(halt) &&
-                    !halt->is_host_unfit;
+    const struct rehearsal_text needs = describe_missing_needs(halt);
+    const char *why = *needs.text ? needs.text : ready_get_text(halt->program->ready);
+    bool is_ready = get_own_record(halt).word == ROLL_READY && !halt->is_host_unfit &&
+                    rehearse_find_blocker(halt) == REHEARSAL_PART_COUNT;
     if (halt_has_network_left(halt->agent)) {
         snprintf(text, size,
                  "upgrade %.60s was due at %s: the network has forked without this node",
@@ -558,12 +593,14 @@ static json_t *build_starting_json(const struct halt *halt)
 static json_t *build_power_json(const struct halt *halt)
 {
     const struct halt_power count = halt_sum_power(halt);
-    return json_pack("{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I}", "total",
+    const struct power_without_return bound = sum_power_without_return(halt, ROLL_SILENT);
+    return json_pack("{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I}", "total",
                      (json_int_t)count.total, "needed", (json_int_t)count.needed, "agents",
                      (json_int_t)count.heard, "ready", (json_int_t)count.ready, "halted",
                      (json_int_t)count.halted, "genesis", (json_int_t)count.genesis, "launched",
                      (json_int_t)count.launched, "enrolled", (json_int_t)count.enrolled,
-                     "remote_signers", (json_int_t)sum_power_without_return(halt, ROLL_SILENT));
+                     "remote_signers", (json_int_t)bound.remote_signers, "failed_returns",
+                     (json_int_t)bound.failed_rehearsals);
 }
 
 /* Returns the JSON keys about the current attempt: its heights, genesis, voting power, and who is
@@ -588,6 +625,16 @@ static json_t *build_attempt_json(const struct halt *halt)
                      "transactions", json_some(transactions));
 }
 
+/* Returns the sentence for the key `rehearsal`, or null if none has run. */
+static json_t *summarize_rehearsal(const struct halt *halt, const struct rehearsal *rehearsal)
+{
+    if (halt->rehearsal.errand)
+        return json_string("under way");
+    if (halt->rehearsal.began_ms == 0 || rehearsal_is_running(rehearsal))
+        return json_null();
+    return json_text(rehearsal_summarize(rehearsal).text);
+}
+
 /* Returns the JSON keys about the preparation: what is missing, the binaries, the rehearsal and the
  * rollback checksum. */
 static json_t *build_readiness_json(const struct halt *halt)
@@ -596,12 +643,14 @@ static json_t *build_readiness_json(const struct halt *halt)
         halt_is_planned(halt) ? plan_find_scheduled(halt->agent, METHOD_HALT) : NULL;
     const struct next_binary *program = halt->program;
     const uint8_t *digest = ready_get_digest(halt->program->ready);
+    const struct rehearsal rehearsal = rehearse_get_results(halt);
     return json_pack(
-        "{s:b, s:o, s:o, s:b, s:o, s:o, s:I, s:o, s:o}", "remote_signer", halt->remote, "needs",
-        json_some(describe_missing_needs(halt)), "sha256",
+        "{s:b, s:o, s:o, s:b, s:o, s:o, s:o, s:I, s:o, s:o}", "remote_signer", halt->remote,
+        "needs", json_some(describe_missing_needs(halt).text), "sha256",
         digest ? json_hex(digest, HASH_SIZE) : json_null(), "verified",
         *program->source.checksum != '\0', "services", json_some(program->services), "rehearsal",
-        json_some(halt->rehearsal.errand ? "under way" : halt->rehearsal.text), "left_ms",
+        summarize_rehearsal(halt, &rehearsal), "rehearsed",
+        is_before_halt(halt) ? rehearsal_to_json(&rehearsal) : json_null(), "left_ms",
         (json_int_t)(halt->core.memory.plan.time.ms - agent_now().ms), "programs",
         list_voter_binaries(halt), "rollback",
         plan ? rollback_describe_checksums(plan->rollback_checksum, halt->announced.text)

@@ -11,11 +11,10 @@
 #include "node/chain/unexported.h"
 #include "node/upgrade/notes.h"
 
-/* The agent sets this for `stagger upgrade rehearse`, which then asks no node. With the value
- * "export", it only exports, and prints the modules whose records the export has. */
+/* The agent sets this for `stagger upgrade rehearse`, which then asks no node, and prints values.
+ * It is "fork" or "switch". With "export", the command only exports, and prints the modules whose
+ * records the export has. */
 #define REHEARSAL_VARIABLE "REHEARSAL_FOR_AGENT"
-/* The same command begins its error so if the new version is to blame. */
-#define REHEARSAL_FAILED_TEXT "the rehearsal has failed: "
 
 struct agent;
 

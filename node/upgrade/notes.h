@@ -2,7 +2,7 @@
  * It is one JSON object in the agent's folder, and each note says which plan or binary it is about.
  *
  *     confirmed   a proposal that the operator has confirmed during its vote   confirmed.c
- *     rehearsal   a rehearsal that has failed                                  rehearse.c
+ *     rehearsed   the result of each part of the rehearsal                     rehearse.c
  *     previous    a mended build of the old version, brought during a halt     halt_steps.c
  *     installed   a rolling plan whose version was installed                   rolling_installed.c
  *     records, export, lost   what an export loses, and has lost               loss.c */

@@ -163,6 +163,11 @@ static void collect_at_time(const struct agent *agent, struct prospect *prospect
                       describe_validator(agent, halt->voters.voters[i].validator,
                                          halt->voters.voices[i].power));
     add_records(agent, ballot, !has_reports, prospect);
+    if (has_reports) {
+        const struct rehearsal rehearsal = rehearse_get_results(halt);
+        prospect->tally.awaits_rehearsal = rehearsal_is_running(&rehearsal);
+        prospect->untried = rehearsal_qualify_outlook(&rehearsal);
+    }
 
     /* A rolling plan needs no host at its time, but the chain pauses validators for it too. */
     if (has_reports)

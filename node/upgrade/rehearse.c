@@ -5,67 +5,184 @@
 
 #include "node/base/argv.h"
 #include "node/base/json_value.h"
+#include "node/binary/unchanged.h"
 #include "node/upgrade/internal.h"
 #include "node/upgrade/loss.h"
+#include "proto/base/encoding.h"
 
 #define REHEARSE_MS (INT64_C(13) * 3600 * 1000)
 #define LAST_MS 30000 /* before the halt: none is begun later */
 #define CHECKSUM_MS 600000
 #define AGAIN_MS 300000
+#define NOTE "rehearsed"
+#define OLDER_NOTE "rehearsal" /* of release 0.5.0: how the new version has failed */
 
-/* Starts a child process whose last line of output goes to `last`. `done` is called even if it
- * cannot be started. */
-static void start_child_command(struct halt *halt, struct errand **errand, char *const *words,
-                                int64_t timeout_ms, char last[ERRAND_LINE_MAX],
-                                void (*done)(void *owner, bool ok, const char *text))
+/* Starts a child process that ends with the agent. `done` is called even if it cannot be
+ * started. */
+static void start_child_command(struct halt *halt, struct errand **errand,
+                                struct errand_config config)
 {
-    char variable[] = REHEARSAL_VARIABLE "=all", *environment[] = {variable, NULL};
-    const struct errand_config config = {.argv = words,
-                                         .environment = environment,
-                                         .timeout_ms = timeout_ms,
-                                         .tied = true,
-                                         .last = last,
-                                         .owner = halt,
-                                         .done = done};
     struct fault fault;
+    config.tied = true;
+    config.owner = halt;
     *errand = agent_start_child(halt->agent, config, "upgrade.log", &fault);
     if (!*errand)
-        done(halt, false, fault.text);
+        config.done(halt, false, fault.text);
+}
+
+/* --- what is known --- */
+
+static int64_t get_time_left_ms(const struct halt *halt)
+{
+    return instant_since(halt->core.memory.plan.time, upgrade_now(halt->agent));
+}
+
+/* Returns the id of the upgrade's image, or "" while that is not known. The Engine is not asked for
+ * it while the node's binary is on a volume, so the version stands for it then. */
+static const char *identify_image(const struct halt *halt)
+{
+    const char *id = unchanged_get_image_id(halt->program->unchanged);
+    struct runtime *runtime = halt->agent->runtime;
+    if (*id || !runtime || !runtime_find_volume_binary(runtime).is_lasting)
+        return id;
+    return ready_get_version(halt->program->ready);
+}
+
+/* Returns the plan and the versions that a rehearsal would try now. */
+static struct rehearsal_subject identify_subject(const struct halt *halt)
+{
+    const struct next_binary *program = halt->program;
+    const uint8_t *digest = ready_get_digest(program->ready);
+    struct rehearsal_subject subject = {.plan = ""};
+    hex_encode(halt->core.memory.plan.id, HASH_SIZE, subject.plan);
+    if (digest)
+        hex_encode(digest, HASH_SIZE, subject.after);
+    else if (ready_get_state(program->ready) == READY_OK)
+        text_fit(subject.after, sizeof subject.after, "%s", identify_image(halt));
+    if (halt->agent->runtime)
+        text_fit(subject.before, sizeof subject.before, "%s",
+                 runtime_version(halt->agent->runtime));
+    subject.is_accepted =
+        !halt->asks || !program->has_tree || !fetch_is_from_plan(&program->tree, halt->kept.name);
+    return subject;
+}
+
+static bool is_same_subject(const struct rehearsal_subject *one,
+                            const struct rehearsal_subject *other)
+{
+    return strcmp(one->plan, other->plan) == 0 && strcmp(one->before, other->before) == 0 &&
+           strcmp(one->after, other->after) == 0 && one->is_accepted == other->is_accepted;
+}
+
+static struct rehearsal_result read_older_note(const struct halt *halt,
+                                               const struct rehearsal_subject *subject)
+{
+    const json_t *note = plan_notes_get(&halt->agent->upgrade->notes, OLDER_NOTE);
+    const json_t *of = json_object_get(note, "of");
+    const char *text = in_text(note, "text"), *colon = strchr(text, ':');
+    if (!colon || strcmp(in_list(of, 0), subject->plan) != 0 ||
+        strcmp(in_list(of, 1), subject->after) != 0)
+        return (struct rehearsal_result){.state = REHEARSAL_NOT_TRIED};
+    return rehearsal_fail("%s", colon + strspn(colon, ": "));
+}
+
+/* Returns the noted result of a part if it holds for this subject, and otherwise all zero. A pass
+ * or a failure holds for the plan and the binary that it is about. What was not tried gets a new
+ * chance with any change. */
+static struct rehearsal_result read_noted_result(const struct halt *halt, enum rehearsal_part part,
+                                                 const struct rehearsal_subject *subject)
+{
+    const json_t *note = json_object_get(plan_notes_get(&halt->agent->upgrade->notes, NOTE),
+                                         rehearsal_get_key(part));
+    const struct rehearsal_result result = rehearsal_result_from_json(note);
+    bool has_before = strcmp(in_text(note, "before"), subject->before) == 0;
+    bool has_after = strcmp(in_text(note, "after"), subject->after) == 0;
+    bool holds = part == REHEARSAL_NEW_VERSION ? has_after : has_before;
+    if (result.state == REHEARSAL_NOT_TRIED)
+        holds = has_before && has_after && in_bool(note, "accepted") == subject->is_accepted;
+    if (holds && strcmp(in_text(note, "plan"), subject->plan) == 0)
+        return result;
+    return part == REHEARSAL_NEW_VERSION ? read_older_note(halt, subject)
+                                         : (struct rehearsal_result){.state = REHEARSAL_NOT_TRIED};
+}
+
+/* Returns why no rehearsal can begin now, or a result that is running if one can. */
+static struct rehearsal_result check_beginning(const struct halt *halt,
+                                               const struct rehearsal_subject *subject)
+{
+    const struct runtime_driver *driver = runtime_driver(halt->agent->settings);
+    bool has_binary = ready_get_state(halt->program->ready) == READY_OK;
+    if (!driver->uses_tree && !driver->takes_image)
+        return rehearsal_skip(REHEARSAL_NO_DRIVER, "the driver %s cannot rehearse", driver->name);
+    if (!has_binary)
+        return rehearsal_skip(REHEARSAL_NO_BINARY, "there is no binary yet");
+    if (*halt->hindrance)
+        return rehearsal_skip(REHEARSAL_HOST, "this host is not ready");
+    if (!*subject->after && !driver->takes_image)
+        return rehearsal_skip(REHEARSAL_NO_DRIVER, "the binary is not in cosmovisor's folders");
+    if (!halt->rehearsal.errand && get_time_left_ms(halt) < LAST_MS)
+        return rehearsal_skip(REHEARSAL_TOO_LATE, "the halt is too near");
+    return (struct rehearsal_result){.state = REHEARSAL_RUNNING, .text = "it has not ended yet"};
+}
+
+struct rehearsal rehearse_get_results(const struct halt *halt)
+{
+    const struct rehearsal_subject subject = identify_subject(halt);
+    enum ladder_kind kind = halt->core.memory.plan.kind;
+    struct rehearsal rehearsal = {.is_switch = kind != LADDER_FORK && kind != LADDER_FORK_ID};
+    for (enum rehearsal_part part = 0; part < REHEARSAL_PART_COUNT; part++) {
+        rehearsal.parts[part] = read_noted_result(halt, part, &subject);
+        if (!*rehearsal.parts[part].text)
+            rehearsal.parts[part] = check_beginning(halt, &subject);
+    }
+    return rehearsal;
+}
+
+enum rehearsal_part rehearse_find_blocker(const struct halt *halt)
+{
+    const struct rehearsal rehearsal = rehearse_get_results(halt);
+    return rehearsal_find_blocker(&rehearsal);
 }
 
 /* --- the rehearsal --- */
 
-/* Returns what a result holds for: the plan, and the binary with this digest. */
-static json_t *identify_rehearsal(const struct halt *halt, const uint8_t program[HASH_SIZE])
-{
-    return json_pack("[o, o]", json_hex(halt->core.memory.plan.id, HASH_SIZE),
-                     json_hex(program, HASH_SIZE));
-}
-
-const char *rehearse_get_failure(const struct halt *halt)
-{
-    const json_t *note = plan_notes_get(&halt->agent->upgrade->notes, "rehearsal");
-    const uint8_t *program = note ? ready_get_digest(halt->program->ready) : NULL;
-    json_t *identity = program ? identify_rehearsal(halt, program) : NULL;
-    bool is_same = json_equal(json_object_get(note, "of"), identity);
-    json_decref(identity);
-    return is_same ? in_text(note, "text") : "";
-}
-
-/* Notes a failure, so that it holds while a restarted agent rehearses again, or ends one. */
-static void note_rehearsal_result(struct halt *halt, bool ok)
+/* Notes the result of a part, so that it holds while a restarted agent rehearses again. */
+static void note_result(struct halt *halt, enum rehearsal_part part,
+                        const struct rehearsal_result *result)
 {
     struct plan_notes *notes = &halt->agent->upgrade->notes;
-    const char *failure = strstr(halt->rehearsal.text, REHEARSAL_FAILED_TEXT);
-    if (ok)
-        plan_notes_put(notes, "rehearsal", NULL, NULL);
-    else if (failure)
-        plan_notes_put(notes, "rehearsal",
-                       json_pack("{s:o, s:o}", "of",
-                                 identify_rehearsal(halt, halt->rehearsal.program), "text",
-                                 json_text(failure)),
-                       NULL);
+    const struct rehearsal_subject *subject = &halt->rehearsal.subject;
+    const struct rehearsal_result earlier = read_noted_result(halt, part, subject);
+    const struct rehearsal_result merged = rehearsal_merge_results(&earlier, result);
+    json_t *all = json_pack(
+        "{s:o}", rehearsal_get_key(part),
+        report_merge_json(rehearsal_result_to_json(&merged),
+                          json_pack("{s:s, s:o, s:o, s:b}", "plan", subject->plan, "before",
+                                    json_text(subject->before), "after", json_text(subject->after),
+                                    "accepted", subject->is_accepted)));
+    (void)json_object_update_missing(all, json_object_get(notes->all, NOTE));
+    plan_notes_put(notes, NOTE, all, NULL);
+    if (part == REHEARSAL_NEW_VERSION)
+        plan_notes_put(notes, OLDER_NOTE, NULL, NULL);
+    halt->rehearsal.has_reported[part] = true;
+    agent_say(halt->agent, result->state == REHEARSAL_PASSED ? LEVEL_INFO : LEVEL_UNUSUAL,
+              "upgrade %.60s: rehearsal, %s: %s: %.250s", halt->kept.name,
+              rehearsal_name_part(part), rehearsal_name_state(result->state), result->text);
     halt->agent->callbacks.announce(halt->agent);
+    agent_changed(halt->agent);
+}
+
+/* Takes the result of a part from a line that begins with the part's key. */
+static void on_rehearsal_line(void *owner, const char *line)
+{
+    struct halt *halt = owner;
+    struct rehearsal_result result;
+    for (enum rehearsal_part part = 0; part < REHEARSAL_PART_COUNT; part++) {
+        size_t size = strlen(rehearsal_get_key(part));
+        if (!halt->rehearsal.interrupted && strncmp(line, rehearsal_get_key(part), size) == 0 &&
+            rehearsal_parse_line(line + size, &result) && result.state != REHEARSAL_RUNNING)
+            note_result(halt, part, &result);
+    }
 }
 
 static void interrupt_rehearsal(struct halt_rehearsal *rehearsal)
@@ -75,75 +192,94 @@ static void interrupt_rehearsal(struct halt_rehearsal *rehearsal)
     rehearsal->interrupted = rehearsal->errand != NULL;
 }
 
-void rehearse_forget(struct halt *halt)
-{
-    interrupt_rehearsal(&halt->rehearsal);
-    memset(halt->rehearsal.program, 0, HASH_SIZE);
-    halt->rehearsal.text[0] = '\0';
-}
-
-/* Returns when a rehearsal that has not passed is repeated, since its cause can go away. Each pause
- * is half of the time that is left, so the repeats are few. */
+/* Returns when the rehearsal is repeated, whatever its result: the state and the host can change.
+ * Each pause is half of the time that is left, so the repeats are few. None is begun that might
+ * last until the halt. */
 static int64_t choose_repeat_ms(const struct halt *halt)
 {
-    int64_t pause_ms = instant_since(halt->core.memory.plan.time, upgrade_now(halt->agent)) / 2;
-    return zclock_mono() + (pause_ms > AGAIN_MS ? pause_ms : AGAIN_MS);
+    int64_t left_ms = get_time_left_ms(halt), took_ms = zclock_mono() - halt->rehearsal.began_ms;
+    int64_t pause_ms = left_ms / 2 > AGAIN_MS ? left_ms / 2 : AGAIN_MS;
+    return left_ms - pause_ms > 2 * took_ms + LAST_MS ? zclock_mono() + pause_ms : INT64_MAX;
 }
 
-/* Stores and logs the result of the rehearsal, unless it was interrupted. */
+/* Notes that the parts on which the command has not reported were not tried. */
 static void on_rehearsal_ended(void *owner, bool ok, const char *text)
 {
     struct halt *halt = owner;
     struct halt_rehearsal *rehearsal = &halt->rehearsal;
+    bool has_said_why = !ok && rehearsal->end.kind == ERRAND_EXITED && *rehearsal->line;
+    const struct rehearsal_result cut =
+        has_said_why ? rehearsal_skip(REHEARSAL_HOST, "%s", rehearsal->line)
+                     : rehearsal_skip(REHEARSAL_KILLED, "the rehearsal %s", text);
     rehearsal->errand = NULL;
-    rehearsal->again_ms = ok ? INT64_MAX : choose_repeat_ms(halt);
-    if (rehearsal->interrupted)
-        return;
-    rehearsal->awaits_go &= !ok;
-    if (!*rehearsal->text)
-        snprintf(rehearsal->text, sizeof rehearsal->text, "the rehearsal %s", text);
-    agent_say(halt->agent, ok ? LEVEL_INFO : LEVEL_UNUSUAL, "upgrade %.60s: %.280s",
-              halt->kept.name, rehearsal->text);
-    note_rehearsal_result(halt, ok);
+    rehearsal->again_ms = rehearsal->interrupted ? 0 : choose_repeat_ms(halt);
+    for (enum rehearsal_part part = 0; part < REHEARSAL_PART_COUNT; part++)
+        if (!rehearsal->interrupted && !rehearsal->has_reported[part])
+            note_result(halt, part, &cut);
     agent_changed(halt->agent);
 }
 
-/* Starts `stagger upgrade rehearse` in the background, which tests the next genesis on today's
- * state. */
-static void start_rehearsal(struct halt *halt)
+/* Adds the variables with which the command finds the binaries, since it does not read the agent's
+ * file. */
+static void add_driver_variables(const struct settings *settings, struct argv *variables)
 {
-    const struct cosmovisor *tree = &halt->program->tree;
+    static const struct {
+        enum setting setting;
+        const char *name;
+    } of_images[] = {{SETTING_AGENT_DIR, "AGENT_DIR"},
+                     {SETTING_DOCKER_SOCKET, "DOCKER_SOCKET"},
+                     {SETTING_DOCKER_CONTAINER, "DOCKER_CONTAINER"},
+                     {SETTING_DOCKER_UPGRADES, "DOCKER_UPGRADES"},
+                     {SETTING_DOCKER_PROGRAM, "DOCKER_PROGRAM"}};
+    argv_add(variables, "STAGGER_RUNTIME_DRIVER=%s", runtime_driver(settings)->name);
+    for (size_t i = 0; i < sizeof of_images / sizeof *of_images; i++)
+        if (runtime_driver(settings)->takes_image && settings_text(settings, of_images[i].setting))
+            argv_add(variables, "STAGGER_%s=%s", of_images[i].name,
+                     settings_text(settings, of_images[i].setting));
+}
+
+/* Starts `stagger upgrade rehearse` in the background. */
+static void start_rehearsal(struct halt *halt, const struct rehearsal_subject *subject)
+{
     struct halt_rehearsal *rehearsal = &halt->rehearsal;
-    struct argv words = {.count = 0};
+    const struct next_binary *program = halt->program;
+    struct argv words = {.count = 0}, variables = {.count = 0};
+    argv_add(&variables, REHEARSAL_VARIABLE "=%s",
+             rehearse_get_results(halt).is_switch ? "switch" : "fork");
+    add_driver_variables(halt->agent->settings, &variables);
     argv_add_own_command(&words, "upgrade", "rehearse");
-    argv_add(&words, "--process-home=%s", tree->home);
-    argv_add(&words, "--process-name=%s", tree->name);
+    argv_add(&words, "--process-home=%s", program->has_tree ? program->tree.home : halt->home);
+    if (program->has_tree)
+        argv_add(&words, "--process-name=%s", program->tree.name);
     argv_add(&words, "--name=%s", halt->kept.name);
     argv_add(&words, "--upgrade-mode=%s", halt->asks ? "ask" : "auto");
-    rehearsal->interrupted = false;
-    rehearsal->awaits_go = halt->asks && fetch_is_from_plan(tree, halt->kept.name);
-    start_child_command(halt, &rehearsal->errand, words.list, REHEARSE_MS, rehearsal->text,
-                        on_rehearsal_ended);
+    *rehearsal = (struct halt_rehearsal){.subject = *subject, .began_ms = zclock_mono()};
+    start_child_command(halt, &rehearsal->errand,
+                        (struct errand_config){.argv = words.list,
+                                               .environment = variables.list,
+                                               .timeout_ms = REHEARSE_MS,
+                                               .line = on_rehearsal_line,
+                                               .last = rehearsal->line,
+                                               .result = &rehearsal->end,
+                                               .done = on_rehearsal_ended});
 }
 
 void rehearse_if_due(struct halt *halt)
 {
-    /* A rehearsal must not run near the halt, which needs the whole machine. */
     struct halt_rehearsal *rehearsal = &halt->rehearsal;
-    const struct ladder_memory *m = &halt->core.memory;
-    const uint8_t *program = ready_get_digest(halt->program->ready);
-    bool forks = m->plan.kind == LADDER_FORK || m->plan.kind == LADDER_FORK_ID;
-    if (m->state != LADDER_READY) {
+    /* The halt needs the whole machine. */
+    if (halt->core.memory.state != LADDER_READY || get_time_left_ms(halt) <= 0) {
         interrupt_rehearsal(rehearsal);
         return;
     }
-    if (rehearsal->errand || halt->agent->upgrade->loss.errand || !forks || !program ||
-        (memcmp(program, rehearsal->program, HASH_SIZE) == 0 &&
-         zclock_mono() < rehearsal->again_ms && !(rehearsal->awaits_go && !halt->asks)) ||
-        m->plan.time.ms - upgrade_now(halt->agent).ms < LAST_MS)
-        return;
-    memcpy(rehearsal->program, program, HASH_SIZE);
-    start_rehearsal(halt);
+    const struct rehearsal_subject subject = identify_subject(halt);
+    bool is_new = !is_same_subject(&subject, &rehearsal->subject);
+    if (is_new)
+        interrupt_rehearsal(rehearsal);
+    if (!rehearsal->errand && !halt->agent->upgrade->loss.errand && *subject.after &&
+        (is_new || zclock_mono() >= rehearsal->again_ms) &&
+        check_beginning(halt, &subject).state == REHEARSAL_RUNNING)
+        start_rehearsal(halt, &subject);
 }
 
 /* --- the rollback_checksum that the plan should name --- */
@@ -176,6 +312,9 @@ void rehearse_compute_checksum(struct halt *halt)
     argv_add_own_command(&words, "genesis", "rollback");
     argv_add(&words, "--upgrade-time=%" PRId64, time_s);
     argv_add(&words, "--announce=%s/config/genesis.json", halt->home);
-    start_child_command(halt, &announced->errand, words.list, CHECKSUM_MS, announced->text,
-                        on_checksum_computed);
+    start_child_command(halt, &announced->errand,
+                        (struct errand_config){.argv = words.list,
+                                               .timeout_ms = CHECKSUM_MS,
+                                               .last = announced->text,
+                                               .done = on_checksum_computed});
 }

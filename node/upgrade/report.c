@@ -185,7 +185,7 @@ static bool lacks_binary(const struct agent *agent)
         return at_height_lacks_version(agent);
     return state == READY_ABSENT || state == READY_UNFIT ||
            (halt_is_planned(&upgrade->halt) && !agent->follow.halted &&
-            *rehearse_get_failure(&upgrade->halt));
+            rehearse_find_blocker(&upgrade->halt) == REHEARSAL_NEW_VERSION);
 }
 
 /* Returns whether the binary that is in place is a download that has matched its checksum. */

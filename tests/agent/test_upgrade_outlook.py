@@ -27,6 +27,7 @@ from tests.support.net import Devnet, poll
 
 VOTE_S = 20
 ENROLMENT_S = 300
+KILLED = 137  # as a shell reports SIGKILL
 RECORDS = {
     "layer2": ["dapp_infoexchange"],
     "custody": ["custody_record_prefix_anna"],
@@ -38,9 +39,9 @@ pytestmark = alone.pytestmark
 setUpModule = alone.setUpModule
 
 
-def refuse_command(program: Path, command: str, trouble: Path = Path("/")) -> None:
+def refuse_command(program: Path, command: str, trouble: Path = Path("/"), status: int = 1) -> None:
     """Lets a devnet's program fail at this command for as long as the file `trouble` exists."""
-    refusal = f'[ "$1" = {command} ] && [ -e {trouble} ] && exit 1'
+    refusal = f'[ "$1" = {command} ] && [ -e {trouble} ] && exit {status}'
     program.write_text(program.read_text().replace("\nexec ", f"\n{refusal}\nexec "))
 
 
@@ -240,14 +241,14 @@ class Rehearsal(Network):
     def test_one_that_could_not_run_is_repeated(self) -> None:
         trouble = self.agent.place / "trouble"
         trouble.touch()
-        refuse_command(self.home / "cosmovisor/genesis/bin/node", "export", trouble)
+        refuse_command(self.home / "cosmovisor/genesis/bin/node", "export", trouble, KILLED)
         self.start_agents()
         self.schedule("--name", BAD, "--new-chain-id", "alone-2", ahead_s=600)
-        self.wait_for(lambda status: "export failed" in str(status["upgrade"]))
+        self.wait_for(lambda status: "was killed" in str(status["upgrade"]))
         trouble.unlink()
         self.wait_for_outlook("stops", "rehearsal")
 
-    def test_only_the_new_version_can_fail_it(self) -> None:
+    def test_a_killed_export_does_not_fail_it(self) -> None:
         self.start_agents()
         self.assertIn(
             "a switch cannot lead back",
@@ -259,10 +260,11 @@ class Rehearsal(Network):
         self.schedule("--name", BAD, "--new-chain-id", "alone-2", ahead_s=900)
         self.wait_for_outlook("stops", "rehearsal")
         self.assertIn("upgrade prepare", self.wait_for_concern("rehearsal has failed")["remedy"])
-        refuse_command(self.home / "cosmovisor/genesis/bin/node", "export")
+        refuse_command(self.home / "cosmovisor/genesis/bin/node", "export", status=KILLED)
         self.prepare(self.agent, BAD, GOOD)
-        self.wait_for(lambda status: "export failed" in str(status["upgrade"]["rehearsal"]))
+        self.wait_for(lambda status: "was killed" in str(status["upgrade"]["rehearsal"]))
         self.wait_for_outlook("continues")
+        self.assertIn("was not tried", self.agent.status()["outlook"]["text"])
 
 
 class Loss(Network):
