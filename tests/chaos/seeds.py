@@ -4,6 +4,7 @@ import random
 
 from .idle_stories import IDLE_SEEDS, draw_idle_story
 from .networks.outlook import OUTLOOK_SEEDS, draw_outlook_story
+from .networks.rehearsal import REHEARSAL_SEEDS, draw_rehearsal_story
 from .networks.story import (
     FIRST_SEED,
     draw_fixed_fork_story,
@@ -58,6 +59,8 @@ def draw_any_story(seed: int) -> Story:
         return draw_trouble_story(seed)
     if seed in OUTLOOK_SEEDS:
         return draw_outlook_story(seed)
+    if seed in REHEARSAL_SEEDS:
+        return draw_rehearsal_story(seed)
     if seed in STALE_NETWORK_SEEDS:
         return draw_network_with_stale_facts(seed)
     if seed in NETWORK_SEEDS:

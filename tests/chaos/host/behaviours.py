@@ -83,6 +83,10 @@ async def compute_wrong_hash(node: Node) -> None:
     node.serve("-other-hash")
 
 
+async def lack_handler(node: Node) -> None:
+    node.serve("-no-handler")
+
+
 async def fill_disk(node: Node) -> None:
     node.serve()
     await asyncio.sleep(node.version.seconds)
@@ -114,4 +118,5 @@ BEHAVIOURS = {
     "wrong app hash": Behaviour(compute_wrong_hash, False, 2),
     "comes early": Behaviour(work, False, 0),  # it has the handler of a plan that is not due
     "fills the disk": Behaviour(fill_disk, False, 1, (3, 40)),
+    "lacks the handler": Behaviour(lack_handler, False, 0),  # of the switch that it is for
 }

@@ -71,6 +71,15 @@ class Start:
     last_state: SigningState  # when it ended
 
 
+@dataclass(frozen=True)
+class Tryout:
+    """A run of a node's binary on a copy of its data, or on a throwaway chain."""
+
+    at: float
+    part: str  # "export", "new version", "return", or "old version" on its way to a switch
+    crashes: bool
+
+
 @dataclass
 class HostRecord:
     number: int
@@ -79,6 +88,7 @@ class HostRecord:
     is_hidden: bool  # behind sentries
     history: History
     starts: list[Start] = field(default_factory=list)
+    tryouts: list[Tryout] = field(default_factory=list)
     # the whole copies of its data at each inventory
     copies: list[tuple[float, list[Mark]]] = field(default_factory=list)
     # by the plan's name, as `upgrade history` has them at the end

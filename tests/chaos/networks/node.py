@@ -29,7 +29,7 @@ from ..machine.puppets import Puppet
 from ..network import DEVNET, FOLDER
 from ..recorder import Recorder
 from .chains import HALT_LINE, read_genesis
-from .history import HostRecord, Start
+from .history import HostRecord, Start, Tryout
 from .seat import Seat
 
 SETTINGS = HOME / "config/config.toml"
@@ -97,15 +97,35 @@ class NetworkNodes(Nodes):
             and "--help" not in words
             and (words[0] != "start" or home != HOME)
         ):
-            if words[0] == "start" and any(
-                upgrade.find_gap(self.record.number) == "failed rehearsal"
-                for upgrade in self.seat.chains.history.upgrades
-            ):
-                puppet.say("panic: this build cannot read the genesis")
-                return 2
+            if words[0] == "start":
+                return self.start_throwaway_node(puppet, version, home, words)
             puppet.tell("become " + "\t".join(list_program_words(version.software, *words)))
             return None
         return await super().play(puppet, version, behave)
+
+    def has_gap(self, gap: str) -> bool:
+        upgrades = self.seat.chains.history.upgrades
+        return any(upgrade.find_gap(self.record.number) == gap for upgrade in upgrades)
+
+    def name_rehearsed_part(self, version: Version, home: Path) -> str:
+        upgrades = self.seat.chains.history.upgrades
+        if upgrades and version.software in upgrades[-1].versions:
+            return "new version"
+        genesis = json.loads((home / "config/genesis.json").read_text())
+        return "old version" if genesis["app_state"]["upgrade"].get("next_plan") else "return"
+
+    def start_throwaway_node(
+        self, puppet: Puppet, version: Version, home: Path, words: list[str]
+    ) -> int | None:
+        part = self.name_rehearsed_part(version, home)
+        refuses = part == "new version" and self.has_gap("failed rehearsal")
+        fault = "-no-handler" if version.behaviour == "lacks the handler" else ""
+        self.record.tryouts.append(Tryout(now(), part, refuses or bool(fault)))
+        if refuses:
+            puppet.say("panic: this build cannot read the genesis")
+            return 2
+        puppet.tell("become " + "\t".join(list_program_words(version.software + fault, *words)))
+        return None
 
     async def export_state(self, puppet: Puppet, version: Version, home: Path) -> int | None:
         """The devnet's export ends at the chain's latest block or at its halt, so it is told the
@@ -126,6 +146,8 @@ class NetworkNodes(Nodes):
             )
             return 1
         await asyncio.sleep(self.pace.export_s)
+        fault = "-no-export" if self.has_gap("export crashes") else ""
+        self.record.tryouts.append(Tryout(now(), "export", bool(fault)))
         scratch = Path(tempfile.mkdtemp())
         scratch.chmod(0o755)
         (scratch / "data").mkdir()
@@ -135,18 +157,15 @@ class NetworkNodes(Nodes):
             for upgrade in history.upgrades
         )
         words = list_program_words(
-            version.software,
+            version.software + fault,
             "export",
             "--home",
             str(scratch),
             *([] if is_at_halt else ["--height", str(mark.height)]),
         )
-        puppet.tell(
-            "become "
-            + "\t".join(
-                words if is_at_halt else ["/bin/sh", "-c", f"{' '.join(words)} | tail -n 1"]
-            )
-        )
+        if not is_at_halt and not fault:
+            words = ["/bin/sh", "-c", f"{' '.join(words)} | tail -n 1"]
+        puppet.tell("become " + "\t".join(words))
         return None
 
     def create_node(self, puppet: Puppet, run: Run) -> "NetworkNode":

@@ -29,6 +29,8 @@ ROLLING_S = 100  # for the turn of each validator
 FINAL_S = 30 * 60  # for which the next plan waits
 SPARE_HOME = FOLDER / "spare"
 SPARE_NUMBER = 30
+ASKING_S = 45  # before the halt
+BEHAVIOUR_OF_GAP = {"failed rehearsal": "exits early", "missing handler": "lacks the handler"}
 PLAN_OPTIONS = {
     "rolling": ["--instate", "--skip-handler"],
     "switch": ["--instate"],
@@ -129,7 +131,7 @@ async def insist(host: NetworkHost, line: str) -> None:
 async def prepare_host(host: NetworkHost, upgrade: Upgrade, version: Drawn) -> None:
     """UPGRADE.md, "The new version"."""
     gap = upgrade.find_gap(host.number)
-    version = {"behaviour": "exits early"} if gap == "failed rehearsal" else version
+    version = {"behaviour": BEHAVIOUR_OF_GAP[gap]} if gap in BEHAVIOUR_OF_GAP else version
     new = host.add_version(upgrade.software, upgrade.software, version)
     host.recorder.note(Event.UPGRADE_PLANNED, f"{upgrade.kind} to {upgrade.software}")
     await wait_until(lambda: host.is_up, FINAL_S)
@@ -177,9 +179,11 @@ async def upgrade_network(
     bad_build: str,
     votes: bool = True,
     gaps: Sequence[str] = (),
+    asks_status: bool = False,
 ) -> None:
     """It is due in so many seconds after the vote. With `bad_build`, this host's binary behaves so,
-    and not as those of the others."""
+    and not as those of the others. With `asks_status`, each operator looks at the upgrade once he
+    has prepared it, and shortly before the halt."""
     cluster, history = host.cluster, host.cluster.history
     async with cluster.planning:
         await wait_until(
@@ -213,6 +217,9 @@ async def upgrade_network(
             one, upgrade, {"behaviour": bad_build} if bad_build and one is host else version
         )
     )
+    for at in (now(), due_at - ASKING_S) if asks_status else ():
+        await asyncio.sleep(at - now())
+        await cluster.run_on_all(lambda one: insist(one, "stagger upgrade status"))
     await asyncio.sleep(due_at - now())
     if is_rolling:
         upgrade.has_passed = version["behaviour"] == "good"
