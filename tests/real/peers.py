@@ -39,6 +39,8 @@ GO = {"GOGC": "400", **os.environ, "GOTOOLCHAIN": "local", "GOFLAGS": "-mod=read
 HANDLER = "v0.4.14"
 CHANGED = {"sekaid-next": ("sekaid", "github.com/KiraCore/sekai", "app/app.go", "\tapp.UpgradeKeeper = upgradekeeper.NewKeeper(",
                            f'\tapp.UpgradeKeeper.SetUpgradeHandler("{HANDLER}", func(sdk.Context, upgradetypes.Plan) {{}})\n'),
+           "sekaid-panics": ("sekaid", "github.com/KiraCore/sekai", "app/app.go", "\tapp.UpgradeKeeper = upgradekeeper.NewKeeper(",
+                             f'\tapp.UpgradeKeeper.SetUpgradeHandler("{HANDLER}", func(sdk.Context, upgradetypes.Plan) {{ panic("the handler is broken") }})\n'),
            "sekaid-mended": ("sekaid", "github.com/KiraCore/sekai", "x/gov/keeper/data_registry.go", "\tvar dataRegistry ",
                              "\tvar dataRegistry = map[string]*types.DataRegistryEntry{}\n"),
            "sekaid-patch": ("sekaid", "github.com/KiraCore/sekai", "types/constants.go", "SekaiVersion", 'SekaiVersion = "v0.4.13.1"\n')}
