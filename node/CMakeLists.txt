@@ -328,6 +328,7 @@ add_library(stagger_node STATIC
     genesis/merge.c
     genesis/output.c
     genesis/plan.c
+    genesis/plan_name.c
     genesis/program.c
     genesis/proposer.c
     genesis/program_image.c
@@ -586,6 +587,7 @@ add_library(stagger_node STATIC
     upgrade/notes.c
     upgrade/plan.c
     upgrade/plan_requests.c
+    upgrade/name_check.c
     upgrade/next_binary.c
     upgrade/rehearsal_copy.c
     upgrade/rehearsal_parts.c

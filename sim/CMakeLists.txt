@@ -191,6 +191,7 @@ add_library(stagger_sim STATIC
     devnet/peers.c
     devnet/port.c
     devnet/program.c
+    devnet/program_trustee.c
     devnet/public.c
     devnet/round_file.c
     devnet/seen.c

@@ -480,8 +480,8 @@ static void rejected_note(struct online *online)
         stderr_say(online->wish->command,
                    "note: the chain has scheduled it anyway, for height %" PRId64
                    " (dcld up to 1.5.2 does so when enough trustees reject): every node without "
-                   "the new binary stops there; approve a plan with a different name to replace "
-                   "it, or have the binary ready",
+                   "the new binary stops there; have the binary ready, or replace the plan by one "
+                   "with a different name, for which a release of dcld has been made",
                    next->height);
 }
 

@@ -21,6 +21,7 @@
 #include "node/command/upgrade.h"
 #include "node/driver/binary_command.h"
 #include "node/driver/container.h"
+#include "node/genesis/plan_name.h"
 #include "node/genesis/program.h"
 #include "node/genesis/program_image.h"
 #include "node/genesis/scratch.h"
@@ -49,6 +50,11 @@ struct arguments {
     struct unchanged_image images;
     char container[DOCKER_NAME_MAX + 32];
 };
+
+static bool only_tries_name(const struct arguments *args)
+{
+    return args->for_agent && strcmp(args->for_agent, "name") == 0;
+}
 
 static bool only_exports(const struct arguments *args)
 {
@@ -248,6 +254,23 @@ static int list_exported_modules(struct command_call *call, const char *export)
     return COMMAND_DONE;
 }
 
+/* Prints for DCL's agent whether the new binary knows the plan's name (upgrade/name_check.h). */
+static int try_plan_name(const struct rehearsal_setup *setup)
+{
+    char line[REHEARSAL_LINE_MAX];
+    struct rehearsal_result result;
+    struct fault why;
+    if (setup->is_confined && !program_can_be_confined(setup->after, setup->home, true, &why)) {
+        result = rehearsal_skip(REHEARSAL_UNACCEPTED, "the binary is a download, and %s", why.text);
+    } else {
+        if (setup->is_confined)
+            program_confine_binary(setup->after);
+        result = plan_name_try(setup->scratch, setup->after, setup->name, setup->is_confined);
+    }
+    puts(rehearsal_format_line(&result, line));
+    return COMMAND_DONE;
+}
+
 /* Runs all parts in `folder`, and prints each when it begins and when it has ended. Returns the
  * exit status. */
 static int run_parts(struct command_call *call, const char *folder)
@@ -259,6 +282,8 @@ static int run_parts(struct command_call *call, const char *folder)
     char export[SCRATCH_MAX + sizeof REHEARSAL_EXPORT_FILE];
     snprintf(export, sizeof export, "%.255s/" REHEARSAL_EXPORT_FILE, folder);
     args->setup.scratch = folder;
+    if (only_tries_name(args))
+        return try_plan_name(&args->setup);
     if (only_exports(args))
         return list_exported_modules(call, export);
     for (enum rehearsal_part part = 0; part < REHEARSAL_PART_COUNT; part++) {
@@ -374,8 +399,9 @@ static void read_agent_result(struct command_call *call)
 static int run_upgrade_rehearse(struct command_call *call)
 {
     struct arguments *args = call->wishes;
-    lower_own_priority();
     args->for_agent = getenv(REHEARSAL_VARIABLE);
+    if (!only_tries_name(args)) /* that takes seconds, and its answer is waited for */
+        lower_own_priority();
     if (!args->name && !only_exports(args))
         return command_fail(
             call, COMMAND_FAILED,

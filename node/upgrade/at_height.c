@@ -615,6 +615,7 @@ void at_height_poll(void *owner)
     int64_t again_ms = instant_since(at_height->machine.again, at_height->facts.now);
     if (again_ms > 0)
         wake_set(at_height->soon, again_ms);
+    name_check_poll(agent);
     if (at_height_is_switching(agent))
         return; /* nothing else is to be run beside the switch */
     if (!agent->upgrade->timed || at_height->plan.height > 0)
@@ -675,6 +676,7 @@ bool at_height_open(struct agent *agent, struct fault *fault)
 void at_height_close(struct agent *agent)
 {
     struct upgrade_at_height *at_height = &agent->upgrade->at_height;
+    name_check_close(&at_height->name_check);
     watch_destroy(&at_height->asked);
     wake_destroy(&at_height->soon);
 }

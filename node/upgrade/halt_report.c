@@ -16,7 +16,6 @@
 #include "node/upgrade/versions.h"
 
 #define LISTED_MAX 100
-#define MISSED_MIN 10 /* blocks in a row, which is more than a restart takes */
 #define LATE_MS 60000 /* after its time, a plan no longer "comes" */
 
 /* Returns what keeps this host from following a halt, apart from the new binary, or "". A patch
@@ -79,32 +78,6 @@ static enum statement_intent get_own_intent(const struct halt *halt)
 
 static struct statement build_own_statement(const struct halt *halt);
 
-/* A binary that is not tried before the confirmation keeps its agent in PREPARING. */
-static enum outlook_part classify_host(enum roll_word word, unsigned missing)
-{
-    unsigned intent = missing & STATEMENT_INTENT_MASK;
-    if (word == ROLL_SILENT)
-        return OUTLOOK_SILENT;
-    if (word > ROLL_READY)
-        return OUTLOOK_READY;
-    if (intent == STATEMENT_REHEARSAL_FAILED)
-        return OUTLOOK_FAILED;
-    if (intent == STATEMENT_UNCONFIRMED && !(missing & (STATEMENT_NO_PROGRAM | STATEMENT_UNFIT)))
-        return OUTLOOK_UNCONFIRMED;
-    if (word == ROLL_PREPARING || intent == STATEMENT_UNCONFIRMED || (missing & STATEMENT_UNFIT))
-        return OUTLOOK_UNPREPARED;
-    return intent == STATEMENT_CONFIRMED ? OUTLOOK_READY : OUTLOOK_UNTOLD;
-}
-
-static bool has_voter_stopped_signing(const struct halt *halt, uint32_t who)
-{
-    if (!agent_is_ready(halt->agent))
-        return false;
-    uint32_t index = view_find(agent_view(halt->agent), halt->voters.voters[who].validator);
-    return index != VALIDATOR_NONE &&
-           feed_validator(halt->agent->feed, index).silence.blocks >= MISSED_MIN;
-}
-
 enum outlook_part halt_classify_voter(const struct halt *halt, uint32_t who)
 {
     const struct chain_facts *facts = agent_facts(halt->agent);
@@ -114,11 +87,9 @@ enum outlook_part halt_classify_voter(const struct halt *halt, uint32_t who)
         statement = build_own_statement(halt);
     else if (read_voter_statement(halt, who, &statement))
         statement.words.word = halt->voters.voices[who].record.word;
-    return outlook_classify(&(struct outlook_validator){
-        .is_in_set = true,
-        .is_not_signing = has_voter_stopped_signing(halt, who),
-        .lacks_yes = ballot && chain_vote_missing(ballot, halt->voters.voters[who].account),
-        .host = classify_host(statement.words.word, statement.missing)});
+    return readiness_classify(halt->agent, halt->voters.voters[who].validator, &statement,
+                              ballot &&
+                                  chain_vote_missing(ballot, halt->voters.voters[who].account));
 }
 
 /* --- sums of voting power --- */

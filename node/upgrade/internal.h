@@ -9,6 +9,7 @@
  *     at_height.c    upgrades at a height, as cosmovisor does; height.h decides, and
  *                    home/upgrade_info.h reads what the node asks for
  *     at_height_report.c  says how far such an upgrade is
+ *     name_check.c   tries whether a dcld knows the plan's name (name_check.h)
  *     supervised.c   adds what it needs with the drivers docker, systemd and command
  *     agreed*.c      makes the node halt at a height for which the chain has no plan (agreed.h)
  *     versions.c     knows where each driver has its versions (versions.h)
@@ -27,6 +28,7 @@
 #ifndef STAGGER_NODE_UPGRADE_INTERNAL_H
 #define STAGGER_NODE_UPGRADE_INTERNAL_H
 
+#include "node/base/argv.h"
 #include "node/base/watch.h"
 #include "node/binary/image_watch.h"
 #include "node/binary/resource.h"
@@ -34,6 +36,7 @@
 #include "node/runtime/services.h"
 #include "node/upgrade/halt_internal.h"
 #include "node/upgrade/height.h"
+#include "node/upgrade/name_check.h"
 #include "node/upgrade/notes.h"
 #include "node/upgrade/upgrade.h"
 #include "node/upgrade/versions.h"
@@ -152,6 +155,12 @@ const char *next_binary_get_target(const struct agent *agent);
 /* Returns the latest request for the rolling upgrade's version, of any owner, or NULL. */
 const struct request *next_binary_find_request(const struct agent *agent);
 
+/* --- rehearse.c --- */
+
+/* Adds the variables with which `stagger upgrade rehearse` finds the binaries, since it does not
+ * read the agent's file. */
+void rehearse_add_driver_variables(const struct settings *settings, struct argv *variables);
+
 /* --- node_height.c --- */
 
 struct node_height {
@@ -251,8 +260,9 @@ struct upgrade_at_height {
     bool early;             /* its program is current before its height */
     struct fault failure;   /* of the latest try, "" once it is through or not asked for */
     struct fault hindrance; /* what has to come before the new program, and cannot; or "" */
-    struct watch *asked;    /* upgrade-info.json */
-    struct wake *soon;      /* the next look, once the node has confirmed it */
+    struct name_check name_check;
+    struct watch *asked; /* upgrade-info.json */
+    struct wake *soon;   /* the next look, once the node has confirmed it */
 };
 
 /* Sets up upgrades at a height. If the agent installs them, it watches upgrade-info.json. */

@@ -27,30 +27,22 @@ static void add_validator(struct prospect *prospect, enum outlook_part part, jso
 
 /* --- a plan with a height --- */
 
-static void add_listed_validators(struct prospect *prospect, enum outlook_part part,
-                                  const json_t *list)
+static void on_validator_visited(void *owner, enum outlook_part part, json_t *who)
 {
-    for (size_t i = 0; i < json_array_size(list); i++)
-        add_validator(prospect, part, json_copy(json_array_get(list, i)));
+    add_validator(owner, part, who);
 }
 
 static void collect_at_height(const struct agent *agent, const json_t *upgrade,
                               struct prospect *prospect)
 {
-    json_t *sums = readiness_count(agent, upgrade);
-    if (!sums)
+    if (!readiness_visit_validators(agent, upgrade, on_validator_visited, prospect))
         return;
     prospect->name = in_text(upgrade, "name");
     prospect->is_scheduled = true;
     prospect->is_by_trustees = strcmp(in_text(upgrade, "kind"), "agreed") != 0;
     prospect->timing.cancel_ms = CANCEL_MS;
-    add_listed_validators(prospect, OUTLOOK_UNPREPARED,
-                          json_object_get(sums, "not_ready_validators"));
-    add_listed_validators(prospect, OUTLOOK_SILENT, json_object_get(sums, "unknown_validators"));
-    prospect->tally.power[OUTLOOK_READY] = in_number(sums, "ready");
-    prospect->tally.power[OUTLOOK_UNPREPARED] = in_number(sums, "not_ready");
-    prospect->tally.power[OUTLOOK_SILENT] = in_number(sums, "unknown");
-    json_decref(sums);
+    prospect->tally.awaits_rehearsal = name_check_get_state(upgrade) == REHEARSAL_RUNNING;
+    prospect->untried = name_check_qualify_outlook(upgrade);
 }
 
 /* --- a plan with a time --- */

@@ -158,7 +158,8 @@ static void write_way_out(FILE *out, const struct prospect *prospect)
     const struct shell_line cancel = advise_cancellation(prospect);
     char line[SHELL_TEXT_MAX];
     if (prospect->is_by_trustees)
-        fputs("; otherwise the trustees have to approve a later plan with a different name: "
+        fputs("; otherwise the trustees have to approve a later plan, which needs a different name "
+              "and a release of dcld that knows it: "
               "`stagger tx submit-upgrade --name NAME --height HEIGHT`",
               out);
     else if (!prospect->has_time)

@@ -9,11 +9,18 @@
 #include "coord/digest.h"
 #include "coord/source.h"
 #include "node/base/json_value.h"
+#include "node/guard/absence.h"
+#include "node/guard/guard.h"
 #include "node/rollcall/rollcall.h"
 #include "node/upgrade/binary_groups.h"
 #include "node/upgrade/internal.h"
 
 #define LISTED_MAX 1000
+#define MISSED_MIN 10     /* blocks in a row, which is more than a restart takes */
+#define MISSED_IDLE_MIN 3 /* the same on a chain that idles */
+#define DOWN_MS 10000     /* without an answer of the node */
+/* An idle chain does not show that a host has died, but the lack of its next record does. */
+#define OVERDUE_MS (GOSSIP_REFRESH_MS + 30000)
 
 /* --- this agent's word --- */
 
@@ -40,6 +47,16 @@ static void compute_plan_id(const json_t *upgrade, uint8_t id[STATEMENT_PLAN_SIZ
     memcpy(id, hash, STATEMENT_PLAN_SIZE);
 }
 
+/* Returns whether the node would not bring its validator's vote to the height. */
+static bool is_node_out_of_order(const struct agent *agent)
+{
+    const struct feed_own *own = agent_get_own_node(agent);
+    if (!own->answers)
+        return zclock_mono() - own->seen_ms >= DOWN_MS;
+    return own->conflict || !agent_is_own_validator(agent, own->address) ||
+           guard_is_crashing(agent) || guard_is_node_stuck(agent) || absence_is_node_mute(agent);
+}
+
 /* Builds this agent's statement. Its word is ROLL_SILENT if the agent cannot tell. */
 static struct statement build_own_statement(const struct agent *agent, const json_t *upgrade)
 {
@@ -57,7 +74,11 @@ static struct statement build_own_statement(const struct agent *agent, const jso
     bool is_open = strcmp(program, ready_state_name(READY_NOTHING)) == 0 ||
                    strcmp(program, ready_state_name(READY_FETCHING)) == 0 ||
                    strcmp(program, ready_state_name(READY_TESTING)) == 0;
-    if (is_hindered || strcmp(program, ready_state_name(READY_UNFIT)) == 0)
+    is_hindered |= !in_bool(upgrade, "stands") && !agent_node_or_chain_is_upgrading(agent) &&
+                   is_node_out_of_order(agent);
+    if (name_check_get_state(upgrade) == REHEARSAL_FAILED)
+        statement.missing = STATEMENT_UNFIT | STATEMENT_REHEARSAL_FAILED;
+    else if (is_hindered || strcmp(program, ready_state_name(READY_UNFIT)) == 0)
         statement.missing = STATEMENT_UNFIT;
     else if (is_open)
         statement.words.word = is_unarmed ? ROLL_PREPARING : ROLL_SILENT;
@@ -81,6 +102,7 @@ void readiness_write_record(const struct agent *agent, const json_t *upgrade, st
 struct voice {
     const struct view_validator *validator;
     struct statement statement;
+    enum outlook_part part;
 };
 
 /* Returns how old the record is. One that a third agent has passed on can be much older than its
@@ -96,18 +118,63 @@ static int64_t measure_record_age_ms(const struct agent *agent, uint32_t member,
     return made_ms > heard_ms ? made_ms : heard_ms;
 }
 
+static bool is_record_recent(const struct agent *agent, uint32_t member,
+                             const struct record *record)
+{
+    int64_t age_ms = measure_record_age_ms(agent, member, record);
+    return !source_is_silent(age_ms) && (agent->upgrade->timed || age_ms < OVERDUE_MS);
+}
+
 bool readiness_read_statement(const struct agent *agent, const uint8_t address[ADDRESS_SIZE],
                               const uint8_t plan[STATEMENT_PLAN_SIZE], struct statement *statement)
 {
     uint32_t member = agent->gossip ? gossip_find(agent->gossip, address) : VALIDATOR_NONE;
     struct record record;
     if (member != VALIDATOR_NONE && gossip_record(agent->gossip, member, &record) &&
-        !source_is_silent(measure_record_age_ms(agent, member, &record)) &&
-        statement_read(&record, statement) &&
+        is_record_recent(agent, member, &record) && statement_read(&record, statement) &&
         memcmp(statement->plan, plan, STATEMENT_PLAN_SIZE) == 0)
         return true;
     *statement = (struct statement){.words.word = ROLL_SILENT};
     return false;
+}
+
+/* A binary that is not tried before the confirmation keeps its agent in PREPARING. */
+static enum outlook_part classify_host(enum roll_word word, unsigned missing)
+{
+    unsigned intent = missing & STATEMENT_INTENT_MASK;
+    if (word == ROLL_SILENT)
+        return OUTLOOK_SILENT;
+    if (word > ROLL_READY)
+        return OUTLOOK_READY;
+    if (intent == STATEMENT_REHEARSAL_FAILED)
+        return OUTLOOK_FAILED;
+    if (intent == STATEMENT_UNCONFIRMED && !(missing & (STATEMENT_NO_PROGRAM | STATEMENT_UNFIT)))
+        return OUTLOOK_UNCONFIRMED;
+    if (word == ROLL_PREPARING || intent == STATEMENT_UNCONFIRMED || (missing & STATEMENT_UNFIT))
+        return OUTLOOK_UNPREPARED;
+    return intent == STATEMENT_CONFIRMED ? OUTLOOK_READY : OUTLOOK_UNTOLD;
+}
+
+static bool has_stopped_signing(const struct agent *agent, const uint8_t address[ADDRESS_SIZE])
+{
+    if (!agent_is_ready(agent) || !agent->feed)
+        return false;
+    uint32_t index = view_find(agent_view(agent), address);
+    return index != VALIDATOR_NONE && feed_validator(agent->feed, index).silence.blocks >=
+                                          (agent_may_idle(agent) ? MISSED_IDLE_MIN : MISSED_MIN);
+}
+
+enum outlook_part readiness_classify(const struct agent *agent, const uint8_t address[ADDRESS_SIZE],
+                                     const struct statement *statement, bool lacks_yes)
+{
+    unsigned missing = statement->missing;
+    if (!agent->upgrade->timed) /* a plan with a height needs no confirmation */
+        missing |= STATEMENT_CONFIRMED;
+    return outlook_classify(
+        &(struct outlook_validator){.is_in_set = true,
+                                    .is_not_signing = has_stopped_signing(agent, address),
+                                    .lacks_yes = lacks_yes,
+                                    .host = classify_host(statement->words.word, missing)});
 }
 
 static int compare_heaviest_first(const void *one, const void *other)
@@ -117,6 +184,16 @@ static int compare_heaviest_first(const void *one, const void *other)
     if (a->power != b->power)
         return a->power > b->power ? -1 : 1;
     return memcmp(a->address, b->address, ADDRESS_SIZE);
+}
+
+/* Returns whether the other host has the binary that has failed here. Its agent might not have been
+ * able to try that. */
+static bool shares_failed_binary(const struct statement *own, const struct statement *other)
+{
+    static const uint8_t none[STATEMENT_PROGRAM_SIZE];
+    return (own->missing & STATEMENT_INTENT_MASK) == STATEMENT_REHEARSAL_FAILED &&
+           memcmp(own->program, none, sizeof none) != 0 &&
+           memcmp(own->program, other->program, sizeof none) == 0;
 }
 
 /* Returns a new list of the next block's validators with their words, heaviest first. */
@@ -132,9 +209,12 @@ static struct voice *list_voices(const struct agent *agent, const json_t *upgrad
         if (!view_in_set(view, i, height_after(view_head(view), 1)))
             continue;
         struct voice *voice = &voices[(*count)++];
-        *voice = (struct voice){validator, own};
+        *voice = (struct voice){.validator = validator, .statement = own};
         if (i != agent->core.self)
             (void)readiness_read_statement(agent, validator->address, own.plan, &voice->statement);
+        voice->part = readiness_classify(agent, validator->address, &voice->statement, false);
+        if (shares_failed_binary(&own, &voice->statement))
+            voice->part = OUTLOOK_FAILED;
     }
     qsort(voices, *count, sizeof *voices, compare_heaviest_first);
     return voices;
@@ -175,11 +255,16 @@ static json_t *describe_sums(json_int_t ready, const struct share *not_ready,
         unknown->validators);
 }
 
+static bool is_height_ahead(const struct agent *agent, const json_t *upgrade)
+{
+    return is_upgrade_at_height(agent, upgrade) && !in_bool(upgrade, "stands") &&
+           agent_is_ready(agent);
+}
+
 /* Returns a new object with the keys readiness and programs, or NULL if no height is ahead. */
 static json_t *sum_voices(const struct agent *agent, const json_t *upgrade)
 {
-    if (!is_upgrade_at_height(agent, upgrade) || in_bool(upgrade, "stands") ||
-        !agent_is_ready(agent))
+    if (!is_height_ahead(agent, upgrade))
         return NULL;
     struct share not_ready = {.validators = json_array()}, unknown = {.validators = json_array()};
     struct binary_groups binaries = {0};
@@ -187,10 +272,9 @@ static json_t *sum_voices(const struct agent *agent, const json_t *upgrade)
     uint32_t count = 0;
     struct voice *voices = list_voices(agent, upgrade, &count);
     for (const struct voice *voice = voices; voice < voices + count; voice++) {
-        enum roll_word word = voice->statement.words.word;
-        struct share *share = word == ROLL_SILENT ? &unknown : &not_ready;
+        struct share *share = voice->part <= OUTLOOK_NOT_SIGNING ? &unknown : &not_ready;
         json_t *who = describe_validator(agent, voice->validator);
-        if (word == ROLL_READY) {
+        if (voice->part == OUTLOOK_READY) {
             ready += voice->validator->power;
         } else {
             share->power += voice->validator->power;
@@ -212,12 +296,16 @@ void readiness_add_sums(const struct agent *agent, json_t *upgrade)
         (void)json_object_update_new(upgrade, sums);
 }
 
-json_t *readiness_count(const struct agent *agent, const json_t *upgrade)
+bool readiness_visit_validators(const struct agent *agent, const json_t *upgrade,
+                                void (*visit)(void *owner, enum outlook_part part, json_t *who),
+                                void *owner)
 {
-    if (agent->gossip)
-        return json_incref(json_object_get(upgrade, "readiness"));
-    json_t *sums = settings_watches_only(agent->settings) ? NULL : sum_voices(agent, upgrade);
-    json_t *readiness = json_incref(json_object_get(sums, "readiness"));
-    json_decref(sums);
-    return readiness;
+    if (settings_watches_only(agent->settings) || !is_height_ahead(agent, upgrade))
+        return false;
+    uint32_t count = 0;
+    struct voice *voices = list_voices(agent, upgrade, &count);
+    for (const struct voice *voice = voices; voice < voices + count; voice++)
+        visit(owner, voice->part, describe_validator(agent, voice->validator));
+    free(voices);
+    return true;
 }

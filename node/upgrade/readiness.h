@@ -4,9 +4,10 @@
  * halts use (proto/GOSSIP.md, section 5). Each validator of the set is in one of three sums:
  *
  *     ready       its agent has the new version, and would install it
- *     not ready   its agent knows the plan, and lacks something
+ *     not ready   its agent knows the plan, and lacks something, such as a node that works
  *     unknown     no recent word about this plan: it has no agent, an older one, or one that cannot
- *                 see the node's versions, or still fetches or tries the binary
+ *                 see the node's versions, or still fetches or tries the binary; or its validator
+ *                 has stopped signing
  *
  * It only informs: the chain halts at the height whoever is ready. In these functions, `upgrade` is
  * the result of upgrade_json(), and they do nothing unless it is such an upgrade. */
@@ -15,6 +16,7 @@
 
 #include <jansson.h>
 
+#include "coord/outlook.h"
 #include "node/state/state.h"
 #include "proto/gossip/statement.h"
 
@@ -25,8 +27,16 @@ void readiness_write_record(const struct agent *agent, const json_t *upgrade,
 /* Adds the keys readiness and programs to `upgrade`, unless the chain has halted for it. */
 void readiness_add_sums(const struct agent *agent, json_t *upgrade);
 
-/* Returns the key readiness as a new object, or NULL. Without gossip only this host is known. */
-json_t *readiness_count(const struct agent *agent, const json_t *upgrade);
+/* Calls `visit` for each validator of the set, which takes ownership of `who`. Returns false if no
+ * such upgrade is ahead. Without gossip only this host is known. */
+bool readiness_visit_validators(const struct agent *agent, const json_t *upgrade,
+                                void (*visit)(void *owner, enum outlook_part part, json_t *who),
+                                void *owner);
+
+/* Returns what a validator of the set means for a halt of any kind, by its agent's statement and
+ * its latest signatures. */
+enum outlook_part readiness_classify(const struct agent *agent, const uint8_t address[ADDRESS_SIZE],
+                                     const struct statement *statement, bool lacks_yes);
 
 /* Reads what a validator's agent says now about the plan with this id, of any kind of upgrade.
  * Returns false, with the word ROLL_SILENT, if it says nothing about it, or has been silent for

@@ -219,9 +219,7 @@ static void on_rehearsal_ended(void *owner, bool ok, const char *text)
     agent_changed(halt->agent);
 }
 
-/* Adds the variables with which the command finds the binaries, since it does not read the agent's
- * file. */
-static void add_driver_variables(const struct settings *settings, struct argv *variables)
+void rehearse_add_driver_variables(const struct settings *settings, struct argv *variables)
 {
     static const struct {
         enum setting setting;
@@ -246,7 +244,7 @@ static void start_rehearsal(struct halt *halt, const struct rehearsal_subject *s
     struct argv words = {.count = 0}, variables = {.count = 0};
     argv_add(&variables, REHEARSAL_VARIABLE "=%s",
              rehearse_get_results(halt).is_switch ? "switch" : "fork");
-    add_driver_variables(halt->agent->settings, &variables);
+    rehearse_add_driver_variables(halt->agent->settings, &variables);
     argv_add_own_command(&words, "upgrade", "rehearse");
     argv_add(&words, "--process-home=%s", program->has_tree ? program->tree.home : halt->home);
     if (program->has_tree)

@@ -224,6 +224,7 @@ json_t *upgrade_json(const struct agent *agent)
     if (json_object_get(object, "verified"))
         json_set(object, "checked", json_boolean(is_binary_checked(agent, object)));
     warn_if_unchanged(agent, object);
+    name_check_add_to_report(agent, object);
     hindrance_add_to_report(agent, object);
     readiness_add_sums(agent, object);
     return object;

@@ -16,11 +16,12 @@ static const struct chain_advice codes[] = {
     {"validator", 605, NULL, CHAIN_MEANS_DONE_BEFORE, "not disabled",
      "nothing: there is nothing to enable; look with `stagger chain status`"},
     {"dclupgrade", 801, NULL, CHAIN_MEANS_DONE_BEFORE, "upgrade already proposed",
-     "approve the existing proposal, or choose a different name"},
+     "approve the existing proposal; a different name needs a release of dcld that knows it"},
     {"dclupgrade", 802, NULL, CHAIN_MEANS_FINAL, "no such proposed upgrade",
      "it has been approved, rejected or withdrawn since; see `stagger chain plan`"},
     {"dclupgrade", 803, NULL, CHAIN_MEANS_FINAL, "upgrade of this name was approved",
-     "a name that was once approved cannot be proposed again: choose a different one"},
+     "a name that was once approved cannot be proposed again: a different one needs a release "
+     "of dcld that knows it"},
     {"sdk", 4, "role", CHAIN_MEANS_FINAL, "the account does not have the role",
      "ask the trustees to give the account the role in the log: NodeAdmin or Trustee"},
     {"sdk", 4, "already", CHAIN_MEANS_DONE_BEFORE, "already voted",
@@ -28,7 +29,7 @@ static const struct chain_advice codes[] = {
     {"sdk", 18, "in the past", CHAIN_MEANS_FINAL, "plan height has passed",
      "the chain has passed the plan's height: propose the plan again with a later one"},
     {"sdk", 18, "already been completed", CHAIN_MEANS_FINAL, "upgrade was completed",
-     "an upgrade with this name has been completed: choose a different name"},
+     "an upgrade with this name has been completed: use the name of the new release"},
 };
 /* clang-format on */
 

@@ -12,6 +12,7 @@
 #include "sim/devnet/internal.h"
 #include "sim/devnet/node/fault.h"
 #include "sim/devnet/peers.h"
+#include "sim/devnet/program_trustee.h"
 
 #define WORDS_MAX 3
 
@@ -364,7 +365,9 @@ int devnet_program_main(int argc, char **argv)
     if (!devnet_dir_open(argv[0], &call.dir, &fault))
         return devnet_fail(&fault);
     parse_arguments(&call, argc - 2, argv + 2);
-    for (size_t i = 0; call.words[0] && i < sizeof commands / sizeof *commands; i++)
+    if (call.dir.genesis.kind == CHAIN_DCL)
+        status = devnet_trustee_run_command(call.home, call.version, argc - 2, argv + 2);
+    for (size_t i = 0; status < 0 && call.words[0] && i < sizeof commands / sizeof *commands; i++)
         if (strcmp(call.words[0], commands[i].name) == 0)
             status = commands[i].run(&call);
     if (status < 0) {
