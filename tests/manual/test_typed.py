@@ -51,7 +51,7 @@ TYPISTS = {
             "## 1. Give the agent the account's key",
             "## 3. Propose the upgrade",
             "## 4. Vote, and confirm",
-            "## 6. Rehearse a fork",
+            "## 6. The rehearsal",
         ],
     ),
     "tests/real/dcl_guide.py": (

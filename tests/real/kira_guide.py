@@ -128,7 +128,7 @@ def fork(fleet: GuidedFleet) -> None:
     fleet.each(GuidedHost.vote_and_confirm)
     fleet.each(lambda host: host.prepare(NEXT))
     first.wait_until_ready()
-    (rehearse,) = list_commands("6. Rehearse a fork")
+    (rehearse,) = list_commands("6. The rehearsal")
     assert "makes blocks" in first.follow(rehearse)
     fleet.stands(NEXT)
     fleet.check_outcome(NEXT)

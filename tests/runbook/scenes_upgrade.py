@@ -148,6 +148,13 @@ def fork_loses_dapp(world: World) -> None:
     propose_upgrade(world, GOOD, "--new-chain-id", "next-1", ahead_s=900)
 
 
+@scene("check_fallback", says="has no fallback", informs=True, limit_s=150)
+def switch_without_export(world: World) -> None:
+    start_single_validator(world, GOOD)
+    world.net.hand("program", str(world.program_of(0, "")), "--software", "v0.4.13-no-export")
+    propose_upgrade(world, GOOD, "--instate", ahead_s=900)
+
+
 # --- the halt ---
 
 
