@@ -7,6 +7,7 @@
 #include "node/agent/peers.h"
 #include "node/agent/role.h"
 #include "node/chain/obstacle.h"
+#include "node/control/control.h"
 #include "node/upgrade/upgrade.h"
 #include "proto/base/bech32.h"
 #include "proto/base/encoding.h"
@@ -270,7 +271,7 @@ static void on_chain_facts_fetched(void *owner, const struct fault *trouble)
         agent->follow.stage = AGENT_READING;
         agent->follow.records_asked_ms = zclock_mono();
         agent->log.trouble_since_ms = 0;
-        agent_report_progress(agent, "reading blocks");
+        agent_report_progress(agent, CONTROL_READING);
         return;
     }
     if (!trouble && status_is_outside_at_start(agent)) {

@@ -28,6 +28,7 @@ static const char *const *const wordings[PHRASE_COUNT] = {
     [PHRASE_COMMAND_ERROR] = ANY_OF("Error: "),
     [PHRASE_ERROR_LINE] = ANY_OF("Error: ", "Error response"),
     [PHRASE_HELP_HINT] = ANY_OF("Use \""),
+    [PHRASE_UNKNOWN_FLAG] = ANY_OF("unknown flag: "),
     [PHRASE_UNKNOWN_HELP_TOPIC] = ANY_OF("Unknown help topic"),
     [PHRASE_DATABASE_BROKEN] =
         ANY_OF("failed to initialize database", "leveldb", "failed to load latest version",

@@ -4,6 +4,7 @@ signing state, on a Cosmos devnet."""
 import base64
 import contextlib
 import json
+import shutil
 import signal
 import socket
 import time
@@ -16,6 +17,7 @@ from tests.support.rpc_server import RpcError
 from tests.support.spare import STATE, Spare, read_signed_height
 
 REFUSED = 2
+IS_SOCKET = shutil.ignore_patterns("control")
 BLANK = '{"height": "0", "round": 0, "step": 0}'
 
 
@@ -560,6 +562,31 @@ class Commands(SupervisedCase):
         self.spare.start()
         self.await_alarm()
         self.release()
+
+
+class Snapshot(SupervisedCase):
+    """The disk returns to an earlier moment, so the key has signed beyond its state. The node's
+    supervisor starts it at the boot, and the agent's command to stop it is slow."""
+
+    def choose_settings(self):
+        settings = super().choose_settings()
+        return settings | {"command.stop": f"sh -c '{settings['command.stop']}; sleep 30'"}
+
+    def test_unpause_waits_for_the_signature(self):
+        state = (self.home / STATE).read_text()
+        snapshot = shutil.copytree(self.agent.dir, self.net.home / "snapshot", ignore=IS_SOCKET)
+        self.net.next_blocks(20)
+        self.agent.kill()
+        self.net.node("stop", 0)
+        shutil.rmtree(self.agent.dir)
+        shutil.copytree(snapshot, self.agent.dir)
+        (self.home / STATE).write_text(state)
+        self.begin()
+        self.await_alarm("is silent now")
+        status, said = self.agent.command("unpause", "--wait")
+        self.assertEqual(status, 0, said)
+        self.assertTrue(self.does_node_answer(), said + self.agent.tail())
+        self.assertGreaterEqual(read_signed_height(self.home), self.world.head() - 1, said)
 
 
 class WrongHome(SupervisedCase):

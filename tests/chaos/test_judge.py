@@ -699,6 +699,17 @@ def test_only_evidence_ends_an_outage(history, concerns, kind):
     assert list_kinds(history, "work-hides-nothing") == []
 
 
+@pytest.mark.parametrize(("repeated_at", "is_fair"), [(700, True), (900, False)])
+def test_longer_time_excuses_only_a_maintenance_that_is_on_time(history, repeated_at, is_fair):
+    type_command(history, 595, "pause --expected 1m")
+    stop_node(history, 600)
+    type_command(history, 640, "pause --expected 2m")
+    type_command(history, repeated_at, "pause --expected 2h")
+    change_statuses(history, 840, concerns=CRITICAL)
+    change_statuses(history, repeated_at, concerns=[])
+    assert (list_kinds(history, "work-hides-nothing") == []) == is_fair
+
+
 def test_node_that_the_old_unit_runs_is_not_called_stopped(history):
     stop_node(history, 600)
     held_down = {"errand": "maintenance", "state": "OFFLINE", "headline": "the node is stopped"}

@@ -8,6 +8,7 @@ from .troubles import FAULTS
 
 Step = dict[str, Any]
 TROUBLE_SEEDS = range(3801, 3929)
+EXTENSION_SEEDS = range(3929, 3937)
 REQUESTS = ("reboot", "reboot --now", "pause --force --reason repair")
 STANDSTILL_S = 800  # longer than a validator can miss blocks
 
@@ -68,6 +69,18 @@ def draw_standstill(chance: random.Random) -> list[Step]:
         make_step("halt the chain", chance.choice((2, 60)), "start", seconds=STANDSTILL_S),
         make_step("crash the host", 3, seconds=STANDSTILL_S),
     ]
+
+
+def draw_extension_story(seed: int) -> Story:
+    """A maintenance gets a longer time: while it is on time, or when its alert has come."""
+    number = seed - EXTENSION_SEEDS.start
+    host = {"chain": "cosmos", "driver": tuple(HOST_DIMENSIONS["driver"])[number % 4]}
+    steps = [
+        make_command("pause --force --reason snapshot --expected 30s", 0),
+        make_command("pause --reason snapshot --expected 5m", 150 if number < 4 else 20),
+        make_step("do nothing", 120),
+    ]
+    return Story(host, steps)
 
 
 def draw_trouble_story(seed: int) -> Story:

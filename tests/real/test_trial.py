@@ -173,6 +173,7 @@ class Judged(unittest.TestCase):
     versions: tuple[str, ...] = tuple(name for name in VERSIONS if name != "v1")
     # blocks to wait first: the first window jails no validator, and a few blocks give no block time
     young = 200
+    validators = len(STAKES)
     place: Place
     fleet: TrialFleet
     host: TrialHost
@@ -180,7 +181,7 @@ class Judged(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls) -> None:
-        cls.place = cls.enterClassContext(Place(len(STAKES), cables=False))
+        cls.place = cls.enterClassContext(Place(cls.validators, cables=False))
         cls.fleet = cls.enterClassContext(
             cls.fleet_class(cls.place, FAST, cls.versions, patience_s=900, net=["--quick"])
         )

@@ -172,12 +172,22 @@ def list_planned_stops(case: Case) -> list[float]:
     return [at for at in stops if was_working(history, at)]
 
 
+def extend_maintenance(case: Case, stopped_at: float, end: float) -> float:
+    """Returns the end of a maintenance after each `pause` that was repeated before it was overdue.
+    A longer time counts from the same stop."""
+    for command in case.history.find_commands(stopped_at, case.until, "pause"):
+        if command.status == 0 and command.at < end + SILENCE_S:
+            end = max(end, stopped_at + find_expected_time(case.history, command.at))
+    return end
+
+
 def find_end_of_work(case: Case, stopped_at: float) -> float:
     """Returns until when the work that began with this stop is on time. A patch that ends a
     maintenance on time gets its own time once, and so does a rollback of a working version."""
     history = case.history
     end = stopped_at + find_expected_time(history, stopped_at)
     end = stopped_at + find_expected_time(history, min(end, case.until))
+    end = extend_maintenance(case, stopped_at, end)
     for command in history.find_commands(stopped_at, min(end, case.until), "reboot", "cancel"):
         ends_maintenance = command.target and "--end-maintenance" in command.line
         undoes_good_version = command.is_rollback and case.find_latest_run(command.at).version.works
