@@ -32,6 +32,16 @@ static const struct known_concern *find_remembered_concern(const struct concern_
     return NULL;
 }
 
+/* Returns since when a concern has been in the list. The warning about a few missed blocks can
+ * stand for days, so its time does not shorten the delay of a page. */
+static int64_t find_listed_since_ms(const struct known_concern *known,
+                                    const struct concern *concern)
+{
+    if (!known || (concern->kind == MESSAGE_SIGNING && concern->level > known->level))
+        return agent_now().ms;
+    return known->listed_ms;
+}
+
 void concern_restore_start_time(const struct agent *agent, struct concern *concern)
 {
     const struct known_concern *known = find_remembered_concern(agent->concerns, concern);
@@ -39,7 +49,7 @@ void concern_restore_start_time(const struct agent *agent, struct concern *conce
         concern->since_ms = agent_now().ms;
     if (known && known->since_ms < concern->since_ms)
         concern->since_ms = known->since_ms;
-    concern->listed_ms = known ? agent_now().ms - known->listed_ms : 0;
+    concern->listed_ms = agent_now().ms - find_listed_since_ms(known, concern);
 }
 
 void concerns_add_standing_outage(const struct agent *agent, struct concerns *all)
@@ -123,7 +133,7 @@ static struct known_concern make_memory_entry(const struct concern_memory *memor
                                   .once = concern->once,
                                   .since_ms = concern->since_ms,
                                   .due_ms = concern->due_ms,
-                                  .listed_ms = before ? before->listed_ms : agent_now().ms};
+                                  .listed_ms = find_listed_since_ms(before, concern)};
     if (concern->is_recovering)
         known.returns_ms = before && before->returns_ms > 0 ? before->returns_ms : agent_now().ms;
     memcpy(known.about, concern->about, sizeof known.about);

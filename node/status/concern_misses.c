@@ -213,10 +213,11 @@ static struct concern *report_most_missed(const struct agent *agent, struct conc
     const struct misses_tally *tally = &agent->alarm.misses.rule.tally;
     const struct advice next = advise_on_signer(agent);
     bool is_local = !guard_signs_elsewhere(agent) && !agent_is_in_maintenance(agent);
-    char count[80] = "it has missed most blocks, and too few new ones show that this is over";
+    char count[80] = "it has missed most blocks lately, and too few new ones show an end";
     if (misses_are_frequent(&agent->alarm.misses.rule))
-        snprintf(count, sizeof count, "it has missed %" PRIu32 " of the last %" PRIu32 " blocks",
-                 tally->missed, tally->blocks);
+        snprintf(count, sizeof count, "it has missed %s%" PRIu32 " of the last %" PRIu32 " blocks",
+                 2 * tally->missed > tally->blocks ? "" : "most blocks lately; now ", tally->missed,
+                 tally->blocks);
     concerns_make_room_for_case(all, MESSAGE_SIGNING, "");
     return concern_set_remedy(
         agent,

@@ -172,6 +172,7 @@ static void a_tenth_at_random_pages_no_one_and_a_quarter_warns(void **state)
         pass_time(WORLD_BLOCK_MS);
     }
     night.chain.silent[US] = false;
+    print_messages(night.sent, night.sent_count);
     assert_int_equal(night.sent_count, 0);
     night.miss_every = 4;
     pass_time(20 * MINUTE_MS);
