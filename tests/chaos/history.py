@@ -174,6 +174,19 @@ class Command:
         return self.status in (1, 2)
 
 
+@dataclass
+class HandOver:
+    """What `setup --start` or `setup --give-back` has left."""
+
+    command: Command
+    expects: str  # "done", "undone" or "refused", by the trouble that it has met; or "any"
+    active: list[str]  # of the agent's service and the old unit
+    at_boot: list[str]  # those that a boot would start
+    refuses_stop: bool  # the old unit does
+    was_signing: bool
+    signs: bool = False  # within a minute afterwards
+
+
 @dataclass(frozen=True)
 class Status:
     at: float
@@ -291,6 +304,7 @@ class History:
     runs: list[Run] = field(default_factory=list)
     blocks: list[Block] = field(default_factory=list)
     commands: list[Command] = field(default_factory=list)
+    handovers: list[HandOver] = field(default_factory=list)
     statuses: list[Status] = field(default_factory=list)
     inventories: list[Inventory] = field(default_factory=list)
     losses: list[Loss] = field(default_factory=list)

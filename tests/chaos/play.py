@@ -14,6 +14,8 @@ from typing import Any
 
 from .end_state import read_end_state
 from .ending import bring_validator_back
+from .handover.host import HandOverHost
+from .handover.story import is_hand_over, tell_hand_over_story
 from .history import History
 from .host.host import Host, wait_until
 from .machine.clock import Clock, ClockLoop, now
@@ -163,6 +165,9 @@ async def run_story(story: Story, clock: Clock, recorder: Recorder) -> None:
         telling = asyncio.create_task(
             tell_network_story(story, Cluster(story, clock, processes, recorder, recorder.history))
         )
+    elif is_hand_over(story):
+        host = HandOverHost(story.complete_host(), clock, processes, recorder)
+        telling = asyncio.create_task(tell_hand_over_story(story, host))
     else:
         telling = asyncio.create_task(
             tell_story(story, Host(story.complete_host(), clock, processes, recorder))

@@ -14,6 +14,7 @@ from typing import Any
 
 from . import idle_steps, mishaps, recurring, troubles
 from .ending import follow_advice, repair_by_hand
+from .handover import steps as handover
 from .history import FOREVER, Actor, Event, Version
 from .host.agent import CONFIG
 from .host.driver_process import TREE
@@ -578,6 +579,22 @@ STEPS = {
     ),
     "replace a failed version by hand": StepKind(replace_failed_version, 0, is_awaited=True),
     "run a drill": StepKind(run_drill, 0, {"seconds": (70,)}, is_awaited=True),
+    "hand over": StepKind(
+        handover.hand_over,
+        0,
+        {
+            "option": handover.OPTIONS,
+            "trouble": handover.TROUBLES,
+            "kill_at": (0,),
+            "whole_host": SELDOM,
+        },
+    ),
+    "hand over next to a spare": StepKind(
+        handover.hand_over_next_to_spare, 0, {"option": handover.OPTIONS}
+    ),
+    "give back during work": StepKind(
+        handover.give_back_during_work, 0, {"work": ("a patch", "a maintenance")}
+    ),
     "do nothing": StepKind(let_time_pass, 0),
     "afflict the source": StepKind(
         mishaps.afflict_source,

@@ -63,6 +63,7 @@ SCRIPTS = {
     ),
     "chaos_idle": PLAY_SEEDS + "3953,3955,3956,3957,3960",
     "chaos_troubles": PLAY_SEEDS + "3801-3816",
+    "chaos_handover": PLAY_SEEDS + "4506,4512,4515,4534,4541,4553-4564",
     "chaos_old_troubles": PLAY_SEEDS + "3804,3805,3809,3813 --released b18bf1b --expect "
     "work-hides-nothing,stopped-is-seen,"
     "checked-before-stop,undone-on-evidence",

@@ -165,7 +165,7 @@ class Host:
             self.nodes, self.puppets, self.recorder
         )
 
-    async def install(self) -> None:
+    async def start_first_node(self) -> None:
         BOOT_ID.write_text(f"{uuid.UUID(bytes=random.randbytes(16))}\n")
         bind(BOOT_ID, Path("/proc/sys/kernel/random/boot_id"))
         await self.puppets.listen()
@@ -185,6 +185,9 @@ class Host:
         self.history.targets[await self.driver.install(first)] = first.name
         if not await wait_until(lambda: self.signs_steadily(2), 200):
             raise RuntimeError("the validator does not sign before the story")
+
+    async def install(self) -> None:
+        await self.start_first_node()
         await self.configure_agent()
         await self.add_neighbours()
         self.user.lay_traps(HOME)
@@ -604,6 +607,9 @@ class Host:
         BOOT_ID.write_text(f"{uuid.UUID(bytes=random.randbytes(16))}\n")
         self.is_up = True
         self.recorder.note(Event.HOST_BOOTED)
+        self.boot()
+
+    def boot(self) -> None:
         self.driver.boot()
         self.agent.start()
 

@@ -16,6 +16,7 @@ from .dry_runs import check_dry_run_agrees
 from .eras import check_same_era
 from .facts import Violation, Violations
 from .group import check_group_keeps
+from .handover import check_handed_whole
 from .heights import check_halts_at_height
 from .installs import check_runs_installed
 from .key import check_key_watched, check_own_is_own
@@ -70,12 +71,14 @@ INVARIANTS: dict[str, Callable[[History], Violations] | None] = {
     "checked-before-stop": check_checked_before_stop,
     "undone-on-evidence": check_undone_on_evidence,
     "misses-page": check_misses_page,
+    "handed-whole": check_handed_whole,
     "recovers": check_recovers,
     "replays": check_replays,
     "no-crash": check_no_crash,
     "one-chain": None,
     "network-returns": None,
     "outlook-holds": None,
+    "tried-or-said": None,
 }
 DESIGNED = tuple(INVARIANTS)[:9]
 
@@ -97,9 +100,11 @@ def reach_verdict(found: Iterable[tuple[str, Violation]]) -> Verdict:
 
 
 def judge(history: History) -> Verdict:
+    """The other invariants are about an agent that has its node, and a hand-over has none."""
+    names = ("handed-whole", "no-crash") if history.handovers else INVARIANTS
     return reach_verdict(
         (name, violation)
         for name, check in INVARIANTS.items()
-        if check
+        if check and name in names
         for violation in check(history)
     )
