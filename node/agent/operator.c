@@ -181,8 +181,8 @@ static json_t *obey(struct agent *agent, const struct agent_request *request,
     bool reasoned = request->question == ASK_PAUSE || request->question == ASK_REBOOT;
     bool obeyed = refusal == REASON_NONE, forced = agent_request_skips_turn(request);
     json_t *risks = forced && agent_is_ready(agent) ? agent_list_force_risks(agent, request) : NULL;
-    char note[FAULT_MAX];
-    const char *warning = obeyed ? extension_take_request(agent, request, note) : NULL;
+    char note_text[FAULT_MAX], warning_text[FAULT_MAX];
+    const char *warning = obeyed ? extension_take_request(agent, request, warning_text) : NULL;
     if (obeyed && reasoned) {
         keep_reason(agent, request->reason);
         agent->turn.obeyed_ms = agent->turn.asked_ms;
@@ -198,9 +198,9 @@ static json_t *obey(struct agent *agent, const struct agent_request *request,
     struct coord_event event = event_of(command, agent_expected_ms(agent, request));
     agent_event(agent, &event);
     const struct validator_status stand = status_compute(agent);
-    json_t *object = obeyed ? json_pack("{s:b, s:s*, s:o*}", "ok", 1, "note",
-                                        warning ? warning : note_of(agent, request, note), "advice",
-                                        advise_after_pause(agent, request))
+    const char *note = obeyed ? note_of(agent, request, note_text) : NULL;
+    json_t *object = obeyed ? json_pack("{s:b, s:s*, s:o*}", "ok", 1, "note", note ? note : warning,
+                                        "advice", advise_after_pause(agent, request))
                             : refuse_for_core(agent, refusal);
     json_object_update_new(object, status_build_json(agent, &stand));
     json_object_update_new(

@@ -167,14 +167,15 @@ static struct holder find_holder_of(int fd, uid_t friend, bool alone)
  * folder, which anyone can open and no node needs. */
 static pthread_mutex_t probing = PTHREAD_MUTEX_INITIALIZER;
 
-/* Returns whether a different process shows its turn for this byte, and is no stranger. */
+/* Returns whether a different process shows its turn for this byte, and is known to be no
+ * stranger. */
 static bool has_other_process_turn(int root, struct flock byte, const struct stat *file)
 {
     struct holder_query question = {.friend = file->st_uid};
     byte.l_type = F_WRLCK;
-    return fcntl(root, F_GETLK, &byte) == 0 && byte.l_type != F_UNLCK && byte.l_pid >= 0 &&
+    return fcntl(root, F_GETLK, &byte) == 0 && byte.l_type != F_UNLCK &&
            fstat(root, &question.about) == 0 &&
-           classify_lock_holder(byte.l_pid, &question) != STRANGER;
+           classify_lock_holder(byte.l_pid, &question) == INSIDER;
 }
 
 /* Waits until no one else probes this file. Returns the argument for end_turn(). Processes that

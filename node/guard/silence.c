@@ -9,6 +9,7 @@
 #define RISING_BLOCKS 3 /* a signing state counts as rising for so long, or for RISING_MS */
 #define RISING_MS 5000
 #define LAST_VOTES 2 /* that a node can cast beyond the latest block that the agent has seen */
+#define LOOKS 2      /* the kernel's list of locks can skip one while it changes */
 #define NS_PER_MS 1000000
 
 /* --- whether it has exited --- */
@@ -31,7 +32,12 @@ bool guard_shows_exit(const struct agent *agent)
     int pid = agent->guard.silence.pid;
     if (own->answers || !agent->runtime || !runtime_traits(agent->runtime)->runs_commands)
         return false;
-    return pid > 0 ? find_node_process(agent) != pid : rpc_failure_shows_closed_port(own->failure);
+    if (pid <= 0)
+        return rpc_failure_shows_closed_port(own->failure);
+    for (int i = 0; i < LOOKS; i++)
+        if (find_node_process(agent) == pid)
+            return false;
+    return true;
 }
 
 /* --- whether it signs --- */

@@ -96,7 +96,9 @@ def find_searches(text: str) -> Iterator[Search]:
             if found.start() < start
         }
         is_in_message = any(MESSAGE.search(argument) for argument in arguments)
-        for pattern in (one for argument in arguments for one in list_patterns(argument, constants)):
+        for pattern in (
+            one for argument in arguments for one in list_patterns(argument, constants)
+        ):
             words = CONVERSION.sub("%", pattern)
             if WORDS.search(words) or (is_in_message and WORD.search(words)):
                 yield Search(code.count("\n", 0, start) + 1, pattern)

@@ -47,7 +47,9 @@ class ProxiedHost(test_trial.TrialHost):
             f"[chain]\nkind = cosmos\nnode = {self.gateway.url}\n"
             f"[agent]\ndir = {self.agent_dir}\nlog = debug\nexpected = 10s\n"
             "[runtime]\ndriver = command\n[limits]\nretry = 1s\n[command]\n"
-            + "".join(f"{step} = {script} {step}\n" for step in ("stop", "start", "reinit", "restore"))
+            + "".join(
+                f"{step} = {script} {step}\n" for step in ("stop", "start", "reinit", "restore")
+            )
         )
         subprocess.run([script, "start"], check=True)
 

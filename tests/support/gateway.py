@@ -7,6 +7,7 @@ import http.client
 import threading
 import urllib.parse
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from typing import Self
 
 NODE_TIMEOUT_S = 5
 
@@ -25,7 +26,7 @@ class Gateway(ThreadingHTTPServer):
         self.status_without_node = 502  # HAProxy has 503
         self.requests = 0
 
-    def __enter__(self) -> Gateway:
+    def __enter__(self) -> Self:
         threading.Thread(target=self.serve_forever, daemon=True).start()
         return self
 
