@@ -14,18 +14,20 @@
 #define LAST_MS 30000 /* before the halt: none is begun later */
 #define CHECKSUM_MS 600000
 #define AGAIN_MS 300000
+/* The results are read from this file, so no binary that is being tested may write to it. */
+#define LOG "rehearsal.log"
 #define NOTE "rehearsed"
 #define OLDER_NOTE "rehearsal" /* of release 0.5.0: how the new version has failed */
 
 /* Starts a child process that ends with the agent. `done` is called even if it cannot be
  * started. */
-static void start_child_command(struct halt *halt, struct errand **errand,
+static void start_child_command(struct halt *halt, struct errand **errand, const char *log,
                                 struct errand_config config)
 {
     struct fault fault;
     config.tied = true;
     config.owner = halt;
-    *errand = agent_start_child(halt->agent, config, "upgrade.log", &fault);
+    *errand = agent_start_child(halt->agent, config, log, &fault);
     if (!*errand)
         config.done(halt, false, fault.text);
 }
@@ -252,7 +254,7 @@ static void start_rehearsal(struct halt *halt, const struct rehearsal_subject *s
     argv_add(&words, "--name=%s", halt->kept.name);
     argv_add(&words, "--upgrade-mode=%s", halt->asks ? "ask" : "auto");
     *rehearsal = (struct halt_rehearsal){.subject = *subject, .began_ms = zclock_mono()};
-    start_child_command(halt, &rehearsal->errand,
+    start_child_command(halt, &rehearsal->errand, LOG,
                         (struct errand_config){.argv = words.list,
                                                .environment = variables.list,
                                                .timeout_ms = REHEARSE_MS,
@@ -310,7 +312,7 @@ void rehearse_compute_checksum(struct halt *halt)
     argv_add_own_command(&words, "genesis", "rollback");
     argv_add(&words, "--upgrade-time=%" PRId64, time_s);
     argv_add(&words, "--announce=%s/config/genesis.json", halt->home);
-    start_child_command(halt, &announced->errand,
+    start_child_command(halt, &announced->errand, "upgrade.log",
                         (struct errand_config){.argv = words.list,
                                                .timeout_ms = CHECKSUM_MS,
                                                .last = announced->text,
