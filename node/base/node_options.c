@@ -12,6 +12,7 @@
 #include "node/base/disk.h"
 #include "node/base/identity.h"
 #include "node/base/launch.h"
+#include "node/base/scratch_path.h"
 #include "proto/base/input.h"
 
 #define WORDS_ROOM 65536 /* of a command line or an environment */
@@ -182,6 +183,8 @@ bool node_options_read_open_files(const char *process, const char *home,
     DIR *LISTED list = opendir(path);
     for (const char *name; (name = disk_next(list)) != NULL;) {
         (void)disk_link(dirfd(list), name, file, sizeof file);
+        if (scratch_holds_path(file))
+            continue;
         files->is_of_home = files->is_of_home || is_within(file, home) || is_within(file, data);
         note_open_file(file, files);
     }

@@ -13,6 +13,7 @@
 #include <fcntl.h>
 
 #include "node/base/disk.h"
+#include "node/base/scratch_path.h"
 #include "node/base/thread.h"
 #include "node/genesis/program_image.h"
 #include "proto/base/shown.h"
@@ -133,7 +134,7 @@ bool scratch_run_worker(int (*work)(void *owner, const char *folder), void *owne
     const char *place = getenv("TMPDIR");
     char folder[SCRATCH_MAX];
     sigset_t before;
-    snprintf(folder, sizeof folder, "%.200s/stagger-genesis-XXXXXX",
+    snprintf(folder, sizeof folder, "%.200s" SCRATCH_PREFIX "XXXXXX",
              place && *place ? place : "/tmp");
     if (!mkdtemp(folder))
         return fault_set(fault, "%s: %s; set TMPDIR to a folder for temporary files",

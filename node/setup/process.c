@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "node/base/disk.h"
+#include "node/base/scratch_path.h"
 #include "node/base/launch.h"
 #include "node/setup/environment.h"
 #include "node/setup/node_unit.h"
@@ -203,7 +204,7 @@ static void add_process_node(const struct host *whole, const char *folder, pid_t
         else if (*program && !node.cosmovisor && host->root_fd < 0)
             snprintf(node.program, sizeof node.program, "%s", program);
         found = node_find_home(host, cwd, works ? &held : NULL, &node) && *node.home &&
-                words_can_show(node.home);
+                words_can_show(node.home) && !scratch_holds_path(node.home);
         if (found && works)
             find_home_by_databases(host, folder, &node);
         found = found && !is_impostor(host, named.reader.uid, node.home);

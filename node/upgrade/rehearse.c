@@ -156,12 +156,11 @@ static void note_result(struct halt *halt, enum rehearsal_part part,
     const struct rehearsal_subject *subject = &halt->rehearsal.subject;
     const struct rehearsal_result earlier = read_noted_result(halt, part, subject);
     const struct rehearsal_result merged = rehearsal_merge_results(&earlier, result);
-    json_t *all = json_pack(
-        "{s:o}", rehearsal_get_key(part),
-        report_merge_json(rehearsal_result_to_json(&merged),
-                          json_pack("{s:s, s:o, s:o, s:b}", "plan", subject->plan, "before",
-                                    json_text(subject->before), "after", json_text(subject->after),
-                                    "accepted", subject->is_accepted)));
+    json_t *note = json_pack("{s:s, s:o, s:o, s:b}", "plan", subject->plan, "before",
+                             json_text(subject->before), "after", json_text(subject->after),
+                             "accepted", subject->is_accepted);
+    (void)json_object_update_new(note, rehearsal_result_to_json(&merged));
+    json_t *all = json_pack("{s:o}", rehearsal_get_key(part), note);
     (void)json_object_update_missing(all, json_object_get(notes->all, NOTE));
     plan_notes_put(notes, NOTE, all, NULL);
     if (part == REHEARSAL_NEW_VERSION)

@@ -10,7 +10,6 @@
 
 #include "proto/base/node_config.h"
 #include "sim/devnet/internal.h"
-#include "sim/devnet/node/fault.h"
 #include "sim/devnet/peers.h"
 #include "sim/devnet/program_trustee.h"
 
@@ -268,9 +267,9 @@ static int run_export_command(struct invocation *call)
     uint32_t number = copied ? VALIDATOR_NONE : find_node_by_key(&call->dir, &key);
     if (number != VALIDATOR_NONE && devnet_lock_holder(&call->dir, number) != 0)
         return print_error("Error: %s: resource temporarily unavailable\n", call->home);
-    const struct node_fault broken = node_fault_of(call->version);
-    if (broken.kind == FAULT_NO_EXPORT)
-        return 1 + print_error("panic: %s\n", broken.words);
+    const char *panic = devnet_find_export_panic(call->version);
+    if (panic)
+        return 1 + print_error("panic: %s\n", panic);
     if (call->height)
         puts("INF NOTICE: this could take a long time to migrate IAVL store to fastnode if you "
              "enable Fast Node.\n"

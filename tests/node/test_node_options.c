@@ -143,6 +143,18 @@ static void backup_is_not_taken_for_the_node(void **state)
     assert_true(close(lock) == 0 && close(copy) == 0);
 }
 
+/* Its databases are below the home, and would pass for the node's db_dir. */
+static void throwaway_node_is_not_taken_for_the_node(void **state)
+{
+    struct node_open_files files;
+    (void)state;
+    assert_int_equal(close(open_in_new_folder("stagger-genesis-aB3dE9", "node0.log")), 0);
+    int lock = open_in_new_folder("stagger-genesis-aB3dE9/blockstore.db", "LOCK");
+    assert_false(node_options_read_open_files("/proc/self", home, &files));
+    assert_false(files.is_of_home);
+    assert_int_equal(close(lock), 0);
+}
+
 /* A node is found by its open databases if they are on a different disk. It is found by --home if
  * only its command line is visible, as for a different user's process. */
 static void running_node_is_matched_to_its_home(void **state)
@@ -211,6 +223,8 @@ int main(int argc, char **argv)
         cmocka_unit_test_setup_teardown(flag_overrides_variable_overrides_file, create_home,
                                         remove_home),
         cmocka_unit_test_setup_teardown(backup_is_not_taken_for_the_node, create_home, remove_home),
+        cmocka_unit_test_setup_teardown(throwaway_node_is_not_taken_for_the_node, create_home,
+                                        remove_home),
         cmocka_unit_test_setup_teardown(options_come_from_systemd_unit, create_home, remove_home),
         cmocka_unit_test_setup_teardown(running_node_is_matched_to_its_home, create_home,
                                         remove_home),

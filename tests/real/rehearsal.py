@@ -36,7 +36,7 @@ from tests.support.docker_engine import Engine, Missing
 from tests.support.net import STAGGER, need_stagger, poll, skip
 
 CHAIN, FORK = "kira-1", "next"
-VOTE_S, AHEAD_S, PATIENCE_S = 20, 420, 600
+VOTE_S, AHEAD_S, PATIENCE_S = 45, 500, 600
 NET_OPTIONS = (
     *("--block-time", "1s", "--proposal-time", f"{VOTE_S}s", "--enactment-time", "1s"),
     *("--chain-id", CHAIN, "--min-validators", "1", "--external-nodes"),
@@ -144,6 +144,7 @@ class Operator:
 
         status = self.wait_for(lambda status: matches(status) and status, f"{answer}: {states}")
         self.type("upgrade status")
+        assert "data-rehearsal" not in self.log.read_text(), "a throwaway node passes for the node"
         if answer == "stops":
             assert self.run("status --check").returncode != 0
         return status

@@ -45,3 +45,9 @@ bool devnet_is_build_of(const char *software, const char *version)
     const char *rest = software + strlen(version);
     return *rest == '\0' || (*rest == '-' && node_fault_of(rest).kind != FAULT_NONE);
 }
+
+const char *devnet_find_export_panic(const char *software)
+{
+    const struct node_fault fault = node_fault_of(software);
+    return fault.kind == FAULT_NO_EXPORT ? fault.words : NULL;
+}
