@@ -3,6 +3,7 @@
 import random
 
 from .idle_stories import IDLE_SEEDS, draw_idle_story
+from .networks.leftovers import LEFTOVER_SEEDS, draw_leftover_story
 from .networks.outlook import OUTLOOK_SEEDS, draw_outlook_story
 from .networks.rehearsal import REHEARSAL_SEEDS, draw_rehearsal_story
 from .networks.story import (
@@ -57,6 +58,8 @@ def draw_any_story(seed: int) -> Story:
         return draw_signer_story(seed)
     if seed in TROUBLE_SEEDS:
         return draw_trouble_story(seed)
+    if seed in LEFTOVER_SEEDS:
+        return draw_leftover_story(seed)
     if seed in OUTLOOK_SEEDS:
         return draw_outlook_story(seed)
     if seed in REHEARSAL_SEEDS:

@@ -32,6 +32,7 @@ HOST_DIMENSIONS_IN_NETWORK: dict[str, dict[str, int]] = {
     "signer": {"local": 12, "remote": 2, "signs_on": 1},
     "data": {"plain": 8, "link": 2, "mount": 1},
     "database": {"plain": 20, "link": 1, "mount": 1, "db_dir": 1},
+    "state_sync": {"off": 4, "left on": 0},  # since the node has once joined by it
     "state_file": {"data/priv_validator_state.json": 30, "state/signed.json": 1},
     **{
         name: FURTHER_DIMENSIONS[name]

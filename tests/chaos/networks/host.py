@@ -108,6 +108,8 @@ class NetworkHost(Host):
             genesis.symlink_to(elsewhere)
         if self.drawn["genesis"] == "elsewhere":
             SETTINGS.write_text(f'genesis_file = "{elsewhere}"\n{SETTINGS.read_text()}')
+        if self.drawn["state_sync"] == "left on":
+            SETTINGS.write_text(f"{SETTINGS.read_text()}\n[statesync]\nenable = true\n")
         if self.drawn["signer"] != "local":
             self.move_key_to_signer()
 

@@ -226,6 +226,19 @@ async def upgrade_network(
         await cluster.run_on_all(lambda one: one.note_happening("the time of a rolling upgrade"))
 
 
+async def propose_too_late(host: NetworkHost, restarts: bool) -> None:
+    """A proposal to postpone the plan by a day is still open at the halt, and no one votes on it.
+    With `restarts`, the operator asks for a turn once the upgrade is final."""
+    cluster, upgrade = host.cluster, host.cluster.history.upgrades[0]
+    later = str(int(EPOCH_S + upgrade.due_at + 86400))
+    words = ["--name", upgrade.software, "--upgrade-time", later, "--instate"]
+    with cluster.root.enter():
+        cluster.proposals += await send_transaction(cluster, 0, "submit-upgrade", *words)
+    if restarts and await wait_until(lambda: upgrade.final_at < FOREVER, STILL_S, every_s=BLOCK_S):
+        await asyncio.sleep(CONFIRMATION_S)
+        await host.type("stagger reboot")
+
+
 async def retry_with_fix(host: NetworkHost, behaviour: str, changes: int) -> None:
     """KIRA.md, "A fix for a fork without a block". The fix has a version number of its own, and
     behaves so. Unless `changes` is 0, stagger is killed after that many changes of the retry."""
@@ -356,6 +369,7 @@ NETWORK_STEPS = STEPS | {
     "retry with a fix": StepKind(
         retry_with_fix, 0, {"behaviour": ("good", "signs nothing"), "changes": (0,)}
     ),
+    "propose too late": StepKind(propose_too_late, 0, {"restarts": (False, True)}),
     "halt the chain": StepKind(cut_other_links, 0, {"seconds": (45, 200)}),
     "cut the link": StepKind(cut_link, 0, {"seconds": (20, 90, 240)}),
     "crash all hosts": StepKind(crash_all_hosts, 0, {"seconds": (20, 90)}),
