@@ -585,6 +585,7 @@ add_library(stagger_node STATIC
     upgrade/hindrance.c
     upgrade/history.c
     upgrade/notes.c
+    upgrade/old_version.c
     upgrade/plan.c
     upgrade/plan_requests.c
     upgrade/name_check.c
@@ -601,6 +602,7 @@ add_library(stagger_node STATIC
     upgrade/target.c
     upgrade/era.c
     upgrade/binary_groups.c
+    upgrade/linger.c
     upgrade/loss.c
     upgrade/missed_fork.c
     upgrade/missed_switch.c

@@ -42,6 +42,15 @@ static bool are_blocks_outdated(const struct agent *agent, int64_t since_ms)
                                         feed_head(agent->feed).n > view_head(agent_view(agent)).n);
 }
 
+/* Returns whether the binary of KIRA's next upgrade is in this state, as the status names it. */
+static bool is_next_binary(const struct agent *agent, const char *state)
+{
+    json_t *upgrade = settings_chain(agent->settings)->plans_have_time ? upgrade_json(agent) : NULL;
+    bool is_in_state = strcmp(in_text(upgrade, "program"), state) == 0;
+    json_decref(upgrade);
+    return is_in_state;
+}
+
 /* Has the plan read by a question that begins at `since_ms` or later, and then its binary tested.
  * Returns whether that is still in progress. */
 static bool refresh_upgrade(struct agent *agent, int64_t since_ms)
@@ -51,8 +60,10 @@ static bool refresh_upgrade(struct agent *agent, int64_t since_ms)
         agent_ask_plan(agent);
     if (reads_chain && agent->queries.plan_ticket != 0)
         return true;
-    upgrade_notice_binary(agent);
-    return upgrade_is_testing_binary(agent);
+    if (!agent->runtime)
+        return false;
+    upgrade_poll(agent);
+    return is_next_binary(agent, "looking");
 }
 
 /* Carries the request out once its facts are newer than itself. A node that hangs must not prevent
@@ -89,7 +100,7 @@ static json_t *take_upgrade_order(struct agent *agent, struct control_client *cl
     if (!settings_chain(agent->settings)->plans_have_time ||
         (strcmp(word, "go") != 0 && strcmp(word, "retry") != 0))
         return upgrade_command(agent, word);
-    upgrade_look_again(agent);
+    json_decref(upgrade_command(agent, "repeat-test"));
     keep_until_facts_are_read(agent, client, request);
     return NULL;
 }
@@ -118,7 +129,8 @@ static json_t *answer(struct agent *agent, struct control_client *client,
 {
     switch (request->question) {
     case ASK_STATUS:
-        upgrade_notice_binary(agent);
+        if (is_next_binary(agent, "absent")) /* the operator might have brought it a moment ago */
+            upgrade_poll(agent);
         if (!request->watch)
             return agent_status(agent);
         agent_wait(agent, (struct agent_waiter){.client = client, .watch = true});

@@ -5,12 +5,12 @@
 
 #include "node/agent/desk.h"
 #include "node/base/json_value.h"
-#include "node/upgrade/halt.h"
+#include "node/upgrade/old_version.h"
 
 bool agent_brings_mended_version(const struct agent *agent, const struct agent_request *request)
 {
     return request->question == ASK_REBOOT && *request->target && !request->restore &&
-           halt_takes_old_version(agent, request->target);
+           old_version_can_be_replaced(agent, request->target);
 }
 
 static json_t *describe_effect(const struct agent_request *request)
@@ -30,8 +30,8 @@ static json_t *take_checked_version(struct agent *agent, const struct agent_requ
                             "the genesis has been built in the meantime: see `stagger upgrade "
                             "status`");
     if (!request->dry_run &&
-        !halt_replace_old_version(agent, runtime_checked_version(agent->runtime, request->target),
-                                  &fault))
+        !old_version_replace(agent, runtime_checked_version(agent->runtime, request->target),
+                             &fault))
         return json_refusal(COMMAND_FAILED, "store", "%s", fault.text);
     return describe_effect(request);
 }

@@ -578,13 +578,12 @@ void ready_retry_download_soon(struct ready *ready)
 
 void ready_test_again(struct ready *ready)
 {
-    if (ready && ready->config.driver_command && !ready->errand && ready->state != READY_OK)
-        ready->fetch_at_ms = 0;
-}
-
-bool ready_is_testing(const struct ready *ready)
-{
-    return ready && ready->errand && ready->state != READY_FETCHING && ready->state != READY_OK;
+    bool has_failed =
+        ready_get_state(ready) == READY_ABSENT || ready_get_state(ready) == READY_UNFIT;
+    if (!has_failed || !ready->config.driver_command || ready->errand)
+        return;
+    ready->state = READY_TESTING;
+    ready->fetch_at_ms = 0;
 }
 
 /* --- creation, destruction and accessors --- */

@@ -89,7 +89,6 @@ void ready_test_again(struct ready *ready);
 
 /* These report what is known about the binary. `ready` can be NULL. */
 
-bool ready_is_testing(const struct ready *ready); /* a result is about to replace the state */
 enum ready_state ready_get_state(const struct ready *ready);
 const char *ready_state_name(enum ready_state state); /* "absent", for JSON */
 /* a sentence with what to do; "" for nothing */

@@ -16,6 +16,7 @@
 #include "node/upgrade/halt.h"
 #include "node/upgrade/loss.h"
 #include "node/upgrade/missed_fork.h"
+#include "node/upgrade/old_version.h"
 #include "node/upgrade/upgrade.h"
 #include "node/upgrade/versions.h"
 #include "proto/base/encoding.h"
@@ -289,15 +290,15 @@ static void report_attempt_failing_here(const struct agent *agent,
 {
     const struct advice log = remedy_advise_log(agent->settings);
     bool builds = summary->ladder->memory.state == LADDER_BUILDING;
-    char about[MESSAGE_ABOUT_MAX], why[HALT_FAILURE_MAX], mend[FAULT_MAX];
-    halt_describe_failure(agent, why);
+    char about[MESSAGE_ABOUT_MAX], mend[FAULT_MAX];
+    const char *why = summary->failure;
     snprintf(about, sizeof about, "%.100s!!", summary->name);
     struct concern *concern = concern_add(
         all, MESSAGE_UNREADY, MESSAGE_CRITICAL, about, 0,
         "upgrade %.60s fails on this host, where %s: %s%sthe agent keeps trying; %s%s",
         summary->name, builds ? "its data cannot be built" : "its node keeps exiting", why,
         *why ? "; " : "", builds ? "`stagger explain` shows what was tried" : log.text,
-        halt_advise_old_version(agent, mend));
+        old_version_advise(agent, mend));
     if (concern_set_remedy(agent, concern, builds ? SHELL_LINE("stagger", "explain") : log.remedy))
         concern->settle_ms = RETRY_MS;
 }
@@ -324,25 +325,26 @@ static void list_awaited_validators(const struct agent *agent, const json_t *pla
 }
 
 /* Reports, and returns true, if too little voting power takes part in the upgrade and no new block
- * has come, `stood_ms` after the halt. `stops` means that the new chain makes no blocks. Validators
+ * has come, `stood_ms` after the halt. Validators
  * without an agent are not counted, because nothing reports that they have begun. */
-static bool report_too_few_continuing(const struct agent *agent, const json_t *plan, bool stops,
-                                      int64_t stood_ms, struct concerns *all)
+static bool report_too_few_continuing(const struct agent *agent, const json_t *plan,
+                                      const struct halt_summary *summary, int64_t stood_ms,
+                                      struct concerns *all)
 {
     const json_t *power = json_object_get(plan, "power");
     const char *stage = "ready";
 
-    if (stops)
+    if (summary->stops)
         stage = "launched";
     else if (stood_ms > GOES_MS)
         stage = "halted";
     int64_t go = in_number(power, stage);
     bool late = stood_ms > FEW_MS;
-    char who[400], about[MESSAGE_ABOUT_MAX], failure[HALT_FAILURE_MAX];
+    char who[400], about[MESSAGE_ABOUT_MAX];
+    const char *failure = summary->failure;
     if (!power || go >= in_number(power, "needed") || in_number(plan, "seen") > 0)
         return false;
     list_awaited_validators(agent, plan, who, sizeof who);
-    halt_describe_failure(agent, failure);
     snprintf(about, sizeof about, "%.100s%s", in_text(plan, "name"),
              late ? CONCERN_AFTER_OUTLOOK : "");
     concern_set_remedy(
@@ -386,7 +388,7 @@ static void report_halt_progress(const struct agent *agent, const json_t *plan,
     bool is_long = !stops && stood_ms > LONG_MS;
     char about[MESSAGE_ABOUT_MAX], stood[INPUT_DURATION_MAX], who[ROLLCALL_SUMMARY_MAX] = "";
     bool hears_others = !agent_is_follower(agent);
-    if (hears_others && report_too_few_continuing(agent, plan, stops, stood_ms, all))
+    if (hears_others && report_too_few_continuing(agent, plan, summary, stood_ms, all))
         return;
     if (!stops && !is_long && does_attempt_fail_here(summary))
         return; /* that is reported already */

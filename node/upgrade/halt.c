@@ -13,12 +13,9 @@
 #define HOME_MS 10000  /* between two checks of the node's home */
 #define ALONE_MS 10000 /* without a chain that answers */
 #define YEAR_S ((int64_t)365 * 86400)
-/* After the upgrade the agent stays for up to LINGER_MS, because what it has seen is the proof
- * for agents that lag. It stays at least TOLD_MS: if it left before the others heard that it is
+/* After the upgrade the agent stays at least TOLD_MS: if it left before the others heard that it is
  * through, they would wait for all of LINGER_MS. */
-#define LINGER_MS 300000
 #define TOLD_MS 5000
-#define NAMED_MAX 3 /* of the agents for which it stays */
 /* A follower hears no agents. It stays up this long after the halt for a validator behind it, which
  * might still lack the last block. */
 #define FOLLOWER_AGREE_MS 10000
@@ -437,59 +434,6 @@ bool halt_confirm(struct halt *halt, struct fault *fault)
 
 /* --- the end --- */
 
-/* Returns whether this voter's agent was heard, and has not reported the block that makes the
- * upgrade final. */
-static bool lacks_final_block(const struct halt *halt, uint32_t who)
-{
-    const struct roll_question heard = {.ask = ROLL_HEARD, .except = halt->voters.self};
-    const struct ladder_rung attempt = halt_get_attempt(halt);
-    const struct roll_question seen = {.ask = ROLL_SEEN,
-                                       .attempt = attempt.attempt,
-                                       .height = height_after(attempt.first, halt->policy.trial),
-                                       .except = halt->voters.self};
-    return who != halt->voters.self && roll_says(&halt->voters.roll, who, &heard) &&
-           !roll_says(&halt->voters.roll, who, &seen);
-}
-
-static bool have_all_seen_final_block(const struct halt *halt)
-{
-    for (uint32_t who = 0; who < halt->voters.roll.count; who++)
-        if (lacks_final_block(halt, who))
-            return false;
-    return true;
-}
-
-/* Appends the voter's moniker, or else the beginning of its address, to a list. */
-static void append_voter_name(const struct halt *halt, uint32_t who, char *list, size_t size)
-{
-    const struct journal_voter *voter = &halt->voters.voters[who];
-    const struct query_record *record = chain_record_of(agent_facts(halt->agent), voter->account);
-    char address[HEX_TEXT(ADDRESS_SIZE)];
-    size_t used = strlen(list);
-    hex_encode(voter->validator, ADDRESS_SIZE, address);
-    address[8] = '\0';
-    snprintf(list + used, size - used, "%s%.40s", used > 0 ? ", " : "",
-             record && *record->moniker ? record->moniker : address);
-}
-
-void halt_describe_lingering(const struct halt *halt, char *text, size_t size)
-{
-    char names[NAMED_MAX * 44] = "";
-    uint32_t count = 0;
-    *text = '\0';
-    if (halt->core.memory.state != LADDER_PROVEN || !halt->agent->instance.suspended)
-        return;
-    for (uint32_t who = 0; who < halt->voters.roll.count; who++)
-        if (lacks_final_block(halt, who) && count++ < NAMED_MAX)
-            append_voter_name(halt, who, names, sizeof names);
-    if (count > 0)
-        snprintf(text, size,
-                 "; this agent waits up to %d minutes for %s%s, whose agent has not reported the "
-                 "final block, and might need this one's news; until then no turn starts%s",
-                 LINGER_MS / 60000, names, count > NAMED_MAX ? " and others" : "",
-                 halt->agent->send.opens.n > 0 ? ", and the node accepts no transactions" : "");
-}
-
 /* Leaves no way back from the version that the upgrade has made final. That includes the agent's
  * copy of a binary which a fix has replaced since, or the next restart would count as a patch. */
 static void forget_earlier_versions(const struct halt *halt)
@@ -512,7 +456,7 @@ static void finish_if_final(struct halt *halt)
     if (!halt->through_ms)
         halt->through_ms = zclock_mono();
     int64_t since_ms = zclock_mono() - halt->through_ms;
-    if (since_ms < TOLD_MS || (since_ms < LINGER_MS && !have_all_seen_final_block(halt)))
+    if (since_ms < TOLD_MS || (since_ms < LINGER_MS && !linger_have_all_seen_final_block(halt)))
         return;
     if (halt_get_attempt(halt).new_id && !agent_file_renew(agent, halt->kept.chain_id, &fault)) {
         agent_wait_for(agent, "%s", fault.text);

@@ -11,7 +11,9 @@
  *     node_height.c  polls the node, to detect the halt and an attempt's progress
  *     halt_follow.c  finds the attempt that the validators are in, for a node that is not one
  *     halt_exit.c    finds out why the node exits in an attempt
- *     halt_next_plan.c  ends the trial of a chain that halts for a further plan
+ *     halt_next_plan.c
+ *                    ends the trial of a chain that halts for a further plan
+ *     linger.c       finds the agents that still need this one after the upgrade is final
  *     rehearse.c     has the upgrade and its return tried days before
  *     reopen.c       keeps the mempool closed during a trial, and opens it afterwards
  *
@@ -199,9 +201,15 @@ void halt_update_confirmation_need(struct halt *halt);
  * asks for that. */
 void halt_lend_node(struct halt *halt);
 
+/* --- linger.c --- */
+
+#define LINGER_MS 300000 /* for which the agent stays at most after an upgrade is final */
+
+/* Returns whether every other agent that was heard has seen the block that makes it final. */
+bool linger_have_all_seen_final_block(const struct halt *halt);
 /* Describes for whom and how long this agent stays after an upgrade that is final, in a clause that
  * begins with "; ". Writes "" if it waits for no one. */
-void halt_describe_lingering(const struct halt *halt, char *text, size_t size);
+void linger_describe(const struct halt *halt, char *text, size_t size);
 
 /* --- halt_exit.c, halt_next_plan.c --- */
 
@@ -209,6 +217,9 @@ void halt_describe_lingering(const struct halt *halt, char *text, size_t size);
 void halt_exit_note_start(struct halt *halt);
 /* Keeps what the driver says about an exit or a failed start, and looks for the node's error. */
 void halt_exit_record(struct halt *halt, const char *text);
+/* Writes why the attempt has last failed on this host: the error of its build, or that of its node.
+ * Writes "" if it has not failed since its latest block. Returns `text`. */
+const char *halt_describe_failure(const struct agent *agent, char text[HALT_FAILURE_MAX]);
 
 /* Makes the attempt final if its chain halts for a further plan. Call it each second. */
 void halt_watch_next_plan(struct halt *halt);

@@ -11,6 +11,7 @@
 #include "node/upgrade/binary_groups.h"
 #include "node/upgrade/internal.h"
 #include "node/upgrade/missed_fork.h"
+#include "node/upgrade/old_version.h"
 #include "node/upgrade/readiness.h"
 #include "coord/upgrade_say.h"
 #include "node/upgrade/versions.h"
@@ -380,6 +381,16 @@ static struct shell_line find_remedy(const struct halt *halt, uint32_t line)
     }
 }
 
+/* Returns whether the new version is installed and on trial, and the old one's settings are not
+ * saved. */
+static bool lacks_saved_settings(const struct halt *halt)
+{
+    const struct ladder_memory *m = &halt->core.memory;
+    return (m->state == LADDER_LAUNCHED || m->state == LADDER_ENROLLED) && m->attempt == 0 &&
+           halt->kept.placed == 1 && halt->agent->runtime &&
+           !runtime_has_saved_settings(halt->agent->runtime);
+}
+
 struct halt_summary halt_summarize(const struct agent *agent)
 {
     const struct halt *halt = agent->upgrade ? &agent->upgrade->halt : NULL;
@@ -387,21 +398,21 @@ struct halt_summary halt_summarize(const struct agent *agent)
     if (!halt || !halt->begun)
         return (struct halt_summary){.name = "", .self = VALIDATOR_NONE};
     bool waits = find_wait(halt, &wait);
-    return (struct halt_summary){
+    struct halt_summary summary = {
         .remedy = waits ? find_remedy(halt, wait.say.line) : (struct shell_line){.count = 0},
         .ladder = &halt->core,
         .name = halt->kept.name,
         .attempt = halt_get_attempt(halt),
         .stops = halt->core.memory.begun && waits && is_waiting_for_blocks(&wait),
         .is_past_return = waits && is_wait_past_return(&wait),
-        .lacks_settings = halt_is_launched(halt) && halt->kept.placed == 1 &&
-                          halt->core.memory.attempt == 0 && !halt->core.memory.over &&
-                          !runtime_has_saved_settings(agent->runtime),
+        .lacks_settings = lacks_saved_settings(halt),
         .roll = &halt->voters.roll,
         .voters = halt->voters.voters,
         .self = halt->voters.self,
         .statement = build_own_statement(halt),
     };
+    halt_describe_failure(halt->agent, summary.failure);
+    return summary;
 }
 
 /* Returns a phrase for the operator about this state of an upgrade with a halt. */
@@ -473,13 +484,13 @@ static void describe_attempt(const struct halt *halt, const struct ladder_wait *
         waiting = "";
     } else if (m->state == LADDER_BUILDING && m->ends > 0) {
         state = "data and genesis could not be made, and that is tried again";
-        halt_advise_old_version(halt->agent, more);
+        old_version_advise(halt->agent, more);
     } else if (m->state == LADDER_ENROLLED) {
         snprintf(more, sizeof more,
                  "%s nothing is final before block %" PRIu64 ": a rollback loses it",
                  has_failed ? ";" : ", and", halt_get_attempt(halt).first.n + halt->policy.trial);
     } else {
-        halt_describe_lingering(halt, more, sizeof more);
+        linger_describe(halt, more, sizeof more);
     }
     snprintf(text, size, "upgrade %.60s, attempt %" PRIu32 ": %s%s%s%s%s%s", halt->kept.name,
              m->attempt, state, has_failed ? ": " : "", failure, more, *waiting ? "; " : "",

@@ -9,13 +9,12 @@
  *     OWNER_INSTALL    the journal records it, to do it only once */
 #include <inttypes.h>
 #include <string.h>
-#include <strings.h>
 
 #include "node/base/argv.h"
-#include "node/base/json_value.h"
 #include "node/guard/guard.h"
 #include "node/home/launch_settings.h"
 #include "node/upgrade/internal.h"
+#include "node/upgrade/old_version.h"
 #include "proto/base/encoding.h"
 
 #define STEP_MS (INT64_C(13) * 3600 * 1000) /* longer than the program's export may take */
@@ -145,57 +144,6 @@ static void on_data_command_ended(void *owner, bool ok, const char *text)
         end_data_step(halt, ok, *halt->work.line ? halt->work.line : text);
 }
 
-/* Writes the version that exports the state, and to which a rollback returns, to `before`. */
-static void get_previous_version(const struct halt *halt, char before[RUNTIME_TARGET_MAX])
-{
-    const json_t *mended = plan_notes_get(&halt->agent->upgrade->notes, "previous");
-    if (strcmp(in_text(mended, "plan"), format_plan_id(halt).text) == 0)
-        snprintf(before, RUNTIME_TARGET_MAX, "%s", in_text(mended, "version"));
-    else if (!attempt_read_previous_version(halt->home, format_plan_id(halt).text, before))
-        snprintf(before, RUNTIME_TARGET_MAX, "%s", runtime_way_back(halt->agent->runtime));
-}
-
-bool halt_takes_old_version(const struct agent *agent, const char *version)
-{
-    const struct halt *halt = &agent->upgrade->halt;
-    const struct ladder_memory *m = &halt->core.memory;
-    return agent->instance.suspended && agent->runtime && m->state == LADDER_BUILDING &&
-           m->ends > 0 && halt_get_attempt(halt).form != FORM_DATA &&
-           strcasecmp(version, halt->kept.name) != 0;
-}
-
-bool halt_replace_old_version(struct agent *agent, const char *version, struct fault *fault)
-{
-    struct halt *halt = &agent->upgrade->halt;
-    json_t *note = json_pack("{s:s, s:s}", "plan", format_plan_id(halt).text, "version", version);
-    if (!plan_notes_put(&agent->upgrade->notes, "previous", note, fault)) {
-        plan_notes_put(&agent->upgrade->notes, "previous", NULL, NULL); /* it was refused */
-        return false;
-    }
-    agent_say(agent, LEVEL_INFO, "upgrade %.60s: %.100s takes the place of the old version",
-              halt->kept.name, version);
-    halt->event(halt, (struct ladder_event){.kind = LADDER_OPERATOR, .command = LADDER_RETRY});
-    return true;
-}
-
-const char *halt_advise_old_version(const struct agent *agent, char text[FAULT_MAX])
-{
-    char name[RUNTIME_TARGET_MAX], line[SHELL_TEXT_MAX];
-    *text = '\0';
-    if (!halt_takes_old_version(agent, ""))
-        return text;
-    snprintf(name, sizeof name, "before-%.60s", agent->upgrade->halt.kept.name);
-    struct shell_line command = SHELL_LINE("stagger", "reboot", "--to", "VERSION");
-    if (runtime_traits(agent->runtime)->takes_image)
-        command = SHELL_LINE("stagger", "reboot", "--to", "IMAGE");
-    else if (agent->upgrade->program.has_tree)
-        command = SHELL_LINE("stagger", "reboot", "--to", name, "--file", "FILE");
-    snprintf(text, FAULT_MAX,
-             "; if the old version cannot export its state, bring a fixed build of it: `%.250s`",
-             shell_write_line(&command, line));
-    return text;
-}
-
 /* Finds how to run the new binary. Fails if it is not here yet: nothing begins then, and that
  * does not count against the version. */
 static bool find_new_binary(const struct halt *halt, struct runtime_beside *program,
@@ -270,7 +218,7 @@ static bool build_step_arguments(const struct halt *halt, struct argv *words, st
     const struct ladder_signed *own = &halt->work.wish.node.own;
     const char *ca_file = settings_text(halt->agent->settings, SETTING_CHAIN_CA_FILE);
     char before[RUNTIME_TARGET_MAX];
-    get_previous_version(halt, before);
+    old_version_get(halt->agent, before);
     argv_add_own_command(words, "upgrade", "step");
     argv_add(words, is_building(halt) ? "make" : "install");
     argv_add(words, "--process-home=%s", halt->home);
@@ -371,7 +319,7 @@ bool halt_steps_prepare(struct halt *halt, struct node_step *step, struct fault 
     halt->work.served = halt->work.wish.node.rung;
     step->back = agent->owner.doing.goal != WANT_STOP && !halt->work.served.new_program;
     if (step->back)
-        get_previous_version(halt, step->version);
+        old_version_get(halt->agent, step->version);
     else
         snprintf(step->version, sizeof step->version, "%s", halt->kept.name);
     bool has_new_version = halt->kept.placed == 1; /* only the first attempt installs it */

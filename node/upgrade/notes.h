@@ -3,7 +3,7 @@
  *
  *     confirmed   a proposal that the operator has confirmed during its vote   confirmed.c
  *     rehearsed   the result of each part of the rehearsal                     rehearse.c
- *     previous    a mended build of the old version, brought during a halt     halt_steps.c
+ *     previous    a mended build of the old version, brought during a halt     old_version.c
  *     installed   a rolling plan whose version was installed                   rolling_installed.c
  *     records, export, lost   what an export loses, and has lost               loss.c */
 #ifndef STAGGER_NODE_UPGRADE_NOTES_H

@@ -96,25 +96,6 @@ void upgrade_poll(struct agent *agent)
     rolling_request_if_due(agent);
 }
 
-void upgrade_notice_binary(struct agent *agent)
-{
-    const struct upgrade *upgrade = agent->upgrade;
-    if (upgrade->timed && upgrade_mode(agent) != UPGRADE_OFF && agent->runtime &&
-        upgrade->at_height.plan.height == 0)
-        prepare_next_binary(agent);
-}
-
-void upgrade_look_again(struct agent *agent)
-{
-    ready_test_again(agent->upgrade->program.ready);
-    upgrade_notice_binary(agent);
-}
-
-bool upgrade_is_testing_binary(const struct agent *agent)
-{
-    return ready_is_testing(agent->upgrade->program.ready);
-}
-
 void upgrade_note_turn_step(struct agent *agent, enum coord_step_kind step)
 {
     if (!agent->upgrade->timed || !agent->runtime || step != agent->core.memory.step)
@@ -342,6 +323,10 @@ json_t *upgrade_command(struct agent *agent, const char *word)
         return agreed_cancel(agent);
     if (strcmp(word, "repeat-rehearsal") == 0) {
         agent->upgrade->halt.rehearsal.again_ms = 0;
+        return json_pack("{s:b}", "ok", 1);
+    }
+    if (strcmp(word, "repeat-test") == 0) {
+        ready_test_again(agent->upgrade->program.ready);
         return json_pack("{s:b}", "ok", 1);
     }
     if (confirms_agreed_halt(agent, word))

@@ -39,13 +39,6 @@ void upgrade_restore_state(struct agent *agent);
  * reported its plan. */
 void upgrade_poll(struct agent *agent);
 
-/* Looks whether the operator has just put the binary of KIRA's next upgrade in place. */
-void upgrade_notice_binary(struct agent *agent);
-/* Does the same, and also tests an image or command again that was not ready. */
-void upgrade_look_again(struct agent *agent);
-/* Returns whether such a test has not ended yet. */
-bool upgrade_is_testing_binary(const struct agent *agent);
-
 /* Takes note that a step of a turn has succeeded, before the core begins the next one. After a
  * stop, this can cancel the turn: a plan's version is installed only while that plan is known to
  * stand. */
@@ -55,7 +48,8 @@ void upgrade_note_turn_step(struct agent *agent, enum coord_step_kind step);
 void upgrade_on_gossip(struct agent *agent, bool first);
 
 /* Runs the operator's command "go", "retry", "trust" or "give-up", or the request
- * "repeat-rehearsal" of `stagger upgrade rehearse`, and returns the answer. */
+ * "repeat-rehearsal" of `stagger upgrade rehearse`, and returns the answer. "repeat-test" has the
+ * next poll test an image again that was missing or unfit. */
 json_t *upgrade_command(struct agent *agent, const char *word);
 /* Returns the JSON refusal for the command `word` ("go", "retry", "trust" or "give-up"), or NULL if
  * it is allowed. "turn" stands for any command that needs a turn, which only a halt prevents,

@@ -17,6 +17,7 @@
 #include "node/upgrade/internal.h"
 #include "node/upgrade/loss.h"
 #include "node/upgrade/missed_fork.h"
+#include "node/upgrade/old_version.h"
 #include "node/upgrade/prospect.h"
 #include "node/upgrade/upgrade.h"
 #include "node/state/permit.h"
@@ -143,6 +144,25 @@ bool loss_is_return_held(const struct agent *agent)
 {
     (void)agent;
     return false;
+}
+
+bool old_version_can_be_replaced(const struct agent *agent, const char *version)
+{
+    (void)agent, (void)version;
+    return false;
+}
+
+bool old_version_replace(struct agent *agent, const char *version, struct fault *fault)
+{
+    (void)agent;
+    return fault_set(fault, "no upgrade needs %s", version);
+}
+
+const char *old_version_advise(const struct agent *agent, char text[FAULT_MAX])
+{
+    (void)agent;
+    *text = '\0';
+    return text;
 }
 
 json_t *upgrade_json(const struct agent *a)

@@ -1,0 +1,65 @@
+/* Knows the old version of an upgrade with a halt, and lets a fixed build replace it
+ * (old_version.h). */
+#include "node/upgrade/old_version.h"
+
+#include <string.h>
+#include <strings.h>
+
+#include "node/base/json_value.h"
+#include "node/upgrade/internal.h"
+#include "proto/base/encoding.h"
+
+void old_version_get(const struct agent *agent, char before[RUNTIME_TARGET_MAX])
+{
+    const struct halt *halt = &agent->upgrade->halt;
+    char plan[HEX_TEXT(HASH_SIZE)];
+    hex_encode(halt->core.memory.plan.id, HASH_SIZE, plan);
+    const json_t *mended = plan_notes_get(&agent->upgrade->notes, "previous");
+    if (strcmp(in_text(mended, "plan"), plan) == 0)
+        snprintf(before, RUNTIME_TARGET_MAX, "%s", in_text(mended, "version"));
+    else if (!attempt_read_previous_version(halt->home, plan, before))
+        snprintf(before, RUNTIME_TARGET_MAX, "%s", runtime_way_back(agent->runtime));
+}
+
+bool old_version_can_be_replaced(const struct agent *agent, const char *version)
+{
+    const struct halt *halt = &agent->upgrade->halt;
+    const struct ladder_memory *m = &halt->core.memory;
+    return agent->instance.suspended && agent->runtime && m->state == LADDER_BUILDING &&
+           m->ends > 0 && halt_get_attempt(halt).form != FORM_DATA &&
+           strcasecmp(version, halt->kept.name) != 0;
+}
+
+bool old_version_replace(struct agent *agent, const char *version, struct fault *fault)
+{
+    struct halt *halt = &agent->upgrade->halt;
+    char plan[HEX_TEXT(HASH_SIZE)];
+    hex_encode(halt->core.memory.plan.id, HASH_SIZE, plan);
+    json_t *note = json_pack("{s:s, s:s}", "plan", plan, "version", version);
+    if (!plan_notes_put(&agent->upgrade->notes, "previous", note, fault)) {
+        plan_notes_put(&agent->upgrade->notes, "previous", NULL, NULL); /* it was refused */
+        return false;
+    }
+    agent_say(agent, LEVEL_INFO, "upgrade %.60s: %.100s takes the place of the old version",
+              halt->kept.name, version);
+    halt->event(halt, (struct ladder_event){.kind = LADDER_OPERATOR, .command = LADDER_RETRY});
+    return true;
+}
+
+const char *old_version_advise(const struct agent *agent, char text[FAULT_MAX])
+{
+    char name[RUNTIME_TARGET_MAX], line[SHELL_TEXT_MAX];
+    *text = '\0';
+    if (!old_version_can_be_replaced(agent, ""))
+        return text;
+    snprintf(name, sizeof name, "before-%.60s", agent->upgrade->halt.kept.name);
+    struct shell_line command = SHELL_LINE("stagger", "reboot", "--to", "VERSION");
+    if (runtime_traits(agent->runtime)->takes_image)
+        command = SHELL_LINE("stagger", "reboot", "--to", "IMAGE");
+    else if (agent->upgrade->program.has_tree)
+        command = SHELL_LINE("stagger", "reboot", "--to", name, "--file", "FILE");
+    snprintf(text, FAULT_MAX,
+             "; if the old version cannot export its state, bring a fixed build of it: `%.250s`",
+             shell_write_line(&command, line));
+    return text;
+}
