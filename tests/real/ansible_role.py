@@ -4,7 +4,7 @@ booted_hosts.py, validators of a DCL devnet.
     python3 -m tests.real.ansible_role
 
 One host gets the Debian package and the other the archive. The agents take the nodes over from
-their units, and an upgrade is prepared.
+their units, and an upgrade is prepared. The role of 0.5.0 has to work with this program too.
 """
 
 from __future__ import annotations
@@ -16,8 +16,10 @@ import shutil
 import time
 from typing import Any
 
+from tests import SOURCE
 from tests.real.booted_hosts import Hosts
 from tests.support.net import need_stagger, skip
+from tests.support.releases import need_commit
 
 FIRST, SECOND = "10.0.0.1", "10.0.0.2"
 HEIGHT = 1_000_000
@@ -64,6 +66,7 @@ class Play:
             "stagger_secrets": {
                 "web-token-file": TOKEN,
                 "notify-webhook": f"http://127.0.0.1:9/hook/{WEBHOOK_KEY}",
+                "notify-heartbeat-file": f"http://127.0.0.1:9/beat/{WEBHOOK_KEY}",
             },
             "stagger_upgrade": {
                 "name": "v9.0.0",
@@ -115,9 +118,9 @@ class Play:
         changed, said = self.run()
         assert changed[FIRST] and changed[SECOND], changed
         order = re.findall(
-            r"TASK \[stagger : (Stop the node's unit|Wait until the node is in sync)", said
+            r"TASK \[stagger : (Hand the node over|Wait until the node is in sync)", said
         )
-        assert [name[:4] for name in order] == ["Stop", "Wait"] * 2, (
+        assert [name[:4] for name in order] == ["Hand", "Wait"] * 2, (
             f"the nodes were not taken over one after the other: {order}"
         )
         wanted = hashlib.sha256((self.hosts.desk / "dcld").read_bytes()).hexdigest()
@@ -127,7 +130,8 @@ class Play:
             assert self.hosts.shell(
                 address, "systemctl is-enabled stagger dcld || true"
             ).split() == ["enabled", "disabled"]
-            self.hosts.type(f"! ssh {address} systemctl restart dcld")
+            for verb in ("restart", "stop"):
+                self.hosts.type(f"! ssh {address} systemctl {verb} dcld")
             assert self.hosts.shell(address, f"sha256sum {BINARY}").startswith(wanted)
             self.assert_no_secret(self.hosts.shell(address, "journalctl --no-pager"))
         rows = json.loads(
@@ -169,6 +173,25 @@ class Play:
             "the node was restarted without a turn"
         )
 
+    def use_released_role(self) -> None:
+        """Gives a node back, and lets the role of 0.5.0 take it over with this program. The present
+        role then completes the bar, without a restart."""
+        self.hosts.shell(FIRST, "stagger setup --give-back --yes; systemctl is-active dcld")
+        self.hosts.type(f"git -C {SOURCE} archive df68e01:node/package ansible | tar -x")
+        config = self.hosts.desk / "ansible.cfg"
+        config.write_text(CONFIG.replace(f"package/{ROLES}", "ansible"))
+        assert "Stop the node's unit" in self.run("--limit", FIRST)[1]
+        assert json.loads(self.hosts.shell(FIRST, "stagger status --json"))["signing"]
+        assert self.run("--limit", FIRST)[0] == {FIRST: 0}
+        config.write_text(CONFIG)
+        before = self.describe_hosts()
+        assert self.run("--check", "--limit", FIRST)[0] == {FIRST: 1}
+        assert self.describe_hosts() == before, "--check has changed a host"
+        node = self.hosts.shell(FIRST, "cat /var/lib/node/.chain/stagger.pid")
+        assert self.run("--limit", FIRST)[0] == {FIRST: 1}
+        self.hosts.type(f"! ssh {FIRST} systemctl stop dcld")
+        assert self.hosts.shell(FIRST, "cat /var/lib/node/.chain/stagger.pid") == node
+
     def fail(self) -> None:
         self.variables["stagger_options"]["hours"] = "at night"
         assert (
@@ -181,6 +204,7 @@ class Play:
 
 def main() -> None:
     need_stagger()
+    need_commit("df68e01")
     if not shutil.which("ansible-playbook"):
         skip("no ansible-playbook: sh tests/setup-debian.sh --real")
     with Hosts(
@@ -195,7 +219,14 @@ def main() -> None:
         "1s",
     ) as hosts:
         play = Play(hosts)
-        for step in (play.check_a_fresh_fleet, play.install, play.repeat, play.repair, play.fail):
+        for step in (
+            play.check_a_fresh_fleet,
+            play.install,
+            play.repeat,
+            play.repair,
+            play.use_released_role,
+            play.fail,
+        ):
             step()
 
 

@@ -45,7 +45,8 @@ class FirstDay:
     def __init__(self, host: ValidatorHost) -> None:
         self.host, self.net = host, host.net
         self.values: dict[str, str] = {}  # for a placeholder, by the option in front of it
-        self.way_back = self.first_version = ""
+        self.way_back: list[str] = []
+        self.first_version = ""
 
     # --- following advice ---
 
@@ -129,7 +130,7 @@ class FirstDay:
         self.expect_version("patch")
 
     def roll_back(self) -> None:
-        self.host.type("stagger rollback --wait")
+        self.host.type("stagger rollback --wait", answers="y\n")
         self.expect_version(self.first_version)
 
     def pass_voted_upgrade(self) -> None:
@@ -167,9 +168,8 @@ class FirstDay:
 
     def give_back(self) -> None:
         """The advice that follows this step hands the node to the agent again."""
-        commands = list_commands(self.way_back, self.host.is_program)
-        assert commands, "setup has printed no way back"
-        for command in commands:
+        assert self.way_back, "setup has printed no way back"
+        for command in self.way_back:
             self.host.type(command)
         self.expect_version(UPGRADE, OLD_UNIT)
 

@@ -105,7 +105,6 @@ class Life:
             outside,
         )
         self.machine, self.shell = house.machine, house.shell
-        self.way_back = ""
 
     def move_in(self) -> None:
         """Creates the node's user and home, and installs the node without starting it."""
@@ -189,14 +188,13 @@ class Life:
 
     def setup_before_the_node(self) -> str:
         self.shell(self.house.install)
-        self.way_back = self.set_up(*(["--root", self.house.root] if self.house.root else []))
+        self.set_up(*(["--root", self.house.root] if self.house.root else []))
         return "yes"
 
     def setup_beside_the_node(self) -> str:
         self.house.start()
         self.all_sign()
         said = self.set_up(*self.house.found)
-        self.way_back += said
         self.house.follow(said, "Next:")
         self.idle()
         self.house.look()
@@ -299,11 +297,7 @@ class Life:
 
     def the_way_back(self) -> str:
         """Returns the node to the supervisor that it had before stagger."""
-        self.house.follow(
-            self.way_back, "To return to the old unit"
-        ) if "To return to the old unit" in self.way_back else self.shell(
-            "systemctl disable --now stagger"
-        )
+        self.shell("stagger setup --give-back --yes")
         self.all_sign()
         return "yes"
 

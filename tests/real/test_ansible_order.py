@@ -15,7 +15,6 @@ import pytest
 from tests import SOURCE
 
 HOSTS = ["a", "b", "c"]
-BAR = "sh -c bar    # a comment"
 SETUP = {
     "changed": True,
     "differences": [],
@@ -23,7 +22,8 @@ SETUP = {
     "notes": [],
     "ready": True,
     "config": "/etc/stagger/agent.conf",
-    "next": [BAR, "systemctl disable --now node"],
+    "next": ["systemctl disable --now node"],
+    "runtime": "process",
     "node": {"unit": "node"},
 }
 STATUS = {
@@ -33,14 +33,13 @@ STATUS = {
     "validator": True,
 }
 STAND_INS = {
-    "bar": 'echo "$HOST bars" >> "$EVENTS"',
     "systemctl": """case " $* " in
 *" show "*) printf 'LoadState=loaded\\nActiveState=active\\n' ;;
-*" stop "*) echo "$HOST stops" >> "$EVENTS"; touch "$EVENTS.$HOST" ;;
 esac""",
-    "stagger": f"""case "$1" in
-setup) echo '{json.dumps(SETUP)}' ;;
-status) ! rm "$EVENTS.$HOST" 2>/dev/null || echo "$HOST signs" >> "$EVENTS"; echo '{json.dumps(STATUS)}' ;;
+    "stagger": f"""case "$1 $2" in
+"setup --start") echo "$HOST stops" >> "$EVENTS"; touch "$EVENTS.$HOST" ;;
+setup*) echo '{json.dumps(SETUP)}' ;;
+status*) ! rm "$EVENTS.$HOST" 2>/dev/null || echo "$HOST signs" >> "$EVENTS"; echo '{json.dumps(STATUS)}' ;;
 esac""",
 }
 
@@ -99,6 +98,6 @@ def run_plays(folder, forks, plays):
 )
 def test_nodes_are_taken_over_one_at_a_time(tmp_path, forks, plays):
     events = run_plays(tmp_path, forks, plays)
-    order = [event.split()[0] for event in events[::3]]
+    order = [event.split()[0] for event in events[::2]]
     assert sorted(order) == sorted(HOSTS * len(plays))
-    assert events == [f"{host} {event}" for host in order for event in ("bars", "stops", "signs")]
+    assert events == [f"{host} {event}" for host in order for event in ("stops", "signs")]

@@ -23,7 +23,7 @@ from tests.real.network import HOST, P2P_PORT, set_values
 from tests.real.scenario_net import GRPC_PORT, OURS, wait_until
 from tests.real.validator_host import AGENT, HOME, OLD_UNIT, ValidatorHost, make_world
 from tests.support.net import STAGGER, dies_with_me
-from tests.support.releases import build_release
+from tests.support.releases import build_release, need_commit
 
 START, GIVE_BACK = "stagger setup --start --yes", "stagger setup --give-back --yes"
 REMOVE = "apt-get remove -qq -o Dpkg::Use-Pty=0 stagger"
@@ -36,6 +36,7 @@ DROP_IN = f"/etc/systemd/system/{AGENT}.d/own.conf"
 
 @pytest.fixture(scope="module", name="world")
 def make_package_and_world():
+    need_commit("df68e01")
     package = packages()[0]
     released = build_release(Path(STAGGER).parent, "df68e01", is_packaged=True)
     with make_world() as (image, net):
@@ -99,7 +100,7 @@ def test_one_command_takes_the_node_over_and_one_gives_it_back(host):
     before = describe_services(host)
     host.type(f"{START} {host.options} --dry-run")
     assert describe_services(host) == before
-    host.type(f"stagger setup --start {host.options}")
+    host.type(f"stagger setup --start {host.options}", answers="\n" * 9)  # the defaults
     assert json.loads(host.shell("stagger status --json"))["signing"], "it has ended too early"
     host.expect_signing_under(AGENT)
     expect_complete_bar(host)

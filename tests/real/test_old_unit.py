@@ -156,7 +156,7 @@ def test_the_old_unit_starts_no_node_until_the_way_back(host):
     host.shell("systemd-run --wait -p Requires=simd.service -p After=simd.service true")
     assert (host.show_unit("ActiveState"), host.is_rpc_open()) == ("inactive", False)
     host.shell("stagger unpause --wait")
-    host.follow(said, "To return to the old unit")
+    host.shell(re.search(r"To return to the old unit later: (.*)", said)[1])
     host.await_signatures()
     assert (host.show_unit("SubState"), host.show_unit("NRestarts")) == ("running", "0")
 

@@ -154,12 +154,14 @@ class ValidatorHost:
     def shell(self, script: str) -> str:
         return str(self.machine.run(*SHELL, script))
 
-    def type(self, line: str, statuses: range = range(1)) -> str:
-        """Types a line in root's terminal, and agrees if it asks. Checks its exit status, and
-        returns its output."""
+    def type(self, line: str, statuses: range = range(1), answers: str = "") -> str:
+        """Types a line in root's terminal, and the answers to its questions. Checks its exit
+        status, and returns its output."""
         say(f"$ {line}")
-        done = self.ask(f"echo y | timeout {PATIENCE_S} script -qec {shlex.quote(line)} /dev/null")
-        said = done.stdout.removeprefix("y\n")
+        done = self.ask(
+            f"printf '{answers}' | timeout {PATIENCE_S} script -qec {shlex.quote(line)} /dev/null"
+        )
+        said = done.stdout
         print("".join(f"{'':11}{one}\n" for one in said.splitlines()), end="", flush=True)
         assert done.returncode in statuses, f"exit status {done.returncode}: {line}\n{said}"
         return said

@@ -107,3 +107,22 @@
   delay: 5
   changed_when: false
   failed_when: stagger_status.rc != 0 and not ansible_check_mode
+
+# Earlier releases have barred the old unit only in part, and a takeover can have been interrupted.
+- name: Complete an earlier takeover
+  when: stagger_setup.runtime == 'process' and not stagger_takes_over and stagger_status.rc == 0
+  block:
+    - name: List the steps that are left
+      ansible.builtin.command:
+        argv: "{{ stagger_start_words + ['--dry-run'] }}"
+      check_mode: false
+      register: stagger_left
+      failed_when: false  # as with a release that has no --start
+      changed_when: ansible_check_mode and stagger_has_steps_left
+
+    - name: Take those steps
+      ansible.builtin.command:
+        argv: "{{ stagger_start_words }}"
+      when: stagger_has_steps_left and not ansible_check_mode
+      throttle: 1
+      changed_when: true

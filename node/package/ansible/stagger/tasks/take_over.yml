@@ -20,28 +20,17 @@
       run the role again when that is fixed, or leave that host out with --limit
     quiet: true
 
-# A unit that is only disabled would start a second node at the next `systemctl restart`.
-- name: Keep the node's unit from starting, as setup says
-  ansible.builtin.shell:
-    cmd: "{{ stagger_line }}"
-  loop: "{{ stagger_setup.next | select('match', 'sh -c ') | list }}"
-  loop_control:
-    loop_var: stagger_line
+- name: Hand the node over to the agent
+  ansible.builtin.command:
+    argv: "{{ stagger_start_words }}"
+  when: not ansible_check_mode
   changed_when: true
 
-- name: Stop the node's unit
-  ansible.builtin.systemd:
-    name: "{{ stagger_setup.node.unit }}"
-    enabled: false
-    state: stopped
-
-- name: Start the agent, which starts the node
-  ansible.builtin.systemd:
-    name: "{{ stagger_service }}"
-    enabled: true
-    daemon_reload: true
-    state: restarted
-    no_block: true
+- name: Announce the takeover
+  ansible.builtin.debug:
+    msg: The node would be restarted once, and run by the agent instead of {{ stagger_setup.node.unit }}.
+  when: ansible_check_mode
+  changed_when: true
 
 - name: Wait for the node
   ansible.builtin.import_tasks: await_node.yml

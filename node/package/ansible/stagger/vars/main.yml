@@ -32,6 +32,11 @@ stagger_config: "{{ (stagger_first_setup.stdout | default('{}', true) | from_jso
 stagger_instance: "{{ stagger_config | basename | regex_replace('[.]conf$', '') }}"
 stagger_service: "{{ 'stagger' if stagger_instance == 'agent' else 'stagger@' ~ stagger_instance }}"
 stagger_takes_over: "{{ stagger_setup.next | select('match', 'systemctl disable ') | list | length > 0 }}"
+# stagger ignores SIGINT during its steps, so the time limit ends only its wait for the node.
+stagger_start_words: >-
+  {{ ['timeout', '--foreground', '--verbose', '--signal=INT', stagger_patience | string,
+      stagger_program, 'setup', '--start', '--json', '--config', stagger_config] }}
+stagger_has_steps_left: "{{ (stagger_left.stdout | default('{}', true) | from_json).steps | default([]) | length > 0 }}"
 
 # The tickets of the hosts whose takeover is still to come, or in progress. A ticket is -1 before its host asks for one, and 0 while it is drawn.
 stagger_tickets: >-
