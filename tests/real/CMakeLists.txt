@@ -71,6 +71,8 @@ stagger_pytest(real_trial_proxy real 1800 test_trial_proxy.py ${with_peers})
 stagger_pytest(real_patches real 3000 test_patches.py ${with_peers})
 stagger_pytest(real_alarm real 900 test_alarm.py ${with_peers})
 stagger_pytest(real_old_unit real 1800 test_old_unit.py ${with_peers})
+stagger_script(real_first_day real 2400 ${with_few_peers} ${builds})
+stagger_pytest(real_handover real 5400 test_handover.py ${with_few_peers} ${builds})
 stagger_pytest(real_spare real 1800 test_spare.py ${with_peers})
 stagger_pytest(real_outage real 3600 test_outage.py ${with_peers})
 stagger_pytest(real_genesis real 1800 test_genesis.py ${with_peers}) # ten geneses, each made and started

@@ -32,6 +32,7 @@ SCRIPTS = {
     "real_fork_return": "tests.real.fork_return",
     "real_open_0.46": "tests.real.open --sdk 0.46",
     "real_open_0.50": "tests.real.open --sdk 0.50",
+    "real_first_day": "tests.real.first_day",
     "real_urgent": "tests.real.urgent",
     "real_scenario_simd": "tests.real.scenario simd",
     "real_scenario_gaiad": "tests.real.scenario gaiad",
