@@ -100,7 +100,7 @@ def test_one_command_takes_the_node_over_and_one_gives_it_back(host):
     before = describe_services(host)
     host.type(f"{START} {host.options} --dry-run")
     assert describe_services(host) == before
-    host.type(f"stagger setup --start {host.options}", answers="\n" * 9)  # the defaults
+    host.type(f"stagger setup --start {host.options}")
     assert json.loads(host.shell("stagger status --json"))["signing"], "it has ended too early"
     host.expect_signing_under(AGENT)
     expect_complete_bar(host)

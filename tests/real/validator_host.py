@@ -51,6 +51,7 @@ WantedBy=multi-user.target
 MOVE_IN = f"""mkdir -p {HOME}; cp -a /srv/net/config /srv/net/data {HOME}
 DAEMON_NAME=simd DAEMON_HOME={HOME} cosmovisor init /usr/local/bin/simd
 chown -R node: /var/lib/node"""
+DEFAULTS = "\n" * 9  # accepts the default of each question
 # An operator's shell has no STAGGER_CONFIG.
 SHELL = ("env", "-u", "STAGGER_CONFIG", "-C", "/root", "HOME=/root", "TERM=dumb", "sh", "-ec")
 
@@ -154,14 +155,14 @@ class ValidatorHost:
     def shell(self, script: str) -> str:
         return str(self.machine.run(*SHELL, script))
 
-    def type(self, line: str, statuses: range = range(1), answers: str = "") -> str:
+    def type(self, line: str, statuses: range = range(1), answers: str = DEFAULTS) -> str:
         """Types a line in root's terminal, and the answers to its questions. Checks its exit
         status, and returns its output."""
         say(f"$ {line}")
         done = self.ask(
             f"printf '{answers}' | timeout {PATIENCE_S} script -qec {shlex.quote(line)} /dev/null"
         )
-        said = done.stdout
+        said = done.stdout.lstrip("\n")
         print("".join(f"{'':11}{one}\n" for one in said.splitlines()), end="", flush=True)
         assert done.returncode in statuses, f"exit status {done.returncode}: {line}\n{said}"
         return said
@@ -174,8 +175,8 @@ class ValidatorHost:
 
     def explain_failure(self) -> None:
         script = (
-            f"set +e; stagger status; systemctl --no-pager status -n 30 {AGENT} {OLD_UNIT}; "
-            "tail -n 20 /etc/systemd/system/*.service.d/*.conf"
+            f"set +e; stagger status; systemctl --no-pager status -n 15 {AGENT} {OLD_UNIT}; "
+            "tail -n 20 /etc/systemd/system/*.service.d/stagger.conf"
         )
         print(self.ask(script).stdout, flush=True)
 
@@ -187,9 +188,9 @@ class ValidatorHost:
         self.shell(f"systemctl enable {path}; systemctl start {OLD_UNIT}")
         self.expect_signing_under(OLD_UNIT)
 
-    def install(self, package: Path | None = None) -> str:
+    def install(self, package: Path | None = None) -> None:
         shutil.copy(package or self.package, self.locate("/srv/stagger.deb"))
-        return self.type("apt-get install -qq --reinstall -o Dpkg::Use-Pty=0 /srv/stagger.deb")
+        self.shell("apt-get install -y --reinstall /srv/stagger.deb")
 
     def bring_version(self, version: str, **traits: str | bool) -> str:
         """Copies a new binary of the node to the host, and returns its path there."""
