@@ -43,7 +43,7 @@ from .updates import make_update_series
 SKIP = 77
 ALL_SEEDS = (
     "1-3413,3431-3433,3501-3620,3701-3764,3801-3936,3951-3966,10001-10300,100001-100024,"
-    "200001-200020"
+    "200001-200020,400001-400018"
 )
 PAIRS_SHARE_MIN = 0.95  # of the possible ones, in a run of all seeds
 FAULTY_RELEASE = "71fa521"

@@ -403,6 +403,14 @@ def export_fails(world: World) -> Acts:
     return {"out of memory": lambda: program.write_text(good)}
 
 
+@scene("report_unsaved_settings", says="settings were not saved", informs=True, limit_s=200)
+def settings_are_not_saved(world: World) -> None:
+    """Something is in the way where the agent saves the old version's settings."""
+    agent = start_single_validator(world, GOOD)
+    (agent.dir / "previous-settings").symlink_to("missing")
+    propose_upgrade(world, GOOD, "--new-chain-id", "next-1")
+
+
 @scene("concerns_check_held_return", says="a return would lose state", limit_s=200)
 def switch_awaits_fix(world: World) -> Acts:
     """The new version exits, and a return would lose a dApp."""
