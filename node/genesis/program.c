@@ -252,14 +252,15 @@ bool program_wait_for_exit(pid_t pid, int ms, int *status)
     int OPENED process = pidfd_open(pid, 0);
     struct pollfd end = {.fd = process, .events = POLLIN};
     int64_t end_ms = zclock_mono() + ms, left_ms = ms;
+    int ended;
     do {
         bool must_check = runs.count > 0 && left_ms > SANDBOX_MEMORY_CHECK_MS;
         enforce_memory_limit();
-        if (poll(&end, 1, must_check ? SANDBOX_MEMORY_CHECK_MS : (int)left_ms) != 0)
-            break;
+        ended = poll(&end, 1, must_check ? SANDBOX_MEMORY_CHECK_MS : (int)left_ms);
         left_ms = end_ms - zclock_mono();
-    } while (left_ms > 0);
-    if (waitpid(pid, status, WNOHANG) != pid)
+    } while (ended == 0 && left_ms > 0);
+    /* Under a tracer, a child that has ended can be reaped only a moment later. */
+    if (waitpid(pid, status, ended > 0 ? 0 : WNOHANG) != pid)
         return false;
     end_confined_run(pid);
     if (pid != engine_client)

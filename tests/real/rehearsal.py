@@ -41,6 +41,7 @@ NET_OPTIONS = (
     *("--block-time", "1s", "--proposal-time", f"{VOTE_S}s", "--enactment-time", "1s"),
     *("--chain-id", CHAIN, "--min-validators", "1", "--external-nodes"),
 )
+REHEARSAL_CONTAINER = "node.stagger-rehearsal"
 PARTS = ("export", "new_version", "return")
 REGISTRY_ENTRY = (
     "customgov proposal upsert-data-registry rules 00 file:rules text 1 --title t --description d"
@@ -244,14 +245,14 @@ def play_container() -> None:
             operator.cancel_as_printed(
                 operator.expect("stops", "failed not-tried not-tried", "nil map")
             )
-            assert len(engine.containers()) == 1, engine.containers()
+            assert not engine.container(REHEARSAL_CONTAINER)
 
 
 def interrupt_typed_rehearsal(operator: Operator, engine: Engine) -> None:
     """Its node's container has no network and only a scratch folder, and ends with the command."""
 
     def find_node() -> Any:
-        found = engine.container("node.stagger-rehearsal")
+        found = engine.container(REHEARSAL_CONTAINER)
         return found if found and found["State"]["Running"] and "start" in found["Args"] else None
 
     words = [STAGGER, "upgrade", "rehearse", "--name", FORK, "--config", str(operator.conf)]
@@ -261,7 +262,7 @@ def interrupt_typed_rehearsal(operator: Operator, engine: Engine) -> None:
     (mount,) = container["Mounts"]
     assert Path(mount["Source"]).is_relative_to(operator.home / "data-rehearsal"), mount
     assert container["HostConfig"]["NetworkMode"] == "none"
-    poll(lambda: len(engine.containers()) == 1, "its container is gone", 60, 0.5)
+    poll(lambda: not engine.container(REHEARSAL_CONTAINER), "its container is gone", 60, 0.5)
 
 
 def measure_memory_mb(pid: int) -> int:
