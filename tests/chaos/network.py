@@ -85,6 +85,14 @@ NETWORK_CHAINS = {
     )
     for count in (4, 5, 6, 7)
 }
+# Its versions are numbered like those of the others, which the hosts of a network know.
+POOL = "dcl, 4 validators"
+NETWORK_CHAINS[POOL] = replace(
+    CHAINS["dcl"],
+    software=CHAINS["kira"].software,
+    validators=4,
+    options=(*CHAINS["dcl"].options, "--sentries", "3"),
+)
 CHAINS |= NETWORK_CHAINS
 
 
@@ -314,14 +322,14 @@ class Network:
             self.start_nodes()
             self.recorder.note(Event.CHAIN_CONTINUED)
 
-    async def send_as_trustee(self, trustee: int, *words: str) -> bool:
+    async def send_as_trustee(self, trustee: int, *words: str, name: str = UPGRADE_NAME) -> bool:
         status, text = await self.processes.try_run(
             [
                 DEVNET,
                 "tx",
                 *words,
                 "--name",
-                UPGRADE_NAME,
+                name,
                 "--wait",
                 "--chain",
                 "dcl",

@@ -5,6 +5,7 @@ import random
 from .idle_stories import IDLE_SEEDS, draw_idle_story
 from .networks.leftovers import LEFTOVER_SEEDS, draw_leftover_story
 from .networks.outlook import OUTLOOK_SEEDS, draw_outlook_story
+from .networks.pool import POOL_SEEDS, draw_pool_story
 from .networks.rehearsal import REHEARSAL_SEEDS, draw_rehearsal_story
 from .networks.story import (
     FIRST_SEED,
@@ -62,6 +63,8 @@ def draw_any_story(seed: int) -> Story:
         return draw_leftover_story(seed)
     if seed in OUTLOOK_SEEDS:
         return draw_outlook_story(seed)
+    if seed in POOL_SEEDS:
+        return draw_pool_story(seed)
     if seed in REHEARSAL_SEEDS:
         return draw_rehearsal_story(seed)
     if seed in STALE_NETWORK_SEEDS:

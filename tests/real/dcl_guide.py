@@ -336,7 +336,8 @@ def main() -> None:
         Place(4, cables=False) as place,
         GuidedFleet(place, "5s", [], patience_s=PATIENCE_S) as fleet,
     ):
-        fleet.heard()
+        for host in fleet.hosts:
+            host.wait_for(lambda status: status["gossip"].get("heard", 0) >= 3, "hears the others")
         for name in sys.argv[1:] or STAGES:
             report(f"--- {name}")
             STAGES[name](fleet)

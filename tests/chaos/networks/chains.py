@@ -16,6 +16,7 @@ from ..machine.processes import Output, Processes
 from ..network import DEVNET, FOLDER, TEMPLATE
 from ..recorder import Recorder
 from .history import (
+    FIRST_SOFTWARE,
     HALTING_KINDS,
     TRIAL_BLOCKS,
     ChainRecord,
@@ -45,7 +46,7 @@ def read_genesis(path: Path) -> Genesis | None:
         genesis = json.loads(path.read_text())
         return Genesis(
             genesis["chain_id"],
-            genesis["app_state"]["upgrade"]["version"],
+            genesis["app_state"]["upgrade"].get("version", FIRST_SOFTWARE),  # DCL's has none
             int(genesis["initial_height"]),
             hashlib.sha256(json.dumps(genesis, sort_keys=True).encode()).hexdigest(),
         )

@@ -7,7 +7,7 @@ from ..story import FURTHER_DIMENSIONS, HOST_DIMENSIONS, Story
 # The values of each dimension with their weights. The first value is the plainest, to which a story
 # is shrunk. A story costs more with each host, so large networks are rare.
 NETWORK_DIMENSIONS: dict[str, dict[str, int]] = {
-    "chain": dict(zip(NETWORK_CHAINS, (40, 2, 1, 1), strict=True)),
+    "chain": dict(zip(NETWORK_CHAINS, (40, 2, 1, 1, 0), strict=True)),
     "without_agent": {"0": 6, "1": 3, "2": 1},
     "sentries": {
         "none": 24,

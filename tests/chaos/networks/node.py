@@ -89,6 +89,9 @@ class NetworkNodes(Nodes):
             for part in (word.split("=", 1) if word.startswith("--home=") else [word])
         ]
         home = Path(words[words.index("--home") + 1]) if "--home" in words[:-1] else HOME
+        if self.seat.chain.kind == "dcl" and home != HOME and "--help" not in words:
+            puppet.tell("become " + "\t".join(list_program_words(version.software, *words)))
+            return None
         if words[:1] == ["export"]:
             return await self.export_state(puppet, version, home)
         if (

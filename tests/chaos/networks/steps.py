@@ -19,6 +19,7 @@ from .cluster import Cluster
 from .history import FIRST_SOFTWARE, HALTING_KINDS, Upgrade
 from .host import NetworkHost
 from .plain import PlainNode
+from .pool import upgrade_pool
 
 Drawn = dict[str, Any]
 ENROLMENT_S = 300  # the least that agents accept
@@ -366,6 +367,7 @@ NETWORK_STEPS = STEPS | {
             "bad_build": ("", "", "", "", "", "exits early", "hangs", "wrong app hash"),
         },
     ),
+    "upgrade the pool": StepKind(upgrade_pool, 0),
     "retry with a fix": StepKind(
         retry_with_fix, 0, {"behaviour": ("good", "signs nothing"), "changes": (0,)}
     ),

@@ -1,0 +1,69 @@
+"""Draws and plays pool upgrades of a DCL network in which some hosts are not ready. outlook.py
+holds the agents' answer against what happens."""
+
+import asyncio
+import random
+from collections.abc import Sequence
+
+from ..history import FOREVER, Event
+from ..host.behaviours import BEHAVIOURS
+from ..host.host import wait_until
+from ..machine.clock import now
+from ..network import BLOCK_S, POOL
+from ..story import Story
+from .history import FIRST_SOFTWARE, Upgrade
+from .host import NetworkHost
+
+POOL_SEEDS = range(400001, 500001)
+GAPS = ("no binary", "unknown name", "dead node", "late restart")
+NAME = "v0.4.14"
+AHEAD_BLOCKS = 45
+LATE_BLOCKS = 6  # before the height, which is less than a turn needs
+
+
+def draw_pool_story(seed: int) -> Story:
+    """Consecutive seeds take one gap after the other, and every other four add a host without the
+    binary. A late restart always has one, so that the network needs the validator."""
+    gap = GAPS[seed % len(GAPS)]
+    has_second = gap == "late restart" or seed // len(GAPS) % 2 == 0
+    gaps = [gap, "no binary" * has_second, "", ""]
+    random.Random(f"{seed} pool").shuffle(gaps)
+    plan = {"do": "upgrade the pool", "gaps": gaps, "after": "the beginning", "wait": 0, "host": 0}
+    return Story({"chain": POOL}, [plan])
+
+
+async def prepare_host(host: NetworkHost, gap: str, height: int) -> None:
+    """DCL.md, "A pool upgrade". A binary that does not know the name is a later build of the old
+    release."""
+    software = f"{FIRST_SOFTWARE}.1" if gap == "unknown name" else NAME
+    version = host.add_version(NAME, software, {"behaviour": "good"})
+    host.recorder.note(Event.UPGRADE_PLANNED, f"for block {height}")
+    host.history.targets[NAME] = version.name
+    if gap != "no binary":
+        await host.type(f"stagger upgrade prepare --name {NAME} {host.offer(version)}")
+    if gap == "dead node":
+        host.nodes.fault = BEHAVIOURS["hangs"].behave
+        for node in host.nodes.list_running():
+            node.panic(RuntimeError("runtime error: out of memory"))
+    if gap == "late restart":
+        chain = host.cluster.chains.present
+        await wait_until(lambda: chain.height >= height - LATE_BLOCKS, FOREVER, every_s=BLOCK_S / 2)
+        await host.type("stagger reboot")
+
+
+async def upgrade_pool(host: NetworkHost, gaps: Sequence[str]) -> None:
+    """To the judge it is a switch, which is due when the chain halts."""
+    cluster, history = host.cluster, host.cluster.history
+    height = cluster.chains.present.height + AHEAD_BLOCKS
+    upgrade = Upgrade("switch", NAME, "good", 1, now(), FOREVER, history.present_chain)
+    upgrade.gaps, upgrade.is_scheduled = tuple(gaps), True
+    history.upgrades.append(upgrade)
+    with cluster.root.enter():
+        for trustee, words in enumerate(
+            (("submit-upgrade", "--height", str(height)), ("approve-upgrade",))
+        ):
+            assert await host.network.send_as_trustee(trustee, *words, name=NAME)
+    await cluster.run_on_all(lambda one: prepare_host(one, gaps[one.number], height))
+    await wait_until(lambda: upgrade.halted_at < FOREVER, 4 * AHEAD_BLOCKS * BLOCK_S, BLOCK_S)
+    upgrade.due_at = min(upgrade.halted_at, now())
+    await asyncio.sleep(10 * BLOCK_S)
