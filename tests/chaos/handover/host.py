@@ -27,7 +27,7 @@ class OldUnitDriver(ProcessDriver):
     async def install(self, first: Version) -> str:
         file = Path("/opt", OLD_UNIT) if self.kind == "a link" else UNITS / OLD_UNIT
         if self.kind == "its own binary":
-            self.binary = Path("/usr/local/bin", self.binary_name)
+            self.binary = Path("/opt/node/bin", self.binary_name)
             write_puppet(self.binary, first.name)
             start = f"ExecStart={self.binary}"
         else:
