@@ -99,7 +99,7 @@ static const char overview[] =
     "usage: stagger COMMAND [OPTIONS]\n"
     "\n"
     "Every day:\n"
-    "  setup     install on this host   sudo stagger setup\n"
+    "  setup     install on this host   sudo stagger setup --start\n"
     "  check     go through the host    stagger check\n"
     "  status    see what happens now   stagger status\n"
     "  reboot    patch, in its turn     stagger reboot --to v2 --file ./noded\n"

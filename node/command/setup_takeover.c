@@ -454,41 +454,52 @@ enum command_status setup_start(struct setup *setup, struct fault *fault)
 
 /* --- --give-back --- */
 
+/* Checks that the unit can be started, and would not start a different home. After a move that
+ * could be a stale copy with the validator's key. */
+static bool check_old_unit(const struct takeover *takeover, const char *name, struct fault *fault)
+{
+    struct host_node node;
+    struct unit unit;
+    if (node_unit_runs_agent(takeover->host, name))
+        return fault_set(fault, "%.100s runs an agent: name the node's unit with --systemd-unit",
+                         name);
+    if (!unit_read(takeover->host, name, &unit))
+        return fault_set(
+            fault,
+            "the file of %.100s is missing or masked; if it was a link, run `systemctl "
+            "link FILE` with its path, and repeat this",
+            name);
+    unit_clear(&unit);
+    if (!host_read_unit_node(takeover->host, name, false, &node))
+        return true;
+    host_node_clear(&node);
+    return !*node.home || host_is_same_folder(takeover->host, node.home, takeover->node.home) ||
+           fault_set(fault, "%.60s starts a node in %.120s: change that to %.120s, and repeat this",
+                     name, node.home, takeover->node.home);
+}
+
 /* Chooses the unit that gets the node: the one that is named, the one from which the node was
  * taken, or the only one that would start it. */
 static bool choose_old_unit(struct handing *handing, struct fault *fault)
 {
     struct takeover *takeover = &handing->takeover;
     const char *named = settings_text(handing->setup->given, SETTING_SYSTEMD_UNIT);
-    char unit[BUS_UNIT_NAME_MAX] = "", taken[HOST_WORD_MAX];
+    char unit[BUS_UNIT_NAME_MAX];
     json_t *units = handover_list_old_units(takeover->host, takeover->settings);
     size_t count = json_array_size(units);
-    struct unit file;
-    dropin_find_old_unit(takeover->host, takeover->node.home, taken);
-    if (words_find_word(units, taken) < count)
-        text_fit(unit, sizeof unit, "%s", taken);
-    else if (count == 1)
-        text_fit(unit, sizeof unit, "%s", in_list(units, 0));
+    dropin_find_old_unit(takeover->host, takeover->node.home, unit);
+    if (count > 0 && words_find_word(units, unit) == count)
+        text_fit(unit, sizeof unit, "%s", count == 1 ? in_list(units, 0) : "");
     json_decref(units);
-    if (named && (!bus_unit_name(named, unit) || node_unit_runs_agent(takeover->host, unit)))
-        return fault_set(fault, "--systemd-unit: %.100s is not a unit that can run the node",
-                         named);
-    const char *wanted = *unit ? unit : taken;
-    if (*wanted && !unit_read(takeover->host, wanted, &file))
-        return fault_set(
-            fault,
-            "the file of %.100s is missing or masked; if it was a link, run `systemctl "
-            "link FILE` with its path, and repeat this",
-            wanted);
-    if (*wanted)
-        unit_clear(&file);
+    if (named && !bus_unit_name(named, unit))
+        return fault_set(fault, "--systemd-unit: %.100s is not the name of a unit", named);
     if (!*unit)
         return fault_set(
             fault, "%s the node in %.150s: %s one that does, and name it with --systemd-unit NAME",
             count > 1 ? "several units start" : "no unit starts", takeover->node.home,
             count > 1 ? "choose" : "write");
     aim_at_unit(handing, unit);
-    return true;
+    return check_old_unit(takeover, unit, fault);
 }
 
 /* Says beforehand what the agent does for the node, and its old unit will not. */

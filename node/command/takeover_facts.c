@@ -140,6 +140,12 @@ static bool look_at_services(struct takeover *takeover, enum takeover_goal goal,
             return false;
     if (!look_at_service(takeover, takeover->agent_unit, &agent, fault))
         return false;
+    json_t *stray = agent.is_active ? NULL : takeover_ask_agent(takeover);
+    bool has_stray = stray != NULL;
+    json_decref(stray);
+    if (has_stray)
+        return fault_set(fault, "an agent runs outside of %.100s: stop it, and repeat this",
+                         takeover->agent_unit);
     facts->is_agent_active = agent.is_active;
     facts->is_agent_enabled = agent.is_enabled;
     facts->is_agent_outdated = agent.is_active && is_agent_outdated(takeover);

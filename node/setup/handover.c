@@ -82,10 +82,12 @@ static bool does_unit_start_node(const struct host *host, const struct settings 
     struct host_node node;
     if (!host_read_unit_node(host, unit, false, &node))
         return was_taken_over;
+    bool has_command =
+        !node.is_known_by_variables && (node.cosmovisor || (name && strcmp(node.name, name) == 0));
     bool starts = was_taken_over;
-    if (*node.home && !node.is_known_by_variables)
+    if (*node.home)
         starts = host_is_same_folder(host, node.home, place_home(settings)) &&
-                 (was_taken_over || node.cosmovisor || (name && strcmp(node.name, name) == 0));
+                 (was_taken_over || has_command);
     host_node_clear(&node);
     return starts;
 }

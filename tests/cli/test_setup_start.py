@@ -181,6 +181,14 @@ class Steps(NodeHost):
         self.unit("noded.service", f"[Service]\nExecStart={command}\n")
         self.assertIn("systemctl start --no-block noded.service", self.list_commands("--give-back"))
 
+    def test_the_way_back_starts_no_stale_copy_of_the_home(self):
+        self.hand_over()
+        self.make_home("/srv/before")
+        self.unit("noded.service", "[Service]\nExecStart=/usr/bin/noded start --home /srv/before\n")
+        for named in ([], ["--systemd-unit", "noded"]):
+            said = self.setup_host("--give-back", "--dry-run", *named, status=2).err
+            self.assertIn("noded.service starts a node in /srv/before", said)
+
     def test_what_cannot_work_is_refused_before_anything_is_written(self):
         for words, said in (
             (["--start"], "no service runs in --root"),
