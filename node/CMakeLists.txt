@@ -54,6 +54,7 @@ add_library(stagger_node STATIC
     agent/check_files.c
     agent/check_rpc.c
     agent/check_finding.c
+    agent/check_start.c
     agent/control.c
     agent/dry_run.c
     agent/forget.c
@@ -385,6 +386,7 @@ add_library(stagger_node STATIC
     home/binary_check.c
     home/config_edit.c
     home/cosmovisor.c
+    home/data_watch.c
     home/databases.c
     home/free_space.c
     home/halt_settings.c
@@ -394,6 +396,7 @@ add_library(stagger_node STATIC
     home/node_user.c
     home/owner.c
     home/places.c
+    home/root_command.c
     home/signing_state.c
     home/toml_syntax.c
     home/upgrade_info.c

@@ -20,14 +20,18 @@
 #include "node/base/node_options.h"
 #include "node/base/shell.h"
 #include "node/agent/check_finding.h"
+#include "node/agent/check_start.h"
 #include "node/driver/driver.h"
+#include "node/home/binary_check.h"
 #include "node/home/databases.h"
 #include "node/home/node_user.h"
 #include "node/home/owner.h"
 #include "node/home/places.h"
+#include "node/home/root_command.h"
 #include "node/home/signing_state.h"
 #include "node/home/toml_syntax.h"
 #include "node/setup/program.h"
+#include "node/setup/shell_words.h"
 #include "node/setup/unit.h"
 #include "proto/base/input.h"
 #include "proto/base/shown.h"
@@ -70,6 +74,7 @@ struct file_trial {
     struct rights_owner user;
     bool is_in_container;     /* an absolute path in its settings is not one of this host */
     bool is_in_other_service; /* the node does not share the mounts of this process */
+    bool might_get_files;     /* at its start, which are not seen here */
     struct file_check how;
 };
 
@@ -181,21 +186,37 @@ static struct shell_line make_remedy(const struct file_trial *trial, const char 
 {
     char real[PATH_MAX], home[PATH_MAX];
     struct stat about;
-    struct shell_line remedy = {.count = 0};
     if (errno != EACCES || !realpath(path, real) || !realpath(trial->home, home) ||
         !place_is_within(real, home) || stat(real, &about) != 0 ||
         (!S_ISDIR(about.st_mode) && about.st_nlink > 1))
         return SHELL_LINE("ls", "-ld", path);
-    if (about.st_uid != trial->user.uid)
-        remedy = SHELL_LINE("chown", "-hR", rights_name_user(trial->user), real);
+    const struct shell_line give = SHELL_LINE("chown", "-hR", rights_name_user(trial->user));
+    const bool is_users = about.st_uid == trial->user.uid;
     if (!lacks_owners_bits(&about, access))
-        return remedy.count > 0 ? remedy : SHELL_LINE("ls", "-ld", path);
-    if (remedy.count > 0)
-        shell_add_and(&remedy);
-    shell_add_word(&remedy, "chmod");
-    shell_add_word(&remedy, S_ISDIR(about.st_mode) ? "u+rwx" : "u+rw");
-    shell_add_word(&remedy, real);
+        return is_users ? SHELL_LINE("ls", "-ld", path) : root_command_make(give, real);
+    struct shell_line remedy = root_command_begin_find(real);
+    if (!is_users)
+        root_command_add_action(&remedy, give);
+    root_command_add_action(&remedy,
+                            SHELL_LINE("chmod", S_ISDIR(about.st_mode) ? "u+rwx" : "u+rw"));
     return remedy;
+}
+
+/* Returns whether a path is empty, and the node might see something else there. A container's
+ * mount leaves an empty file or folder in its place on the host. */
+static bool might_be_placeholder(const struct file_trial *trial, const char *path)
+{
+    struct stat about;
+    if (!trial->might_get_files || stat(path, &about) != 0)
+        return false;
+    DIR *LISTED list = S_ISDIR(about.st_mode) ? opendir(path) : NULL;
+    return list ? !disk_next(list) : S_ISREG(about.st_mode) && about.st_size == 0;
+}
+
+/* Returns the result for a path with which no node would start, if the node sees the same. */
+static enum result weigh_failure(const struct file_trial *trial, const char *path)
+{
+    return might_be_placeholder(trial, path) ? RESULT_WARNING : RESULT_FAILED;
 }
 
 /* Tries a path, and reports it with `if_closed` if it is there and the node's user cannot use it.
@@ -210,6 +231,9 @@ static bool try_path(const struct file_trial *trial, const char *path, int acces
     if (why == ENOENT || (why == EROFS && trial->is_in_other_service))
         return false;
     const struct shell_line remedy = make_remedy(trial, path, access);
+    /* A database's lock is empty, and no one mounts that alone. */
+    if (if_closed == RESULT_FAILED && !strstr(path, ".db/"))
+        if_closed = weigh_failure(trial, path);
     finding_add(trial->finding, if_closed,
                 "the node's user %s cannot %s %s (%s), which the node opens when it starts: `%s`",
                 rights_name_user(trial->user), access & W_OK ? "write to" : "read",
@@ -228,6 +252,11 @@ static bool report_if_missing(const struct file_trial *trial, const char *path,
     if (trial->is_in_container && !place_is_within(path, trial->home))
         finding_add(trial->finding, RESULT_UNKNOWN,
                     "not checked, as this path is the container's: %s", text_brief(path).text);
+    else if (if_missing == RESULT_FAILED && trial->might_get_files)
+        finding_add(trial->finding, RESULT_WARNING,
+                    "a file that the node opens when it starts is missing: %s; unless a wrapper, "
+                    "hook or mount brings it, %s",
+                    text_brief(path).text, advice);
     else if (if_missing > RESULT_OK)
         finding_add(trial->finding, if_missing,
                     "a file that the node opens when it starts is missing: %s; %s",
@@ -252,7 +281,8 @@ static void try_json_file(const struct file_trial *trial, const char *path, cons
     }
     json_t *content = json_loadb(text, size, 0, NULL);
     if (!json_is_object(content))
-        finding_add(trial->finding, RESULT_FAILED, NOT_JSON, text_brief(path).text, advice);
+        finding_add(trial->finding, weigh_failure(trial, path), NOT_JSON, text_brief(path).text,
+                    advice);
     json_decref(content);
     OPENSSL_cleanse(text, size);
     free(text);
@@ -303,7 +333,8 @@ static void try_key_file(const struct file_trial *trial, const char *path)
     int OPENED file = open(path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
     if (fstat(file, &about) == 0 && S_ISREG(about.st_mode) &&
         (read_outer_byte(file, 0, 1) != '{' || read_outer_byte(file, about.st_size - 1, -1) != '}'))
-        finding_add(trial->finding, RESULT_FAILED, NOT_JSON, text_brief(path).text, PUT_BACK);
+        finding_add(trial->finding, weigh_failure(trial, path), NOT_JSON, text_brief(path).text,
+                    PUT_BACK);
 }
 
 /* A node without a key file creates a key and its state. With a key file it reads both, even if a
@@ -344,17 +375,27 @@ static void try_key_and_state(const struct file_trial *trial, const char *valida
 
 /* --- databases --- */
 
-/* Tries a database or the WAL. Their locks and journals are written to; the other files are only
- * read. */
-static void try_database(const struct file_trial *trial, const char *folder)
+/* Returns whether a database or the WAL has files with this name. Any other is someone else's. */
+static bool is_database_file(const char *name)
+{
+    static const char *const patterns[] = {
+        "LOCK",     "LOG",         "CURRENT",         "MANIFEST*",   "OPTIONS-*",
+        "IDENTITY", "KEYREGISTRY", "marker.*",        "[0-9]*.ldb",  "[0-9]*.sst",
+        "wal",      "wal.[0-9]*",  "[0-9]*[0-9].log", "[0-9]*.vlog", NULL};
+    return words_match_pattern(name, patterns);
+}
+
+/* Tries a database or the WAL, and reports it with `if_closed`. Their locks and journals are
+ * written to; the other files are only read. */
+static void try_database(const struct file_trial *trial, const char *folder, enum result if_closed)
 {
     char path[PLACE_MAX];
     struct stat about;
     if (stat(folder, &about) == 0 && !S_ISDIR(about.st_mode)) {
-        (void)try_path(trial, folder, R_OK | W_OK, RESULT_FAILED);
+        (void)try_path(trial, folder, R_OK | W_OK, if_closed);
         return;
     }
-    DIR *LISTED list = try_path(trial, folder, USE_FOLDER, RESULT_FAILED) ? opendir(folder) : NULL;
+    DIR *LISTED list = try_path(trial, folder, USE_FOLDER, if_closed) ? opendir(folder) : NULL;
     size_t left = trial->how.is_quick ? QUICK_FILES : SIZE_MAX;
     for (const char *name; trial->finding->result != RESULT_FAILED && left-- > 0 &&
                            (name = disk_next(list)) != NULL;) {
@@ -362,11 +403,12 @@ static void try_database(const struct file_trial *trial, const char *folder)
             strcmp(name, "LOCK") == 0 || strcmp(name, "LOG") == 0 || strcmp(name, "wal") == 0;
         if (strcmp(name, "lost+found") != 0)
             (void)try_path(trial, join_path(path, folder, name), is_written ? R_OK | W_OK : R_OK,
-                           RESULT_FAILED);
+                           is_database_file(name) ? if_closed : RESULT_WARNING);
     }
 }
 
-/* Tries a folder of databases. What else an operator keeps in it does not count. */
+/* Tries a folder of databases. One that is not known to be the node's can be a sidecar's, and what
+ * else an operator keeps there does not count. */
 static void try_data_folder(const struct file_trial *trial, const char *folder)
 {
     char path[PLACE_MAX];
@@ -375,7 +417,7 @@ static void try_data_folder(const struct file_trial *trial, const char *folder)
         if (fnmatch("*.db", name, 0) == 0 &&
             !report_if_missing(trial, join_path(path, folder, name), RESULT_WARNING,
                                "mount its disk, then `stagger check`"))
-            try_database(trial, path);
+            try_database(trial, path, databases_is_of_node(name) ? RESULT_FAILED : RESULT_WARNING);
 }
 
 static void try_data(const struct file_trial *trial)
@@ -387,12 +429,12 @@ static void try_data(const struct file_trial *trial)
         try_data_folder(trial, path);
     if (place_find_wal(trial->home, path))
         (void)try_path(trial, path, USE_FOLDER, RESULT_FAILED);
-    try_database(trial, join_path(path, trial->home, "data/cs.wal"));
+    try_database(trial, join_path(path, trial->home, "data/cs.wal"), RESULT_FAILED);
     for (size_t i = 0; i < sizeof optional_paths / sizeof *optional_paths; i++)
         (void)try_path(trial, join_path(path, trial->home, optional_paths[i].name),
                        optional_paths[i].access, RESULT_WARNING);
     if (disk_allows(join_path(path, trial->home, "data/snapshots/metadata.db"), F_OK))
-        try_database(trial, path);
+        try_database(trial, path, RESULT_FAILED);
     if (!places_are_reachable(trial->home, &fault))
         finding_add(trial->finding, RESULT_UNKNOWN, "not checked: %s", fault.text);
 }
@@ -442,6 +484,7 @@ void check_node_files(struct finding *finding, const struct settings *settings,
                                      .is_in_container = runtime_driver(settings)->takes_image,
                                      .is_in_other_service =
                                          how.is_by_agent && !runtime_driver(settings)->is_parent,
+                                     .might_get_files = check_might_bring_files(settings),
                                      .how = how};
     char line[SHELL_TEXT_MAX];
     const struct shell_line show = SHELL_LINE("namei", "-l", home);
@@ -487,7 +530,7 @@ static bool parse_toml_file(struct finding *finding, const char *path, enum resu
     return true;
 }
 
-void check_node_toml(struct finding *finding, const struct settings *settings)
+void check_node_syntax(struct finding *finding, const struct settings *settings)
 {
     const char *home = place_home(settings);
     char config[PLACE_MAX], path[PLACE_MAX], names[FAULT_MAX] = "";
@@ -513,33 +556,26 @@ void check_node_toml(struct finding *finding, const struct settings *settings)
                     "--process-home DIR` sets a different home");
 }
 
-/* --- what can repair a finding --- */
-
-static bool does_unit_run_script(const char *name)
+bool check_node_values(const struct settings *settings, const char *binary, struct fault *fault)
 {
-    RIGHTS_AS(0);
-    const struct host here = {.root_fd = -1};
-    struct unit unit;
-    char program[PATH_MAX], first[sizeof "#!/bin"] = "";
-    if (!name || !unit_read(&here, name, &unit))
-        return false;
-    const char *start = unit_value(&unit, "ExecStart");
-    snprintf(program, sizeof program, "%.*s", (int)strcspn(start, " "), start);
-    bool has_step_before = *unit_value(&unit, "ExecStartPre") != '\0';
-    unit_clear(&unit);
-    RIGHTS_FOR(program);
-    disk_read_first_line(program, first, sizeof first);
-    return has_step_before || fnmatch("*sh", program, 0) == 0 || strncmp(first, "#!", 2) == 0;
+    const char *home = place_home(settings);
+    if (!home)
+        return true;
+    struct rights_owner user = find_node_user(settings, home);
+    if (user.uid == 0) /* root runs no binary that a user can change */
+        user = rights_find_controller(binary);
+    RIGHTS_OF(user);
+    return geteuid() != user.uid ||
+           binary_check_settings(binary, home, settings_text(settings, SETTING_PROCESS_ARGS),
+                                 fault);
 }
 
-bool check_has_repairing_script(const struct settings *settings)
+void check_node_toml(struct finding *finding, const struct settings *settings)
 {
-    const struct runtime_driver *driver = runtime_driver(settings);
-    for (enum setting hook = SETTING_HOOKS_PRE_STOP; hook <= SETTING_HOOKS_PRE_START; hook++)
-        if (settings_given(settings, hook) && hook != SETTING_HOOKS_PRE_EXPORT &&
-            hook != SETTING_HOOKS_POST_EXPORT)
-            return true;
-    return driver->runs_commands || (driver->reinit && settings_given(settings, driver->reinit)) ||
-           (driver->keeper == KEEPER_UNIT &&
-            does_unit_run_script(settings_text(settings, SETTING_SYSTEMD_UNIT)));
+    char binary[PATH_MAX];
+    struct fault why;
+    check_node_syntax(finding, settings);
+    if (finding->result != RESULT_FAILED && check_find_binary(settings, NULL, binary) &&
+        !check_node_values(settings, binary, &why))
+        finding_add(finding, RESULT_FAILED, "%s", why.text);
 }

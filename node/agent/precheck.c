@@ -1,19 +1,18 @@
 #include "node/agent/precheck.h"
 
-#include <fcntl.h>
 #include <string.h>
 
-#include "node/agent/check_finding.h"
+#include "node/agent/check_start.h"
 #include "node/agent/restart.h"
 #include "node/base/disk.h"
 #include "node/base/json_value.h"
 #include "node/guard/guard.h"
 #include "node/home/binary_check.h"
 #include "node/home/cosmovisor.h"
+#include "node/home/places.h"
 #include "node/runtime/hook_check.h"
 #include "node/upgrade/upgrade.h"
 
-#define SCRIPT_MAX 8192
 #define FRESH_MS 500
 #define UPGRADE_AGAIN_MS 3000
 #define FINDING_AGAIN_MS 3000
@@ -30,7 +29,7 @@ static struct finding check_home(const struct agent *agent, bool is_full)
     bool needs_key = !agent_is_follower(agent) &&
                      !settings_bool(settings, SETTING_RUNTIME_SIGNS_ON) &&
                      (runtime_driver(settings)->is_parent || agent->guard.key.is_local);
-    check_node_toml(&worst, settings);
+    check_node_syntax(&worst, settings);
     check_node_files(
         &worst, settings,
         (struct file_check){.validator = needs_key ? agent->node.facts.validator : "",
@@ -58,40 +57,55 @@ static void check_host(struct agent *agent, bool is_full)
         findings->all_checked_ms = findings->checked_ms;
 }
 
-/* Returns whether the file is a script that does not pass its arguments on. Asked for its help, it
- * would start a second node. */
-static bool ignores_arguments(const char *path)
+/* Returns a number that changes with this binary, and with the node's settings. */
+static uint64_t fingerprint_start(const struct settings *settings, const char *binary)
 {
-    char text[SCRIPT_MAX] = "";
-    int OPENED file = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-    return read(file, text, sizeof text - 1) > 0 && strncmp(text, "#!", 2) == 0 &&
-           !strstr(text, "$@") && !strstr(text, "$*");
+    static const char *const names[] = {"config.toml", "app.toml", "client.toml"};
+    const char *home = place_home(settings);
+    char path[PATH_MAX];
+    uint64_t sum = disk_fingerprint_file(binary);
+    for (size_t i = 0; home && i < sizeof names / sizeof *names; i++)
+        sum = 31 * sum +
+              disk_fingerprint_file(text_fit(path, sizeof path, "%s/config/%s", home, names[i]));
+    return sum;
 }
 
-/* Tries the installed binary with process.args. A quick check does so only if it has changed. */
-static void check_binary(struct agent *agent, bool is_full)
+/* Checks that the installed binary, which the agent starts itself, runs with process.args. */
+static bool check_own_binary(const struct agent *agent, const char *path, const char *home,
+                             struct fault *why)
+{
+    const char *args = settings_text(agent->settings, SETTING_PROCESS_ARGS);
+    /* The driver makes a binary executable when it starts it. A new file is always tried. */
+    bool is_tried = disk_allows(path, X_OK) &&
+                    (!check_ignores_arguments(path) || runtime_changes_version(agent->runtime, ""));
+    return binary_check_format(path, why) &&
+           (!is_tried || binary_check_runs(path, home, args, HELP_MS, why));
+}
+
+/* Tries the binary with which the node would start in the version `target`. That of a patch has
+ * passed its own test, so it gets only the node's settings. A quick check does nothing unless the
+ * binary or the settings have changed. */
+static void check_binary(struct agent *agent, const char *target, bool is_full)
 {
     const struct settings *settings = agent->settings;
     struct start_findings *findings = &agent->node.findings;
     struct cosmovisor tree;
     struct fault *why = &findings->of_binary;
-    char path[COSMOVISOR_PATH_MAX];
-    if (!runtime_driver(settings)->is_parent || !cosmovisor_find(&tree, settings, why) ||
-        !cosmovisor_binary(&tree, NULL, path, why)) {
+    char own[COSMOVISOR_PATH_MAX] = "", asked[PATH_MAX];
+    bool is_installed = runtime_is_installed(agent->runtime, target);
+    bool is_own = is_installed && runtime_driver(settings)->is_parent;
+    if (is_own &&
+        (!cosmovisor_find(&tree, settings, why) || !cosmovisor_binary(&tree, NULL, own, why))) {
         findings->binary = 0; /* a file that is put back counts as changed */
         return;
     }
-    uint64_t file = disk_fingerprint_file(path);
-    if (!is_full && file == findings->binary)
+    bool can_ask = check_find_binary(settings, is_installed ? NULL : target, asked);
+    uint64_t files = fingerprint_start(settings, can_ask ? asked : own);
+    if (!is_full && files == findings->binary)
         return;
-    findings->binary = file;
-    /* The driver makes a binary executable when it starts it. A new file is always tried. */
-    bool is_tried = disk_allows(path, X_OK) &&
-                    (!ignores_arguments(path) || runtime_changes_version(agent->runtime, ""));
-    if (binary_check_format(path, why) &&
-        (!is_tried ||
-         binary_check_runs(path, tree.home, settings_text(settings, SETTING_PROCESS_ARGS), HELP_MS,
-                           why)))
+    findings->binary = files;
+    if ((!is_own || check_own_binary(agent, own, tree.home, why)) &&
+        (!can_ask || check_node_values(settings, asked, why)))
         *why->text = '\0';
 }
 
@@ -105,9 +119,9 @@ static bool does_node_work(const struct agent *agent)
            !agent->node.halted && !*agent->node.missed && !agent->follow.halted;
 }
 
-static const char *choose_finding(const struct start_findings *findings, bool keeps_binary)
+static const char *choose_finding(const struct start_findings *findings, bool has_binary)
 {
-    return *findings->of_host || !keeps_binary ? findings->of_host : findings->of_binary.text;
+    return *findings->of_host || !has_binary ? findings->of_host : findings->of_binary.text;
 }
 
 static bool is_request_checked(const struct agent *agent, const struct agent_request *request)
@@ -115,11 +129,6 @@ static bool is_request_checked(const struct agent *agent, const struct agent_req
     return request->question == ASK_REBOOT && request->owner == REQUEST_OF_OPERATOR &&
            !request->restore && !request->takes_way_back &&
            !agent_names_previous_version(agent, request) && does_node_work(agent);
-}
-
-static bool does_request_keep_binary(const struct agent *agent, const struct agent_request *request)
-{
-    return !request->brings_file && runtime_is_installed(agent->runtime, request->target);
 }
 
 static bool has_forced_request(const struct requests *requests)
@@ -153,7 +162,7 @@ static bool is_upgrade_ahead(const struct agent *agent)
 const char *precheck_get_finding(const struct agent *agent, const struct agent_request *request)
 {
     return is_request_checked(agent, request)
-               ? choose_finding(&agent->node.findings, does_request_keep_binary(agent, request))
+               ? choose_finding(&agent->node.findings, !request->brings_file)
                : "";
 }
 
@@ -171,8 +180,8 @@ json_t *precheck_judge_request(struct agent *agent, const struct agent_request *
 {
     struct start_findings *findings = &agent->node.findings;
     if (is_request_checked(agent, request)) {
-        if (does_request_keep_binary(agent, request))
-            check_binary(agent, true);
+        if (!request->brings_file) /* a dry run has put no file in place */
+            check_binary(agent, request->target, true);
         check_host(agent, true);
     } else if (request->owner != REQUEST_OF_OPERATOR) {
         /* The agent's own request is never refused. Its stop has to be judged, even one that comes
@@ -196,9 +205,7 @@ void precheck_poll(struct agent *agent)
     if (!agent->runtime || !runtime_traits(agent->runtime)->starts)
         return;
     bool has_turn = is_turn_checked(agent);
-    bool keeps_binary =
-        has_turn && runtime_is_installed(agent->runtime, runtime_target(agent->runtime));
-    bool has_finding = *choose_finding(findings, keeps_binary) != '\0';
+    bool has_finding = *choose_finding(findings, has_turn) != '\0';
     int64_t age_ms = zclock_mono() - findings->checked_ms;
     int64_t again_ms = has_finding ? FINDING_AGAIN_MS : FRESH_MS;
     if (has_turn ? age_ms >= again_ms : age_ms >= UPGRADE_AGAIN_MS && is_upgrade_ahead(agent)) {
@@ -207,15 +214,16 @@ void precheck_poll(struct agent *agent)
                        zclock_mono() - findings->all_checked_ms >= ALL_AGAIN_MS;
         /* The loop waits for the binary, so an unchanged one is tried only once a minute. */
         bool is_new_minute = zclock_mono() / MINUTE_MS != findings->checked_ms / MINUTE_MS;
-        if (keeps_binary && !had_host_finding)
-            check_binary(agent, is_full || (has_finding && is_new_minute));
+        if (has_turn && !had_host_finding)
+            check_binary(agent, runtime_target(agent->runtime),
+                         is_full || (has_finding && is_new_minute));
         check_host(agent, is_full);
         /* A quick check can confirm a finding, but only a full one can show that it is over. */
         if (had_host_finding && !is_full && !*findings->of_host)
             check_host(agent, true);
     }
     findings->holds_turn =
-        has_turn && !findings->can_be_repaired && *choose_finding(findings, keeps_binary);
+        has_turn && !findings->can_be_repaired && *choose_finding(findings, has_turn);
 }
 
 /* A typed request whose turn begins at once has just been judged, and is not in the record yet. */

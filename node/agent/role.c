@@ -83,13 +83,23 @@ bool agent_role_open(struct agent *agent, struct fault *fault)
     return save_new_role(agent, no_address, true, fault);
 }
 
+/* Returns whether the chain knows neither the account nor the node's key as a validator's. If it
+ * knows only one of them, they do not belong together. */
+static bool is_new_to_chain(const struct agent *agent)
+{
+    const struct chain_facts *facts = agent_facts(agent);
+    return status_has_node_reported_key(agent) && facts->status.voting_power == 0 &&
+           !chain_record_of(facts, agent->self.account) &&
+           !chain_record_at(facts, facts->status.address);
+}
+
 bool agent_role_starts_as_follower(const struct agent *agent)
 {
     const struct chain_facts *facts = agent_facts(agent);
     if (agent->self.known)
         return agent_is_follower(agent);
     if (!settings_watches_only(agent->settings))
-        return !agent->self.signer;
+        return !agent->self.signer || is_new_to_chain(agent);
     if (settings_role(agent->settings) != ROLE_AUTO)
         return settings_role(agent->settings) == ROLE_FOLLOWER;
     /* A validator that is jailed or outranked is in no set, so the staking module has to be asked
@@ -155,18 +165,21 @@ static void search_staking_if_due(struct agent *agent, const uint8_t address[ADD
     role->ticket = chain_ask(agent->chain, CHAIN_SELF, address, on_staking_searched, agent);
 }
 
-/* Returns whether a validator has this node's moniker, and has never been seen to sign. One that
- * signs has a different node, which agent.json remembers: sentries often share its name. */
+/* Returns whether a validator has this node's moniker or account, and has never been seen to sign.
+ * One that signs has a different node, which agent.json remembers: sentries often share its
+ * name. */
 static bool has_silent_namesake(struct agent *agent)
 {
     const struct chain_facts *facts = agent_facts(agent);
     const struct view *view = agent_view(agent);
     struct fault ignored;
     bool has_namesake = false;
-    if (!*agent->self.moniker || agent->self.has_seen_namesake)
+    if (agent->self.has_seen_namesake)
         return false;
     for (uint32_t i = 0; i < facts->record_count; i++) {
-        if (strcmp(facts->records[i].moniker, agent->self.moniker) != 0)
+        bool has_name =
+            *agent->self.moniker && strcmp(facts->records[i].moniker, agent->self.moniker) == 0;
+        if (!has_name && &facts->records[i] != role_find_account_record(agent))
             continue;
         uint32_t validator = view_find(view, facts->records[i].consensus);
         if (validator != VALIDATOR_NONE && view_signed(view, validator, view_head(view))) {
@@ -184,13 +197,14 @@ static enum role_doubt find_doubt(struct agent *agent)
 {
     const char *home = place_home(agent->settings);
     enum settings_role role = settings_role(agent->settings);
-    if (role != ROLE_AUTO)
+    bool awaits_seat = role_awaits_seat(agent); /* it is prepared to validate, and cannot yet */
+    if (role != ROLE_AUTO && !awaits_seat)
         return role == ROLE_VALIDATOR ? DOUBT_SETTING : DOUBT_NONE;
     if (has_node_signed(agent))
         save_validator_mark(agent);
     if (has_validator_mark(agent))
         return DOUBT_HAS_SIGNED;
-    if (home && place_signs_remotely(home))
+    if (home && !awaits_seat && place_signs_remotely(home))
         return DOUBT_REMOTE_SIGNER;
     return has_silent_namesake(agent) ? DOUBT_NAMESAKE : DOUBT_NONE;
 }

@@ -11,6 +11,7 @@
 #include "node/backup/tree_compare.h"
 #include "node/base/disk.h"
 #include "node/base/shell.h"
+#include "node/home/root_command.h"
 #include "proto/base/shown.h"
 
 #define MB UINT64_C(1000000)
@@ -107,11 +108,12 @@ static void describe_versions(const char *home, dev_t disk, char *text, size_t s
     add_versions(&room, home);
     if (!*room.oldest)
         text_fit(room.oldest, sizeof room.oldest, "%s/cosmovisor/upgrades/NAME", home);
+    const struct shell_line remove = root_command_make(SHELL_LINE("rm", "-r"), room.oldest);
     if (room.bytes >= MB)
         text_fit(text, size,
                  ". The versions that do not run hold %" PRIu64 " MB: remove an old one that no "
-                 "rollback needs, as with `rm -r %s`",
-                 room.bytes / MB, shell_quote_word(room.oldest, word));
+                 "rollback needs, as with `%s`",
+                 room.bytes / MB, shell_write_line(&remove, word));
 }
 
 void held_room_describe(const struct backup *backup, dev_t disk, char *text, size_t size)

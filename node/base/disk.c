@@ -9,6 +9,7 @@
 #include <inttypes.h>
 
 #include "proto/base/input.h"
+#include "proto/base/stranger.h"
 
 #define SMALL 4096
 
@@ -57,7 +58,11 @@ const char *disk_next(DIR *list)
 
 bool disk_fault(const char *what, struct fault *fault)
 {
-    return fault_set(fault, "%.250s: %s", what, strerror(errno));
+    const int why = errno;
+    char place[251];
+    snprintf(place, sizeof place, "%.250s", what);
+    stranger_disarm_text(place);
+    return fault_set(fault, "%s: %s", place, strerror(why));
 }
 
 int disk_open_real_folder(int above, const char *name)

@@ -5,6 +5,7 @@
 
 #include "node/base/phrase.h"
 #include "proto/base/shown.h"
+#include "proto/base/stranger.h"
 #include "proto/base/text.h"
 
 #define LINE_MAX_BYTES 2000
@@ -53,6 +54,12 @@ void reason_follow(char *reason, size_t room, const char *coloured)
         (void)text_shown(line, reason, room);
 }
 
+void reason_follow_node(char *reason, size_t room, const char *coloured)
+{
+    reason_follow(reason, room, coloured);
+    stranger_disarm_text(reason);
+}
+
 /* Returns whether CometBFT only refuses to vote for a proposal in this line. The proposer can be
  * the one that is wrong. If this node is, it panics once the others have voted for the block. */
 static bool is_rejected_proposal(const char *line)
@@ -81,6 +88,7 @@ static void match_failure(struct failure_line *found, char *line)
         found->kind = signs[i].kind;
         (void)text_shown(at - line > QUOTED_BEFORE ? at - QUOTED_BEFORE : line, found->text,
                          sizeof found->text);
+        stranger_disarm_text(found->text);
     }
 }
 
@@ -120,6 +128,7 @@ enum signer_news reason_read_signer_news(const char *coloured, char text[FAILURE
     const char *at = phrase_find(strip_colours(coloured, line), PHRASE_SIGNER_AWAY);
     if (at) {
         (void)text_shown(at, text, FAILURE_TEXT_MAX);
+        stranger_disarm_text(text);
         return SIGNER_IS_AWAY;
     }
     return reason_is_signer_connection(line) || reason_is_crash(line) ? SIGNER_IS_NOT_TO_BLAME
@@ -136,5 +145,5 @@ void reason_find(char *reason, size_t room, char *text)
     char *rest = NULL;
     *reason = '\0';
     for (char *line = strtok_r(text, "\r\n", &rest); line; line = strtok_r(NULL, "\r\n", &rest))
-        reason_follow(reason, room, line);
+        reason_follow_node(reason, room, line);
 }

@@ -22,6 +22,9 @@
  * (proto/base/shown.h). */
 void reason_follow(char *reason, size_t room, const char *line);
 
+/* Does the same for a node's output, whose backquotes must not look like a command of ours. */
+void reason_follow_node(char *reason, size_t room, const char *line);
+
 /* Writes the line of a program's output `text` that best explains its exit to `reason`. Modifies
  * `text`. */
 void reason_find(char *reason, size_t room, char *text);

@@ -27,7 +27,7 @@ static void add_log_byte(struct exit_reason *reader, char c)
         reader->size--;
     reader->line[reader->size] = '\0';
     if (reader->size > 0)
-        reason_follow(reader->reason, sizeof reader->reason, reader->line);
+        reason_follow_node(reader->reason, sizeof reader->reason, reader->line);
     reader->has_stacks |= phrase_begins_line(reader->line, PHRASE_STACK);
     if (reader->size > 0 && reader->line_read)
         reader->line_read(reader->owner, reader->line);

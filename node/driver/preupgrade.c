@@ -17,6 +17,7 @@
 #include "node/runtime/runtime.h"
 #include "node/base/errand.h"
 #include "proto/base/input.h"
+#include "proto/base/stranger.h"
 
 #define SCRIPT "COSMOVISOR_CUSTOM_PREUPGRADE"
 #define RETRIES "DAEMON_PREUPGRADE_MAX_RETRIES"
@@ -140,6 +141,7 @@ static void finish_run(struct preupgrade *run, bool ok, const char *what, const 
     const struct preupgrade_config config = run->config;
     char message[RUNTIME_TEXT_MAX];
     bool why = !ok && *run->last;
+    stranger_disarm_text(run->last);
     snprintf(message, sizeof message, "%.60s %.200s%s%.300s", what, text, why ? ": " : "",
              why ? run->last : "");
     preupgrade_stop(&run);

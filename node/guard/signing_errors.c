@@ -17,7 +17,7 @@ static void on_log_line(void *owner, const char *line)
         return;
     errors->count++;
     errors->line[0] = '\0';
-    reason_follow(errors->line, sizeof errors->line, at);
+    reason_follow_node(errors->line, sizeof errors->line, at);
 }
 
 /* Judges the stretch that was read. The error of its last block can still be to come. */

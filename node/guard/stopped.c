@@ -7,6 +7,7 @@
 
 #include "node/driver/unit_watch.h"
 #include "node/guard/key_internal.h"
+#include "node/home/data_watch.h"
 #include "node/home/databases.h"
 #include "node/home/places.h"
 
@@ -30,6 +31,7 @@ struct stopped_signs {
 struct stopped_watch {
     struct stopped_signs signs;
     uint64_t ticket;
+    struct data_watch data;
     struct unit_watch *units;
     json_t *old_units;
     int64_t units_due_ms, search_due_ms;
@@ -181,6 +183,10 @@ static void look_at_old_units(struct agent *agent, int64_t now_ms)
 
 void stopped_poll(struct agent *agent)
 {
+    const char *home = place_home(agent->settings);
+    if (home && agent->runtime)
+        data_watch_poll(&agent->guard.stopped->data, home, runtime_pid(agent->runtime),
+                        agent_get_own_node(agent)->answers);
     look_at_old_units(agent, zclock_mono());
     if (is_stop_expected(agent))
         look_at_node(agent, zclock_mono());
@@ -205,6 +211,11 @@ struct holder stopped_get_holder(const struct agent *agent)
 const char *stopped_get_old_unit(const struct agent *agent)
 {
     return agent->guard.stopped ? unit_watch_get_active(agent->guard.stopped->units) : "";
+}
+
+bool stopped_has_lost_data(const struct agent *agent)
+{
+    return agent->guard.stopped && agent->guard.stopped->data.have_vanished;
 }
 
 bool stopped_keeps_maintenance(const struct agent *agent)

@@ -24,7 +24,7 @@ enum stopped_verdict {
 
 void stopped_open(struct agent *agent);
 void stopped_close(struct agent *agent);
-/* Looks at the node and at its old units. Call it each second. */
+/* Looks at the node, its data and its old units. Call it each second. */
 void stopped_poll(struct agent *agent);
 
 enum stopped_verdict stopped_get_verdict(const struct agent *agent);
@@ -32,6 +32,10 @@ enum stopped_verdict stopped_get_verdict(const struct agent *agent);
 struct holder stopped_get_holder(const struct agent *agent);
 /* Returns a unit that is active or retrying, although the agent runs its node now; or "". */
 const char *stopped_get_old_unit(const struct agent *agent);
+
+/* Returns whether the node's data were removed or replaced while it runs. That is done by a recipe
+ * which believes that it has stopped the node. */
+bool stopped_has_lost_data(const struct agent *agent);
 
 /* Returns whether the maintenance lasts even if the node signs. A node that the operator starts
  * through the driver's own supervisor ends it, but only after the alert has had its time. */

@@ -4,6 +4,7 @@
 #include <elf.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,13 +14,18 @@
 
 #include "node/base/disk.h"
 #include "node/base/filter.h"
+#include "node/base/marked.h"
 #include "node/base/node_options.h"
 #include "node/settings/settings.h"
+#include "proto/base/shown.h"
+#include "proto/base/stranger.h"
 
 #define HELP_MS 10000
+#define SETTINGS_MS 3000 /* the agent's loop waits for each of three answers */
 #define HELP_MAX ((size_t)1 << 18)
 #define ARGS_MAX 100
 #define DOES_NOT_RUN "it does not run"
+#define FLAG_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_."
 #define PIECE 65536
 #define OVERLAP 64
 #define HEAD 20 /* up to the machine in an ELF header */
@@ -51,10 +57,10 @@ bool binary_check_format(const char *path, struct fault *fault)
     if (memcmp(head, "#!", 2) == 0)
         return true;
     if (memcmp(head, ELFMAG, SELFMAG) != 0)
-        return fault_set(fault, "%.250s: %s", path,
+        return fault_set(fault, "%s: %s", text_brief(path).text,
                          *head == '<' ? "is a web page, no program" : "is no program");
     return has_our_architecture(head) ||
-           fault_set(fault, "%.250s: is a program for a different processor", path);
+           fault_set(fault, "%s: is a program for a different processor", text_brief(path).text);
 }
 
 bool binary_is_cut_short(const char *path)
@@ -120,8 +126,8 @@ static bool check_flags_known(const char *path, char *const *words, char *text, 
     memset(text, 0, HELP_MAX);
     const char *found = filter_run(&filter, NULL) ? strstr(text, unknown) : NULL;
     found = found ? found + strlen(unknown) : NULL;
-    return !found || fault_set(fault, "%.200s does not know `%.*s`", path,
-                               (int)strcspn(found, " \"\n"), found);
+    return !found || fault_set(fault, "%s does not know `%.*s`", text_brief(path).text,
+                               *found == '-' ? (int)strspn(found, FLAG_LETTERS) : 0, found);
 }
 
 /* Checks that a --home in `words` is the folder `home`, to which backups and upgrades apply. */
@@ -156,15 +162,97 @@ bool binary_check_runs(const char *path, const char *home, const char *args, int
                                  "quotation marks around them");
     assert(text);
     if (good && words && *words && **words != '-' && filter_run(&filter, NULL)) {
-        if (strstr(text, "\n" DOES_NOT_RUN))
-            good = fault_set(fault, "%.200s does not run here: %.*s", path,
-                             (int)strcspn(text, "\n"), text);
-        else if (strstr(text, "Unknown help topic"))
-            good = fault_set(fault, "%.200s has no command `%.50s`", path, *words);
-        else
+        if (strstr(text, "\n" DOES_NOT_RUN)) {
+            text[strcspn(text, "\n")] = '\0';
+            stranger_disarm_text(text);
+            good = fault_set(fault, "%s does not run here: %s", text_brief(path).text, text);
+        } else if (strstr(text, "Unknown help topic")) {
+            good = fault_set(fault, "%s has no command `%.50s`", text_brief(path).text, *words);
+        } else {
             good = check_flags_known(path, words, text, timeout_ms, fault);
+        }
     }
     free(text);
     free(words);
     return good;
+}
+
+/* --- the node's settings --- */
+
+enum answer { ANSWER_NONE, ANSWER_ACCEPTS, ANSWER_REFUSES };
+
+/* Asks the binary for help on a command in this home. It first gets copies of the settings in
+ * `original`, unless that is "". `text` receives the output. */
+static enum answer ask_for_help(const char *path, const char *command, const char *home,
+                                const char *original, char *text)
+{
+    static const char script[] =
+        "for name in ${3:+config.toml app.toml client.toml}; do "
+        "[ -f \"$3/config/$name\" ] || continue; mkdir -p \"$2/config\" && "
+        "head -c 4194304 \"$3/config/$name\" >\"$2/config/$name\" || exit; done 2>/dev/null; "
+        "\"$0\" help \"$1\" --home \"$2\" 2>&1; printf '\\n%d' $?";
+    const char *argv[] = {"/bin/sh", "-c", script, path, command, home, original, NULL};
+    struct filter filter = {
+        .argv = (char *const *)argv, .timeout_ms = SETTINGS_MS, .output = text, .room = HELP_MAX};
+    bool has_ended = filter_run(&filter, NULL);
+    text[filter.output_size] = '\0';
+    char *last = has_ended ? strrchr(text, '\n') : NULL;
+    long status = last ? strtol(last + 1, NULL, 10) : -1;
+    if (status < 0 || status >= 126) /* it was not run, or was killed */
+        return ANSWER_NONE;
+    *last = '\0';
+    return status == 0 ? ANSWER_ACCEPTS : ANSWER_REFUSES;
+}
+
+/* Returns whether the binary refuses a scratch home with copies of the settings, and accepts an
+ * empty one. Then nothing but those settings is to blame. */
+static bool refuses_only_copies(const char *path, const char *command, const char *home, char *text)
+{
+    char folder[PATH_MAX], empty[PATH_MAX], copied[PATH_MAX];
+    const char *place = getenv("TMPDIR");
+    text_fit(folder, sizeof folder, "%s/stagger-settings-XXXXXX",
+             place && *place == '/' ? place : "/tmp");
+    if (!mkdtemp(folder))
+        return false;
+    text_fit(empty, sizeof empty, "%s/empty", folder);
+    text_fit(copied, sizeof copied, "%s/copied", folder);
+    int OPENED made = disk_folder(folder, NULL);
+    bool refuses = marked_write(made, "scratch", folder, NULL) && mkdir(empty, S_IRWXU) == 0 &&
+                   mkdir(copied, S_IRWXU) == 0 &&
+                   ask_for_help(path, command, copied, home, text) == ANSWER_REFUSES &&
+                   ask_for_help(path, command, empty, "", text) == ANSWER_ACCEPTS;
+    (void)!marked_remove(AT_FDCWD, folder, NULL, &(struct mark_owner){.data = folder}, NULL);
+    return refuses;
+}
+
+/* Joins the lines of an error into one, without the usage that follows it. */
+static void condense_error(const char *text, char *error, size_t room)
+{
+    const char *usage = strstr(text, "\nUsage:");
+    size_t used = 0;
+    for (; *text && text != usage && used + 1 < room; text++)
+        if (!strchr(" \t\r\n", *text))
+            error[used++] = *text;
+        else if (used > 0 && error[used - 1] != ' ')
+            error[used++] = ' ';
+    error[used - (used > 0 && error[used - 1] == ' ')] = '\0';
+    stranger_disarm_text(error);
+}
+
+bool binary_check_settings(const char *path, const char *home, const char *args,
+                           struct fault *fault)
+{
+    char **words = settings_words(args, NULL), *text = calloc(1, HELP_MAX + 1), error[170];
+    const char *command = words && *words && **words != '-' ? *words : "start";
+    assert(text);
+    bool refuses = ask_for_help(path, command, home, "", text) == ANSWER_REFUSES;
+    condense_error(text, error, sizeof error);
+    refuses = refuses && refuses_only_copies(path, command, home, text);
+    free(text);
+    free(words);
+    return !refuses ||
+           fault_set(fault,
+                     "its binary refuses the settings in %.110s/config: \"%s\"; correct "
+                     "that, then `stagger check`",
+                     home, error);
 }

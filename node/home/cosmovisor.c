@@ -23,6 +23,7 @@
 #include "node/base/disk.h"
 #include "node/base/durable.h"
 #include "node/base/file.h"
+#include "node/home/root_command.h"
 #include "proto/base/encoding.h"
 #include "proto/base/input.h"
 #include "proto/base/shown.h"
@@ -204,7 +205,8 @@ static bool home_take(struct cosmovisor *tree, const char *home, struct fault *f
     if (stat(here, &about) != 0)
         return fault_set(fault,
                          "%.200s: %s; expected the home of the node, with cosmovisor's tree in it: "
-                         "cosmovisor/genesis/bin/NAME",
+                         "cosmovisor/genesis/bin/NAME; if it has moved, `stagger setup "
+                         "--node-home DIR`",
                          here, strerror(errno));
     return true;
 }
@@ -320,8 +322,9 @@ static bool folder_current(const struct cosmovisor *tree, char out[FOLDER_MAX], 
     return folder_at(tree, path, out) || (realpath(path, end) && folder_at(tree, end, out)) ||
            fault_set(fault,
                      "%.100s/cosmovisor/current points to %.150s; expected genesis or a "
-                     "folder of upgrades in the same tree",
-                     tree->home, link);
+                     "folder of upgrades in the same tree%s",
+                     tree->home, text_brief(link).text,
+                     *link == '/' ? "; if the home has moved, `stagger setup` corrects that" : "");
 }
 
 bool cosmovisor_current(const struct cosmovisor *tree, char version[RUNTIME_TARGET_MAX],
@@ -334,7 +337,7 @@ bool cosmovisor_current(const struct cosmovisor *tree, char version[RUNTIME_TARG
     return cosmovisor_decode_name(strncmp(folder, UPGRADES, above) == 0 ? folder + above : folder,
                                   version) ||
            fault_set(fault, "%.100s/cosmovisor/current points to %.150s, which is not a name",
-                     tree->home, folder);
+                     tree->home, text_brief(folder).text);
 }
 
 bool cosmovisor_is_led(const struct cosmovisor *tree)
@@ -359,14 +362,14 @@ static bool binary_at(const struct cosmovisor *tree, const char *folder,
     snprintf(rest, sizeof rest, "%s/bin/%s", folder, tree->name);
     path_of(tree, rest, path);
     if (stat(path, &about) != 0)
-        return fault_set(fault, "%.250s: %s", path,
+        return fault_set(fault, "%s: %s", text_brief(path).text,
                          errno == ENOENT || errno == ENOTDIR
                              ? "there is no such file; put the binary there"
                              : strerror(errno));
     if (!S_ISREG(about.st_mode))
-        return fault_set(fault, "%.250s: is not a file", path);
+        return fault_set(fault, "%s: is not a file", text_brief(path).text);
     if (!disk_allows(path, X_OK) && about.st_uid != geteuid() && geteuid() != 0)
-        return fault_set(fault, "%.250s: cannot be executed: %s; chmod a+x it", path,
+        return fault_set(fault, "%s: cannot be executed: %s; chmod a+x it", text_brief(path).text,
                          strerror(errno));
     return true;
 }
@@ -400,7 +403,8 @@ static bool executable_make(const char *path, struct fault *fault)
     struct stat about;
     return disk_allows(path, X_OK) ||
            (stat(path, &about) == 0 && chmod(path, (about.st_mode & 07777) | 0111) == 0) ||
-           fault_set(fault, "%.250s: cannot be made executable: %s", path, strerror(errno));
+           fault_set(fault, "%s: cannot be made executable: %s", text_brief(path).text,
+                     strerror(errno));
 }
 
 bool cosmovisor_executable(const struct cosmovisor *tree, const char *version,
@@ -479,13 +483,16 @@ static bool link_replace(const struct cosmovisor *tree, const char *text, struct
 
 bool cosmovisor_is_ours(const struct cosmovisor *tree, struct fault *fault)
 {
-    char path[COSMOVISOR_PATH_MAX];
+    char path[COSMOVISOR_PATH_MAX], user[16], line[SHELL_TEXT_MAX];
     snprintf(path, sizeof path, "%s/cosmovisor", tree->home);
-    return faccessat(AT_FDCWD, path, W_OK | X_OK, AT_EACCESS) == 0 || errno == ENOENT ||
-           fault_set(fault,
-                     "no other version can be installed: %.200s cannot be written to (%s): "
-                     "`sudo chown -R %u %.200s`",
-                     path, strerror(errno), (unsigned)geteuid(), path);
+    if (faccessat(AT_FDCWD, path, W_OK | X_OK, AT_EACCESS) == 0 || errno == ENOENT)
+        return true;
+    const int why = errno;
+    snprintf(user, sizeof user, "%u", (unsigned)geteuid());
+    const struct shell_line give = root_command_make(SHELL_LINE("chown", "-R", user), path);
+    return fault_set(fault,
+                     "no other version can be installed: %s cannot be written to (%s): `sudo %s`",
+                     text_brief(path).text, strerror(why), shell_write_line(&give, line));
 }
 
 /* A link that is relative stays so. */

@@ -108,6 +108,14 @@ static int look_up_holder(const char *path, const struct lock_summary *summary)
     return may_be_locked ? lock_find_holder(&about, false) : 0;
 }
 
+bool databases_is_of_node(const char *name)
+{
+    for (size_t i = 0; i < sizeof databases / sizeof *databases; i++)
+        if (strcmp(databases[i], name) == 0)
+            return true;
+    return false;
+}
+
 bool databases_are_locked(const char *home)
 {
     return probe_home(home, &(struct lock_probe){try_lock, NULL}) > 0;

@@ -16,6 +16,9 @@
 
 #include <stdbool.h>
 
+/* Returns whether this entry of HOME/data or db_dir is one of the node's databases. */
+bool databases_is_of_node(const char *name);
+
 /* Returns whether one of the node's databases is locked, even by a process that cannot be seen from
  * here, as in a container. */
 bool databases_are_locked(const char *home);

@@ -12,6 +12,7 @@
 #include "node/base/node_options.h"
 #include "proto/base/process.h"
 #include "proto/base/shown.h"
+#include "proto/base/stranger.h"
 
 #define COMMAND_MAX 4096
 #define PROC_PATH_MAX 40
@@ -41,6 +42,7 @@ static void find_unit(int pid, char unit[HOLDER_UNIT_MAX])
         if (ending && strcmp(ending, ".service") == 0)
             (void)text_shown(part, unit, HOLDER_UNIT_MAX);
     }
+    stranger_disarm_text(unit); /* a user can name control groups */
 }
 
 struct holder holder_describe(int pid)

@@ -1,7 +1,6 @@
 #include "node/home/node_user.h"
 
 #include <fcntl.h>
-#include <fnmatch.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,8 +11,11 @@
 #include "node/base/file.h"
 #include "node/base/identity.h"
 #include "node/base/lock.h"
+#include "node/home/databases.h"
 #include "node/home/owner.h"
 #include "node/home/places.h"
+#include "node/home/root_command.h"
+#include "proto/base/shown.h"
 
 #define RECORD "node-runs-as-root" /* in agent.dir; it holds process.home */
 #define FOLDER_FLAGS (O_PATH | O_DIRECTORY | O_CLOEXEC)
@@ -212,7 +214,7 @@ static bool find_roots_data(const char *home, char path[PATH_MAX])
     snprintf(data, sizeof data, "%.3000s/data", home);
     DIR *LISTED list = opendir(data);
     for (const char *name; (name = disk_next(list)) != NULL;) {
-        if (fnmatch("*.db", name, 0) != 0 && strcmp(name, "cs.wal") != 0)
+        if (!databases_is_of_node(name) && strcmp(name, "cs.wal") != 0)
             continue;
         snprintf(folder, sizeof folder, "%.3100s/%s", data, name);
         if (is_closed_by_root(data, name, R_OK | W_OK, path) || find_closed_file(folder, path))
@@ -235,13 +237,14 @@ bool home_explain_roots_data(const struct settings *settings, struct fault *why,
     snprintf(number, sizeof number, "%u", (unsigned)user.uid);
     if (stat(home, &about) == 0 && about.st_uid == user.uid && realpath(path, real) &&
         place_is_within(real, home))
-        *remedy = SHELL_LINE("chown", "-hR", number, home);
+        *remedy = root_command_make(SHELL_LINE("chown", "-hR", number), home);
     bool has_remedy = shell_has_command(remedy);
     (void)fault_set(
         why,
         "%.60s is root's, and closed to the user %.32s: "
-        "set process.user = root if the node and its agent are to run as root, or else %s%.150s%s",
-        path + strlen(home) + 1, rights_name_user(user), has_remedy ? "`" : "give it to that user",
-        shell_write_line(remedy, line), has_remedy ? "`" : "");
+        "set process.user = root if the node and its agent are to run as root, or else %s%.190s%s",
+        text_brief(path + strlen(home) + 1).text, rights_name_user(user),
+        has_remedy ? "`" : "give it to that user", shell_write_line(remedy, line),
+        has_remedy ? "`" : "");
     return true;
 }

@@ -13,6 +13,7 @@
 #include "node/base/node_options.h"
 #include "proto/base/input.h"
 #include "proto/base/json_file.h"
+#include "proto/base/shown.h"
 #include "node/base/marked.h"
 #include "node/base/disk.h"
 #include "node/base/file.h"
@@ -42,7 +43,7 @@ bool place_data(const char *home, char *data, size_t room, struct fault *fault)
         snprintf(path, sizeof path, "%s%s%.*s", *text == '/' ? "" : home, *text == '/' ? "" : "/",
                  (int)size, text);
     return (size_t)snprintf(data, room, "%s", path) < room ||
-           fault_set(fault, "%.200s is too long", path);
+           fault_set(fault, "%s is too long", text_brief(path).text);
 }
 
 void place_next_to_data(const char *data, const char *ending, char *path, size_t room)
@@ -171,7 +172,7 @@ static bool check_reachable(const char *home, const char *key, struct fault *fau
            fault_set(fault,
                      "%s is %.100s, which is not there: mount that disk, or correct "
                      "%.100s/config/config.toml",
-                     key, path, home);
+                     key, text_brief(path).text, home);
 }
 
 bool places_are_reachable(const char *home, struct fault *fault)
@@ -226,7 +227,7 @@ static bool check_links(const char *data, struct fault *fault)
             return fault_set(
                 fault,
                 "data/%s points to %.200s, which is not there: mount that disk, or remove the link",
-                needed[i], text);
+                needed[i], text_brief(text).text);
     return true;
 }
 
@@ -320,7 +321,7 @@ bool place_check_signing_state_path(const char *home, struct fault *fault)
                      "config.toml has priv_validator_state_file at %.150s, which an upgrade would "
                      "not take along: stop the node, move that file to data/" PLACE_STATE
                      ", and name it so",
-                     path);
+                     text_brief(path).text);
 }
 
 /* Returns whether the signing state has a non-default path that backups include, so that a restore
@@ -349,7 +350,7 @@ bool places_check(const char *home, const char *data, struct fault *fault)
            fault_set(fault,
                      "priv_validator_state_file is \"%.60s\"; an old one must never be restored: "
                      "expected data/" PLACE_STATE ", or a folder that no backup holds",
-                     path);
+                     text_brief(path).text);
 }
 
 /* Returns whether the owner of `folder` can write to its parent `above`, regardless of who asks. */
@@ -402,7 +403,7 @@ bool places_check_data_replaceable(const char *home, const char *data, struct fa
             return fault_set(fault,
                              "%s is at %.200s: this upgrade replaces data, and would not take it "
                              "along; put it into data",
-                             place.name, place.path);
+                             place.name, text_brief(place.path).text);
     return places_check(home, data, fault) &&
            (!place_is_unmovable(data) ||
             fault_set(

@@ -10,11 +10,13 @@
 #include <string.h>
 
 #include "node/base/json_value.h"
+#include "proto/base/stranger.h"
 #include "proto/base/text.h"
 
 #define DEPTH_MAX 64
-#define WORD_MAX 400 /* bytes of a number or a date */
-#define SHOWN_MAX 60 /* bytes of a key in a message */
+#define ITEMS_MAX 20000 /* parts of keys, and values; a node's own files have a few hundred */
+#define WORD_MAX 400    /* bytes of a number or a date */
+#define SHOWN_MAX 60    /* bytes of a key in a message */
 
 #define DIGITS "[0-9](_?[0-9])*"
 #define DAY "[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])"
@@ -49,6 +51,7 @@ struct parser {
      * its definition, and its own number as a "table". */
     json_t *keys;
     int64_t table_count;
+    int item_count;
     int depth;        /* of arrays and inline tables */
     int inline_depth; /* of the latter alone */
 };
@@ -75,6 +78,7 @@ __attribute__((format(printf, 3, 4))) static bool note_mistake(struct parser *pa
         va_start(arguments, format);
         (void)vsnprintf(text, sizeof text, format, arguments);
         va_end(arguments);
+        stranger_disarm_text(text); /* it can quote a key */
         parser->verdict = verdict;
         (void)fault_set(parser->why, "line %d: %.300s", find_line(parser, parser->at), text);
     }
@@ -89,6 +93,15 @@ static bool refuse_text(struct parser *parser, const char *what)
 static void doubt_text(struct parser *parser, const char *what)
 {
     (void)note_mistake(parser, TOML_DOUBTFUL, "%s", what);
+}
+
+/* Counts a part of a key or a value. Returns false if there are too many, since each takes time
+ * and memory. */
+static bool count_item(struct parser *parser)
+{
+    if (++parser->item_count > ITEMS_MAX)
+        doubt_text(parser, "it has too many keys and values to be checked");
+    return parser->item_count <= ITEMS_MAX;
 }
 
 /* --- characters --- */
@@ -219,7 +232,7 @@ static json_t *read_key_part(struct parser *parser, int64_t table)
     skip_blanks(parser);
     const char *start = parser->at;
     const size_t marks = *start == '"' || *start == '\'';
-    if (marks && !read_string(parser))
+    if (!count_item(parser) || (marks && !read_string(parser)))
         return NULL;
     for (; !marks && *parser->at && !is_typographic(parser->at); parser->at++) {
         const unsigned char letter = (unsigned char)*parser->at;
@@ -263,9 +276,9 @@ static void define_key(struct parser *parser, json_t *key, enum key_kind kind, c
 static bool note_repetition(struct parser *parser, enum toml_verdict verdict, const json_t *key,
                             const char *start)
 {
-    int length = (int)strcspn(start, "=#\r\n");
     if (verdict <= parser->verdict)
         return true; /* counting the lines each time would take long */
+    int length = (int)strcspn(start, "=#\r\n");
     while (length > 0 && isblank((unsigned char)start[length - 1]))
         length--;
     return note_mistake(parser, verdict, "%.*s is already defined in line %d; merge the two",
@@ -409,6 +422,8 @@ static bool read_inline_table(struct parser *parser, int64_t table)
 static bool read_value(struct parser *parser, int64_t table)
 {
     const char first = *parser->at;
+    if (!count_item(parser))
+        return false;
     if (take_text(parser, "\"\"\""))
         return read_multiline_string(parser, "\"\"\"");
     if (take_text(parser, "'''"))

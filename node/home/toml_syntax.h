@@ -9,7 +9,8 @@
  *     TOML_DOUBTFUL   not TOML 1.0, but some of these parsers might accept it: a byte order mark, the number 007
  *     TOML_BROKEN     none accepts it: a table or key that is repeated, a text without quotation marks
  *
- * Only the syntax is judged, not whether the node knows a key or accepts its value. */
+ * Only the syntax is judged, not whether the node knows a key or accepts its value. A text
+ * with more than 20,000 keys and values is doubtful, and is read no further. */
 #ifndef STAGGER_NODE_HOME_TOML_SYNTAX_H
 #define STAGGER_NODE_HOME_TOML_SYNTAX_H
 

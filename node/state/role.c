@@ -35,6 +35,17 @@ bool role_is_node_in_set(const struct agent *agent)
            view_in_set(view, validator, height_after(view_head(view), 1));
 }
 
+const struct query_record *role_find_account_record(const struct agent *agent)
+{
+    return agent->self.signer ? chain_record_of(agent_facts(agent), agent->self.account) : NULL;
+}
+
+bool role_awaits_seat(const struct agent *agent)
+{
+    return agent_is_follower(agent) && agent->self.signer &&
+           settings_role(agent->settings) != ROLE_FOLLOWER && !role_find_account_record(agent);
+}
+
 const char *role_advise_promotion(const struct agent *agent)
 {
     if (!settings_watches_only(agent->settings))

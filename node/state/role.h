@@ -7,7 +7,8 @@
  *                <-------------------------------------------------------
  *                  the node has a validator's key, and the agent has the account if it needs one
  *
- * The first start chooses the role, agent.json keeps it, and the journal outlasts a change.
+ * The first start chooses the role, agent.json keeps it, and the journal outlasts a change. A node
+ * that waits for its seat is a follower too, although its agent has the account already.
  *
  *   R1 only the operator makes a validator a follower. A node whose key file is missing invents a
  *      key and looks like a sentry, so a key that no validator has proves nothing.
@@ -28,6 +29,13 @@ const uint8_t *role_get_node_address(const struct agent *agent);
 
 /* Returns whether the node of a follower has the key of a validator that is in the set. */
 bool role_is_node_in_set(const struct agent *agent);
+
+/* Returns the validator that belongs to the agent's account; NULL if there is none, or no
+ * account. */
+const struct query_record *role_find_account_record(const struct agent *agent);
+
+/* Returns whether a follower has the key of an account that has no validator yet. */
+bool role_awaits_seat(const struct agent *agent);
 
 /* Returns what the operator must do so that the agent treats its node as a validator. */
 const char *role_advise_promotion(const struct agent *agent);

@@ -39,6 +39,7 @@ static void check_follower_role(const struct agent *agent, struct concerns *all)
         [DOUBT_REMOTE_SIGNER] = "it has a remote signer",
         [DOUBT_NAMESAKE] = "a validator with its moniker signs nothing",
     };
+    bool is_of_account = agent->role.doubt == DOUBT_NAMESAKE && role_find_account_record(agent);
     if (has_unattended_validator(agent))
         concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "role", 0,
                     "its node has a validator's key, but the agent is set up for a node that is "
@@ -50,7 +51,8 @@ static void check_follower_role(const struct agent *agent, struct concerns *all)
                     "priv_validator_key.json is missing invents a new key. If it should validate, "
                     "check its key and chain.node, and `stagger reboot` once the key is back; if "
                     "not, set chain.validator = no and restart the agent",
-                    doubts[agent->role.doubt]);
+                    is_of_account ? "its account has a validator that signs nothing"
+                                  : doubts[agent->role.doubt]);
 }
 
 /* --- its turn --- */

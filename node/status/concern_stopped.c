@@ -80,6 +80,28 @@ static void report_running_node(const struct agent *agent, struct concerns *all)
         concern->settle_ms = AT_ONCE_MS;
 }
 
+/* Reports a node that works on files which are gone. It writes into whatever has replaced them, so
+ * that has to be replaced again once the node has exited. */
+static void report_lost_data(const struct agent *agent, struct concerns *all)
+{
+    bool is_stopping = agent->turn.started && agent->core.memory.errand == ERRAND_MAINTENANCE;
+    struct advice stop = {.text = "wait until `stagger status` shows that it is stopped"};
+    if (!runtime_driver(agent->settings)->starts)
+        stop = remedy_advise(SHELL_LINE("stagger", "pause", "--reason", "data", "--wait"),
+                             " waits until you can stop it");
+    else if (!is_stopping)
+        stop = remedy_advise(SHELL_LINE("stagger", "pause", "--stop", "--reason", "data", "--wait"),
+                             " stops it");
+    struct concern *concern = concern_add(
+        all, MESSAGE_NODE, MESSAGE_CRITICAL, "data", 0,
+        "its data were removed or replaced while the node runs, so it can fail at any moment: %s. "
+        "Then empty its folder data except for priv_validator_state.json, unpack a snapshot there, "
+        "and run `stagger unpause`",
+        stop.text);
+    if (concern_set_remedy(agent, concern, stop.remedy))
+        concern->settle_ms = AT_ONCE_MS;
+}
+
 void concerns_check_stopped(const struct agent *agent, struct concerns *all)
 {
     enum stopped_verdict verdict = stopped_get_verdict(agent);
@@ -92,6 +114,8 @@ void concerns_check_stopped(const struct agent *agent, struct concerns *all)
     /* With the driver none, the operator is told to start the node before `unpause`. */
     if (verdict >= STOPPED_HAS_PROCESS && runtime_driver(agent->settings)->starts)
         report_running_node(agent, all);
+    else if (stopped_has_lost_data(agent))
+        report_lost_data(agent, all);
     if (*old_unit.text)
         concern_set_remedy(
             agent,

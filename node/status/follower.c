@@ -45,7 +45,10 @@ const char *follower_describe_state(const struct agent *agent,
         return "its node is behind the chain";
     if (status->still)
         return status_describe_stillness(agent);
-    return role_is_node_in_set(agent) ? "in sync" : "in sync; not a validator";
+    if (role_is_node_in_set(agent))
+        return "in sync";
+    return role_awaits_seat(agent) ? "in sync; not a validator, as its account has no seat yet"
+                                   : "in sync; not a validator";
 }
 
 struct agent_reason follower_explain_wait(const struct agent *agent)

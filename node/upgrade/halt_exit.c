@@ -9,7 +9,7 @@ static void on_log_line(void *owner, const char *line)
 {
     struct halt_exit *last = &((struct halt *)owner)->last_exit;
     if (*line)
-        reason_follow(last->error, sizeof last->error, line);
+        reason_follow_node(last->error, sizeof last->error, line);
 }
 
 static void on_log_read(void *owner, const struct failure_line *found)

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "proto/base/shown.h"
+#include "proto/base/stranger.h"
 
 bool fault_set(struct fault *fault, const char *format, ...)
 {
@@ -23,7 +24,10 @@ bool fault_set(struct fault *fault, const char *format, ...)
 bool fault_within(struct fault *fault, const char *prefix)
 {
     struct fault inner = fault ? *fault : (struct fault){""};
-    size_t size = strlen(prefix);
-    bool told = strncmp(inner.text, prefix, size) == 0 && inner.text[size] == ':';
-    return !told && fault_set(fault, "%s: %s", prefix, inner.text);
+    char place[FAULT_MAX];
+    text_fit(place, sizeof place, "%s", prefix);
+    stranger_disarm_text(place); /* it is often a name that the node's user has chosen */
+    size_t size = strlen(place);
+    bool told = strncmp(inner.text, place, size) == 0 && inner.text[size] == ':';
+    return !told && fault_set(fault, "%s: %s", place, inner.text);
 }

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "proto/base/stranger.h"
 #include "proto/base/text.h"
 #include "proto/base/url_secret.h"
 
@@ -115,6 +116,7 @@ struct text_brief text_brief(const char *path)
     while (from > 0 && ((uint8_t)path[from] & 0xc0) == 0x80)
         from++;
     (void)snprintf(brief.text, sizeof brief.text, "%s%s", from ? "..." : "", path + from);
+    stranger_disarm_text(brief.text);
     return brief;
 }
 

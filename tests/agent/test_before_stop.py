@@ -84,6 +84,48 @@ def test_a_broken_binary_can_be_patched(world):
     expect(agent, 0, "", "reboot --to v2 --wait")
 
 
+def wrap_binary(world, lines, version=""):
+    """Makes a version of the node run these lines first."""
+    program = world.program_of(0, version)
+    program.write_text(program.read_text().replace("\nexec ", f"\n{lines}\nexec "))
+
+
+def test_settings_that_the_binary_refuses(world):
+    agent, file = start_agent(world, "v2", "v3"), world.net.home_of(0) / "config/app.toml"
+    refusal = 'if [ "$1" = help ] && grep -qs bad "$4/config/app.toml"; then echo no; exit 1; fi'
+    for version in ("", "v2"):
+        wrap_binary(world, refusal, version)
+    pid = world.net.pid(0)
+    expect(agent, 0, "", "reboot")
+    file.write_text('pruning = "bad"\n')
+    world.wait_for("its restart waits.*refuses the settings", 20)
+    for line in ("reboot", "reboot --dry-run", "reboot --to v2"):
+        expect(agent, 2, "refuses the settings.*--force", line)
+    expect(agent, 0, "", "reboot --to v3 --dry-run")
+    assert world.net.pid(0) == pid
+    file.write_text("")
+    expect(agent, 0, "", "wait")
+    assert world.net.pid(0) != pid
+    file.write_text('pruning = "bad"\n')
+    expect(agent, 0, "warning: the node cannot start again", "reboot --force --wait")
+
+
+@pytest.mark.parametrize("world", ["cosmos"], indirect=True)
+def test_a_key_that_a_wrapper_brings(world):
+    agent, home = start_agent(world, "new"), world.net.home_of(0)
+    key = home / "config/priv_validator_key.json"
+    vault = key.rename(world.net.home / "vault")
+    expect(agent, 2, "is missing: .*priv_validator_key.json", "reboot")
+    wrap_binary(world, f'[ "$1" != start ] || cp {vault} {key}')
+    expect(agent, 0, "warning: .*is missing.*unless a wrapper", "reboot --wait")
+    key.unlink()
+    file = world.program_of(0, "new")
+    checksum = hashlib.sha256(file.read_bytes()).hexdigest()
+    prepare = f"upgrade prepare --name v2 --height 90000 --file {file} --checksum sha256:{checksum}"
+    expect(agent, 0, "", prepare)
+    agent.until(lambda status: status["upgrade"]["armed"], "it is armed")
+
+
 def test_check_has_the_agents_environment(world):
     world.ready(0, world.in_its_hands(process__backups=None), UNSAFE_SKIP_BACKUP="true")
     lines = json.loads(world.run(0, "stagger check --json").stdout)["checks"]

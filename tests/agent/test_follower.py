@@ -302,6 +302,21 @@ class Roles(Case):
         self.net.node("claim", 3)
         self.await_critical(agent, "stagger setup --validator yes --import FILE")
 
+    def test_a_node_with_its_account_waits_for_its_seat(self):
+        self.start_devnet("kira", *PACE["kira"], "--seats", "3", "--min-validators", "2")
+        account = self.net.home_of(3) / "account.key"
+        agent = self.make_agent(3, account__key_file=account, chain__validator="yes").start()
+        agent.until(
+            lambda status: "no seat yet" in status["headline"] and not status["concerns"],
+            "it waits for its seat",
+        )
+        self.expect(agent, 0, "restarted, and in sync again", "reboot", "--wait")
+        self.net.node("claim", 3)
+        agent.until(
+            lambda status: status["validator"] and status.get("signing"), "it is the validator"
+        )
+        self.expect(agent, 0, "in the set again", "reboot", "--wait")
+
 
 class Setup(Case):
     def test_it_asks_for_no_key(self):

@@ -29,6 +29,7 @@ case "$*" in
 "enable --now stagger") stagger run --config /etc/stagger/agent.conf >>../log 2>&1 </dev/null & echo $! >../pid
     until stagger status --json 2>&1 | grep -q '"stage":"running"'; do sleep 0.1; done ;;  # Type=notify
 "disable --now stagger") kill "$(cat ../pid)"; while kill -0 "$(cat ../pid)" 2>/dev/null; do sleep 0.1; done ;;
+"restart stagger") "$0" disable --now stagger && "$0" enable --now stagger ;;
 esac
 """
 SCP = '#!/bin/sh\ncp "$1" ../../new/root/\n'
@@ -146,6 +147,18 @@ class Move(unittest.TestCase):
         """Uses --force, because a first turn takes eight minutes, and one of four validators never
         gets one."""
         self.moves(r" no  ", "cosmos", 4, force="--force --wait")
+
+    def test_the_home_moves_to_a_different_disk(self) -> None:
+        net, host, _ = self.two("kira", 4, "--block-time", "500ms", "--min-validators", "2")
+        host.does("ln -sfnT /var/lib/node/cosmovisor/genesis /var/lib/node/cosmovisor/current")
+        steps = find_code_blocks(read_section(PAGE, "## Move the home to a different disk"))
+        host.home = host.place / "lib/big/node"
+        host.home.parent.mkdir()
+        said = host.does(next(iter(steps)).replace("/mnt/big", "/var/lib/big"))
+        self.assertIn("the validator is in the set", said)
+        self.assertEqual(len(list(host.place.glob("etc/stagger/*.conf"))), 1)
+        heights = self.signed(net)
+        self.assertEqual(len(heights), len(set(heights)), "a height was signed twice")
 
     def test_copied(self) -> None:
         """An operator ignores the guide: copies everything, and starts the service while the old

@@ -82,6 +82,18 @@ class Compose(Host):
         )
         self.assert_no_risk(said.splitlines()[0])
 
+    def test_the_hook_follows_no_link(self) -> None:
+        secret, file = self.put("etc/secret", "root's\n"), self.root / "srv/.env"
+        self.put("mocks/docker", "#!/bin/sh\necho node:v2\n", 0o755)
+        mocks = {"PATH": f"{self.root}/mocks:{os.environ['PATH']}"}
+        subprocess.run([self.script, "node", file], env=mocks, check=True)
+        self.assertEqual(file.read_text().split(), ["NODE_IMAGE=node:v2"])
+        for link in (file.symlink_to, file.hardlink_to):
+            file.unlink()
+            link(secret)
+            subprocess.run([self.script, "node", file], env=mocks, check=True)
+            self.assertEqual(secret.read_text(), "root's\n")
+
     def test_without_a_hook_for_it(self) -> None:
         notify = self.put(
             "bin/notify",

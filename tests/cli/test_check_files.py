@@ -164,6 +164,80 @@ def test_root_is_not_advised_to_give_away_what_a_link_points_to(home):
 
 
 @needs_root
+@pytest.mark.parametrize("mode", [0o600, 0])
+def test_a_remedy_follows_no_link_that_is_made_afterwards(home, mode):
+    folder, secret = home / "data/state.db", home.parent / "etc/LOCK"
+    secret.parent.mkdir()
+    secret.touch(0)
+    os.chown(folder / "LOCK", 0, 0)
+    (folder / "LOCK").chmod(mode)
+    remedy = re.search("`(.*)`", check(home, "files"))[1]
+    folder.rename(home / "aside")
+    folder.symlink_to(secret.parent)
+    subprocess.run(["sh", "-c", remedy], check=True)
+    assert (secret.stat().st_uid, secret.stat().st_mode & 0o777) == (0, 0)
+
+
+@needs_root
+@pytest.mark.parametrize("name", ["indexer.db", "oracle.db/LOCK", "state.db/backup.lock"])
+def test_a_sidecars_file_is_no_proof(home, name):
+    (home / "data" / name).parent.mkdir(exist_ok=True)
+    (home / "data" / name).touch(0o600)
+    assert re.match(f"warning .*{name.split('/')[0]}", check(home, "files"))
+
+
+@needs_root
+def test_a_name_in_the_home_offers_no_command(home):
+    (home / "data/first run `sh fix`.db").touch(0o600)
+    line = check(home, "files")
+    assert "first run 'sh fix'.db" in line and "`sh fix`" not in line
+
+
+def use_driver(home, driver, script=""):
+    """Sets the driver, and gives the node a binary with this script."""
+    folder, binary = home.parent / "agent", home / "cosmovisor/genesis/bin/noded"
+    folder.mkdir(0o700)
+    binary.parent.mkdir(parents=True)
+    binary.write_text(f"#!/bin/sh\n{script}\n")
+    binary.chmod(0o755)
+    if os.geteuid() == 0:
+        os.chown(folder, USER, USER)
+    with (home.parent / "agent.conf").open("a") as file:
+        file.write(f"name = noded\n[agent]\ndir = {folder}\n[runtime]\ndriver = {driver}\n")
+        file.write(f"[docker]\ncontainer = node\nsocket = {folder}/no-engine\n")
+
+
+@pytest.mark.parametrize(
+    ("driver", "expected"), [("docker", "warning"), ("process", "warning"), ("none", "FAILED")]
+)
+def test_the_empty_file_that_a_mount_or_a_wrapper_leaves(home, driver, expected):
+    if driver != "none":
+        use_driver(home, driver)
+    (home / "config/priv_validator_key.json").write_text("")
+    assert re.match(f"{expected} .*priv_validator_key.json is empty", check(home, "files"))
+
+
+@pytest.mark.parametrize(
+    ("refusal", "expected"),
+    [
+        ('grep -qs \'"5"\' "$4/config/config.toml"', "FAILED .*\"Error: no unit in '5'\""),
+        ("true", "ok"),
+        ('[ -d "$4/data" ]', "ok"),
+    ],
+    ids=["for the settings", "always", "for something else in the home"],
+)
+def test_a_binary_that_refuses(home, refusal, expected):
+    error = "printf 'Error: no unit\\n in `5`\\nUsage:\\n'"
+    use_driver(home, "process", f': "$@"; if {refusal}; then {error}; exit 1; fi')
+    (home / "config/config.toml").write_text('timeout_commit = "5"\n')
+    scratch = home.parent / "tmp"
+    scratch.mkdir()
+    scratch.chmod(0o777)
+    assert re.match(expected, check(home, "toml", env={**os.environ, "TMPDIR": str(scratch)}))
+    assert not list(scratch.iterdir())
+
+
+@needs_root
 def test_without_root_only_the_nodes_user_can_try(home):
     program = shutil.copy(STAGGER, home.parent)
     for topic in ("files", "toml"):

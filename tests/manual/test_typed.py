@@ -42,6 +42,7 @@ TYPISTS = {
             "## 2. Old host: stop it for good",
             "## 3. New host: see that the network does without it",
             "## 4. New host: start",
+            "## Move the home to a different disk",
         ],
     ),
     "tests/cli/test_docs.py": ("node/guide/OPERATOR.md", ["## Maintenance"]),

@@ -4,6 +4,7 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdint.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include <cmocka.h>
@@ -85,10 +86,33 @@ static void only_doubts_what_some_nodes_accept(void **state)
     assert_verdict(nested, TOML_DOUBTFUL, "too deeply");
 }
 
+static void stops_at_too_many_items(void **state)
+{
+    static const char *const rows[][2] = {
+        {"", "a."}, {"a = [", "1,"}, {"", "[[a]]\n"}, {"a = [", "{b=1},"}};
+    const size_t size = (size_t)4 << 20;
+    char *text = malloc(size);
+    (void)state;
+    assert_non_null(text);
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        for (char *end = stpcpy(text, rows[i][0]); end < text + size - 10;)
+            end = stpcpy(end, rows[i][1]);
+        assert_verdict(text, TOML_DOUBTFUL, "too many keys and values");
+    }
+    free(text);
+}
+
+static void quotes_no_command(void **state)
+{
+    (void)state;
+    assert_verdict("\"`sh x`\" = 1\n\"`sh x`\" = 1\n", TOML_BROKEN, "\"'sh x'\" is already");
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(accepts_all_of_toml),
-                                       cmocka_unit_test(names_what_no_node_accepts),
-                                       cmocka_unit_test(only_doubts_what_some_nodes_accept)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(accepts_all_of_toml), cmocka_unit_test(stops_at_too_many_items),
+        cmocka_unit_test(quotes_no_command), cmocka_unit_test(names_what_no_node_accepts),
+        cmocka_unit_test(only_doubts_what_some_nodes_accept)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 from tests.runbook.world import Acts, World, scene
 from tests.support.strays import (
     OldUnit,
@@ -26,6 +28,21 @@ def pruning_in_maintenance(world: World) -> Acts:
     world.devnet()
     begin_maintenance(world.ready(0, world.in_its_hands()))
     return {"let it finish": start_tool(world).kill}
+
+
+@scene("report_lost_data", "its data were removed or replaced", chains=("cosmos", "kira"))
+def snapshot_under_running_node(world: World) -> Acts:
+    """A pasted recipe replaces the databases, although its `systemctl stop` was refused."""
+    world.devnet()
+    settings, database = world.in_its_hands(), world.net.home_of(0) / "data/blockstore.db"
+    database.mkdir()
+    agent = world.ready(0, settings)
+    world.net.next_blocks(20, 1)
+    database.rmdir()
+    database.mkdir()
+    world.wait_for("its data were removed", 20)
+    assert re.search("node +FAILED +its data were removed", agent.command("check")[1])
+    return {"stopped for work by hand": lambda: agent.command("unpause")}
 
 
 # its own /run hides the virtual clock
