@@ -29,7 +29,7 @@ stagger_pytest(test_control_cli devnet 600 test_control_cli.py ON_CLOCK)
 # --- hosts, operators' mistakes, agents that are stopped and started, nodes that refuse ---
 
 stagger_pytest(test_host_conditions devnet 900 test_host_conditions.py ON_CLOCK)
-stagger_pytest(test_host_chains long 1800 test_host_chains.py PROPERTIES COST 700)
+stagger_pytest(test_host_chains long 1800 test_host_chains.py ON_CLOCK PROPERTIES COST 150)
 stagger_pytest(test_validator_move devnet 600 test_validator_move.py)
 stagger_pytest(test_remote_signer long 600 test_remote_signer.py ON_CLOCK)
 stagger_pytest(test_stopped long 600 test_stopped.py ON_CLOCK)
@@ -57,7 +57,7 @@ stagger_script(test_week sweep 14400 ON_CLOCK)
 stagger_pytest(test_infra_plan devnet 300 test_infra_plan.py ON_CLOCK)
 stagger_pytest(test_upgrade_script devnet 300 test_upgrade_script.py EXCEPT Missed Halted Migrates)
 stagger_pytest(test_upgrade_missed devnet 300 test_upgrade_script.py ONLY Missed Halted)
-stagger_pytest(test_upgrade_agreed long 1800 test_upgrade_agreed.py PROPERTIES COST 360)
+stagger_pytest(test_upgrade_agreed long 1800 test_upgrade_agreed.py ON_CLOCK PROPERTIES COST 110)
 stagger_pytest(test_six_tasks devnet 600 test_six_tasks.py EXCEPT Cosmos)
 stagger_pytest(test_six_tasks_cosmos long 600 test_six_tasks.py ONLY Cosmos ON_CLOCK)
 stagger_pytest(test_patch_file long 600 test_patch_file.py)
@@ -72,7 +72,8 @@ stagger_pytest(test_upgrade_rescue long 900 test_upgrade_rescue.py ON_CLOCK)
 stagger_pytest(test_upgrade_plan_changes long 1200 test_upgrade_plan_changes.py ON_CLOCK)
 stagger_pytest(test_upgrade_supervised long 900 test_upgrade_supervised.py ON_CLOCK)
 stagger_pytest(test_second_signer run 600 test_second_signer.py ONLY Maintenance)
-stagger_pytest(test_second_signer_all long 1200 test_second_signer.py EXCEPT Maintenance WrongHome Snapshot PROPERTIES COST 700)
+stagger_pytest(test_second_signer_all long 1200 test_second_signer.py EXCEPT Maintenance WrongHome Snapshot Boot ON_CLOCK PROPERTIES COST 80)
+stagger_pytest(test_second_signer_boot long 600 test_second_signer.py ONLY Boot PROPERTIES COST 200) # relies on work taking time
 stagger_pytest(test_second_signer_snapshot long 300 test_second_signer.py ONLY Snapshot ON_CLOCK)
 stagger_pytest(test_second_signer_wrong_home long 300 test_second_signer.py ONLY WrongHome ON_CLOCK)
 stagger_pytest(test_before_stop long 900 test_before_stop.py ON_CLOCK)
@@ -82,11 +83,12 @@ stagger_pytest(test_upgrade_wrong_clock long 600 test_upgrade_single_validator.p
 
 # --- nodes that are not validators ---
 
-stagger_pytest(test_follower long 1200 test_follower.py)
+stagger_pytest(test_follower long 1200 test_follower.py ON_CLOCK)
 stagger_pytest(test_planned_work long 900 test_planned_work.py ON_CLOCK)
 
 # --- groups ---
 
 stagger_pytest(test_group_settings command 120 test_group.py ONLY Settings)
-stagger_pytest(test_group_turns long 2400 test_group.py EXCEPT Settings Links)
+stagger_pytest(test_group_turns long 2400 test_group.py EXCEPT Settings Links Sentries ON_CLOCK)
+stagger_pytest(test_group_sentries long 1200 test_group.py ONLY Sentries PROPERTIES COST 200) # relies on work taking time
 stagger_pytest(test_group_links long 600 test_group.py ONLY Links ON_CLOCK)
