@@ -50,7 +50,7 @@ foreach(chain IN ITEMS simd gaiad gaiad_tmkms wasmd)
     stagger_script(real_scenario_${chain} real 2700 ${with_few_peers})
 endforeach()
 stagger_script(real_urgent real 2400 ${with_peers})
-foreach(story IN ITEMS known container alone) # they need root; the second docker.io, the third strace
+foreach(story IN ITEMS switch registry container alone) # they need root; the last two docker.io and strace
     stagger_script(real_rehearsal_${story} real 2400 ${with_peers})
 endforeach()
 stagger_script(real_outlook_alerts real 1800 ${with_peers})

@@ -3,8 +3,9 @@ configuration of `stagger setup --yes`.
 
     STAGGER=build/dev/stagger python3 -m tests.real.rehearsal STORY      as root
 
-    known       a switch without a handler, a handler that panics, and a fork after an entry in the
-                data registry. Each is known in time, and the printed commands save the chain
+    switch      a binary without the handler, and one whose handler panics. Each is known in time,
+                and the printed commands save the chain
+    registry    the same for a fork after an entry in the data registry
     container   the node runs in a container: a good fork, a switch without and with its handler,
                 and a fork that cannot export
     alone       a typed rehearsal of testnet-9's state opens no key and no signing state, and uses
@@ -174,36 +175,44 @@ def install_first_version(home: Path) -> Path:
     return binary
 
 
-def play_known() -> None:
+@contextlib.contextmanager
+def start_chain_with_agent() -> Iterator[Operator]:
     with RealNet("kira", 1, *NET_OPTIONS) as net:
         operator = Operator(net)
         start = [install_first_version(operator.home), "start", "--home", operator.home]
         node = subprocess.Popen(start, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         with operator.run_agent(before=lambda: (node.terminate(), node.wait())):
-            operator.type(f"upgrade prepare --name {HANDLER} --file {peer('sekaid')}")
-            operator.schedule(HANDLER, "--instate")
-            status = operator.expect("stops", "passed failed passed", "is not set")
-            operator.cancel_as_printed(status)
+            yield operator
 
-            operator.type(f"upgrade prepare --name {HANDLER} --file {peer('sekaid-panics')}")
-            due = operator.schedule(HANDLER, "--instate", ahead_s=AHEAD_S // 2)
-            status = operator.expect("stops", "passed failed passed", "the handler is broken")
-            (remedy,) = (one["remedy"] for one in status["concerns"] if one["kind"] == "unready")
-            operator.type(remedy.replace("FILE", peer("sekaid-next")))
-            operator.expect("continues", "passed passed passed")
-            operator.wait_for_blocks_after(due)
-            operator.wait_for(
-                lambda status: not status["upgrade"] and status["signing"], "the switch is over"
-            )
-            assert re.search(rf"{HANDLER}.*pass", operator.type("upgrade history"))
 
-            operator.add_registry_entry()
-            operator.type(f"upgrade prepare --name {FORK} --file {peer('sekaid-next')}")
-            due = operator.schedule(FORK, "--new-chain-id", "kira-2", ahead_s=AHEAD_S // 2)
-            status = operator.expect("stops", "failed not-tried not-tried", "nil map")
-            assert re.search(r"fallback +none", operator.type("upgrade status"))
-            operator.cancel_as_printed(status)
-            operator.wait_for_blocks_after(due)
+def play_switch() -> None:
+    with start_chain_with_agent() as operator:
+        operator.type(f"upgrade prepare --name {HANDLER} --file {peer('sekaid')}")
+        operator.schedule(HANDLER, "--instate")
+        operator.cancel_as_printed(operator.expect("stops", "passed failed passed", "is not set"))
+
+        operator.type(f"upgrade prepare --name {HANDLER} --file {peer('sekaid-panics')}")
+        due = operator.schedule(HANDLER, "--instate", ahead_s=AHEAD_S // 2)
+        status = operator.expect("stops", "passed failed passed", "the handler is broken")
+        (remedy,) = (one["remedy"] for one in status["concerns"] if one["kind"] == "unready")
+        operator.type(remedy.replace("FILE", peer("sekaid-next")))
+        operator.expect("continues", "passed passed passed")
+        operator.wait_for_blocks_after(due)
+        operator.wait_for(
+            lambda status: not status["upgrade"] and status["signing"], "the switch is over"
+        )
+        assert re.search(rf"{HANDLER} +PASS", operator.type("upgrade history"))
+
+
+def play_registry() -> None:
+    with start_chain_with_agent() as operator:
+        operator.add_registry_entry()
+        operator.type(f"upgrade prepare --name {FORK} --file {peer('sekaid-next')}")
+        due = operator.schedule(FORK, "--new-chain-id", "kira-2", ahead_s=AHEAD_S // 2)
+        status = operator.expect("stops", "failed not-tried not-tried", "nil map")
+        assert re.search(r"fallback +none", operator.type("upgrade status"))
+        operator.cancel_as_printed(status)
+        operator.wait_for_blocks_after(due)
 
 
 def build_image(engine: Engine, name: str) -> str:
@@ -330,7 +339,12 @@ def play_alone() -> None:
         check_trace(home, trace.read_text())
 
 
-STORIES = {"known": play_known, "container": play_container, "alone": play_alone}
+STORIES = {
+    "switch": play_switch,
+    "registry": play_registry,
+    "container": play_container,
+    "alone": play_alone,
+}
 
 
 def main() -> None:
@@ -340,7 +354,7 @@ def main() -> None:
     need_stagger()
     if os.geteuid() != 0:
         skip("it takes root")
-    for name in ("sekaid", "sekaid-next", *["sekaid-panics"] * (story == "known")):
+    for name in ("sekaid", "sekaid-next", *["sekaid-panics"] * (story == "switch")):
         peer(name)
     os.environ.pop("STAGGER_CONFIG", None)
     enter_new_network_namespace()
