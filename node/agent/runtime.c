@@ -124,7 +124,8 @@ static void on_changed(void *owner, enum runtime_health health, const char *text
     if (up || !expected)
         text_fit(agent->node.trouble, sizeof agent->node.trouble, "%s", up ? "" : text);
     const char *again = strstr(text, RUNTIME_AGAIN);
-    if (!up && !expected && agent->core.memory.trial) /* it may be what the turn fails with */
+    /* It may be what the turn, or the attempt of an upgrade, fails with. */
+    if (!up && !expected && (agent->core.memory.trial || agent->instance.suspended))
         text_fit(agent->node.failure, sizeof agent->node.failure, "%.*s",
                  (int)(again ? (size_t)(again - text) : strlen(text)), text);
     agent_say(agent, expected ? LEVEL_DEBUG : (up ? LEVEL_INFO : LEVEL_UNUSUAL), "%s", text);

@@ -31,33 +31,26 @@ void halt_exit_note_start(struct halt *halt)
     last->since = node_log_find_end(&last->log);
 }
 
-void halt_exit_record(struct halt *halt, const char *text)
+void halt_exit_record(struct halt *halt)
 {
+    const struct runtime_driver *driver = runtime_driver(halt->agent->settings);
     struct halt_exit *last = &halt->last_exit;
-    enum runtime_keeper keeper = runtime_driver(halt->agent->settings)->keeper;
-    const char *again = strstr(text, RUNTIME_AGAIN);
-    text_fit(last->text, sizeof last->text, "%.*s", again ? (int)(again - text) : RUNTIME_TEXT_MAX,
-             text);
-    bool quotes_node =
-        runtime_driver(halt->agent->settings)->is_parent || keeper == KEEPER_CONTAINER;
+    bool quotes_node = driver->is_parent || driver->keeper == KEEPER_CONTAINER;
     if (quotes_node || !last->log.settings || node_log_is_reading(&last->log))
         return;
     last->error[0] = '\0';
     node_log_read(&last->log, last->since);
 }
 
-const char *halt_describe_failure(const struct agent *agent, char text[HALT_FAILURE_MAX])
+const char *halt_describe_failure(const struct halt *halt, char text[HALT_FAILURE_MAX])
 {
-    const struct halt *halt = &agent->upgrade->halt;
-    const struct halt_exit *last = &halt->last_exit;
-    bool adds_error = *last->error && !strstr(last->text, last->error);
+    const struct ladder_memory *m = &halt->core.memory;
+    const char *told = halt->agent->node.failure, *error = halt->last_exit.error;
+    bool adds_error = *error && m->state != LADDER_BUILDING && !strstr(told, error);
     *text = '\0';
-    if (halt->core.memory.ends == 0)
-        return text;
-    if (halt->core.memory.state == LADDER_BUILDING)
-        text_fit(text, HALT_FAILURE_MAX, "%s", agent->node.failure);
-    else
-        text_fit(text, HALT_FAILURE_MAX, "%s%s%s", adds_error ? last->error : "",
-                 adds_error ? "; " : "", last->text);
+    bool is_built = m->state == LADDER_AGREEING || m->state == LADDER_BARRED;
+    if (m->ends > 0 && !is_built)
+        text_fit(text, HALT_FAILURE_MAX, "%s%s%s", adds_error ? error : "", adds_error ? "; " : "",
+                 told);
     return text;
 }

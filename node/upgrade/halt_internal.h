@@ -91,7 +91,6 @@ struct halt_follow {
 
 /* The latest exit of the node in an attempt (halt_exit.c). */
 struct halt_exit {
-    char text[HALT_FAILURE_MAX];  /* as the driver tells it */
     char error[FAILURE_TEXT_MAX]; /* the node's own, if it was read from the log */
     struct node_log log;
     struct log_position since; /* the node's latest start */
@@ -215,11 +214,11 @@ void linger_describe(const struct halt *halt, char *text, size_t size);
 
 /* Notes where the output of the node begins that is started now. */
 void halt_exit_note_start(struct halt *halt);
-/* Keeps what the driver says about an exit or a failed start, and looks for the node's error. */
-void halt_exit_record(struct halt *halt, const char *text);
+/* Looks for the node's error after an exit or a failed start, unless the driver has quoted it. */
+void halt_exit_record(struct halt *halt);
 /* Writes why the attempt has last failed on this host: the error of its build, or that of its node.
  * Writes "" if it has not failed since its latest block. Returns `text`. */
-const char *halt_describe_failure(const struct agent *agent, char text[HALT_FAILURE_MAX]);
+const char *halt_describe_failure(const struct halt *halt, char text[HALT_FAILURE_MAX]);
 
 /* Makes the attempt final if its chain halts for a further plan. Call it each second. */
 void halt_watch_next_plan(struct halt *halt);

@@ -411,7 +411,7 @@ struct halt_summary halt_summarize(const struct agent *agent)
         .self = halt->voters.self,
         .statement = build_own_statement(halt),
     };
-    halt_describe_failure(halt->agent, summary.failure);
+    halt_describe_failure(halt, summary.failure);
     return summary;
 }
 
@@ -473,7 +473,7 @@ static void describe_attempt(const struct halt *halt, const struct ladder_wait *
     const struct ladder_memory *m = &halt->core.memory;
     char failure[HALT_FAILURE_MAX], more[FAULT_MAX] = "";
     const char *state = describe_ladder_state(m->state);
-    bool has_failed = *halt_describe_failure(halt->agent, failure) != '\0';
+    bool has_failed = *halt_describe_failure(halt, failure) != '\0';
     if (is_waiting_for_blocks(wait)) {
         snprintf(text, size, "upgrade %.60s: %s%s%s", halt->kept.name, failure,
                  has_failed ? "; " : "", waiting);

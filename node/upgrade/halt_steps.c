@@ -403,7 +403,7 @@ void halt_steps_end_change(struct halt *halt, enum owner_goal goal, bool ok)
     } else if (goal == WANT_STOP) {
         halt->event(halt, (struct ladder_event){.kind = LADDER_STOPPED, .ok = ok});
     } else if (!ok) {
-        halt_exit_record(halt, halt->agent->node.failure);
+        halt_exit_record(halt);
         halt->event(halt, (struct ladder_event){.kind = LADDER_ENDED});
     }
 }

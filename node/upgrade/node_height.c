@@ -245,7 +245,7 @@ void node_height_record_exit(struct agent *agent)
         agent->upgrade->node.falls++;
     if (!halt_is_launched(halt))
         return;
-    halt_exit_record(halt, agent->node.trouble);
+    halt_exit_record(halt);
     halt->event(halt, (struct ladder_event){.kind = LADDER_ENDED});
 }
 
