@@ -18,6 +18,7 @@ from .networks.story import (
     draw_volume_binary_story,
 )
 from .pair_stories import draw_pair_story
+from .recurring_stories import PAGED_SEEDS, RECURRING_SEEDS, draw_paged_story, draw_recurring_story
 from .signer_stories import SIGNER_SEEDS, draw_signer_story
 from .story import SUBJECTS, Story, draw_general_story, draw_mishap_story, draw_story
 from .trouble_stories import TROUBLE_SEEDS, draw_trouble_story
@@ -61,6 +62,10 @@ def draw_any_story(seed: int) -> Story:
         return draw_trouble_story(seed)
     if seed in LEFTOVER_SEEDS:
         return draw_leftover_story(seed)
+    if seed in RECURRING_SEEDS:
+        return draw_recurring_story(seed)
+    if seed in PAGED_SEEDS:
+        return draw_paged_story(seed)
     if seed in OUTLOOK_SEEDS:
         return draw_outlook_story(seed)
     if seed in POOL_SEEDS:

@@ -38,7 +38,9 @@ SCRIPTS = {
     "chaos_quiet": "tests.chaos --build {build} --calm sentry-kira --no-shrink",
     "chaos_table": "tests.chaos.table --build {build}",
     "chaos_table_few": "tests.chaos.table --build {build} turn/exits/before "
-    "maintenance/mute/before",
+    "maintenance/mute/before recurring/signer/33",
+    "chaos_table_misses": "tests.chaos.table --build {build} --released df68e01c "
+    "recurring/signer/33 recurring/spare/33 --expect misses-page",
     "chaos_table_released": "tests.chaos.table --build {build} --released b18bf1b8 "
     "turn/exits/before maintenance/foreign/after "
     "--expect work-hides-nothing,stopped-is-seen",

@@ -67,8 +67,9 @@ def list_unpaged_jails(history: History) -> Violations:
     if history.chain != "cosmos" or history.count_events(0, FOREVER, Event.JAILED_ON_PURPOSE):
         return
     for block, following in pairwise(history.blocks):
-        count = count_missed(history, block.at) if block.missed else 0
-        is_jailed = count >= FORGIVEN_BLOCKS and not following.in_set
+        is_last = block.in_set and not following.in_set
+        count = count_missed(history, block.at) if block.missed or is_last else 0
+        is_jailed = is_last and count >= FORGIVEN_BLOCKS
         due_at = block.at - PAGE_S if is_jailed else block.at + PAGE_S
         if count < NEAR_JAIL_BLOCKS or due_at > history.blocks[-1].at:
             continue
