@@ -14,7 +14,7 @@ from ..story import Story
 from .history import FIRST_SOFTWARE, Upgrade
 from .host import NetworkHost
 
-POOL_SEEDS = range(400001, 500001)
+POOL_SEEDS = range(700001, 800001)
 GAPS = ("no binary", "unknown name", "dead node", "late restart")
 NAME = "v0.4.14"
 AHEAD_BLOCKS = 45
