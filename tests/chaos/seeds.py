@@ -2,6 +2,7 @@
 
 import random
 
+from .handover.story import HANDOVER_SEEDS, draw_hand_over_story
 from .idle_stories import IDLE_SEEDS, draw_idle_story
 from .networks.leftovers import LEFTOVER_SEEDS, draw_leftover_story
 from .networks.outlook import OUTLOOK_SEEDS, draw_outlook_story
@@ -54,6 +55,8 @@ def draw_any_story(seed: int) -> Story:
         return draw_story_of_any_subject(seed)
     if any(seed in seeds for seeds in MISHAP_SEEDS):
         return draw_mishap_story(seed)
+    if seed in HANDOVER_SEEDS:
+        return draw_hand_over_story(seed)
     if seed in IDLE_SEEDS:
         return draw_idle_story(seed)
     if seed in SIGNER_SEEDS:
