@@ -104,6 +104,12 @@ const char *stopped_get_old_unit(const struct agent *a)
     return "";
 }
 
+bool stopped_has_lost_data(const struct agent *a)
+{
+    (void)a;
+    return false;
+}
+
 bool stopped_keeps_maintenance(const struct agent *a)
 {
     (void)a;
