@@ -153,7 +153,7 @@ class Others(Halting):
     def test_an_unpause_survives_a_new_chain_id(self) -> None:
         paused = self.agents[3]
         self.start_agents("ask")
-        self.type(paused, "pause --wait")
+        self.type(paused, "pause --reason disk --wait")
         self.schedule("--name", GOOD, *FORK, ahead_s=AHEAD_S)
         self.wait_for_upgrade(paused, stands=True)
         self.type(paused, "unpause")
