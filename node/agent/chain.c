@@ -171,6 +171,18 @@ static void look_closed(struct agent *agent)
     }
 }
 
+/* Returns whether a version on trial is silent, and nothing suggests that it has exited: its
+ * process is still seen, or only a timeout or a proxy's limit is in the way. */
+static bool is_only_slow_on_trial(const struct agent *agent)
+{
+    const struct feed_own *own = agent_get_own_node(agent);
+    bool is_slow = rpc_failure_is_timeout(own->failure) || own->failure == RPC_FAILURE_LIMITED;
+    return agent->runtime && runtime_traits(agent->runtime)->runs_commands &&
+           runtime_health(agent->runtime) != RUNTIME_DOWN && agent->core.memory.trial &&
+           !coord_in_maintenance(&agent->core.memory) && agent->node.answered && !own->answers &&
+           (is_slow || agent->guard.silence.pid > 0);
+}
+
 /* Returns whether the core has to hear again that the node is down. After a maintenance in which the validator has stayed in the set,
  * it starts the node only at its next event, and no block comes without that node. */
 static bool has_core_missed_down_node(const struct coord *core)
@@ -187,6 +199,9 @@ void agent_tell_node(struct agent *agent)
     struct coord_event event = {.kind = EVENT_NODE, .node = agent_derive_node_state(agent)};
     if (!agent_judge_upgrade(agent, &event.node))
         agent_judge_trial(agent, &event.node);
+    /* The core starts a node that it cannot reach, and waits for one that is catching up. */
+    if (is_only_slow_on_trial(agent))
+        event.node.reachable = event.node.catching_up = event.node.key_matches = true;
     if (same_node(&agent->core.node, &event.node) && !has_core_missed_down_node(&agent->core))
         return;
     agent->queries.node_asked_ms = 0;
