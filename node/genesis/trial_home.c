@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "node/base/disk.h"
+#include "node/base/phrase.h"
 #include "node/genesis/text.h"
 #include "proto/base/encoding.h"
 #include "proto/base/input.h"
@@ -197,8 +198,8 @@ static bool has_custom_prefix(const char *module)
 
 bool trial_report_failure(const char *log, const char *otherwise, struct fault *fault)
 {
-    static const char *const marks[] = {"panic: ", "CONSENSUS FAILURE",
-                                        "Error: ", "error: ", "ERR "};
+    static const enum phrase marks[] = {PHRASE_PANIC, PHRASE_CONSENSUS_FAILURE,
+                                        PHRASE_COMMAND_ERROR};
     char module[40], field[64], *text = calloc(1, CONFIG_MAX + 1);
     const char *message = NULL;
     int OPENED fd = input_open(log, 0);
@@ -206,7 +207,9 @@ bool trial_report_failure(const char *log, const char *otherwise, struct fault *
     assert(text);
     (void)!pread(fd, text, CONFIG_MAX, from > 0 ? from : 0);
     for (size_t i = 0; !message && i < sizeof marks / sizeof *marks; i++)
-        message = strstr(text, marks[i]);
+        message = phrase_find(text, marks[i]);
+    if (!message) /* a logger's level, which only its capitals tell from a word */
+        message = strstr(text, "ERR ");
     (void)extract_word_after(message, "/x/", "./(", module, sizeof module);
     if (!extract_word_after(message, "unknown field \\\"", "\\\"", field, sizeof field))
         (void)extract_word_after(message, "unknown field \"", "\"", field, sizeof field);

@@ -16,6 +16,7 @@
 #include "node/base/filter.h"
 #include "node/base/marked.h"
 #include "node/base/node_options.h"
+#include "node/base/phrase.h"
 #include "node/settings/settings.h"
 #include "proto/base/shown.h"
 #include "proto/base/stranger.h"
@@ -108,7 +109,7 @@ bool binary_lacks_command(const char *path, const char *command)
 static bool check_flags_known(const char *path, char *const *words, char *text, int64_t timeout_ms,
                               struct fault *fault)
 {
-    static const char script[] = "\"$0\" \"$@\" --help 2>&1; :", unknown[] = "unknown flag: ";
+    static const char script[] = "\"$0\" \"$@\" --help 2>&1; :";
     const char *argv[ARGS_MAX + 5] = {"/bin/sh", "-c", script, path};
     struct filter filter = {
         .argv = (char *const *)argv, .timeout_ms = timeout_ms, .output = text, .room = HELP_MAX};
@@ -124,8 +125,7 @@ static bool check_flags_known(const char *path, char *const *words, char *text, 
     if (listed || words[count] || !strstr(text, "\nFlags:"))
         return true;
     memset(text, 0, HELP_MAX);
-    const char *found = filter_run(&filter, NULL) ? strstr(text, unknown) : NULL;
-    found = found ? found + strlen(unknown) : NULL;
+    const char *found = filter_run(&filter, NULL) ? phrase_find_end(text, PHRASE_UNKNOWN_FLAG) : NULL;
     return !found || fault_set(fault, "%s does not know `%.*s`", text_brief(path).text,
                                *found == '-' ? (int)strspn(found, FLAG_LETTERS) : 0, found);
 }
@@ -166,7 +166,7 @@ bool binary_check_runs(const char *path, const char *home, const char *args, int
             text[strcspn(text, "\n")] = '\0';
             stranger_disarm_text(text);
             good = fault_set(fault, "%s does not run here: %s", text_brief(path).text, text);
-        } else if (strstr(text, "Unknown help topic")) {
+        } else if (phrase_is_in(text, PHRASE_UNKNOWN_HELP_TOPIC)) {
             good = fault_set(fault, "%s has no command `%.50s`", text_brief(path).text, *words);
         } else {
             good = check_flags_known(path, words, text, timeout_ms, fault);

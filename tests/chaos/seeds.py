@@ -22,7 +22,12 @@ from .pair_stories import draw_pair_story
 from .recurring_stories import PAGED_SEEDS, RECURRING_SEEDS, draw_paged_story, draw_recurring_story
 from .signer_stories import SIGNER_SEEDS, draw_signer_story
 from .story import SUBJECTS, Story, draw_general_story, draw_mishap_story, draw_story
-from .trouble_stories import TROUBLE_SEEDS, draw_trouble_story
+from .trouble_stories import (
+    EXTENSION_SEEDS,
+    TROUBLE_SEEDS,
+    draw_extension_story,
+    draw_trouble_story,
+)
 
 PAIR_SEEDS = range(3001, 3301)
 FIXED_NETWORKS = {
@@ -61,6 +66,8 @@ def draw_any_story(seed: int) -> Story:
         return draw_idle_story(seed)
     if seed in SIGNER_SEEDS:
         return draw_signer_story(seed)
+    if seed in EXTENSION_SEEDS:
+        return draw_extension_story(seed)
     if seed in TROUBLE_SEEDS:
         return draw_trouble_story(seed)
     if seed in LEFTOVER_SEEDS:
