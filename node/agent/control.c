@@ -12,6 +12,7 @@
 #include "node/backup/backup_run.h"
 
 #define BLOCKS_WAIT_MS 2000
+#define UPGRADE_WAIT_MS 8000 /* a plan and its votes take several questions in a row */
 #define BLOCKS_AGAIN_MS 10
 
 /* --- requests for which the agent reads its facts again --- */
@@ -72,10 +73,10 @@ static void await_latest_facts(void *owner)
 {
     struct agent *agent = owner;
     int64_t since_ms = agent->desk->urgent.since_ms;
-    bool is_outdated = agent->desk->urgent.request.question == ASK_UPGRADE
-                           ? refresh_upgrade(agent, since_ms)
-                           : are_blocks_outdated(agent, since_ms);
-    if (is_outdated && zclock_mono() - since_ms < BLOCKS_WAIT_MS)
+    bool is_upgrade = agent->desk->urgent.request.question == ASK_UPGRADE;
+    bool is_outdated =
+        is_upgrade ? refresh_upgrade(agent, since_ms) : are_blocks_outdated(agent, since_ms);
+    if (is_outdated && zclock_mono() - since_ms < (is_upgrade ? UPGRADE_WAIT_MS : BLOCKS_WAIT_MS))
         wake_set(agent->desk->urgent.wake, BLOCKS_AGAIN_MS);
     else
         carry_out_urgent_request(agent);
