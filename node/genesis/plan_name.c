@@ -178,11 +178,10 @@ static struct rehearsal_result run_first_block(void *owner, const char *folder)
     return result;
 }
 
-struct rehearsal_result plan_name_try(const char *scratch, const char *program, const char *name,
-                                      bool is_confined)
+/* Returns what the result of the first block says about the name. */
+static struct rehearsal_result judge_first_block(struct attempt attempt, const char *scratch,
+                                                 struct rehearsal_result result, bool is_confined)
 {
-    struct attempt attempt = {.program = program, .name = name, .has_plan = true};
-    const struct rehearsal_result result = throwaway_try(scratch, run_first_block, &attempt);
     if (result.state == REHEARSAL_NOT_TRIED)
         return result;
     if (result.state == REHEARSAL_FAILED && attempt.chain.has_halted)
@@ -199,4 +198,14 @@ struct rehearsal_result plan_name_try(const char *scratch, const char *program, 
         throwaway_try(scratch, run_first_block, &attempt).state == REHEARSAL_FAILED)
         return rehearsal_fail("it makes no block: %s", result.text);
     return rehearsal_skip(REHEARSAL_NO_CHAIN, "the throwaway chain has not taken the plan");
+}
+
+struct rehearsal_result plan_name_try(const char *scratch, const char *program, const char *name,
+                                      bool is_confined)
+{
+    struct attempt attempt = {.program = program, .name = name, .has_plan = true};
+    const struct rehearsal_result block = throwaway_try(scratch, run_first_block, &attempt);
+    struct rehearsal_result result = judge_first_block(attempt, scratch, block, is_confined);
+    result.took_ms = block.took_ms;
+    return result;
 }

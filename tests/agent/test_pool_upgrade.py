@@ -1,0 +1,198 @@
+"""Tests what DCL's agents do before a pool upgrade, and between the blocks of an idle chain: turns
+that make their own blocks, the trustees' votes, and who counts as ready. They need the virtual
+clock, on which a sleep only lets the time pass in which nothing may happen."""
+
+from __future__ import annotations
+
+import base64
+import os
+import signal
+import time
+from typing import Any
+
+from tests.agent import test_idle_chain as idle
+from tests.agent.test_trial_evidence import NEW, OLD, PLAN
+from tests.support.agent_case import Agent
+from tests.support.net import ask, poll
+from tests.support.wire import Account, trustee
+
+VOTE_BLOCKS = 4
+
+
+def get_node_pid(agent: Agent) -> int:
+    return int((agent.net.home_of(agent.number) / "stagger.pid").read_text().split()[1])
+
+
+def get_reason(status: dict[str, Any]) -> str:
+    return str((status["why"] or {}).get("code"))
+
+
+class Case(idle.Resting):
+    def count_transactions(self, text: bytes) -> int:
+        """Returns how many transactions of the whole chain have this text."""
+        blocks = (
+            ask(self.net.urls[1], "block", height=str(height))["block"]
+            for height in range(1, self.net.height(1) + 1)
+        )
+        return sum(text in base64.b64decode(tx) for one in blocks for tx in one["data"]["txs"])
+
+    def make_blocks(self) -> None:
+        """Has a trustee propose what the others will never approve."""
+        self.send_as(1, "propose-upgrade", "--name", f"x{self.net.height(1)}", "--height", "99999")
+
+
+class Turns(Case):
+    def test_each_of_eight_turns_takes_one_join_and_the_ninth_warns(self) -> None:
+        agent = self.start_agent({"charter.joins_max": None, "charter.round_blocks": None})
+        for _ in range(8):
+            status, said = agent.command("reboot", "--wait", "--timeout", "40s")
+            self.assertEqual(status, 0, said)
+        self.assertEqual(self.count_transactions(b"stagger/join/1"), 8)
+        self.assertIn(self.count_transactions(b"stagger/block/1"), range(1, 17))
+        self.assertEqual(self.count_transactions(b"MsgEnableValidator"), 8)
+        agent.command("reboot")
+        self.assertRegex(agent.command("status")[1], r"(?s)WARNING.*--now.*in about \d+ days")
+
+    def test_without_fillers_the_estimate_counts_empty_blocks(self) -> None:
+        """The node has restarted, and takes no transaction before its next block."""
+        agent = self.start_agent({"chain.others": None})
+        agent.command("reboot", "--now", "--wait")
+        agent.command("reboot")
+        for _ in range(12):
+            time.sleep(20)
+            estimate = agent.status()["estimate"]
+            self.assertFalse(estimate["known"] and estimate["in_ms"] < 100_000, estimate)
+
+    def test_a_restart_waits_before_a_height_that_was_just_scheduled(self) -> None:
+        agent = self.start_agent()
+        height = self.schedule_upgrade(VOTE_BLOCKS + 8)
+        self.assertEqual(agent.command("reboot")[0], 0)
+        agent.until(lambda status: get_reason(status) == "window", "it says why it waits")
+        self.assertIn(f"upgrade at height {height}, 8 blocks ahead", agent.command("status")[1])
+        time.sleep(120)
+        self.assertEqual(self.net.height(1), height - 8)
+
+    def test_force_goes_ahead_and_says_what_it_risks(self) -> None:
+        agent = self.start_agent()
+        self.schedule_upgrade(VOTE_BLOCKS + 15)
+        agent.until(lambda status: status["upgrade"], "it knows the plan")
+        for words in (["reboot", "--now"], ["pause", "--force", "--reason", "a disk"]):
+            self.assertIn("the chain halts there", agent.command(*words, "--dry-run")[1])
+        status, said = agent.command("reboot", "--force", "--wait", "--timeout", "60s")
+        self.assertEqual(status, 0, said)
+        self.assertIn("the chain halts there", said)
+        status, said = agent.command("pause", "--force", "--reason", "a disk", "--wait")
+        self.assertEqual(status, 0, said)
+        self.assertIn("the chain halts there", said)
+
+
+class Trustees(Case):
+    def vote_on_disabling(self, number: int, verb: str) -> None:
+        voter = Account(self.net, number)
+        voter.run(trustee(voter, verb, Account(self.net, 0)), node=1)
+
+    def check_unpause_sends_nothing(self, agent: Agent) -> None:
+        agent.command("unpause")
+        agent.until(lambda status: get_reason(status) == "trustees", "it knows of the vote")
+        time.sleep(120)
+        self.assertEqual(self.count_transactions(b"MsgEnableValidator"), 0)
+
+    def test_unpause_right_after_their_vote(self) -> None:
+        agent = self.start_agent()
+        self.vote_on_disabling(1, "Propose")
+        self.vote_on_disabling(2, "Approve")
+        agent.until(lambda status: not status["in_set"], "it is out of the set")
+        self.check_unpause_sends_nothing(agent)
+
+    def test_their_vote_ends_during_a_maintenance(self) -> None:
+        agent = self.start_agent()
+        self.vote_on_disabling(1, "Propose")
+        self.assertEqual(agent.command("pause", "--reason", "a disk", "--wait")[0], 0)
+        self.vote_on_disabling(2, "Approve")
+        self.check_unpause_sends_nothing(agent)
+
+    def test_a_proposal_shows_no_vote_and_ends_with_its_height(self) -> None:
+        agent = self.start_agent()
+        height = self.net.height(1) + 6
+        self.send_as(1, "propose-upgrade", "--name", PLAN, "--height", str(height))
+        agent.until(lambda status: status["plan"], "it knows the proposal")
+        for words in (["status"], ["upgrade", "status"]):
+            self.assertNotIn("YES", agent.command(*words)[1])
+        self.send_as(3, "pause", "--force")
+        self.send_as(3, "unpause")
+        agent.until(lambda status: not status["plan"], "the proposal has expired")
+        self.assertIn(PLAN, self.type_at_node("chain", "plan"))
+        self.send_as(2, "reject-upgrade", "--name", PLAN)
+
+
+class Mute(Case):
+    def test_two_blocks_without_its_vote_page_and_a_restart_needs_no_turn(self) -> None:
+        agent = self.start_agent(self.pager)
+        self.make_blocks()
+        program = self.home / "cosmovisor/genesis/bin/node"
+        working = program.read_text()
+        program.write_text(working.replace(f" {OLD} ", f" {OLD}-no-blocks "))
+        agent.command("reboot", "--now")
+        time.sleep(30)
+        self.assertIn("is signing blocks", agent.command("status")[1])
+        self.make_blocks()
+        agent.until(lambda status: not status["signing"], "it does not count as signing")
+        self.assertNotIn("critical", self.sent.read_text())
+        poll(lambda: "has signed nothing" in self.sent.read_text(), "a page", 80, 1)
+
+        program.write_text(working)
+        agent.command("reboot")
+        agent.says("the work starts without a turn")
+        agent.until(lambda status: status["state"] == "DONE", "the restart is over")
+        self.make_blocks()
+        agent.until(lambda status: status["signing"] and not status["concerns"], "it signs again")
+
+
+class Readiness(idle.Connected):
+    def prepare(self, agent: Agent, software: str) -> None:
+        program = self.net.home / f"dcld-{software}"
+        self.net.hand("program", str(program), "--software", software)
+        status, said = agent.command("upgrade", "prepare", "--name", PLAN, "--file", str(program))
+        self.assertEqual(status, 0, said)
+
+    def test_a_binary_without_the_name_is_not_ready_and_is_still_installed(self) -> None:
+        agent = self.start_agent()
+        height = self.schedule_upgrade(VOTE_BLOCKS + 2)
+        self.prepare(agent, "1.5.9")
+        agent.until(lambda status: (status["upgrade"] or {}).get("program") == "unfit", "unfit")
+        self.assertRegex(agent.command("status")[1], "not ready.*release.*does not know")
+        agent.stop()
+        agent.start().runs()
+        agent.until(lambda status: (status["upgrade"] or {}).get("program") == "unfit", "kept")
+        self.send_as(1, "propose-upgrade", "--name", "x", "--height", "99999")
+        agent.says(f"height {height} has come")
+
+    def test_the_answer_needs_hosts_that_work(self) -> None:
+        first, *others = agents = self.start_connected_agents(3)
+        self.schedule_upgrade(1000, node=3)
+        for agent in agents:
+            self.prepare(agent, NEW)
+        self.assertNotIn("not tried", self.wait_for_answer(first, "continues"))
+        self.assertEqual(first.status()["upgrade"]["name_check"]["state"], "passed")
+
+        nodes = [get_node_pid(agent) for agent in others]
+        for pid in nodes:
+            os.kill(pid, signal.SIGSTOP)
+        self.assertRegex(self.wait_for_answer(first, "stops"), "not ready.*a release of dcld")
+        for pid in nodes:
+            os.kill(pid, signal.SIGCONT)
+        self.wait_for_answer(first, "continues")
+
+        others[0].kill()
+        time.sleep(95)
+        self.assertEqual(first.status()["outlook"]["answer"], "unknown")
+
+    def test_a_binary_that_cannot_be_tried_is_said_to_be_so(self) -> None:
+        agents = self.start_connected_agents(3)
+        self.schedule_upgrade(1000, node=3)
+        program = self.net.home / "other-dcld"
+        program.write_text('#!/bin/sh\n[ "$1" = version ] && echo 1.6.0\n')
+        program.chmod(0o755)
+        for agent in agents:
+            agent.command("upgrade", "prepare", "--name", PLAN, "--file", str(program))
+        self.assertIn("was not tried", self.wait_for_answer(agents[0], "continues"))
