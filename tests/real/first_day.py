@@ -28,6 +28,8 @@ UPGRADE = "voted"
 AHEAD = 40  # blocks to the upgrade's height; the agent looks for a plan every 30 s
 ROUNDS_MAX = 5
 
+Typed = set[tuple[str, str]]  # each command that has printed advice, and that advice
+
 
 class Webhook(BaseHTTPRequestHandler):
     """Accepts every alert, as the receiver that `check` advises to add."""
@@ -57,29 +59,29 @@ class FirstDay:
         assert not PLACEHOLDER.search(command), f"the operator has no value for: {command}"
         return command
 
-    def type_advice(self, said: str, typed: set[str]) -> None:
-        """Types each command of an output that is not among those `typed` yet, and follows what
-        `setup`, `check` and `status` print in turn."""
+    def type_advice(self, adviser: str, said: str, typed: Typed) -> None:
+        """Types each command that the adviser has not printed before in this round of advice, and
+        follows what `setup`, `check` and `status` print in turn."""
         advice, way_back = split_way_back(said)
         self.way_back = way_back or self.way_back
         for command in list_commands(advice, self.host.is_program):
-            if command not in typed:
-                typed.add(command)
+            if (adviser, command) not in typed:
+                typed.add((adviser, command))
                 self.consult(self.fill_in(command), typed)
 
-    def consult(self, command: str, typed: set[str]) -> None:
+    def consult(self, command: str, typed: Typed) -> None:
         said = self.host.type(command, range(5) if REPORT.match(command) else range(1))
         if ADVISER.match(command):
-            self.type_advice(said, typed)
+            self.type_advice(command, said, typed)
 
     def follow_all_advice(self) -> None:
         """Asks `check`, `status` and `setup`, until none of them advises anything new."""
-        typed: set[str] = set()
+        typed: Typed = set()
         for _ in range(ROUNDS_MAX):
             count = len(typed)
             for command in ("stagger check", "stagger status", "stagger setup --yes"):
                 self.consult(command, typed)
-            self.type_advice(self.quote_remedies(), typed)
+            self.type_advice("stagger status", self.quote_remedies(), typed)
             if len(typed) == count:
                 return
         raise AssertionError(f"the advice does not end: {typed}")
@@ -130,7 +132,7 @@ class FirstDay:
         self.expect_version("patch")
 
     def roll_back(self) -> None:
-        self.host.type("stagger rollback --wait", answers="y\n")
+        self.host.type("stagger rollback --wait", answer="y")
         self.expect_version(self.first_version)
 
     def pass_voted_upgrade(self) -> None:

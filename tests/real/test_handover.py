@@ -24,6 +24,7 @@ from tests.real.scenario_net import GRPC_PORT, OURS, wait_until
 from tests.real.validator_host import AGENT, HOME, OLD_UNIT, ValidatorHost, make_world
 from tests.support.net import STAGGER, dies_with_me
 from tests.support.releases import build_release, need_commit
+from tests.support.spare import read_signed_height
 
 START, GIVE_BACK = "stagger setup --start --yes", "stagger setup --give-back --yes"
 REMOVE = "apt-get remove -qq -o Dpkg::Use-Pty=0 stagger"
@@ -101,7 +102,8 @@ def test_one_command_takes_the_node_over_and_one_gives_it_back(host):
     host.type(f"{START} {host.options} --dry-run")
     assert describe_services(host) == before
     host.type(f"stagger setup --start {host.options}")
-    assert json.loads(host.shell("stagger status --json"))["signing"], "it has ended too early"
+    signed = read_signed_height(host.locate(HOME))
+    assert signed >= host.net.head() - 2, "it has ended before the validator signs"
     host.expect_signing_under(AGENT)
     expect_complete_bar(host)
     before, node = describe_services(host), host.find_node()

@@ -51,7 +51,6 @@ WantedBy=multi-user.target
 MOVE_IN = f"""mkdir -p {HOME}; cp -a /srv/net/config /srv/net/data {HOME}
 DAEMON_NAME=simd DAEMON_HOME={HOME} cosmovisor init /usr/local/bin/simd
 chown -R node: /var/lib/node"""
-DEFAULTS = "\n" * 9  # accepts the default of each question
 # An operator's shell has no STAGGER_CONFIG.
 SHELL = ("env", "-u", "STAGGER_CONFIG", "-C", "/root", "HOME=/root", "TERM=dumb", "sh", "-ec")
 
@@ -155,14 +154,15 @@ class ValidatorHost:
     def shell(self, script: str) -> str:
         return str(self.machine.run(*SHELL, script))
 
-    def type(self, line: str, statuses: range = range(1), answers: str = DEFAULTS) -> str:
-        """Types a line in root's terminal, and the answers to its questions. Checks its exit
-        status, and returns its output."""
+    def type(self, line: str, statuses: range = range(1), answer: str = "") -> str:
+        """Types a line in root's terminal, checks its exit status, and returns its output. The
+        answer is given again and again, as a question discards what was typed ahead."""
         say(f"$ {line}")
         done = self.ask(
-            f"printf '{answers}' | timeout {PATIENCE_S} script -qec {shlex.quote(line)} /dev/null"
+            f"while echo {answer}; do sleep 0.5; done | "
+            f"timeout {PATIENCE_S} script --echo never -qec {shlex.quote(line)} /dev/null"
         )
-        said = done.stdout.lstrip("\n")
+        said = done.stdout
         print("".join(f"{'':11}{one}\n" for one in said.splitlines()), end="", flush=True)
         assert done.returncode in statuses, f"exit status {done.returncode}: {line}\n{said}"
         return said
