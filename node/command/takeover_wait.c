@@ -6,6 +6,7 @@
 #include "node/base/json_value.h"
 #include "node/base/node_options.h"
 #include "node/command/takeover.h"
+#include "node/driver/node_output.h"
 #include "node/runtime/start_gate.h"
 #include "node/setup/systemctl.h"
 #include "proto/base/shown.h"
@@ -27,6 +28,7 @@ struct watch {
     char exited[IDENTITY_TEXT_MAX]; /* stagger.pid of the latest node that has exited */
     int64_t first_height, height;   /* -1: the node has not answered yet */
     char report[FAULT_MAX];         /* what the agent has last said of its node */
+    int64_t log_size;               /* of node.log, when the watch began */
     const char *said;
 };
 
@@ -136,17 +138,37 @@ static const char *describe_wait(const struct watch *watch)
     return "waiting for the agent to read the chain";
 }
 
-/* Writes the last line that the service itself has printed, after a colon; "" if there is none. */
+/* Writes a program's line after a colon; "" for an empty one. */
+static const char *quote_line(char *line, char text[FAULT_MAX])
+{
+    for (char *quote = strchr(line, '`'); quote; quote = strchr(quote, '`'))
+        *quote = '\''; /* Between backquotes it would pass for our advice. */
+    line = text_trim(line);
+    return text_fit(text, FAULT_MAX, "%s%.200s", *line ? ": " : "", line);
+}
+
+/* Quotes the last line that the service itself has printed. */
 static const char *quote_journal(const char *unit, char text[FAULT_MAX])
 {
     char match[HOST_WORD_MAX + 20], output[SYSTEMCTL_OUTPUT_MAX];
     snprintf(match, sizeof match, "_SYSTEMD_UNIT=%s", unit);
     const struct shell_line last =
         SHELL_LINE("journalctl", "--quiet", "--no-pager", "--output=cat", "--lines=1", match);
-    const char *line = systemctl_run_command(&last, output, NULL) ? text_trim(output) : "";
-    for (char *quote = strchr(output, '`'); quote; quote = strchr(quote, '`'))
-        *quote = '\''; /* Between backquotes it would pass for our advice. */
-    return text_fit(text, FAULT_MAX, "%s%.200s", *line ? ": " : "", line);
+    if (!systemctl_run_command(&last, output, NULL))
+        *output = '\0';
+    return quote_line(output, text);
+}
+
+/* Quotes why the agent's node has exited. The agent reports only a start that has failed at
+ * once. */
+static const char *quote_exit(const struct watch *watch, char text[FAULT_MAX])
+{
+    char line[FAULT_MAX] = "";
+    if (*watch->report)
+        return text_fit(text, FAULT_MAX, ": %s", watch->report);
+    node_output_read_reason(settings_text(watch->takeover->settings, SETTING_AGENT_DIR),
+                            watch->log_size, line, sizeof line);
+    return quote_line(line, text);
 }
 
 static void explain_failure(const struct watch *watch, enum takeover_outcome outcome,
@@ -158,9 +180,9 @@ static void explain_failure(const struct watch *watch, enum takeover_outcome out
                         "%.60s does not keep running%s; `journalctl -u %.60s -n 30` shows more",
                         watch->unit, quote_journal(watch->unit, quoted), watch->unit);
     else
-        (void)fault_set(why, "the node %s under the agent%s%.320s",
+        (void)fault_set(why, "the node %s under the agent%.320s",
                         outcome == TAKEOVER_NODE_EXITS ? "keeps exiting" : "does not start",
-                        *watch->report ? ": " : "", watch->report);
+                        quote_exit(watch, quoted));
 }
 
 static void explain_outcome(const struct watch *watch, enum takeover_outcome outcome,
@@ -205,6 +227,7 @@ enum takeover_outcome takeover_wait(struct takeover *takeover, enum takeover_goa
                           .excused_until_ms = zclock_mono() + measure_excuse_ms(takeover),
                           .first_height = -1,
                           .height = -1};
+    watch.log_size = node_output_measure(settings_text(takeover->settings, SETTING_AGENT_DIR));
     watch.progress.awaits_node = *takeover->node.home && takeover->has_past;
     if (*takeover->node.home)
         (void)has_node_exited(&watch); /* The file can be from long ago. */

@@ -196,21 +196,49 @@ static bool find_reason_in_tail(const struct node_output *output, int64_t size, 
     return has_stacks && !reason_is_crash(line);
 }
 
+static void find_reason(const struct node_output *output, char *line, size_t room)
+{
+    int64_t size = PIECE_BYTES;
+    while (find_reason_in_tail(output, size, line, room) && size < STACKS_MAX)
+        size *= 4;
+}
+
 void node_output_find_reason(struct node_output *output, char *line, size_t room)
 {
     RIGHTS_OF(output->user);
     forward_and_trim_log(output); /* the node's last lines come before the agent's about its exit */
-    int64_t size = PIECE_BYTES;
-    while (find_reason_in_tail(output, size, line, room) && size < STACKS_MAX)
-        size *= 4;
+    find_reason(output, line, room);
+}
+
+static void locate_log(struct node_output *output, const char *dir)
+{
+    snprintf(output->path, sizeof output->path, "%s/node.log", dir);
+    output->user = rights_find_agent(dir);
+}
+
+int64_t node_output_measure(const char *dir)
+{
+    struct node_output output = {0};
+    struct stat about;
+    locate_log(&output, dir);
+    RIGHTS_OF(output.user);
+    return stat(output.path, &about) == 0 ? about.st_size : 0;
+}
+
+void node_output_read_reason(const char *dir, int64_t since, char *line, size_t room)
+{
+    /* A file that has become shorter is a new one. */
+    struct node_output output = {.begun = node_output_measure(dir) < since ? 0 : since};
+    locate_log(&output, dir);
+    RIGHTS_OF(output.user);
+    find_reason(&output, line, room);
 }
 
 struct node_output *node_output_create(zloop_t *loop, const char *dir)
 {
     struct node_output *output = calloc(1, sizeof *output);
     assert(output);
-    snprintf(output->path, sizeof output->path, "%s/node.log", dir);
-    output->user = rights_find_agent(dir);
+    locate_log(output, dir);
     output->forwards = stderr_is_journal();
     output->check = wake_create(loop, forward_and_trim_log, output);
     if (!output->check) {

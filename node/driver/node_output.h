@@ -28,4 +28,12 @@ int node_output_open(struct node_output *output, struct fault *fault);
  * (node/base/reason.h), or "". */
 void node_output_find_reason(struct node_output *output, char *line, size_t room);
 
+/* The following serve a command, which has no `struct node_output`. */
+
+/* Returns the size of node.log in the agent's folder `dir`, or 0. */
+int64_t node_output_measure(const char *dir);
+
+/* Finds the reason for an exit in what was written since node.log had the size `since`. */
+void node_output_read_reason(const char *dir, int64_t since, char *line, size_t room);
+
 #endif
