@@ -168,7 +168,7 @@ def kill_at_line(host, command, number):
         f"-e inject=write:signal=KILL:when={number} {command} >/run/said 2>&1"
     )
     said = host.locate("/run/said").read_text()
-    print(f"{command}, line {number}: status {done.returncode} after {said.splitlines()[-1:]}")
+    print(f"{command}, line {number}: status {done.returncode} after {said.splitlines()[-2:]}")
     assert done.returncode in (0, KILLED), said
     return done.returncode == KILLED
 
@@ -272,7 +272,7 @@ def test_start_starts_no_node_whose_key_signs_elsewhere(host):
     host.type(f"stagger setup --yes {host.options}")
     host.shell(f"systemctl stop {OLD_UNIT}")
     with run_spare(host):
-        assert "elsewhere" in host.type(START, FAILURE)
+        assert "on a different host" in host.type(START, FAILURE)
 
 
 def test_no_way_back_starts_a_node_whose_key_signs_elsewhere(host):
@@ -281,12 +281,12 @@ def test_no_way_back_starts_a_node_whose_key_signs_elsewhere(host):
     host.shell(f"systemctl stop {AGENT}; kill {host.find_node()}")
     wait_until(lambda: not host.watch.list_nodes(), "the node exits")
     with run_spare(host):
-        assert "elsewhere" in host.type(GIVE_BACK, FAILURE)
+        assert "on a different host" in host.type(GIVE_BACK, FAILURE)
         host.shell(f"systemctl start --no-block {AGENT}")
         wait_until(lambda: "elsewhere" in host.ask("stagger status").stdout, "the alarm", 2)
-        assert "elsewhere" in host.type(GIVE_BACK, FAILURE)
+        assert "on a different host" in host.type(GIVE_BACK, FAILURE)
         said = host.type(REMOVE)
-        assert "elsewhere" in said
+        assert "on a different host" in said
         type_printed_lines(host, said, ANY)
 
 

@@ -158,9 +158,11 @@ class ValidatorHost:
         """Types a line in root's terminal, checks its exit status, and returns its output. The
         answer is given again and again, as a question discards what was typed ahead."""
         say(f"$ {line}")
+        # In a small terminal, `status` would leave lines out, and wrap its commands.
+        script = shlex.quote(f"stty rows 500 cols 2000; {line}")
         done = self.ask(
             f"while echo {answer}; do sleep 0.5; done | "
-            f"timeout {PATIENCE_S} script --echo never -qec {shlex.quote(line)} /dev/null"
+            f"timeout {PATIENCE_S} script --echo never -qec {script} /dev/null"
         )
         said = done.stdout
         print("".join(f"{'':11}{one}\n" for one in said.splitlines()), end="", flush=True)
