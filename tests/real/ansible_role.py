@@ -174,9 +174,9 @@ class Play:
         )
 
     def use_released_role(self) -> None:
-        """Gives a node back, and lets the role of 0.5.0 take it over with this program. The present
-        role then completes the bar, without a restart."""
-        self.hosts.shell(FIRST, "stagger setup --give-back --yes; systemctl is-active dcld")
+        """Lets the role of 0.5.0 take a node over with this program. The present role completes the
+        bar without a restart, and the node is given back."""
+        upgrade = self.variables.pop("stagger_upgrade")  # its request would delay the way back
         self.hosts.type(f"git -C {SOURCE} archive df68e01:node/package ansible | tar -x")
         config = self.hosts.desk / "ansible.cfg"
         config.write_text(CONFIG.replace(f"package/{ROLES}", "ansible"))
@@ -191,6 +191,8 @@ class Play:
         assert self.run("--limit", FIRST)[0] == {FIRST: 1}
         self.hosts.type(f"! ssh {FIRST} systemctl stop dcld")
         assert self.hosts.shell(FIRST, "cat /var/lib/node/.chain/stagger.pid") == node
+        self.hosts.shell(FIRST, "stagger setup --give-back --yes; systemctl is-active dcld")
+        self.variables["stagger_upgrade"] = upgrade
 
     def fail(self) -> None:
         self.variables["stagger_options"]["hours"] = "at night"
@@ -221,10 +223,10 @@ def main() -> None:
         play = Play(hosts)
         for step in (
             play.check_a_fresh_fleet,
+            play.use_released_role,
             play.install,
             play.repeat,
             play.repair,
-            play.use_released_role,
             play.fail,
         ):
             step()

@@ -192,7 +192,7 @@ class ValidatorHost:
 
     def install(self, package: Path | None = None) -> None:
         shutil.copy(package or self.package, self.locate("/srv/stagger.deb"))
-        self.shell("apt-get install -y --reinstall /srv/stagger.deb")
+        self.shell("apt-get install -y --reinstall --allow-downgrades /srv/stagger.deb")
 
     def bring_version(self, version: str, **traits: str | bool) -> str:
         """Copies a new binary of the node to the host, and returns its path there."""
