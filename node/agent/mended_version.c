@@ -7,12 +7,6 @@
 #include "node/base/json_value.h"
 #include "node/upgrade/old_version.h"
 
-bool agent_brings_mended_version(const struct agent *agent, const struct agent_request *request)
-{
-    return request->question == ASK_REBOOT && *request->target && !request->restore &&
-           old_version_can_be_replaced(agent, request->target);
-}
-
 static json_t *describe_effect(const struct agent_request *request)
 {
     return json_pack("{s:b, s:o}", "ok", 1, "text",

@@ -9,6 +9,7 @@
 #include "node/base/json_value.h"
 #include "node/group/group.h"
 #include "node/guard/guard.h"
+#include "node/upgrade/old_version.h"
 #include "node/upgrade/target.h"
 #include "node/upgrade/upgrade.h"
 #include "node/state/permit.h"
@@ -34,6 +35,12 @@ bool agent_needs_no_chain(const struct agent *agent, const struct agent_request 
 {
     return request->question == ASK_REBOOT && *request->target &&
            (agent->node.halted || target_is_for_upgrade(agent, request->target, request->force));
+}
+
+bool agent_brings_mended_version(const struct agent *agent, const struct agent_request *request)
+{
+    return request->question == ASK_REBOOT && *request->target && !request->restore &&
+           old_version_can_be_replaced(agent, request->target);
 }
 
 bool agent_rescues_node(const struct agent *agent, const struct agent_request *request)
