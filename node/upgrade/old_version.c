@@ -42,6 +42,8 @@ bool old_version_replace(struct agent *agent, const char *version, struct fault 
     }
     agent_say(agent, LEVEL_INFO, "upgrade %.60s: %.100s takes the place of the old version",
               halt->kept.name, version);
+    if (halt->kept.placed == halt->core.memory.attempt + 1)
+        halt->kept.placed = 0; /* a return installs the old version before it exports */
     halt->event(halt, (struct ladder_event){.kind = LADDER_OPERATOR, .command = LADDER_RETRY});
     return true;
 }

@@ -155,7 +155,7 @@ class Others(Halting):
         self.start_agents("ask")
         self.type(paused, "pause --reason disk --wait")
         self.schedule("--name", GOOD, *FORK, ahead_s=AHEAD_S)
-        self.wait_for_upgrade(paused, stands=True)
+        self.wait_for_concern("the chain has halted", paused)
         self.type(paused, "unpause")
         for agent in self.agents:
             self.type(agent, "upgrade go")
