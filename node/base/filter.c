@@ -41,8 +41,10 @@ static bool run_attend(struct filter *filter, pid_t pid, int process, int output
     int64_t left_ms, deadline_ms = zclock_mono() + filter->timeout_ms;
     bool ended = false, fits = true;
     while (!ended && fits && (left_ms = deadline_ms - zclock_mono()) > 0) {
-        (void)sd_notify(0,
-                        "WATCHDOG=1"); /* the agent waits on purpose, and has a limit of its own */
+        /* The agent waits on purpose, and has a limit of its own. A listener that expects no
+         * such message might not read it, and the next one would block. */
+        if (sd_watchdog_enabled(0, NULL) > 0)
+            (void)sd_notify(0, "WATCHDOG=1");
         if (poll(watched, 2, left_ms < POLL_MAX_MS ? (int)left_ms : POLL_MAX_MS) < 0)
             continue; /* a signal: the time decides */
         ended = watched[0].revents != 0;

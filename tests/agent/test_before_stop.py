@@ -92,7 +92,7 @@ def wrap_binary(world, lines, version=""):
 
 def test_settings_that_the_binary_refuses(world):
     agent, file = start_agent(world, "v2", "v3"), world.net.home_of(0) / "config/app.toml"
-    refusal = 'if [ "$1" = help ] && grep -qs bad "$4/config/app.toml"; then echo no; exit 1; fi'
+    refusal = 'if [ "$1" = help ]; then ! grep -s bad "$4/config/app.toml"; exit; fi'
     for version in ("", "v2"):
         wrap_binary(world, refusal, version)
     pid = world.net.pid(0)

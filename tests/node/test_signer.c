@@ -275,7 +275,9 @@ static void test_waiting_feeds_the_watchdog(void **state)
     snprintf(address.sun_path, sizeof address.sun_path, "%s/notify", folder);
     assert_int_equal(bind(systemd, (struct sockaddr *)&address, sizeof address), 0);
     setenv("NOTIFY_SOCKET", address.sun_path, 1);
+    setenv("WATCHDOG_USEC", "30000000", 1);
     signature_expect(signer, DOCUMENT, sizeof DOCUMENT);
+    unsetenv("WATCHDOG_USEC");
     unsetenv("NOTIFY_SOCKET");
     (void)!read(systemd, heard, sizeof heard - 1);
     close(systemd);
