@@ -126,6 +126,8 @@ RUNTIME_ANSWERS(const char *, runtime_name, "systemd")
 RUNTIME_ANSWERS(const char *, runtime_installed, night.installed)
 RUNTIME_ANSWERS(const char *, runtime_version, night.installed)
 RUNTIME_ANSWERS(const char *, runtime_target, night.target)
+RUNTIME_ANSWERS(struct volume_binary, runtime_find_volume_binary,
+                (struct volume_binary){.is_lasting = false})
 RUNTIME_ANSWERS(uint64_t, runtime_falls, 0)
 RUNTIME_ANSWERS(bool, runtime_has_exited, false)
 RUNTIME_ANSWERS(bool, runtime_sees_node, night.chain.node.up || night.process_runs)
