@@ -1,7 +1,11 @@
-"""Tests which lines of a comparison with a release count as faults."""
+"""Tests which lines of a comparison with a release count as faults, and that the packaged
+settings are those of the release."""
+
+import hashlib
 
 import pytest
 
+from tests import SOURCE
 from tests.package.compared import Comparison, drop_passing_differences, find_faults
 from tests.support.releases import LAST_RELEASE
 
@@ -71,3 +75,10 @@ def test_only_a_difference_that_shows_twice_stays():
         lasting.format(15),
         "Traceback (most recent call last):",
     ]
+
+
+def test_the_packaged_settings_stay_as_released():
+    """After any change of this conffile, dpkg stops each update to ask whether it may overwrite the
+    operator's settings."""
+    digest = hashlib.sha256((SOURCE / "node/agent.conf").read_bytes()).hexdigest()
+    assert digest.startswith("866d0737c7720e35")
