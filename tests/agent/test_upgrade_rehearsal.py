@@ -26,8 +26,10 @@ class Rehearsed(outlook.Network):
         """Returns the status in which the three parts have these states."""
 
         def matches(status: Any) -> bool:
-            parts = (status["upgrade"] or {}).get("rehearsed") or {}
-            return [parts.get(part, {}).get("state") for part in PARTS] == states.split()
+            upgrade = status["upgrade"] or {}
+            return upgrade.get("state") == "READY" and states.split() == [
+                upgrade["rehearsed"][part]["state"] for part in PARTS
+            ]
 
         return self.wait_for(lambda status: matches(status) and status, agent)
 
