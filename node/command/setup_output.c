@@ -51,7 +51,9 @@ void setup_print_node(const struct host_node *node, FILE *out)
         fprintf(out, " of Docker Compose");
     if (node->keeper == KEEPER_UNIT)
         fprintf(out, " of the unit %s%s", node->unit, middle);
-    if (node->keeper == KEEPER_PROCESS && *node->stop)
+    if (node->keeper == KEEPER_PROCESS && node->by_agent)
+        fprintf(out, ", a process (%ld) that its agent has started", (long)node->pid);
+    else if (node->keeper == KEEPER_PROCESS && *node->stop)
         fprintf(out, ", a process (%ld) that `%s` stops", (long)node->pid, node->stop);
     else if (node->keeper == KEEPER_PROCESS)
         fprintf(out, ", a process (%ld) that was not started by a unit%s", (long)node->pid,
