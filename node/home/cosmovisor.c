@@ -491,8 +491,9 @@ bool cosmovisor_is_ours(const struct cosmovisor *tree, struct fault *fault)
     snprintf(user, sizeof user, "%u", (unsigned)geteuid());
     const struct shell_line give = root_command_make(SHELL_LINE("chown", "-R", user), path);
     return fault_set(fault,
-                     "no other version can be installed: %s cannot be written to (%s): `sudo %s`",
-                     text_brief(path).text, strerror(why), shell_write_line(&give, line));
+                     "no other version can be installed: cosmovisor's folder cannot be written to "
+                     "(%s): `sudo %s`",
+                     strerror(why), shell_write_line(&give, line));
 }
 
 /* A link that is relative stays so. */

@@ -307,7 +307,7 @@ esac
             os.chown(path, 65534, 65534)
         status, said = looks("setpriv", "--reuid=65534", "--regid=65534", "--clear-groups")
         self.assertEqual(status, 1)  # the data could not be backed up
-        self.assertRegex(said, r"no other version can be installed: .*`sudo chown -R 65534 \S*home/cosmovisor`")
+        self.assertRegex(said, r"no other version can be installed: .*`sudo find \S+ -path \S*home/cosmovisor .* chown -R 65534 \S+ \+`")
 
     def test_others(self):
         self.bad("[runtime]\ndriver = docker\n[docker]\nsocket = gone\n", "docker.container: ", faults=2)
