@@ -125,12 +125,17 @@ static const char *find_startup_problem(const struct invocation *call,
 }
 
 /* Returns whether the node would try a state sync, which it does only on empty data. No node of a
- * devnet serves the trusted block, as on a chain that has just begun. */
-static bool tries_state_sync(const struct invocation *call, const struct devnet_data *data)
+ * devnet serves the trusted block, as on a chain that has just begun. A home of the devnet's
+ * original chain counts as one that has joined already. */
+static bool tries_state_sync(const struct invocation *call)
 {
+    static const uint8_t original[HASH_SIZE];
     char value[NODE_CONFIG_VALUE_MAX];
-    return !data->begun && node_config_value(call->home, "statesync.enable", value) &&
-           strcmp(value, "true") == 0;
+    struct devnet_data data;
+    struct fault unused;
+    return node_config_value(call->home, "statesync.enable", value) && strcmp(value, "true") == 0 &&
+           devnet_home_chain(&call->dir, call->home, &data, &unused) && !data.begun &&
+           memcmp(data.chain, original, HASH_SIZE) != 0;
 }
 
 /* Reads the home's consensus key into `node`. Fails unless it is the key of validator node->number,
@@ -191,7 +196,7 @@ static int run_start_command(struct invocation *call)
                             : fault.text;
     if (wrong)
         return 1 + print_error("panic: %s\n", wrong);
-    if (tries_state_sync(call, &data))
+    if (tries_state_sync(call))
         return print_error("Error: failed to start state sync: %s\n",
                            "failed to set up light client state provider");
     if (!devnet_key_read(devnet_home_file(call->home, "config/priv_validator_key.json", path),
