@@ -22,6 +22,8 @@ from tests.support.net import Devnet
 
 CALLS_MAX = 5
 VALIDATORS = 7
+ABSENT = (5, 6)
+LIVE_BLOCKS = 10  # after which a validator that is down no longer counts as live
 EPOCH = 3  # blocks
 COUNTED_S = 60
 NETWORKS = ("kira:1", "kira:6", "dcl:1", "dcl:6")
@@ -35,15 +37,20 @@ class Figures(NamedTuple):
 
 
 def count_calls_in_queue(net: Devnet, gateway: Gateway, agent: Agent) -> float:
-    """One validator is down, so that the draw has no room."""
-    net.node("stop", VALIDATORS - 1)
+    """Two validators are down, so that the draw has no room."""
+    for number in ABSENT:
+        net.node("stop", number)
+    if net.chain == "kira":
+        net.next_blocks(LIVE_BLOCKS)
     agent.command("reboot")
     agent.until(lambda status: status["state"] == "WAITING", "the request is in the queue")
     before = gateway.requests
     time.sleep(COUNTED_S)
     calls = gateway.requests - before
     assert agent.status()["state"] == "WAITING", agent.tail()
-    net.node("start", VALIDATORS - 1)
+    agent.forget()
+    for number in ABSENT:
+        net.node("start", number)
     assert agent.command("wait")[0] == 0, agent.tail()
     return calls / COUNTED_S
 
@@ -66,7 +73,7 @@ def measure_network(chain: str, block_s: str, options: argparse.Namespace) -> Fi
             calls = count_calls_in_queue(net, gateway, agent)
             for _ in range(options.turns - 1):
                 assert agent.command("reboot", "--wait")[0] == 0, agent.tail()
-            log = agent.log()
+            log = "\n".join(agent.lines())
     boundaries = {EPOCH * int(epoch) for epoch in re.findall(r"epoch (\d+): .* -> permit", log)}
     pauses = {int(height) for height in re.findall(r"paused in block (\d+)", log)}
     earliest = {boundary + (2 if chain == "dcl" else 1) for boundary in boundaries}
