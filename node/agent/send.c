@@ -78,10 +78,10 @@ static bool would_run_into_upgrade(const struct agent *agent, const struct view 
 }
 
 /* Returns the facts on which the transaction depends, and which the chain does not check itself.
- * DCL takes an enable-node against the trustees' vote, and makes blocks up to any plan. */
+ * A chain that trustees govern takes an unpause against their vote, and a pause before any plan. */
 static uint32_t choose_facts_to_reread(const struct agent *agent)
 {
-    if (chain_driver_of(agent->chain)->kind != CHAIN_DCL)
+    if (chain_driver_of(agent->chain)->validators_vote)
         return 0;
     return agent->send.kind == TX_UNPAUSE ? CHAIN_SELF : CHAIN_PLAN | CHAIN_VOTES;
 }

@@ -84,15 +84,6 @@ static struct advice advise_on_silent_node(const struct agent *agent)
     return advice;
 }
 
-void concerns_make_room_for_case(struct concerns *all, enum message_kind kind, const char *about)
-{
-    uint32_t kept = 0;
-    for (uint32_t i = 0; i < all->count && kept < CONCERNS_MAX - 1; i++)
-        if (all->list[i].kind != kind || !message_is_same_case(all->list[i].about, about))
-            all->list[kept++] = all->list[i];
-    all->count = kept;
-}
-
 static void report_overdue_evidence(const struct agent *agent, struct concerns *all)
 {
     bool is_sentry = alarm_watches_sentry(agent);

@@ -106,3 +106,20 @@ void concerns_describe_status(const struct agent *agent, char *text, size_t size
         snprintf(text, size, "%s%s%s", said ? "" : sets[status.set], said ? "" : "; ",
                  status.sentence);
 }
+
+struct concern *concerns_find_outage(struct concerns *all)
+{
+    for (uint32_t i = 0; i < all->count; i++)
+        if (concern_is_outage(all->list[i].kind, all->list[i].about, all->list[i].level))
+            return &all->list[i];
+    return NULL;
+}
+
+void concerns_make_room_for_case(struct concerns *all, enum message_kind kind, const char *about)
+{
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < all->count && kept < CONCERNS_MAX - 1; i++)
+        if (all->list[i].kind != kind || !message_is_same_case(all->list[i].about, about))
+            all->list[kept++] = all->list[i];
+    all->count = kept;
+}

@@ -48,14 +48,6 @@ static void check_repeated_exits(const struct agent *agent, struct concerns *all
         concern->settle_ms = CONCERN_NEVER_SENT; /* it is what remains of an outage */
 }
 
-struct concern *concerns_find_outage(struct concerns *all)
-{
-    for (uint32_t i = 0; i < all->count; i++)
-        if (concern_is_outage(all->list[i].kind, all->list[i].about, all->list[i].level))
-            return &all->list[i];
-    return NULL;
-}
-
 /* Returns whether the node is on its way back: it starts, loads its data or catches up. */
 static bool is_node_mending(const struct agent *agent)
 {

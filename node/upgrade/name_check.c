@@ -15,14 +15,16 @@
 #define FIRST_PAUSE_MS 300000
 #define PAUSE_MAX_MS (INT64_C(6) * 3600 * 1000)
 
-/* Returns the name of DCL's scheduled plan if the agent prepares for it, or NULL. */
+/* Returns the name of the plan that trustees have scheduled if the agent prepares for it, or
+ * NULL. */
 static const char *find_plan_name(const struct agent *agent)
 {
     const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
     const struct query_plan *plan = plan_find_scheduled(agent, METHOD_AT_HEIGHT);
-    bool is_ahead = plan && settings_chain(agent->settings)->kind == CHAIN_DCL &&
-                    strcmp(plan->name, at_height->plan.name) == 0 && !at_height_has_halted(agent) &&
-                    !life_awaits_upgrade(&agent->owner.life);
+    const struct chain_driver *chain = settings_chain(agent->settings);
+    bool has_trustees = !chain->watches_only && !chain->validators_vote;
+    bool is_ahead = plan && has_trustees && strcmp(plan->name, at_height->plan.name) == 0 &&
+                    !at_height_has_halted(agent) && !life_awaits_upgrade(&agent->owner.life);
     return is_ahead ? plan->name : NULL;
 }
 
