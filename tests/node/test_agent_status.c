@@ -123,7 +123,8 @@ static void an_upgrade_without_a_time(void **state)
 {
     (void)state;
     struct coord_event event = {.kind = EVENT_PLAN};
-    event.plan = (struct coord_plan){true, true, INSTANT_NEVER};
+    event.plan =
+        (struct coord_plan){.pending = true, .voted_yes = true, .upgrade_time = INSTANT_NEVER};
     world_event(&desk_world, event);
     desk_changed();
     json_t *s = desk_ask("{\"command\":\"status\"}\n");
