@@ -224,7 +224,8 @@ static void print_readiness(FILE *out, const json_t *status, const json_t *upgra
     print_labeled_line(out, "yours", "%s", in_text(upgrade, "services"));
     if (in_bool(upgrade, "asks"))
         print_labeled_line(out, "waits", "for your confirmation: `stagger upgrade go`");
-    if (*in_text(plan, "upgrade_time")) /* on a plan with a height, a validator has no vote */
+    /* On a plan with a height, a validator has no vote. */
+    if (json_is_object(plan) && !json_is_null(json_object_get(plan, "upgrade_time")))
         print_labeled_line(
             out, "vote",
             in_bool(plan, "voted_yes") ? "YES" : "not YES: `stagger chain plan` shows what to do");
