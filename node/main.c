@@ -1,6 +1,7 @@
 /* The command table: the one file that sees both shells, node/ and sim/. */
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 #include "node/base/json_value.h"
 #include "node/command/commands.h"
@@ -170,6 +171,25 @@ static const char *usual_name(const char *name)
     return name;
 }
 
+/* Returns the command that does the task of this name, or NULL. It is only a hint, since each
+ * command is to have one name. */
+static const char *find_command_for_task(const char *word)
+{
+    static const char *const tasks[][2] = {
+        {"install", "sudo stagger setup --start"},
+        {"patch", "stagger reboot --to NAME --file FILE"},
+        {"restart", "stagger reboot"},
+        {"undo", "stagger rollback"},
+        {"prepare", "stagger upgrade prepare --name NAME --file FILE"},
+        {"maintain", "stagger pause --reason TEXT --wait"},
+        {"maintenance", "stagger pause --reason TEXT --wait"},
+    };
+    for (size_t i = 0; i < sizeof tasks / sizeof *tasks; i++)
+        if (strcasecmp(word, tasks[i][0]) == 0)
+            return tasks[i][1];
+    return NULL;
+}
+
 /* What was waited for in vain is no mistake of who typed the command. */
 static int status_of(int status)
 {
@@ -207,7 +227,12 @@ int main(int argc, char **argv)
             return status_of(run_row(&rows[i], argc - 1, argv + 1));
         input_nearest_offer(&nearest, rows[i].name);
     }
-    fprintf(stderr, "stagger: there is no command '%s'%s; `stagger --help` lists them\n",
-            input_quote(name, quoted), input_hint(&nearest).text);
+    const char *command = find_command_for_task(name);
+    if (command)
+        fprintf(stderr, "stagger: there is no command '%s'; for that task, run `%s`\n",
+                input_quote(name, quoted), command);
+    else
+        fprintf(stderr, "stagger: there is no command '%s'%s; `stagger --help` lists them\n",
+                input_quote(name, quoted), input_hint(&nearest).text);
     return 1;
 }

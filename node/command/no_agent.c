@@ -205,6 +205,15 @@ static bool has_open_old_unit(const struct settings *settings)
     return has;
 }
 
+/* Returns whether nothing names an agent's folder, and the usual one does not exist. */
+static bool is_unconfigured(const struct settings *settings, const char *file)
+{
+    RIGHTS_AS(0);
+    return !file && settings_is_default(settings, SETTING_AGENT_DIR) &&
+           settings_is_default(settings, SETTING_AGENT_CONTROL) &&
+           access(settings_text(settings, SETTING_AGENT_DIR), F_OK) != 0;
+}
+
 /* Rewrites `fault` with the advice that fits the errno `why` of a failed connection to the agent.
  * no_agent.h has the table of cases. */
 static void explain_connect_error(const struct settings *settings, const char *command, int why,
@@ -247,8 +256,9 @@ static void explain_connect_error(const struct settings *settings, const char *c
             fact.text, service.name, rights_find_caller() == 0 ? "" : "sudo ", service.name);
     else
         (void)fault_set(
-            fault, "%s: start it with `%s`%s", fact.text, run,
-            why == ECONNREFUSED ? "" : ", or pass --dir, --control or --config to say where it is");
+            fault, "%s: start it with `%s`%s%s", fact.text, run,
+            why == ECONNREFUSED ? "" : ", or pass --dir, --control or --config to say where it is",
+            is_unconfigured(settings, file) ? ". On a new host, begin with `stagger setup`" : "");
 }
 
 void no_agent_explain_error(const struct settings *settings, const char *command, int why,

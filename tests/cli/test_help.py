@@ -77,6 +77,23 @@ class Help(unittest.TestCase):
             self.assertEqual(read_output(*command, "--all", "--help"), full, command)
             self.assertEqual(read_output("help", *command, "--all"), full, command)
 
+    def test_the_name_of_a_task_leads_to_its_command(self) -> None:
+        for word, command in (
+            ("install", "setup"),
+            ("patch", "reboot"),
+            ("Restart", "reboot"),
+            ("undo", "rollback"),
+            ("prepare", "upgrade prepare"),
+            ("maintain", "pause"),
+        ):
+            done = run_stagger(word, "v2")
+            self.assertEqual((done.returncode, done.stdout), (1, ""))
+            self.assertRegex(done.stderr, f"run `(sudo )?stagger {command}[ `]")
+            options = set(re.findall(r"--[a-z-]+", done.stderr))
+            self.assertLessEqual(
+                options, list_options(read_output(*command.split(), "--help", "--all"))
+            )
+
     def test_all_without_help_is_refused(self) -> None:
         for command in ("status", "sim", "devnet"):
             done = run_stagger(command, "--all", "--no-such-option")
