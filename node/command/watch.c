@@ -23,6 +23,8 @@
 
 #define COMMAND "watch"
 #define USUAL_LISTEN "127.0.0.1:26680"
+#define SPARE_PORT 26690 /* the first one that is tried if an agent has the page's address */
+#define SPARE_PORTS 10
 #define REFRESH_MS 1000
 #define PRINT_MS 50          /* between two checks whether all agents have been polled */
 #define QUERY_EVERY_TICKS 15 /* timer ticks between queries for names, votes and the chain id */
@@ -30,7 +32,8 @@
 #define LATE_MS 2000 /* after so long without a block, the roll call asks the nodes */
 
 struct watch {
-    const struct settings *settings;
+    struct settings *settings;
+    bool is_address_named;       /* of the page, by an option or a variable */
     struct watch_agents *agents; /* NULL: a network is watched */
     bool has_list;               /* some of them are from a file */
     struct watch_notes notes;    /* about those files */
@@ -371,11 +374,27 @@ static bool on_signal(void *owner, int number)
     return number == SIGHUP;
 }
 
+/* Starts the web server. If the user has not named its address for this command, and that is taken,
+ * as by this host's agent, it uses a free port on loopback. */
+static bool start_web_server(struct watch *watch, struct fault *fault)
+{
+    char address[32];
+    watch->web = web_create(watch->loop, watch->settings, fault);
+    for (int i = 0; i < SPARE_PORTS && !watch->is_address_named; i++) {
+        if (!watch->web || !*web_get_listen_error(watch->web))
+            break;
+        web_destroy(&watch->web);
+        text_fit(address, sizeof address, "127.0.0.1:%d", SPARE_PORT + i);
+        if (settings_read_flag(watch->settings, SETTING_WEB_LISTEN, address, fault))
+            watch->web = web_create(watch->loop, watch->settings, fault);
+    }
+    return watch->web != NULL;
+}
+
 /* Starts the web server for the page, and prints its URL. */
 static bool open_page(struct watch *watch, struct fault *fault)
 {
-    watch->web = web_create(watch->loop, watch->settings, fault);
-    if (!watch->web)
+    if (!start_web_server(watch, fault))
         return false;
     const char *listen = settings_text(watch->settings, SETTING_WEB_LISTEN);
     if (*web_get_listen_error(watch->web))
@@ -439,6 +458,9 @@ static int run_watch(struct command_call *call)
                             watch->json ? "--json" : "--text");
     if (!watch->agents)
         session_learn_kind(call->settings);
+    watch->is_address_named =
+        settings_given(call->settings, SETTING_WEB_LISTEN) &&
+        settings_source(call->settings, SETTING_WEB_LISTEN) > SETTING_FROM_FILE;
     return settings_given(call->settings, SETTING_WEB_LISTEN) ||
                    settings_read_flag(call->settings, SETTING_WEB_LISTEN, USUAL_LISTEN,
                                       &call->fault)

@@ -30,6 +30,7 @@ struct column {
 struct table {
     struct column agents;
     uint32_t column_count;
+    uint32_t path_parts;             /* the most that an address in the agents' column has */
     bool is_for_nodes[COLUMNS_MAX];  /* its title says that its addresses are not of agents */
     bool is_for_spares[COLUMNS_MAX]; /* its title names a further host of the same row */
 };
@@ -245,6 +246,31 @@ static bool has_address_in_column(const char *rows, struct column column)
     return has_address;
 }
 
+/* Returns how many parts the path of an address has: 2 for "http://host/validators/1". */
+static uint32_t count_path_parts(const char *address)
+{
+    const char *scheme_end = strstr(address, "://");
+    uint32_t count = 0;
+    for (const char *at = scheme_end ? scheme_end + strlen("://") : address; *at; at++)
+        count += *at == '/' && isalnum((unsigned char)at[1]);
+    return count;
+}
+
+/* Returns the most parts that a path in the column has. */
+static uint32_t count_path_parts_in_column(const char *rows, struct column column)
+{
+    char *copy = strdup(rows);
+    uint32_t most = 0;
+    assert(copy);
+    for (char *next = copy; next;) {
+        uint32_t count =
+            count_path_parts(cut_cell(cut_next_line(&next), column.separator, column.number));
+        most = count > most ? count : most;
+    }
+    free(copy);
+    return most;
+}
+
 /* Rates how well a title fits the column of the agents' addresses; 0 if it does not. */
 static int rate_title(const char *title)
 {
@@ -288,6 +314,8 @@ static void read_titles(char *heading, const char *rows, struct table *table)
         best_rating = rating;
     }
     table->column_count = column.number;
+    if (table->agents.separator)
+        table->path_parts = count_path_parts_in_column(rows, table->agents);
 }
 
 static void note_line(struct noted_lines *lines, uint32_t number)
@@ -310,13 +338,27 @@ static uint32_t count_extra_cells(const char *row, const struct table *table)
     return filled > table->column_count ? filled - table->column_count : 0;
 }
 
+/* Returns whether a cell links to something other than an agent, such as a bucket or a page of an
+ * explorer. An agent behind a proxy has a token, or a path like those of the other agents. */
+static bool is_foreign_link(const struct table *table, const char *cell, size_t length)
+{
+    char *copy = strndup(cell, length);
+    assert(copy);
+    bool is_web =
+        !strstr(copy, "://") || strcasestr(copy, "http://") || strcasestr(copy, "https://");
+    bool is_page = count_path_parts(copy) > table->path_parts && !strchr(copy, '@') &&
+                   !strcasestr(copy, "stagger") && !strcasestr(copy, "agent");
+    free(copy);
+    return !is_web || is_page;
+}
+
 /* Returns whether a cell outside of the agents' column names an agent too. Its title says so, and
  * it has an address that is not that of a node's RPC or peers. */
 static bool is_further_agent(const struct table *table, uint32_t number, const char *cell,
                              size_t length)
 {
     return number < COLUMNS_MAX && table->is_for_spares[number] && contains_address(cell, length) &&
-           !memmem(cell, length, ":2665", strlen(":2665"));
+           !memmem(cell, length, ":2665", strlen(":2665")) && !is_foreign_link(table, cell, length);
 }
 
 /* Cuts the part out of a row that names its agent: the cell in the agents' column, and `extra`

@@ -161,6 +161,7 @@ class Lists(Case):
             f"{a}\n #2;c;{c}\n{b}",
             f"#1,a,{a}\n#2,b,{b}\n",
             f"Name,Agent,Spare,Spare RPC\na,{a},{b},{c}\n",
+            f"Agent,Validator,Backup\n{a},{c}/validators/1,s3://127.0.0.1\n{b},,\n",
             f"Name,Agent\na,{a},{b}\n",
             f"Name,Agent 1,Agent 2\na,{a},{b}\n",
         ):
@@ -442,6 +443,20 @@ class Slow(Case):
             {row["headline"].split(" within ")[0] for row in rows[:-1]},
             {"its agent does not answer"},
         )
+
+    def test_the_page_leaves_the_configured_address_to_the_agent(self):
+        url = self.mocks.add(answer("calm"))
+        taken = url.split("/")[2]
+        config = self.file.with_name("agent.conf")
+        config.write_text(f"[web]\nlisten = {taken}\n")
+        words = [STAGGER, "watch", "--config", str(config), "--agent", url]
+        with subprocess.Popen(words, stdout=subprocess.PIPE, text=True, env=CLEAN) as process:
+            address = process.stdout.readline()
+            process.terminate()
+        self.assertRegex(address, r"^http://127\.0\.0\.1:2669\d/$")
+        named = self.watch("--web-listen", taken, "--agent", url)
+        self.assertEqual(named.returncode, 1)
+        self.assertIn("pass a different address", named.stderr)
 
     def test_the_page_follows_an_agent_that_stops_answering(self):
         if not find_chromium():
