@@ -151,6 +151,27 @@ static void add_doubts(const struct sim_config *c, const struct genesis *g,
         sheet_add(notes, "--chain: the genesis is of a different kind of chain");
 }
 
+/* Names the one case that stops KIRA for good, since the simulation leaves it out. */
+static void add_risk_of_absent_voters(const struct genesis *g,
+                                      const struct network_reading *reading, struct sheet *notes)
+{
+    uint32_t paused = 0, jailed = 0;
+    for (uint32_t i = 0; i < reading->left_out_count; i++) {
+        paused += strcmp(reading->left_out[i].why, "paused") == 0;
+        jailed += strcmp(reading->left_out[i].why, "jailed") == 0;
+    }
+    for (uint32_t i = 0; i < g->record_count; i++) {
+        paused += g->records[i].status == STATUS_PAUSED;
+        jailed += g->records[i].status == STATUS_JAILED;
+    }
+    if (paused + jailed > 0)
+        sheet_add(notes,
+                  "the result assumes that the paused validators (%" PRIu32
+                  ") and the jailed ones (%" PRIu32
+                  ") have voted YES. If one has not, the upgrade stops the chain for good",
+                  paused, jailed);
+}
+
 /* Adds the notes on options that do less than they ask for. */
 static void add_option_doubts(const struct sim_config *c, struct sheet *notes)
 {
@@ -184,4 +205,6 @@ void describe_network(const struct sim_config *c, const struct genesis *g,
             describe_rows_like(reading, i, listed, &basis->network);
     free(listed);
     add_doubts(c, g, reading, &basis->notes);
+    if (c->chain == CHAIN_KIRA && c->upgrade.kind)
+        add_risk_of_absent_voters(g, reading, &basis->notes);
 }

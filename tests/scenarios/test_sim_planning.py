@@ -512,6 +512,18 @@ class Tables(unittest.TestCase):
             "80 rows are left out, jailed; .* of 2 runs .*v10 .*v89 ",
         )
 
+    def test_an_upgrade_on_kira_names_the_risk_of_absent_voters(self) -> None:
+        states = ["ACTIVE"] * 7 + ["PAUSED"] * 2 + ["JAILED"]
+        table = "name,power,status\n" + "".join(f"v{i},1,{one}\n" for i, one in enumerate(states))
+        risk = r"paused validators \(2\) and the jailed ones \(1\) .* stops the chain for good"
+        for words, is_named in (
+            ("--chain kira --upgrade switch", True),
+            ("--chain kira", False),
+            ("--chain cosmos --upgrade switch", False),
+        ):
+            said = simulate(f"--genesis - {words}", given=table)[1]
+            self.assertEqual(bool(re.search(risk, said)), is_named, said)
+
     def test_a_table_without_rows_is_not_called_a_genesis(self) -> None:
         self.assertIn(
             "no validator with a voting power",
