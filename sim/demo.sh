@@ -7,14 +7,10 @@
 set -eu
 
 source=$(cd -- "$(dirname -- "$0")/.." && pwd)
-build=$source/build/demo
 
-sh "$source/tests/setup-debian.sh" --build
-# Without optimisation, debug information, tests and lints: the shortest way to a program that runs.
-cmake -G Ninja -S "$source" -B "$build" -DCMAKE_BUILD_TYPE=None -DCMAKE_C_FLAGS=-O0 -DSTAGGER_TESTS=OFF -DSTAGGER_MPI=OFF >/dev/null
-cmake --build "$build" --target stagger
+sh "$source/sim/build.sh"
 case " $* " in
 *" --upgrade"* | *" --emergency"* | *" --crash"*) ;;
 *) set -- --crash "$@" ;;
 esac
-exec "$build/stagger" demo "$@"
+exec "$source/build/demo/stagger" demo "$@"

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Simulates the restart of a whole network: installs missing packages, builds the release preset, runs the simulator, with other
+# Simulates the restart of a whole network: installs missing packages, builds the program, runs the simulator, with other
 # strategies for comparison, and writes a page with the result.
 #
 #     sh sim/replay.sh [OPTIONS OF stagger sim]
@@ -20,9 +20,7 @@ cd -- "$(dirname -- "$0")/.."
 genesis="${STAGGER_SHARED:-../shared}/data/testnet-9-genesis.json"
 page=build/replay.html
 
-sh tests/setup-debian.sh
-cmake --preset release
-cmake --build --preset release --target stagger
+sh sim/build.sh
 
 if [ -r "$genesis" ]; then
     network=$genesis
@@ -31,7 +29,7 @@ else
     network=$synthetic
 fi
 status=0
-build/release/stagger sim --genesis "$network" --min-validators "$min_validators" --seed "$seed" \
+build/demo/stagger sim --genesis "$network" --min-validators "$min_validators" --seed "$seed" \
     --compare --html "$page" "$@" || status=$?
 if [ -s "$page" ]; then
     echo "The result as a page: $PWD/$page"
