@@ -398,6 +398,7 @@ static bool build_new_config(struct setup *setup, struct fault *fault)
     note_missing_driver(setup);
     note_nodes_without_agent(setup);
     note_uncoordinated_restarts(setup);
+    setup_note_sidecar(setup);
     setup->key_missing = setup_lacks_key(setup);
     setup_note_role(setup);
     if (setup->key_missing && !setup->import)
@@ -525,6 +526,10 @@ static bool run_setup_steps(struct setup *setup, struct fault *fault)
     if (!build_new_config(setup, fault) || !setup_choose_user(setup, fault) ||
         !setup_ask_key(setup, fault))
         return false;
+    if (setup->starts && !setup_check_driver_can_change(setup, fault)) {
+        setup->status = COMMAND_REFUSED;
+        return true;
+    }
     note_unreadable_journal(setup);
     note_compose_hook(setup);
     setup_print_config(setup);

@@ -109,11 +109,16 @@ void setup_note_role(struct setup *setup);
 void setup_recall_units(struct setup *setup);
 /* Asks for the chosen node's unit if that is in doubt, or notes that it has none. */
 MUST_CHECK bool setup_settle_unit(struct setup *setup, struct fault *fault);
+/* Adds a warning if the unit that the agent replaces runs more than the node. */
+void setup_note_sidecar(struct setup *setup);
 
 /* --- setup_takeover.c --- */
 
 /* Checks, before anything is written, that --start or --give-back can work on this host. */
 MUST_CHECK bool setup_check_can_hand_over(const struct setup *setup, struct fault *fault);
+/* Checks, before anything is written, that --start takes the node from no driver that is at
+ * work. */
+MUST_CHECK bool setup_check_driver_can_change(const struct setup *setup, struct fault *fault);
 /* These carry out the steps, or list them in a dry run. The first needs `setup->after`, and the
  * second `setup->before`. */
 enum command_status setup_start(struct setup *setup, struct fault *fault);

@@ -3,11 +3,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "node/base/json_value.h"
 #include "node/base/node_options.h"
 #include "node/base/shell.h"
 #include "node/command/setup.h"
 #include "node/setup/dropin.h"
 #include "node/setup/instances.h"
+#include "node/setup/shell_words.h"
 #include "proto/base/shown.h"
 
 static enum move_verdict judge_move(const struct setup *setup, const struct settings *settings,
@@ -184,6 +186,33 @@ static void find_move(struct setup *setup)
     }
 }
 
+/* Adds a warning for each unit and container that would start the node in its old home. A disabled
+ * instance of a template is not among the nodes that were found. */
+static void note_supervisors_of_old_home(struct setup *setup)
+{
+    const char *old = setup->move.from;
+    char taken[HOST_WORD_MAX];
+    struct host_node of_unit;
+    json_t *names = json_array();
+    for (uint32_t i = 0; i < setup->nodes.count; i++) {
+        const struct host_node *node = &setup->nodes.list[i];
+        if ((*node->unit || *node->container) && strcmp(node->home, old) == 0)
+            words_add_once(names, "%s", *node->container ? node->container : node->unit);
+    }
+    dropin_find_old_unit(&setup->host, old, taken);
+    if (*taken && host_read_unit_node(&setup->host, taken, false, &of_unit)) {
+        if (!host_is_same_folder(&setup->host, of_unit.home, setup->move.to))
+            words_add_once(names, "%s", taken);
+        host_node_clear(&of_unit);
+    }
+    for (size_t i = 0; i < json_array_size(names); i++)
+        setup_add_line(setup->notes,
+                       "warning: %s still has the old home: correct that before it starts the "
+                       "node again",
+                       in_list(names, i));
+    json_decref(names);
+}
+
 /* Adds a note for each file of the operator's that still has the old home, and for a key there. */
 static void note_leftovers(struct setup *setup)
 {
@@ -203,14 +232,7 @@ static void note_leftovers(struct setup *setup)
                            path);
         free(text);
     }
-    for (uint32_t i = 0; i < setup->nodes.count; i++) {
-        const struct host_node *node = &setup->nodes.list[i];
-        if ((*node->unit || *node->container) && strcmp(node->home, move->from) == 0)
-            setup_add_line(setup->notes,
-                           "warning: %s still has the old home: correct that before it starts the "
-                           "node again",
-                           *node->container ? node->container : node->unit);
-    }
+    note_supervisors_of_old_home(setup);
     text_fit(path, sizeof path, "%s/config/priv_validator_key.json", move->from);
     if (host_has_path(&setup->host, path))
         setup_add_line(setup->notes,

@@ -256,6 +256,20 @@ static void undo_handing(struct handing *handing, enum takeover_goal missed, str
                     goal == TAKEOVER_TO_UNIT ? "take-over" : "way back", why.text);
 }
 
+/* Puts first in `fault` that this command has left the node down. One that was started by hand has
+ * no unit to go back to. */
+static void warn_if_node_is_down(struct takeover *takeover, struct fault *fault)
+{
+    const struct fault why = *fault;
+    takeover_find_other_node(takeover);
+    if (*takeover->node.home && takeover->past.has_run && takeover->other_pid == 0 &&
+        !takeover_runs_agents_node(takeover))
+        (void)fault_set(fault,
+                        "the node is down, and has no unit to go back to: start it as you did "
+                        "before, or remove the cause and repeat this. %.330s",
+                        why.text);
+}
+
 /* Runs the steps, waits for the node, and undoes a failure. */
 static enum command_status hand_node_over(struct handing *handing, enum takeover_goal goal,
                                           struct fault *fault)
@@ -277,6 +291,8 @@ static enum command_status hand_node_over(struct handing *handing, enum takeover
     }
     if (can_undo(handing, goal, has_finished, outcome))
         undo_handing(handing, goal, fault);
+    else if (outcome == TAKEOVER_SERVICE_FAILS || (!has_finished && handing->has_begun))
+        warn_if_node_is_down(takeover, fault);
     if (!has_finished)
         return status;
     return outcome == TAKEOVER_HELD_DOWN ? COMMAND_REFUSED : COMMAND_FAILED;
@@ -403,18 +419,23 @@ static bool check_can_start(const struct handing *handing, struct fault *fault)
     return true;
 }
 
-/* Refuses to take the node from an agent that is working on it with a different driver. */
-static bool check_no_work(struct handing *handing, struct fault *fault)
+bool setup_check_driver_can_change(const struct setup *setup, struct fault *fault)
 {
-    struct takeover *takeover = &handing->takeover;
-    json_t *status = *takeover->node.home ? takeover_ask_agent(takeover) : NULL;
+    if (!setup->before || !setup->same_node || setup->host.root_fd >= 0)
+        return true;
+    const struct takeover old = {.host = &setup->host, .settings = setup->before};
+    const struct runtime_driver *wanted = runtime_driver(setup->after);
+    json_t *status = takeover_ask_agent(&old);
     const char *driver = in_text(json_object_get(status, "runtime"), "driver");
-    bool changes_driver = *driver && strcmp(driver, runtime_driver(takeover->settings)->name) != 0;
+    /* The process is better evidence than the agent, which can have read new settings since. */
+    bool changes_driver = setup->node && setup->node->by_agent
+                              ? !wanted->is_parent
+                              : wanted->is_parent && *driver && strcmp(driver, wanted->name) != 0;
     json_decref(status);
-    return !changes_driver || records_read(takeover->settings).work == RECORDS_NO_WORK ||
-           fault_set(fault,
-                     "the agent is working on the node with its previous driver: repeat this "
-                     "when `stagger status` shows no turn, trial, maintenance or halt");
+    return !changes_driver || records_read(setup->before).work == RECORDS_NO_WORK ||
+           fault_set(fault, "nothing was changed, since the agent is working on the node with its "
+                            "present driver: repeat this when `stagger status` shows no request, "
+                            "turn, trial, maintenance or halt");
 }
 
 /* Lets a barred unit run the node again, if the driver has changed back to `systemd`. */
@@ -441,7 +462,7 @@ enum command_status setup_start(struct setup *setup, struct fault *fault)
     struct handing handing;
     if (!open_handing(&handing, setup, setup->after, fault))
         return close_handing(&handing, COMMAND_USAGE);
-    if (!check_can_start(&handing, fault) || !check_no_work(&handing, fault))
+    if (!check_can_start(&handing, fault))
         return close_handing(&handing, COMMAND_REFUSED);
     if (!setup->dry_run && !setup->json)
         putchar('\n');

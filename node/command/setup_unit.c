@@ -2,8 +2,11 @@
  * (node_unit.h). */
 #include <string.h>
 
+#include "node/base/json_value.h"
 #include "node/command/setup.h"
 #include "node/driver/bus_unit.h"
+#include "node/home/places.h"
+#include "node/setup/handover.h"
 #include "node/setup/instances.h"
 #include "node/setup/node_unit.h"
 #include "proto/base/shown.h"
@@ -43,9 +46,48 @@ static bool needs_unit(const struct setup *setup)
     return keeper == KEEPER_UNIT || keeper == KEEPER_PROCESS;
 }
 
+/* Names the unit to which the agent's node is to return, if the operator has chosen the driver
+ * `systemd` now or in an earlier call. The node's process does not show that unit. */
+static bool name_unit_to_return_to(struct setup *setup, struct fault *fault)
+{
+    char unit[BUS_UNIT_NAME_MAX] = "";
+    const char *home = place_home(setup->before);
+    bool is_chosen = settings_given(setup->given, SETTING_RUNTIME_DRIVER);
+    const struct runtime_driver *driver = runtime_driver(is_chosen ? setup->given : setup->before);
+    if (driver->keeper != KEEPER_UNIT || settings_given(setup->given, SETTING_SYSTEMD_UNIT) ||
+        !home || !host_is_same_folder(&setup->host, home, setup->node->home))
+        return true;
+    json_t *units = handover_list_old_units(&setup->host, setup->before);
+    const char *named = settings_text(setup->before, SETTING_SYSTEMD_UNIT);
+    if (json_array_size(units) == 1)
+        text_fit(unit, sizeof unit, "%s", in_list(units, 0));
+    else if (named && !bus_unit_name(named, unit))
+        *unit = '\0';
+    json_decref(units);
+    return !*unit || handover_read_bar(&setup->host, unit) == TAKEOVER_UNBARRED ||
+           (settings_read_flag(setup->given, SETTING_RUNTIME_DRIVER, driver->name, fault) &&
+            settings_read_flag(setup->given, SETTING_SYSTEMD_UNIT, unit, fault));
+}
+
+void setup_note_sidecar(struct setup *setup)
+{
+    char program[HOST_WORD_MAX];
+    const struct host_node *node = setup->node;
+    if (!node || !node->runs || !*node->unit || !runtime_driver(setup->after)->is_parent)
+        return;
+    long pid = node_unit_find_sidecar(&setup->host, node, program);
+    if (pid > 0)
+        setup_add_line(setup->notes,
+                       "warning: %s also runs %s (pid %ld). That ends with the unit, and the agent "
+                       "does not start it: give it a unit of its own if you need it",
+                       node->unit, program, pid);
+}
+
 bool setup_settle_unit(struct setup *setup, struct fault *fault)
 {
     char unit[BUS_UNIT_NAME_MAX];
+    if (setup->node && setup->node->by_agent && setup->before)
+        return name_unit_to_return_to(setup, fault);
     if (!setup->node || !*setup->node->seen_unit || setup->node->by_agent || !needs_unit(setup))
         return true;
     struct host_node *node = &setup->nodes.list[setup->node - setup->nodes.list];

@@ -39,6 +39,7 @@ struct takeover {
     bool has_looked;
     bool has_changed_files;   /* since systemd last read them */
     bool has_restarted_agent; /* so it has the present settings, whatever the clock says */
+    int64_t started_s;        /* Unix time of the latest step that has started a service */
     struct takeover_past past;
     int past_file; /* keeps `past` across a kill, and is the lock of both commands; -1: none */
     bool has_past; /* a step has stopped or started the node, in this command or a killed one */

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/pidfd.h>
 #include <sys/wait.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "node/base/disk.h"
@@ -261,6 +262,8 @@ bool takeover_run_step(struct takeover *takeover, struct takeover_step step, str
     takeover_foresee_step(&after, step);
     takeover->has_changed_files = after.needs_reload;
     takeover->has_restarted_agent |= step.kind == TAKEOVER_START_AGENT;
+    if (step.kind == TAKEOVER_START_AGENT || step.kind == TAKEOVER_START_UNIT)
+        takeover->started_s = time(NULL);
     if (find_bar_of_step(step, &bar))
         return handover_write_bar(takeover->host, name_service(takeover, step), bar, fault);
     if (step.kind == TAKEOVER_STOP_AGENTS_NODE)

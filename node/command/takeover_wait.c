@@ -147,15 +147,23 @@ static const char *quote_line(char *line, char text[FAULT_MAX])
     return text_fit(text, FAULT_MAX, "%s%.200s", *line ? ": " : "", line);
 }
 
-/* Quotes the last line that the service itself has printed. */
-static const char *quote_journal(const char *unit, char text[FAULT_MAX])
+/* Quotes the last line that the service has printed since its start. Older lines are about a
+ * different run. Without one it quotes systemd, which says why it could not run the program. */
+static const char *quote_journal(const struct watch *watch, char text[FAULT_MAX])
 {
-    char match[HOST_WORD_MAX + 20], output[SYSTEMCTL_OUTPUT_MAX];
-    snprintf(match, sizeof match, "_SYSTEMD_UNIT=%s", unit);
-    const struct shell_line last =
-        SHELL_LINE("journalctl", "--quiet", "--no-pager", "--output=cat", "--lines=1", match);
-    if (!systemctl_run_command(&last, output, NULL))
+    char match[HOST_WORD_MAX + 20], since[40], output[SYSTEMCTL_OUTPUT_MAX];
+    snprintf(match, sizeof match, "_SYSTEMD_UNIT=%s", watch->unit);
+    snprintf(since, sizeof since, "--since=@%lld", (long long)watch->takeover->started_s);
+    const struct shell_line own = SHELL_LINE("journalctl", "--quiet", "--no-pager", "--output=cat",
+                                             since, "--lines=1", match);
+    const struct shell_line systemds =
+        SHELL_LINE("journalctl", "--quiet", "--no-pager", "--output=cat", since,
+                   "--priority=warning", "--unit", watch->unit);
+    if (systemctl_run_command(&own, output, NULL) && *output)
+        return quote_line(output, text);
+    if (!systemctl_run_command(&systemds, output, NULL))
         *output = '\0';
+    output[strcspn(output, "\n")] = '\0';
     return quote_line(output, text);
 }
 
@@ -178,7 +186,7 @@ static void explain_failure(const struct watch *watch, enum takeover_outcome out
     if (outcome == TAKEOVER_SERVICE_FAILS || watch->goal == TAKEOVER_TO_UNIT)
         (void)fault_set(why,
                         "%.60s does not keep running%s; `journalctl -u %.60s -n 30` shows more",
-                        watch->unit, quote_journal(watch->unit, quoted), watch->unit);
+                        watch->unit, quote_journal(watch, quoted), watch->unit);
     else
         (void)fault_set(why, "the node %s under the agent%.320s",
                         outcome == TAKEOVER_NODE_EXITS ? "keeps exiting" : "does not start",

@@ -13,6 +13,7 @@
 #include "node/setup/systemctl.h"
 #include "node/setup/unit.h"
 #include "proto/base/process.h"
+#include "proto/base/shown.h"
 
 #define GENERATIONS_MAX 32
 
@@ -146,6 +147,18 @@ static long find_other_process(const struct host *host, const char *service,
             return pid;
     }
     return 0;
+}
+
+long node_unit_find_sidecar(const struct host *host, const struct host_node *node,
+                            char program[HOST_WORD_MAX])
+{
+    const struct lineage lineage = trace_lineage(host, node);
+    long pid = find_other_process(host, node->unit, &lineage);
+    json_t *words = pid > 0 ? read_command(host, pid) : NULL;
+    const char *first = in_list(words, 0), *second = in_list(words, 1);
+    text_shown(launch_is_shell(first) && *second == '/' ? second : first, program, HOST_WORD_MAX);
+    json_decref(words);
+    return pid;
 }
 
 /* --- the service --- */

@@ -25,4 +25,9 @@ bool node_unit_runs_agent(const struct host *host, const char *name);
  * `node->seen_unit`. */
 void node_unit_confirm(const struct host *host, struct host_node *node);
 
+/* Writes the program of a process that the running node's unit runs beside it, such as a sidecar
+ * that a wrapper has started. Returns its pid, or 0 if there is none. */
+long node_unit_find_sidecar(const struct host *host, const struct host_node *node,
+                            char program[HOST_WORD_MAX]);
+
 #endif

@@ -5,6 +5,8 @@ out.
 pytest tests/cli/test_setup_start.py
 """
 
+import shutil
+
 from tests.cli.test_setup import CONF, Host
 
 HOME = "/var/lib/dcl/.node"
@@ -149,6 +151,36 @@ class Steps(NodeHost):
         self.add_process(77, NODE, "stagger.service")
         self.assertIn("ManualStop", " ".join(self.list_commands("--start")))
         self.assertNotIn("stop ", " ".join(self.list_commands("--start")))
+
+    def test_a_sidecar_that_ends_with_the_unit_is_named(self):
+        self.add_process(77, NODE, "noded.service")
+        self.assertNotIn("also runs", " ".join(self.configure("--runtime", "process")["notes"]))
+        self.add_process(78, "/bin/sh /opt/price-feeder", "noded.service")
+        self.assertIn(
+            "noded.service also runs /opt/price-feeder (pid 78)",
+            " ".join(self.configure()["notes"]),
+        )
+
+    def test_the_driver_systemd_gets_the_old_unit_and_keeps_it(self):
+        self.hand_over()
+        self.put("run/systemd/system/.keep", "")
+        self.put(f"{HOME}/stagger.pid", "pid 77 start 1")
+        self.add_process(77, NODE, "stagger.service")
+        self.assertEqual(self.configure("--runtime", "systemd")["runtime"], "systemd")
+        self.assertRegex((self.root / CONF).read_text(), r"(?m)^unit = noded")
+        self.assertEqual(self.configure()["runtime"], "systemd")
+        self.assertIn("systemctl start --no-block noded.service", self.list_commands("--start"))
+
+    def test_a_move_names_the_disabled_instance_that_has_the_old_home(self):
+        (self.root / UNITS / "noded.service").unlink()
+        command = "/usr/bin/noded start --home /var/lib/dcl/.%i"
+        self.unit("noded@.service", f"[Service]\nExecStart={command}\n{INSTALL}")
+        self.add_process(77, NODE, "noded@node.service")
+        self.configure("--runtime", "process")
+        shutil.rmtree(self.root / "proc/77")
+        (self.root / HOME[1:]).rename(self.root / "var/lib/big")
+        notes = " ".join(self.configure("--node-home", "/var/lib/big")["notes"])
+        self.assertIn("noded@node.service still has the old home", notes)
 
     def test_setup_removes_the_bar_of_its_own_service(self):
         self.hand_over()

@@ -220,6 +220,37 @@ def test_a_failed_take_over_gives_the_node_back(host, setting, cause):
     take_over(host)
 
 
+def test_a_failed_take_over_says_that_a_node_without_a_unit_is_down(host):
+    take_over(host)
+    give_back(host)
+    host.shell(
+        f"systemctl disable --now {OLD_UNIT}; runuser -u node -- setsid -f "
+        f"{HOME}/cosmovisor/current/bin/simd start --home {HOME} >/dev/null 2>&1 </dev/null"
+    )
+    wait_until(lambda: host.ask("stagger chain status").returncode == 0, "it answers", 1)
+    host.put(DROP_IN, "[Service]\nEnvironmentFile=/etc/stagger/missing.env\n")
+    said = host.type(START, FAILURE)
+    assert "the node is down" in said
+    assert "environment file" in said
+    assert "still runs" not in said
+    host.shell(f"rm {DROP_IN}")
+    take_over(host)
+
+
+def test_the_driver_changes_back_to_the_unit_but_not_during_work(host):
+    take_over(host)
+    host.type("stagger pause --force --reason disk --wait")
+    config = host.shell("cat /etc/stagger/agent.conf")
+    assert "nothing was changed" in host.type(f"{START} --runtime systemd", FAILURE)
+    assert host.shell("cat /etc/stagger/agent.conf") == config
+    host.type("stagger unpause --wait")
+    host.type("stagger wait --for idle")
+    host.type("stagger setup --yes --runtime systemd")
+    host.type(START)
+    host.expect_signing_under(OLD_UNIT)
+    assert host.show_unit(AGENT, "ActiveState") == "active"
+
+
 def test_a_slow_node_is_waited_for(host):
     """A frozen node looks like one that loads a large state: it lives, and its RPC is closed."""
     old = host.find_node()
