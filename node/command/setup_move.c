@@ -200,11 +200,11 @@ static void note_supervisors_of_old_home(struct setup *setup)
             words_add_once(names, "%s", *node->container ? node->container : node->unit);
     }
     dropin_find_old_unit(&setup->host, old, taken);
-    if (*taken && host_read_unit_node(&setup->host, taken, false, &of_unit)) {
-        if (!host_is_same_folder(&setup->host, of_unit.home, setup->move.to))
-            words_add_once(names, "%s", taken);
+    bool is_read = *taken && host_read_unit_node(&setup->host, taken, false, &of_unit);
+    if (*taken && !(is_read && host_is_same_folder(&setup->host, of_unit.home, setup->move.to)))
+        words_add_once(names, "%s", taken);
+    if (is_read)
         host_node_clear(&of_unit);
-    }
     for (size_t i = 0; i < json_array_size(names); i++)
         setup_add_line(setup->notes,
                        "warning: %s still has the old home: correct that before it starts the "
