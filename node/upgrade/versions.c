@@ -349,9 +349,9 @@ struct shell_line versions_advise_earlier(const struct agent *agent, const char 
 {
     const char *message = phrase_find(failure, PHRASE_BINARY_TOO_EARLY);
     char path[COSMOVISOR_PATH_MAX];
-    if (!agent->runtime || !runtime_traits(agent->runtime)->starts)
+    if (!agent->upgrade || !agent->runtime || !runtime_traits(agent->runtime)->starts)
         return (struct shell_line){.count = 0};
-    if (agent->upgrade && agent->upgrade->at_height.early)
+    if (agent->upgrade->at_height.early)
         return advise_version_before_link(agent);
     if (!message)
         return (struct shell_line){.count = 0};

@@ -127,7 +127,8 @@ static void a_trouble_that_comes_and_goes_is_one_outage(void **state)
     for (enum symptom symptom = 0; symptom <= SYMPTOM_COUNT; symptom++)
         for (size_t i = 0; i < LISTED(downs_ms); i++) {
             for (int64_t round = 0; round * downs_ms[i] < 6 * MINUTE_MS; round++) {
-                enum symptom now = symptom < SYMPTOM_COUNT ? symptom : round % SYMPTOM_COUNT;
+                enum symptom now =
+                    symptom < SYMPTOM_COUNT ? symptom : (enum symptom)(round % SYMPTOM_COUNT);
                 fail_once(now, downs_ms[i], downs_ms[i] < 30000 ? 6000 : 12000);
                 if (round * downs_ms[i] >= 2 * MINUTE_MS)
                     assert_one_outage(night.sent, night.sent_count, false);
