@@ -427,10 +427,12 @@ bool setup_check_driver_can_change(const struct setup *setup, struct fault *faul
     const struct runtime_driver *wanted = runtime_driver(setup->after);
     json_t *status = takeover_ask_agent(&old);
     const char *driver = in_text(json_object_get(status, "runtime"), "driver");
-    /* The process is better evidence than the agent, which can have read new settings since. */
-    bool changes_driver = setup->node && setup->node->by_agent
-                              ? !wanted->is_parent
-                              : wanted->is_parent && *driver && strcmp(driver, wanted->name) != 0;
+    /* A running node is better evidence than the agent, which can have read new settings since. */
+    bool runs = setup->node && setup->node->runs, is_agents = runs && setup->node->by_agent;
+    bool leaves_agent =
+        !wanted->is_parent && (runs ? is_agents : runtime_driver(setup->before)->is_parent);
+    bool changes_driver = leaves_agent || (wanted->is_parent && !is_agents && *driver &&
+                                           strcmp(driver, wanted->name) != 0);
     json_decref(status);
     return !changes_driver || records_read(setup->before).work == RECORDS_NO_WORK ||
            fault_set(fault, "nothing was changed, since the agent is working on the node with its "
