@@ -46,27 +46,28 @@ static bool needs_unit(const struct setup *setup)
     return keeper == KEEPER_UNIT || keeper == KEEPER_PROCESS;
 }
 
-/* Names the unit to which the agent's node is to return, if the operator has chosen the driver
+/* Gives the agent's node the unit to which it is to return, if the operator has chosen the driver
  * `systemd` now or in an earlier call. The node's process does not show that unit. */
-static bool name_unit_to_return_to(struct setup *setup, struct fault *fault)
+static void recall_unit_to_return_to(const struct setup *setup, struct host_node *node)
 {
     char unit[BUS_UNIT_NAME_MAX] = "";
     const char *home = place_home(setup->before);
-    bool is_chosen = settings_given(setup->given, SETTING_RUNTIME_DRIVER);
+    bool is_chosen = !settings_is_default(setup->given, SETTING_RUNTIME_DRIVER);
     const struct runtime_driver *driver = runtime_driver(is_chosen ? setup->given : setup->before);
-    if (driver->keeper != KEEPER_UNIT || settings_given(setup->given, SETTING_SYSTEMD_UNIT) ||
-        !home || !host_is_same_folder(&setup->host, home, setup->node->home))
-        return true;
+    if (driver->keeper != KEEPER_UNIT || !home ||
+        !host_is_same_folder(&setup->host, home, node->home))
+        return;
     json_t *units = handover_list_old_units(&setup->host, setup->before);
-    const char *named = settings_text(setup->before, SETTING_SYSTEMD_UNIT);
-    if (json_array_size(units) == 1)
-        text_fit(unit, sizeof unit, "%s", in_list(units, 0));
-    else if (named && !bus_unit_name(named, unit))
-        *unit = '\0';
+    const char *named = settings_text(setup->given, SETTING_SYSTEMD_UNIT);
+    if (!named)
+        named = json_array_size(units) == 1 ? in_list(units, 0)
+                                            : settings_text(setup->before, SETTING_SYSTEMD_UNIT);
+    if (named && bus_unit_name(named, unit) &&
+        handover_read_bar(&setup->host, unit) != TAKEOVER_UNBARRED) {
+        give_unit_to_node(node, unit);
+        *node->log = '\0'; /* That is the agent's file, which the unit does not write. */
+    }
     json_decref(units);
-    return !*unit || handover_read_bar(&setup->host, unit) == TAKEOVER_UNBARRED ||
-           (settings_read_flag(setup->given, SETTING_RUNTIME_DRIVER, driver->name, fault) &&
-            settings_read_flag(setup->given, SETTING_SYSTEMD_UNIT, unit, fault));
 }
 
 void setup_note_sidecar(struct setup *setup)
@@ -87,7 +88,7 @@ bool setup_settle_unit(struct setup *setup, struct fault *fault)
 {
     char unit[BUS_UNIT_NAME_MAX];
     if (setup->node && setup->node->by_agent && setup->before)
-        return name_unit_to_return_to(setup, fault);
+        recall_unit_to_return_to(setup, &setup->nodes.list[setup->node - setup->nodes.list]);
     if (!setup->node || !*setup->node->seen_unit || setup->node->by_agent || !needs_unit(setup))
         return true;
     struct host_node *node = &setup->nodes.list[setup->node - setup->nodes.list];

@@ -248,7 +248,10 @@ def test_the_driver_changes_back_to_the_unit_but_not_during_work(host):
     host.type("stagger setup --yes --runtime systemd")
     host.type(START)
     host.expect_signing_under(OLD_UNIT)
-    assert host.show_unit(AGENT, "ActiveState") == "active"
+    node = host.find_node()
+    host.type("stagger reboot --now --wait")
+    host.expect_signing_under(OLD_UNIT)
+    assert host.find_node() != node
 
 
 def test_a_slow_node_is_waited_for(host):
