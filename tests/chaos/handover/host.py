@@ -77,7 +77,7 @@ class HandOverHost(Host):
             return await super().run_systemctl(puppet)
         return await self.systemd.run_systemctl(puppet, lambda: self.is_up)
 
-    def boot(self) -> None:
+    def start_services(self) -> None:
         self.driver.boot()
         self.systemd.boot()
 

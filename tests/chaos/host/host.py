@@ -607,9 +607,9 @@ class Host:
         BOOT_ID.write_text(f"{uuid.UUID(bytes=random.randbytes(16))}\n")
         self.is_up = True
         self.recorder.note(Event.HOST_BOOTED)
-        self.boot()
+        self.start_services()
 
-    def boot(self) -> None:
+    def start_services(self) -> None:
         self.driver.boot()
         self.agent.start()
 
