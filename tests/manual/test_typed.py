@@ -80,7 +80,7 @@ NOT_TYPED = {
         "ctest",
         ".ci/run",
     ],
-    "it changes the packages or services of the machine": ["apt ", "systemctl restart stagger"],
+    "it changes the packages of the machine": ["apt "],
     "it reboots the machine": ["stagger pause --until-boot", "stagger host reboot"],
     "it needs systemd's journal": ["journalctl"],
     "it needs the operator's own node, keys or addresses": [
