@@ -207,7 +207,8 @@ static void explain_outcome(const struct watch *watch, enum takeover_outcome out
                         start_is_allowed(takeover->answer) ? "the chain has halted for an upgrade"
                                                            : start_gate_explain(takeover->answer));
     else if (!watch->progress.awaits_node)
-        (void)fault_set(why, "%.100s is running, and the node was not restarted", watch->unit);
+        (void)fault_set(why, "%.100s is running%s", watch->unit,
+                        takeover->has_past ? "" : ", and the node was not restarted");
     else if (outcome == TAKEOVER_RESTS)
         (void)fault_set(
             why, "%.100s runs the node, which is in sync at block %lld and waits for the next",

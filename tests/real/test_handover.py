@@ -246,12 +246,14 @@ def test_the_driver_changes_back_to_the_unit_but_not_during_work(host):
     host.type("stagger unpause --wait")
     host.type("stagger wait --for idle")
     host.type("stagger setup --yes --runtime systemd")
-    host.type(START)
-    host.expect_signing_under(OLD_UNIT)
+    assert "not restarted" not in host.type(START)
     node = host.find_node()
+    assert host.watch.list_nodes() == {node: OLD_UNIT}
     host.type("stagger reboot --now --wait")
-    host.expect_signing_under(OLD_UNIT)
+    host.net.wait_signing()
+    assert list(host.watch.list_nodes().values()) == [OLD_UNIT]
     assert host.find_node() != node
+    assert not host.watch.overlaps
 
 
 def test_a_slow_node_is_waited_for(host):
