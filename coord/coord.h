@@ -384,7 +384,7 @@ struct coord {
     uint32_t thinned;       /* boundaries in a row at which the cap's lottery said no */
     struct height blank;    /* the latest of them */
     bool recovering, store_broken;
-    struct instant mute; /* our clock since when its node follows the chain, and signs nothing */
+    struct instant mute;  /* our clock since when its node follows the chain, and signs nothing */
     struct height filled; /* head at which the latest filler was sent */
     uint32_t fillers;     /* sent for the present request */
 };

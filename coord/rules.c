@@ -8,8 +8,8 @@
 #define TURN_BLOCKS                                                                                \
     10 /* blocks around the work: permit, pause, two to leave, unpause, two to enter */
 #define OUT_BLOCKS                                                                                 \
-    2 /* of them, those that a validator is out of the set, beside its node's start */
-#define TX_BLOCKS 2         /* that one transaction brings on a chain without empty blocks */
+    2               /* of them, those that a validator is out of the set, beside its node's start */
+#define TX_BLOCKS 2 /* that one transaction brings on a chain without empty blocks */
 #define MARGIN_BLOCKS 5     /* before a plan's height, for the transactions of others */
 #define SYNC_MS 5000        /* a node's start and handshake */
 #define BLOCK_MS_GUESS 6000 /* before two blocks are known */

@@ -73,7 +73,7 @@
       "epoch $1: this validator has a permit, but its turn has to wait")                           \
     X(SAY_WITHDRAWN, INFO, "block $h: giving this turn back; the request waits for another one")   \
     X(SAY_DONE_IN_SYNC, INFO, "block $h: done, the node is in sync")                               \
-    X(SAY_REPLACED_BEHIND, INFO, "starting the new request at once: this node is not in sync")   \
+    X(SAY_REPLACED_BEHIND, INFO, "starting the new request at once: this node is not in sync")     \
     X(SAY_FILLER, INFO,                                                                            \
       "block $h: the chain makes blocks only for transactions; sending one that changes nothing "  \
       "($1 of at most $2)")

@@ -29,7 +29,7 @@ enum phrase {
     PHRASE_ERROR_LINE, /* of such a command, or of Docker's */
     PHRASE_HELP_HINT,
     PHRASE_UNKNOWN_HELP_TOPIC,
-    PHRASE_UNKNOWN_FLAG, /* its name follows */
+    PHRASE_UNKNOWN_FLAG,    /* its name follows */
     PHRASE_DATABASE_BROKEN, /* as a copy can be that was made while the node wrote */
 
     /* consensus */

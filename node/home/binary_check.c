@@ -125,7 +125,8 @@ static bool check_flags_known(const char *path, char *const *words, char *text, 
     if (listed || words[count] || !strstr(text, "\nFlags:"))
         return true;
     memset(text, 0, HELP_MAX);
-    const char *found = filter_run(&filter, NULL) ? phrase_find_end(text, PHRASE_UNKNOWN_FLAG) : NULL;
+    const char *found =
+        filter_run(&filter, NULL) ? phrase_find_end(text, PHRASE_UNKNOWN_FLAG) : NULL;
     return !found || fault_set(fault, "%s does not know `%.*s`", text_brief(path).text,
                                *found == '-' ? (int)strspn(found, FLAG_LETTERS) : 0, found);
 }
