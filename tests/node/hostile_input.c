@@ -14,9 +14,9 @@ static char folder[PATH_MAX / 4];
 
 char *hostile_copy_text(const uint8_t *data, size_t size)
 {
-    char *text = strndup(size > 0 ? (const char *)data : "", size);
+    char *text = calloc(size + 1, 1);
     assert(text);
-    return text;
+    return size > 0 ? memcpy(text, data, size) : text;
 }
 
 const char *hostile_take_part(char **rest, const char *separator)

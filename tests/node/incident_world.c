@@ -458,7 +458,7 @@ void night_set_upgrade(enum ladder_state state, int64_t in_ms)
     m->state = state;
     m->plan.kind = LADDER_SWITCH;
     if (in_ms != 0)
-        m->plan.time = instant_after(night.chain.now, in_ms);
+        m->plan.time.ms = night.chain.now.ms + in_ms;
     if (state >= LADDER_HALTED)
         m->last = height_at(night.chain.height);
     m->begun = state >= LADDER_BUILDING;
