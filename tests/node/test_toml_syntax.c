@@ -90,12 +90,14 @@ static void stops_at_too_many_items(void **state)
 {
     static const char *const rows[][2] = {
         {"", "a."}, {"a = [", "1,"}, {"", "[[a]]\n"}, {"a = [", "{b=1},"}};
-    const size_t size = (size_t)4 << 20;
-    char *text = malloc(size);
+    /* The texts are short, since the sanitizers read the whole rest at each call for a string. */
+    const size_t repeats = 20001;
+    char *text = malloc(8 * repeats);
     (void)state;
     assert_non_null(text);
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
-        for (char *end = stpcpy(text, rows[i][0]); end < text + size - 10;)
+        char *end = stpcpy(text, rows[i][0]);
+        for (size_t count = 0; count < repeats; count++)
             end = stpcpy(end, rows[i][1]);
         assert_verdict(text, TOML_DOUBTFUL, "too many keys and values");
     }
