@@ -87,11 +87,13 @@ void setup_note_sidecar(struct setup *setup)
 bool setup_settle_unit(struct setup *setup, struct fault *fault)
 {
     char unit[BUS_UNIT_NAME_MAX];
-    if (setup->node && setup->node->by_agent && setup->before)
-        recall_unit_to_return_to(setup, &setup->nodes.list[setup->node - setup->nodes.list]);
-    if (!setup->node || !*setup->node->seen_unit || setup->node->by_agent || !needs_unit(setup))
+    if (!setup->node || (!setup->node->by_agent && !*setup->node->seen_unit))
         return true;
     struct host_node *node = &setup->nodes.list[setup->node - setup->nodes.list];
+    if (node->by_agent && setup->before)
+        recall_unit_to_return_to(setup, node);
+    if (node->by_agent || !needs_unit(setup))
+        return true;
     bool is_named = settings_given(setup->given, SETTING_SYSTEMD_UNIT);
     if (node->is_unit_in_doubt && !is_named && !setup_ask_unit(setup, fault))
         return false;
