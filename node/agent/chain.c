@@ -161,7 +161,8 @@ static void look_closed(struct agent *agent)
     bool *has_answered = &agent->node.answered;
     if (agent->node.step != STEP_NONE) {
         *has_answered = false;
-    } else if (!*has_answered && own->answers && own->seen_ms > agent->queries.node_started_ms) {
+    } else if (!*has_answered && own->answers && own->seen_ms > agent->queries.node_started_ms &&
+               !guard_shows_exit(agent)) {
         *has_answered = true;
         guard_note_answering_process(agent);
     } else if (*has_answered && agent->feed && guard_shows_exit(agent)) {
@@ -202,6 +203,8 @@ void agent_tell_node(struct agent *agent)
     /* The core starts a node that it cannot reach, and waits for one that is catching up. */
     if (is_only_slow_on_trial(agent))
         event.node.reachable = event.node.catching_up = event.node.key_matches = true;
+    else if (event.node.reachable && agent->core.memory.trial && guard_shows_exit(agent))
+        event.node.reachable = false;
     if (same_node(&agent->core.node, &event.node) && !has_core_missed_down_node(&agent->core))
         return;
     agent->queries.node_asked_ms = 0;

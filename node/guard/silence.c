@@ -8,8 +8,9 @@
 
 #define RISING_BLOCKS 3 /* a signing state counts as rising for so long, or for RISING_MS */
 #define RISING_MS 5000
-#define LAST_VOTES 2 /* that a node can cast beyond the latest block that the agent has seen */
-#define LOOKS 2      /* the kernel's list of locks can skip one while it changes */
+#define LAST_VOTES 2  /* that a node can cast beyond the latest block that the agent has seen */
+#define LOOKS 2       /* the kernel's list of locks can skip one while it changes */
+#define FRESH_MS 3000 /* for so long, an answer shows that the node runs */
 #define NS_PER_MS 1000000
 
 /* --- whether it has exited --- */
@@ -30,10 +31,13 @@ bool guard_shows_exit(const struct agent *agent)
 {
     const struct feed_own *own = agent_get_own_node(agent);
     int pid = agent->guard.silence.pid;
-    if (own->answers || !agent->runtime || !runtime_traits(agent->runtime)->runs_commands)
+    if (!agent->runtime || !runtime_traits(agent->runtime)->runs_commands)
         return false;
     if (pid <= 0)
-        return rpc_failure_shows_closed_port(own->failure);
+        return !own->answers && rpc_failure_shows_closed_port(own->failure);
+    /* A proxy's 503 keeps the next request waiting, so the latest answer can be an old one. */
+    if (own->answers && zclock_mono() - own->seen_ms < FRESH_MS)
+        return false;
     for (int i = 0; i < LOOKS; i++)
         if (find_node_process(agent) == pid)
             return false;

@@ -6,25 +6,34 @@ from __future__ import annotations
 
 import os
 import signal
+import subprocess
 import time
-import unittest
 
 from tests.agent import test_trial_evidence
 from tests.support.agent_case import Agent
 from tests.support.gateway import Gateway
-from tests.support.net import STAGGER, Devnet, poll
+from tests.support.net import STAGGER, poll
 from tests.support.spare import read_signed_height
 
 EXITS = 3  # after which a version has failed
 
 
-class BehindProxy(unittest.TestCase):
-    """The operator's commands run the node, and note that they were called."""
+class BehindProxy(test_trial_evidence.Case):
+    """The operator's commands run the node, and note that they were called. The node locks a
+    database, as a real one does."""
 
     def install_patch(self, sees_process: bool) -> None:
-        self.net = self.enterContext(
-            Devnet("cosmos", 4, "--block-time", "1s", "--signed-blocks-window", "10000")
-        )
+        self.start_network("cosmos", "--signed-blocks-window", "10000")
+        program = self.place_version("upgrades/v2", test_trial_evidence.OLD)
+        lock, log = self.home / "data/application.db/LOCK", self.home / "log"
+        lock.parent.mkdir(parents=True)
+        commands = {
+            "stop": f"{STAGGER} devnet node stop 0 --dir {self.net.dir}",
+            "start": f"setsid -f flock -nF {lock} {program} start --home {self.home} >{log} 2>&1",
+            "reinit": "true",
+            "restore": "true",
+        }
+        subprocess.run(commands["start"], shell=True, check=True)
         self.gateway = self.enterContext(Gateway(self.net.urls[0]))
         self.calls = self.net.home / "calls"
         settings = {
@@ -33,12 +42,10 @@ class BehindProxy(unittest.TestCase):
             "account.key_file": None,
             "charter.block_time": None,
             "runtime.driver": "command",
-            "process.home": self.net.home_of(0) if sees_process else None,
+            "process.home": self.home if sees_process else None,
         }
-        for step in ("stop", "start", "reinit", "restore"):
-            node = f"; {STAGGER} devnet node {step} 0 --dir {self.net.dir}"
-            then = node if step in ("stop", "start") else ""
-            settings[f"command.{step}"] = f"sh -c 'echo {step} >>{self.calls}{then}'"
+        for step, command in commands.items():
+            settings[f"command.{step}"] = f"sh -c 'echo {step} >>{self.calls}; {command}'"
         self.agent = self.enterContext(Agent(self.net, 0, settings))
         self.agent.start().until(lambda status: status.get("signing"), "it signs")
         self.net.next_blocks(10)
@@ -58,10 +65,13 @@ class BehindProxy(unittest.TestCase):
         self.assertNotIn("has exited", self.agent.log())
         self.assertEqual(self.agent.status()["trial"]["version"], "v2")
 
+    def wait_until_agent_sees(self, height: int) -> None:
+        self.agent.until(lambda status: status["node"]["head"] >= height, "the node answers")
+
     def assert_exits_undo_patch(self) -> None:
         for _ in range(EXITS):
             poll(lambda: self.net.answers(0), "the node runs")
-            time.sleep(3)
+            self.wait_until_agent_sees(self.net.height(1) + 3)
             self.agent.forget()
             self.net.node("kill", 0)
             self.agent.says("has exited")
