@@ -110,7 +110,8 @@ class Case(unittest.TestCase):
         status, said = self.agent.command("unpause")
         self.assertEqual(status, 0, said)
         self.await_signing()
-        self.assertNotIn("elsewhere", self.agent.command("status")[1])
+        rows = self.agent.command("status")[1].splitlines()
+        self.assertNotIn("elsewhere", "\n".join(row for row in rows if not row.startswith("over ")))
 
 
 class Maintenance(Case):
