@@ -162,7 +162,7 @@ static struct holder find_holder_of(int fd, uid_t friend, bool alone)
 
 /* --- taking turns --- */
 
-/* A probe holds the lock for a moment, and whoever looks then would take it for a running node. So
+/* A probe holds the lock for a moment, and a second one would then take it for a running node. So
  * threads and processes take turns. A process shows its turn by a read lock on one byte of the root
  * folder, which anyone can open and no node needs. */
 static pthread_mutex_t probing = PTHREAD_MUTEX_INITIALIZER;

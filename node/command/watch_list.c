@@ -233,17 +233,9 @@ static char *cut_cell(char *line, char separator, uint32_t number)
     return line;
 }
 
-static bool has_address_in_column(const char *rows, struct column column)
+static uint32_t count_addresses(const char *cell)
 {
-    char *copy = strdup(rows);
-    bool has_address = false;
-    assert(copy);
-    for (char *next = copy; next && !has_address;) {
-        const char *cell = cut_cell(cut_next_line(&next), column.separator, column.number);
-        has_address = contains_address(cell, strlen(cell));
-    }
-    free(copy);
-    return has_address;
+    return contains_address(cell, strlen(cell));
 }
 
 /* Returns how many parts the path of an address has: 2 for "http://host/validators/1". */
@@ -256,16 +248,16 @@ static uint32_t count_path_parts(const char *address)
     return count;
 }
 
-/* Returns the most parts that a path in the column has. */
-static uint32_t count_path_parts_in_column(const char *rows, struct column column)
+/* Returns the highest number that `count` gives for a cell of the column. */
+static uint32_t find_most_in_column(const char *rows, struct column column,
+                                    uint32_t count(const char *cell))
 {
     char *copy = strdup(rows);
     uint32_t most = 0;
     assert(copy);
     for (char *next = copy; next;) {
-        uint32_t count =
-            count_path_parts(cut_cell(cut_next_line(&next), column.separator, column.number));
-        most = count > most ? count : most;
+        uint32_t found = count(cut_cell(cut_next_line(&next), column.separator, column.number));
+        most = found > most ? found : most;
     }
     free(copy);
     return most;
@@ -308,14 +300,14 @@ static void read_titles(char *heading, const char *rows, struct table *table)
         int rating = rate_title(title);
         table->is_for_nodes[column.number] = rating == 0;
         table->is_for_spares[column.number] = rating > 0 && is_title_of_further_host(title);
-        if (rating < best_rating || !has_address_in_column(rows, column))
+        if (rating < best_rating || find_most_in_column(rows, column, count_addresses) == 0)
             continue;
         table->agents = rating > best_rating ? column : (struct column){0};
         best_rating = rating;
     }
     table->column_count = column.number;
     if (table->agents.separator)
-        table->path_parts = count_path_parts_in_column(rows, table->agents);
+        table->path_parts = find_most_in_column(rows, table->agents, count_path_parts);
 }
 
 static void note_line(struct noted_lines *lines, uint32_t number)
