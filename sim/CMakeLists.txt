@@ -201,6 +201,7 @@ add_library(stagger_sim STATIC
     devnet/wire.c
     genesis/answers.c
     genesis/columns.c
+    genesis/monikers.c
     genesis/network_file.c
     genesis/network_node.c
     genesis/numbers.c
@@ -263,6 +264,7 @@ add_library(stagger_sim STATIC
     upgrade/talk.c
     upgrade/unattended.c
     upgrade/upgrade.c
+    upgrade/votes.c
     world/agents.c
     world/blocks.c
     world/checks.c

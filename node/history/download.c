@@ -167,8 +167,8 @@ static void read_staking_names(struct block_history *history, const struct reply
     memcpy(next->key, page.next_key, page.next_key_size);
 }
 
-/* Adds the monikers in one page of the chain's validator records to the history, and sets the key
- * of the next page. */
+/* Adds the monikers and states in one page of the chain's validator records to the history, and
+ * sets the key of the next page. */
 static void read_record_names(struct block_history *history, const struct query_chain *chain,
                               const struct reply_query *reply, struct next_page *next)
 {
@@ -176,8 +176,11 @@ static void read_record_names(struct block_history *history, const struct query_
     struct fault unused;
     if (!query_records_read(chain, reply->value, reply->value_size, &page, &unused))
         return;
-    for (uint32_t i = 0; i < page.count; i++)
-        history_add_name(history, page.records[i].consensus, page.records[i].moniker);
+    for (const struct query_record *r = page.records; r < page.records + page.count; r++) {
+        struct history_validator *named = history_add_name(history, r->consensus, r->moniker);
+        named->is_paused = r->status == COORD_IS_PAUSED;
+        named->is_jailed = r->status == COORD_JAILED;
+    }
     next->size = page.next_key_size;
     memcpy(next->key, page.next_key, page.next_key_size);
     query_page_destroy(&page);

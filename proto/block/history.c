@@ -123,8 +123,8 @@ bool history_add_commit(struct block_history *history, const struct commit *comm
     return true;
 }
 
-void history_add_name(struct block_history *history, const uint8_t address[ADDRESS_SIZE],
-                      const char *name)
+struct history_validator *history_add_name(struct block_history *history,
+                                           const uint8_t address[ADDRESS_SIZE], const char *name)
 {
     history->names = grow_array_if_full(history->names, history->name_count, &history->name_room,
                                         sizeof *history->names);
@@ -132,6 +132,7 @@ void history_add_name(struct block_history *history, const uint8_t address[ADDRE
     *one = (struct history_validator){.power = 0};
     memcpy(one->address, address, ADDRESS_SIZE);
     (void)snprintf(one->name, sizeof one->name, "%s", name);
+    return one;
 }
 
 /* Returns the member's index in history->validators, and appends the member if it is new. */

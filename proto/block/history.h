@@ -42,6 +42,7 @@ struct history_validator {
     uint8_t address[ADDRESS_SIZE];
     char name[BLOCK_HISTORY_NAME_MAX]; /* "": none is known */
     int64_t power;                     /* when it was last seen in a set */
+    bool is_paused, is_jailed;         /* in `names`, if the chain's own record says so */
 };
 
 struct history_vote {
@@ -114,8 +115,10 @@ MUST_CHECK bool history_add_commit(struct block_history *history, const struct c
                                    bool canonical, struct fault *fault);
 MUST_CHECK bool history_add_set(struct block_history *history, int64_t height,
                                 const struct member *members, uint32_t count, struct fault *fault);
-void history_add_name(struct block_history *history, const uint8_t address[ADDRESS_SIZE],
-                      const char *name);
+
+/* Adds a validator's name, and returns its entry. */
+struct history_validator *history_add_name(struct block_history *history,
+                                           const uint8_t address[ADDRESS_SIZE], const char *name);
 
 /* Works out who signed each block that was added since the last call, which settles it. Drops a
  * block at either end that lacks its header or commit. Returns false if the caller must first add

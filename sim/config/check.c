@@ -188,7 +188,7 @@ static bool strategy_check(const struct sim_config *config, char error[CONFIG_ER
     return input_fail(error, "--strategy: %s is a way to do %s; say %s", strategy_name(s),
                       by_people ? "an upgrade, and none is asked for" : "reboots, not an upgrade",
                       by_people ? "--upgrade fork as well, for example"
-                                : "draw, omniscient, chat or cosmovisor");
+                                : "stagger, omniscient, chat or cosmovisor");
 }
 
 static bool outputs_check(const struct sim_config *config, char error[CONFIG_ERROR_MAX])

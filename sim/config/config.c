@@ -40,7 +40,8 @@ enum {
 
 struct entry {
     struct config_key key;
-    uint32_t of; /* bits of enum config_scope */
+    uint32_t of;   /* bits of enum config_scope */
+    uint32_t list; /* its bit of enum config_list, if it also takes names */
     uint32_t kind;
     size_t offset, size;      /* of its field */
     uint64_t low, high;       /* inclusive */
@@ -156,16 +157,17 @@ static const struct entry table[] = {
              "validators with an agent that wants a turn (default all)"},
      .kind = VALUE_WHOLE, FIELD(agents), .low = 0, .high = VIEW_VALIDATORS_MAX,
      .words = WORDS("all"), .meant = {-1}},
-    {.key = {"no-agent", "0.1", "0.1", SECTION_PEOPLE, PAIR_AGENTS, false,
-             "fraction of the validators without an agent (default 0)"},
-     .kind = VALUE_PART, FIELD(no_agent),
+    {.key = {"no-agent", "SHARE|NAMES|FILE", "0.1", SECTION_PEOPLE, PAIR_AGENTS, false,
+             "validators without an agent; a fraction, names with commas between them, or a file "
+             "of names (default 0)"},
+     .kind = VALUE_PART, FIELD(no_agent), .list = LIST_NO_AGENT,
      .of = OF_SOMEBODY},
     {.key = {"want", "N", "20", SECTION_PEOPLE, PAIR_AGENTS, false, "the same as --agents"},
      .kind = VALUE_WHOLE, FIELD(agents), .low = 1, .high = VIEW_VALIDATORS_MAX},
     {.key = {"people", "TIME|within:TIME|night|day|never", "lognormal:2h,0.5", SECTION_PEOPLE, PAIR_NONE, false,
              "how long an operator without an agent takes to restart or upgrade by hand; night"
              " and day are those of the operator's time zone (default never; in an upgrade "
-             "lognormal:136m,0.5)"},
+             "lognormal:2h16m,0.5)"},
      .kind = KIND_OTHER, .set = config_set_people,
      .expected = "a duration from 1s to 7d, lognormal:MEDIAN,SIGMA, within:TIME, night, day or never",
      .of = OF_BY_HAND},
@@ -193,9 +195,10 @@ static const struct entry table[] = {
              "these validators start later than the others; WHO is a name, several with "
              "commas, 3, 3,5,7, top2 (the two heaviest), 2nd (by power) or 10%"},
      .kind = KIND_OTHER, .set = config_set_late, .expected = "WHO:TIME with a time from 1s to 7d"},
-    {.key = {"lost", "N", "5", SECTION_PEOPLE, PAIR_NONE, false,
-             "validators that are down from the start and never return (default 0)"},
-     .kind = VALUE_WHOLE, FIELD(lost), .low = 0, .high = VIEW_VALIDATORS_MAX},
+    {.key = {"lost", "N|NAMES|FILE", "5", SECTION_PEOPLE, PAIR_NONE, false,
+             "validators that are down from the start and never return; a number, names with "
+             "commas between them, or a file of names (default 0)"},
+     .kind = VALUE_WHOLE, FIELD(lost), .list = LIST_LOST, .low = 0, .high = VIEW_VALIDATORS_MAX},
     {.key = {"reboot", "300s|lognormal:300s,0.4|list:300s,200s|list:@FILE",
              "lognormal:300s,0.4", SECTION_PEOPLE, PAIR_NONE, false,
              "how long a restart takes; on a Cosmos chain a single time is the median of a spread, "
@@ -210,9 +213,10 @@ static const struct entry table[] = {
              "fraction of the restarts that fail (default 0)"},
      .kind = VALUE_PART, FIELD(fail), .of = OF_TURNS},
     {.key = {"bad-version", "0.1", "0.1", SECTION_PEOPLE, PAIR_NONE, false,
-             "fraction of the restarts that install a version which exits, hangs or does not "
-             "sign (default 0)"},
-     .kind = VALUE_PART, FIELD(bad_version), .of = OF_CHARTER},
+             "fraction of the restarts, or of the validators in an upgrade, whose new version exits, "
+             "hangs or does not sign; 100% is a broken release; with --then-reboot it is about "
+             "the restarts (default 0)"},
+     .kind = VALUE_PART, FIELD(bad_version), .of = OF_CHARTER | OR_OF_UPGRADES},
     {.key = {"hostile", "0.05", "0.05", SECTION_PEOPLE, PAIR_NONE, false,
              "fraction of the validators that are hostile (default 0)"},
      .kind = VALUE_PART, FIELD(hostile), .of = OF_MESSAGES | OF_SOMEBODY | NOT_COSMOS_TURNS},
@@ -275,10 +279,12 @@ static const struct entry table[] = {
      .kind = VALUE_DURATION, FIELD(upgrade.enrolment_ms), .low = 1000, .high = DAY_MS,
      .words = WORDS("default", "advise"), .meant = {0, ENROLMENT_ADVISE},
      .of = OF_UPGRADES | OF_PAUSES | OF_AGENTS},
-    {.key = {"no-vote", "0.1", "0.1", SECTION_UPGRADE, PAIR_NONE, false,
-             "fraction of the validators that have not voted YES, which KIRA pauses at the "
-             "halt (default 0)"},
-     .kind = VALUE_PART, FIELD(upgrade.no_vote), .of = OF_UPGRADES | OF_KIRA | OF_SOMEBODY},
+    {.key = {"no-vote", "SHARE|NAMES|FILE", "0.1", SECTION_UPGRADE, PAIR_NONE, false,
+             "validators that have not voted YES, which KIRA pauses at the halt; if one is paused "
+             "or jailed already, the chain stops for good; a fraction, names or a file of names "
+             "(default: the votes on a genesis's pending plan, or 0)"},
+     .kind = VALUE_PART, FIELD(upgrade.no_vote), .list = LIST_NO_VOTE,
+     .of = OF_UPGRADES | OF_KIRA | OF_SOMEBODY},
     {.key = {"prepare", "TIME", "lognormal:5m,0.5", SECTION_UPGRADE, PAIR_NONE, false,
              "time to download and verify the new binary (default lognormal:5m,0.5)"},
      .kind = KIND_SPREAD, FIELD(upgrade.prepare), .of = OF_UPGRADES},
@@ -330,8 +336,9 @@ static const struct entry table[] = {
              "after it"},
      .kind = KIND_OTHER, .set = config_set_merge, .expected = "the name of a file of results"},
     {.key = {"strategy", "NAME", "central", SECTION_RUN, PAIR_STRATEGY, false,
-             "draw, all-at-once, random-delay, one-lock, central or omniscient; in an upgrade "
-             "draw (the agents), omniscient, chat or cosmovisor (default draw)"},
+             "stagger, all-at-once, random-delay, one-lock, central or omniscient; in an upgrade "
+             "stagger, omniscient, chat or cosmovisor; draw is the same as stagger, and is its "
+             "name in JSON and CSV (default stagger)"},
      .kind = VALUE_CHOICE, FIELD(strategy), .words = strategy_words},
     {.key = {"compare", NULL, NULL, SECTION_RUN, PAIR_STRATEGY, true,
              "run every strategy on the same network with the same faults; the default for "
@@ -450,8 +457,17 @@ const char *strategy_name(enum strategy strategy)
     return strategy_words[strategy];
 }
 
+/* Returns the name that results files have for a strategy, which people can also call by the name
+ * that they are shown. */
+static const char *get_stored_strategy(const char *name)
+{
+    const char *ours = strategy_words[STRATEGY_DRAW];
+    return strcasecmp(name, words_strategy(ours)) == 0 ? ours : name;
+}
+
 bool strategy_find(const char *name, enum strategy *strategy)
 {
+    name = get_stored_strategy(name);
     for (uint32_t i = 0; strategy_words[i]; i++) {
         if (strcmp(strategy_words[i], name) != 0)
             continue;
@@ -499,6 +515,11 @@ uint32_t config_get_scope(const struct config_key *key)
     return entry_find(key->name)->of;
 }
 
+uint32_t config_get_list(const struct config_key *key)
+{
+    return entry_find(key->name)->list;
+}
+
 const char *config_foreign(const struct sim_config *config)
 {
     for (size_t i = 0; i < TABLE_COUNT; i++)
@@ -525,6 +546,9 @@ void config_expected(const struct config_key *key, char expected[CONFIG_ERROR_MA
         snprintf(expected, CONFIG_ERROR_MAX, "%s",
                  entry->expected ? entry->expected
                                  : "a duration from 1s to 7d, or lognormal:MEDIAN,SIGMA");
+    if (entry->list)
+        snprintf(expected + strlen(expected), CONFIG_ERROR_MAX - strlen(expected),
+                 ", or names of validators");
 }
 
 /* A number in a field of 32 or 64 bits; a fraction as one number, or as its parts; a truth. */
@@ -561,8 +585,15 @@ static bool entry_set(struct sim_config *config, const struct entry *entry, cons
             strcpy(field, value);
         return fits;
     }
-    if (!value_read(&rule, entry->key.argument || *value ? value : "on", number))
+    if (entry->words == strategy_words)
+        value = get_stored_strategy(value);
+    bool is_number = value_read(&rule, entry->key.argument || *value ? value : "on", number);
+    if (!is_number && (!entry->list || words_is_amount(value)))
         return false;
+    /* Whether validators have these names is known only with the network. */
+    config->lists = is_number ? config->lists & ~entry->list : config->lists | entry->list;
+    if (!is_number)
+        number[0] = number[1] = 0;
     if (entry->words == chain_names) /* its rules are simulated */
         number[0] = chain_drivers[number[0]]->kind;
     number_store(field, entry, number);
@@ -614,7 +645,9 @@ static void entry_text(const struct sim_config *config, const struct entry *entr
                        char text[CONFIG_TEXT_MAX])
 {
     const void *field = (const char *)config + entry->offset;
-    if (entry->kind == VALUE_PART)
+    if (config->lists & entry->list)
+        snprintf(text, CONFIG_TEXT_MAX, "listed");
+    else if (entry->kind == VALUE_PART)
         config_fraction_text(*(const double *)field, text);
     else if (entry->kind == VALUE_FRACTION)
         snprintf(text, CONFIG_TEXT_MAX, "%" PRIu32 "/%" PRIu32, config->phi_num, config->phi_den);

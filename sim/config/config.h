@@ -172,8 +172,12 @@ struct config_version {
     char network[32], from[32], to[32], scenario[96];
 };
 
+/* The options that can list validators by name instead of saying how many; bits. */
+enum config_list { LIST_NO_AGENT = 1, LIST_LOST = 2, LIST_NO_VOTE = 4 };
+
 /* What is known about the operator of one validator. */
 struct config_operator {
+    uint32_t lists; /* the bits of enum config_list whose options name it */
     bool has_zone;
     int32_t zone_minutes; /* east of UTC */
     bool singled_out;     /* an option, a fault or the node names it: its fate is not chance */
@@ -232,11 +236,19 @@ struct sim_config {
         double shares[ZONES_MAX];
     } zones;
     struct config_operator *operators; /* owned, one for each record; NULL: nothing is known */
-    bool has_own_zones;                /* some of them have a zone */
-    int32_t utc_minute;                /* of the day, at clock_origin_ms; or UTC_HOUR_* */
-    int64_t clock_origin_ms;           /* the halt, or the start of restarts, on the run's clock */
-    int32_t sleep[2];                  /* like `hours`, when operators do nothing by hand */
-    uint32_t lost;                     /* are down from the beginning, and stay so */
+    uint32_t operator_count;
+    /* Bits of enum config_list. Once the network is chosen, the field of each such option has the
+     * number or the fraction that its names amount to. */
+    uint32_t lists;
+    struct { /* KIRA's validators outside the set whose vote can stop the chain at an upgrade */
+        uint32_t paused, jailed;
+        uint32_t without_yes; /* those of them that LIST_NO_VOTE names */
+    } absent;
+    bool has_own_zones;      /* some of them have a zone */
+    int32_t utc_minute;      /* of the day, at clock_origin_ms; or UTC_HOUR_* */
+    int64_t clock_origin_ms; /* the halt, or the start of restarts, on the run's clock */
+    int32_t sleep[2];        /* like `hours`, when operators do nothing by hand */
+    uint32_t lost;           /* are down from the beginning, and stay so */
     uint32_t
         missing; /* on chains without pauses: of 1,000 signatures, those that commits leave out */
     double no_agent;
@@ -319,6 +331,20 @@ static inline uint32_t config_part(double fraction, uint32_t count)
     return (uint32_t)(fraction * count + 0.5);
 }
 
+/* Returns whether the option of this list names the validator. */
+static inline bool config_lists(const struct sim_config *config, enum config_list list,
+                                uint32_t validator)
+{
+    return (config->lists & list) && (config->operators[validator].lists & list);
+}
+
+/* Returns whether --bad-version is about the upgrade. With --then-reboot it is about the restarts
+ * that follow. */
+static inline bool config_has_bad_upgrade(const struct sim_config *config)
+{
+    return config->upgrade.kind && !config->upgrade.then_reboot && config->bad_version > 0;
+}
+
 /* The text that this key was set to; NULL: it was not. */
 const char *config_given(const struct sim_config *config, const char *key);
 
@@ -375,10 +401,14 @@ enum config_scope {
     OF_MESSAGES = 1 << 14,      /* simulated messages: all but restarts on a Cosmos chain */
     OF_SOMEBODY = 1 << 15,      /* a fraction that amounts to at least one validator */
     NOT_COSMOS_TURNS = 1 << 16, /* restarts on a Cosmos chain refuse it, instead of a note */
+    OR_OF_UPGRADES = 1 << 17,   /* in an upgrade without restarts, only OF_SOMEBODY has to hold */
 };
 
 /* Returns the bits of enum config_scope that the key has. */
 uint32_t config_get_scope(const struct config_key *key);
+
+/* Returns the key's bit of enum config_list, or 0 if it takes no names. */
+uint32_t config_get_list(const struct config_key *key);
 
 /* Whether only one of them can be given, or both are one. */
 static inline bool config_excludes(const struct config_key *a, const struct config_key *b)

@@ -4,6 +4,14 @@
 
 #include "sim/config/people.h"
 
+/* Returns what the key needs in this kind of run. */
+static uint32_t find_scope(const struct sim_config *c, const struct config_key *key)
+{
+    uint32_t scope = config_get_scope(key);
+    bool is_plain_upgrade = c->upgrade.kind && !c->upgrade.then_reboot;
+    return (scope & OR_OF_UPGRADES) && is_plain_upgrade ? OF_SOMEBODY : scope;
+}
+
 static bool is_cosmos_chain(const struct sim_config *c)
 {
     return c->chain == CHAIN_OPEN;
@@ -27,7 +35,7 @@ static bool has_faults_to_repair(const struct sim_config *c)
     for (uint32_t i = 0; i < c->fault_count; i++)
         if (c->faults[i].kind != FAULT_ASLEEP && c->faults[i].kind != FAULT_LOSE_HOST)
             return true;
-    return c->fault_set != 0;
+    return c->fault_set != 0 || config_has_bad_upgrade(c);
 }
 
 /* Returns whether any operator has something to do by hand. */
@@ -56,7 +64,7 @@ static bool has_restarts(const struct sim_config *c)
 
 const char *config_explain_wrong_kind(const struct sim_config *c, const struct config_key *key)
 {
-    uint32_t scope = config_get_scope(key);
+    uint32_t scope = find_scope(c, key);
     if ((scope & OF_UPGRADES) && !c->upgrade.kind)
         return "without --upgrade";
     if (!(scope & OF_TURNS) || has_restarts(c))
@@ -85,7 +93,7 @@ static const char *explain_wrong_chain(const struct sim_config *c, uint32_t scop
 /* Explains why the key is about people who do nothing in this run, or returns NULL. */
 static const char *explain_idle_people(const struct sim_config *c, const struct config_key *key)
 {
-    uint32_t scope = config_get_scope(key);
+    uint32_t scope = find_scope(c, key);
     bool by_hours = c->hours[0] != c->hours[1] && has_restarts(c);
     bool in_shifts = c->people.kind == DURATION_NIGHT || c->people.kind == DURATION_DAY;
     bool is_sleep = strcmp(key->name, "sleep") == 0;
@@ -111,6 +119,8 @@ static bool is_rounded_to_nobody(const struct sim_config *c, const struct config
 {
     char text[CONFIG_TEXT_MAX];
     double fraction;
+    if (config_get_list(key) == LIST_NO_VOTE && c->absent.paused + c->absent.jailed > 0)
+        return false; /* for those it is a probability */
     return config_text(c, key, text) && input_fraction(text, &fraction) &&
            config_part(fraction, c->members) == 0;
 }
@@ -119,18 +129,18 @@ static bool is_rounded_to_nobody(const struct sim_config *c, const struct config
 static const char *explain_wrong_strategy(const struct sim_config *c, const struct config_key *key)
 {
     static const char *const only_by_agents[] = {"hours", "late", "loss"};
-    bool needs_agents = config_get_scope(key) & OF_AGENTS;
+    bool needs_agents = find_scope(c, key) & OF_AGENTS;
     bool restarts_with_pauses = !c->upgrade.kind && !is_cosmos_chain(c);
     for (size_t i = 0; i < sizeof only_by_agents / sizeof *only_by_agents; i++)
         needs_agents |= restarts_with_pauses && strcmp(key->name, only_by_agents[i]) == 0;
-    return needs_agents && !plays_strategy(c, STRATEGY_DRAW) ? "with any --strategy but draw"
+    return needs_agents && !plays_strategy(c, STRATEGY_DRAW) ? "with any --strategy but stagger"
                                                              : NULL;
 }
 
 /* Explains which other option the key lacks, or returns NULL. */
 static const char *explain_missing_option(const struct sim_config *c, const struct config_key *key)
 {
-    uint32_t scope = config_get_scope(key);
+    uint32_t scope = find_scope(c, key);
     const struct fault_set *set = &fault_sets[c->fault_set];
     if ((scope & OF_FORKS) && !can_fork(c) && !has_faults_to_repair(c))
         return "in an upgrade that needs no new genesis, unless it is rolled back";
@@ -154,7 +164,7 @@ static const char *explain_missing_option(const struct sim_config *c, const stru
 
 const char *config_explain_no_effect(const struct sim_config *c, const struct config_key *key)
 {
-    const char *why = explain_wrong_chain(c, config_get_scope(key));
+    const char *why = explain_wrong_chain(c, find_scope(c, key));
     why = why ? why : config_explain_wrong_kind(c, key);
     why = why ? why : explain_wrong_strategy(c, key);
     why = why ? why : explain_idle_people(c, key);

@@ -46,6 +46,10 @@ void scenario_world_name(const struct sim_config *config, char name[WORLD_NAME_M
             fprintf(out, "%s %s\n", key->name, value);
     for (uint32_t i = 0; i < config->reboot.list_count; i++)
         fprintf(out, "%" PRId64 "\n", config->reboot.list_ms[i]);
+    for (uint32_t v = 0; config->lists && v < config->operator_count; v++)
+        fprintf(out, "%" PRIu32 "\n", config->operators[v].lists);
+    if (config->lists)
+        fprintf(out, "%" PRIu32 "\n", config->absent.without_yes);
     write_faults(out, config);
     fclose(out);
     digest_sha256(digest, &(struct digest_piece){text, size}, 1, hash);

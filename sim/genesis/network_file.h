@@ -60,8 +60,9 @@ struct network_reading {
     uint32_t unknown_zones;             /* cells that are no time zone */
     char unknown_zone[INPUT_QUOTE_MAX]; /* the first of them */
     /* Only of a node. */
-    int64_t block_ms;  /* the median time between blocks; 0: not known */
-    int64_t halted_ms; /* how long there has been no block; 0: the chain runs */
+    uint64_t min_validators; /* KIRA's property; 0: not known */
+    int64_t block_ms;        /* the median time between blocks; 0: not known */
+    int64_t halted_ms;       /* how long there has been no block; 0: the chain runs */
 };
 
 /* Reads a network from a file; "-" is standard input. If the file does not show the kind of chain

@@ -68,6 +68,20 @@ static void add_latest_set(const struct block_history *history, struct genesis *
     free(members);
 }
 
+/* Adds the paused and jailed validators to the reading. */
+static void leave_out_absent(const struct block_history *history, struct network_reading *reading)
+{
+    char address[HEX_TEXT(ADDRESS_SIZE)];
+    for (uint32_t i = 0; i < history->name_count; i++) {
+        const struct history_validator *one = &history->names[i];
+        if (!one->is_paused && !one->is_jailed)
+            continue;
+        hex_encode(one->address, ADDRESS_SIZE, address);
+        reading_leave_out(reading, 0, one->name[0] ? one->name : address,
+                          one->is_paused ? "paused" : "jailed");
+    }
+}
+
 /* Builds the network from a node's latest blocks. */
 static void build_genesis_from_blocks(const struct block_history *history, struct genesis *genesis,
                                       struct network_reading *reading)
@@ -85,6 +99,8 @@ static void build_genesis_from_blocks(const struct block_history *history, struc
     (void)snprintf(genesis->chain_id, sizeof genesis->chain_id, "%s", history->chain_id);
     add_latest_set(history, genesis);
     rows_guess_chain_kind(genesis);
+    leave_out_absent(history, reading);
+    reading->min_validators = history->min_validators;
     reading->block_ms = history->block_count > 1 ? times.usual_ms : 0;
     reading->halted_ms = history_measure_lasting_halt_ms(history, times);
 }

@@ -100,11 +100,11 @@ static const char *explain_inactive(const struct validator_row *row, int bonded)
     rows_normalize_name(row->status, plain);
     if (rows_is_one_of(row->jailed, yes_words) || strcasecmp(row->jailed, "jailed") == 0)
         return "jailed";
-    if (rows_is_one_of(row->active, no_words) || strcasecmp(row->active, "inactive") == 0)
-        return "inactive";
     for (size_t i = 0; i < sizeof reasons / sizeof *reasons; i++)
         if (affirms_word(plain, reasons[i][0]))
             return reasons[i][1];
+    if (rows_is_one_of(row->active, no_words) || strcasecmp(row->active, "inactive") == 0)
+        return "inactive";
     int status = read_numeric_status(row);
     return status >= 0 && status < bonded ? "not bonded" : NULL;
 }

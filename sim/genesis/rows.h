@@ -111,6 +111,11 @@ struct table {
 bool rows_read_table(char *text, const struct table_hints *hints, struct validator_rows *rows,
                      struct network_reading *reading, char error[INPUT_ERROR_MAX]);
 
+/* Splits the text in place into the lines that are not blank. *lines starts as NULL and *count as
+ * 0, and the caller frees *lines in any case. */
+bool table_split_lines(char *text, struct table_line **lines, uint32_t *count,
+                       char error[INPUT_ERROR_MAX]);
+
 /* Returns the line's cell in this column, or "" if the line is NULL or has none there. */
 const char *table_get_cell(const struct table_line *line, uint32_t column);
 

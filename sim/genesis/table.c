@@ -156,9 +156,8 @@ static void simplify_characters(char *text)
     *to = '\0';
 }
 
-/* Splits the text into the lines that are not blank. The caller frees *lines in any case. */
-static bool split_lines(char *text, struct table_line **lines, uint32_t *count,
-                        char error[INPUT_ERROR_MAX])
+bool table_split_lines(char *text, struct table_line **lines, uint32_t *count,
+                       char error[INPUT_ERROR_MAX])
 {
     struct splitter s = {.from = text, .to = text, .separator = detect_separator(text), .line = 1};
     uint32_t room = 0;
@@ -443,7 +442,7 @@ bool rows_read_table(char *text, const struct table_hints *hints, struct validat
     struct table_line *lines = NULL;
     uint32_t count = 0;
     simplify_characters(text);
-    bool good = split_lines(text, &lines, &count, error) &&
+    bool good = table_split_lines(text, &lines, &count, error) &&
                 (count == 0 || read_lines(lines, count, hints, rows, reading, error));
     free(lines);
     return good;

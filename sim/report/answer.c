@@ -51,16 +51,43 @@ static const char *write_amount(char text[WORDS_MAX], bool by_power, double amou
 
 /* --- one summary --- */
 
-void answer_headline(struct answer *answer, const char *format, ...)
+void answer_say(struct answer *answer, const char *format, ...)
 {
-    size_t used = strlen(answer->headline);
+    char text[ANSWER_HEADLINE_MAX];
     va_list arguments;
-    if (used && used + 1 < sizeof answer->headline)
-        answer->headline[used++] = ' ';
     va_start(arguments, format);
-    (void)vsnprintf(answer->headline + used, sizeof answer->headline - used, format, arguments);
+    (void)vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
-    (void)text_shown(answer->headline, answer->headline, sizeof answer->headline);
+    if (answer->headline[0])
+        sheet_add(&answer->findings, "%s", text);
+    else
+        (void)text_shown(text, answer->headline, sizeof answer->headline);
+}
+
+void answer_add_vote_risk(struct answer *answer, const struct basis *basis)
+{
+    char proviso[PROVISO_MAX];
+    struct sheet findings = {.count = 0};
+    bool applies = false, has_happened = false;
+    for (const struct summary *s = answer->summaries; s < answer->summaries + answer->count; s++) {
+        applies |= s->upgrade && s->is_kira;
+        has_happened |= s->stops_by_absent > 0;
+    }
+    if (!applies)
+        return;
+    bool is_open = *condition_write_proviso(proviso, basis) && !has_happened;
+    size_t end = strlen(answer->headline) - 1;
+    if (is_open && !answer->leads_with_failure)
+        (void)snprintf(answer->headline + end, sizeof answer->headline - end, "%s.", proviso);
+    answer->good &= !is_open;
+    bool comes_first = is_open || has_happened;
+    if (comes_first)
+        condition_add_vote_risk(&findings, basis, has_happened);
+    sheet_append(&findings, &answer->findings);
+    if (!comes_first)
+        condition_add_vote_risk(&findings, basis, false);
+    sheet_clear(&answer->findings);
+    answer->findings = findings;
 }
 
 /* Returns whether a new version that is not up might have come up in a longer simulation. */
@@ -79,15 +106,24 @@ const char *answer_name_failed_upgrade(const struct summary *summaries, uint32_t
                : "The new version does not come up";
 }
 
-const char *answer_name_long_halt(char text[ANSWER_TEXT_MAX], const struct summary *s)
+const char *answer_write_long(char text[ANSWER_TEXT_MAX], const struct summary *s)
 {
     char time[INPUT_DURATION_MAX];
     bool is_open = s->cut_short > 0 && s->long_halts > 0 &&
                    (s->spreads[SPREAD_HALTED].max >= REPORT_NEVER ||
                     (s->upgrade && s->spreads[SPREAD_STANDSTILL].count < s->runs));
     input_duration_text(words_ms(s->long_s), time);
-    (void)snprintf(text, ANSWER_TEXT_MAX, "The chain halts for over %s%s", time,
+    (void)snprintf(text, ANSWER_TEXT_MAX, "over %s%s", time,
                    is_open ? ", or beyond the end of the simulation," : "");
+    return text;
+}
+
+const char *answer_write_runs(char text[ANSWER_TEXT_MAX], uint64_t count, uint64_t runs)
+{
+    char n[2][WORDS_MAX];
+    (void)snprintf(text, ANSWER_TEXT_MAX, "%s of %s run%s",
+                   count ? words_number(n[0], count) : "none", words_number(n[1], runs),
+                   words_plural(runs));
     return text;
 }
 
@@ -108,7 +144,7 @@ const char *answer_write_help(char text[ANSWER_TEXT_MAX], const struct summary *
         (void)snprintf(
             text, ANSWER_TEXT_MAX,
             "a long halt is rarer than 1 in %d if at least %s of the voting power upgrades "
-            "unattended; in these runs %s%s%s does.",
+            "unattended, by an agent; in these runs %s%s%s does.",
             RARE_IN, report_weight(needed, true, (uint64_t)s->needed), least,
             had->max > had->min ? " to " : "", had->max > had->min ? most : "");
     else
@@ -119,88 +155,125 @@ const char *answer_write_help(char text[ANSWER_TEXT_MAX], const struct summary *
     return text;
 }
 
-bool answer_leads_with_duration(const struct summary *s)
+/* Returns whether half of all runs or more have an end, and so the median is known. */
+static bool has_median(const struct summary *s)
 {
-    double median = s->spreads[SPREAD_MAKESPAN].median;
-    return !s->upgrade && summary_is_long_halt_rare(s) && median >= 0 && median < REPORT_NEVER;
+    double median = s->spreads[summary_get_main_figure(s)].median;
+    return median >= 0 && median < REPORT_NEVER;
 }
 
-/* Adds the median and the bad case to the headline. */
-static void describe_duration(struct answer *answer, const struct summary *s)
+/* Returns whether the most frequent reason for a run that does not finish is in the headline. */
+static bool leads_with_reason(const struct summary *s)
 {
-    char time[WORDS_MAX];
-    const struct report_spread *spread = &s->spreads[summary_get_main_figure(s)];
-    if (spread->median < 0 || spread->median >= REPORT_NEVER)
-        return;
-    answer_headline(answer, "In half of all runs, %s %s.",
-                    s->upgrade ? "the chain halts for at most" : "the restarts are done within",
-                    answer_write_time(time, s, spread->median));
-    if (spread->most < REPORT_NEVER)
-        answer_headline(answer, "In the bad case, 1 run in 20, it is %s or more.",
-                        answer_write_time(time, s, spread->most));
-    else
-        answer_headline(answer, "In the bad case, 1 run in 20, no end is seen.");
+    return !s->upgrade && !s->stops && summary_is_long_halt_rare(s) && !has_median(s) &&
+           s->reasons.count > 0;
 }
 
-static void describe_long_halt(struct answer *answer, const struct summary *s)
+/* Answers with what has gone wrong, if the chain stops for good, an upgrade ends on the old
+ * version, or restarts are likely to halt the chain or not to finish. Returns whether it has. */
+static bool say_failure(struct answer *answer, const struct summary *s)
 {
-    char what[ANSWER_TEXT_MAX], chance[ANSWER_TEXT_MAX];
+    char runs[ANSWER_TEXT_MAX], length[ANSWER_TEXT_MAX];
     if (s->upgrade && s->spreads[SPREAD_STANDSTILL].count == 0)
-        answer_headline(answer, "The simulation ends before the halt.");
-    else
-        answer_headline(answer, "%s in %s.", answer_name_long_halt(what, s),
-                        answer_write_chance(chance, s->long_halts, s->runs));
+        answer_say(answer, "The simulation ends before the halt.");
+    else if (s->stops)
+        answer_say(answer, "The chain stops for good in %s%s%s.",
+                   answer_write_runs(runs, s->stops, s->runs), s->upgrade ? ", since " : "",
+                   s->upgrade ? s->stop_reasons.list[0].text : "");
+    else if (s->upgrade && s->halts)
+        answer_say(answer, "%s in %s.",
+                   s->cut_short ? answer_name_failed_upgrade(s, 1)
+                                : "The upgrade fails, and the network returns to the old version,",
+                   answer_write_runs(runs, s->halts, s->runs));
+    else if (leads_with_reason(s))
+        answer_say(answer, "The restarts do not finish in %s, %s %s.",
+                   answer_write_runs(runs, s->runs - s->finished, s->runs),
+                   s->reasons.count > 1 ? "mostly since" : "since", s->reasons.list[0].text);
+    else if (!has_median(s) || (!s->upgrade && !summary_is_long_halt_rare(s)))
+        answer_say(answer, "The chain halts for %s in %s.", answer_write_long(length, s),
+                   answer_write_runs(runs, s->long_halts, s->runs));
+    return answer->headline[0] != '\0';
 }
 
-static void write_headline(struct answer *answer, const struct summary *s)
+/* Says how long the halt or the restarts take: in the middle of all runs, and in the bad case. */
+static void say_duration(struct answer *answer, const struct summary *s)
 {
-    char runs[WORDS_MAX], count[WORDS_MAX], condition[CONDITION_MAX];
-    bool is_duration_first = answer_leads_with_duration(s);
-    words_number(runs, s->runs);
-    if (is_duration_first)
-        describe_duration(answer, s);
+    char time[WORDS_MAX], runs[ANSWER_TEXT_MAX], length[ANSWER_TEXT_MAX];
+    const struct report_spread *spread = &s->spreads[summary_get_main_figure(s)];
+    if (!has_median(s))
+        return;
+    answer_write_time(time, s, spread->median);
+    if (s->upgrade && !s->long_halts)
+        answer_say(answer, "The chain typically halts for %s, and for %s in the worst of %s run%s.",
+                   time, answer_write_time(length, s, spread->max), words_number(runs, s->runs),
+                   words_plural(s->runs));
+    else if (!s->upgrade && !s->halts)
+        answer_say(answer, "The restarts typically take %s, and the chain keeps making blocks.",
+                   time);
+    else if (s->upgrade)
+        answer_say(answer, "The chain typically halts for %s, and for %s in %s.", time,
+                   answer_write_long(length, s), answer_write_runs(runs, s->long_halts, s->runs));
     else
-        describe_long_halt(answer, s);
-    if (condition_write(condition, s->basis))
-        answer_headline(answer, "%s", condition);
-    if (is_duration_first)
-        describe_long_halt(answer, s);
+        answer_say(answer, "The restarts typically take %s, and the chain halts in %s.", time,
+                   answer_write_runs(runs, s->halts, s->runs));
+    if (spread->most < REPORT_NEVER)
+        answer_say(answer, "In the bad case, 1 run in 20, %s %s or more.",
+                   s->upgrade ? "it halts for" : "they take",
+                   answer_write_time(time, s, spread->most));
     else
-        describe_duration(answer, s);
-    if (s->halts)
-        answer_headline(answer, "%s in %s of %s run%s.",
-                        s->upgrade ? answer_name_failed_upgrade(s, 1) : "The chain halts",
-                        words_number(count, s->halts), runs, words_plural(s->runs));
-    else
-        answer_headline(answer, "%s in %s of %s run%s.",
-                        s->upgrade ? "The new version comes up" : "The chain continues", runs, runs,
-                        words_plural(s->runs));
-    if (s->finished < s->runs && (!s->upgrade || s->runs - s->finished > s->halts))
-        answer_headline(answer, "%s in %s run%s.",
-                        s->upgrade ? "The upgrade does not finish" : "The restarts do not finish",
-                        words_number(count, s->runs - s->finished),
-                        words_plural(s->runs - s->finished));
-    if (s->jails)
-        answer_headline(answer, "Validators would be jailed in %s run%s.",
-                        words_number(count, s->jails), words_plural(s->jails));
-    if (s->violations)
-        answer_headline(answer, "Invariants are violated.");
-    answer->is_rare = summary_is_long_halt_rare(s);
-    answer->good =
-        answer->is_rare && !s->halts && s->finished == s->runs && !s->jails && !s->violations;
+        answer_say(answer, "In the bad case, 1 run in 20, no end is seen.");
 }
 
-static void add_jail_findings(struct sheet *findings, const struct summary *s)
+/* Says how likely a long halt is, and how little the runs can show. */
+static void say_chance_of_long_halt(struct answer *answer, const struct summary *s)
+{
+    char time[INPUT_DURATION_MAX], p[3][WORDS_MAX];
+    struct report_chance c = summary_estimate_chance(s->long_halts, s->runs);
+    input_duration_text(words_ms(s->long_s), time);
+    write_percent(p[2], c.high, s->runs);
+    if (s->upgrade && s->spreads[SPREAD_STANDSTILL].count == 0)
+        return;
+    if (s->long_halts)
+        answer_say(answer, "The chance of a halt of over %s is %s %% (95 %% interval %s to %s %%).",
+                   time, write_percent(p[0], c.share, s->runs), write_percent(p[1], c.low, s->runs),
+                   p[2]);
+    else
+        answer_say(answer,
+                   "With %s run%s, the chance of a halt of over %s can still be up to %s %%.",
+                   words_number(p[0], s->runs), words_plural(s->runs), time, p[2]);
+}
+
+/* Says how often something happens, with the interval, unless it never does. */
+static void say_chance(struct answer *answer, const char *what, uint64_t count, uint64_t runs)
 {
     char chance[ANSWER_TEXT_MAX];
-    if (!s->spreads[SPREAD_JAILED].count)
-        return;
-    sheet_add(findings, "A validator would be jailed in %s.",
-              answer_write_chance(chance, s->jails, s->runs));
+    if (count > 0)
+        answer_say(answer, "%s in %s.", what, answer_write_chance(chance, count, runs));
+}
+
+static void say_who_is_jailed(struct answer *answer, const struct summary *s)
+{
+    char chance[ANSWER_TEXT_MAX];
+    say_chance(answer, "A validator would be jailed", s->jails, s->runs);
     for (uint32_t i = 0; i < s->jailed.count; i++)
-        sheet_add(findings, "Jailed in %s: %s",
-                  answer_write_chance(chance, s->jailed.list[i].runs, s->runs),
-                  s->jailed.list[i].text);
+        answer_say(answer, "Jailed in %s: %s",
+                   answer_write_chance(chance, s->jailed.list[i].runs, s->runs),
+                   s->jailed.list[i].text);
+}
+
+/* Says how often runs do not finish, and why, as far as the headline has not. */
+static void say_unfinished(struct answer *answer, const struct summary *s)
+{
+    char count[WORDS_MAX];
+    uint64_t unfinished = s->runs - s->finished;
+    bool is_said = (s->upgrade && unfinished == s->stops) || leads_with_reason(s);
+    if (is_said && s->reasons.count == 1)
+        return;
+    say_chance(answer, s->upgrade ? "The upgrade does not finish" : "The restarts do not finish",
+               unfinished, s->runs);
+    for (uint32_t i = 0; i < s->reasons.count && i < REASONS_SHOWN; i++)
+        answer_say(answer, "Why, in %s run%s: %s.", words_number(count, s->reasons.list[i].runs),
+                   words_plural(s->reasons.list[i].runs), s->reasons.list[i].text);
 }
 
 void answer_explain_power(struct sheet *findings, const struct summary *s)
@@ -220,35 +293,55 @@ void answer_explain_power(struct sheet *findings, const struct summary *s)
               option);
 }
 
-static void add_findings(struct sheet *findings, const struct summary *s)
+/* Says why most validators are missing after upgrades that do not finish, and what can be done. */
+static void say_remedy(struct answer *answer, const struct summary *s)
 {
-    char chance[ANSWER_TEXT_MAX], help[ANSWER_TEXT_MAX], count[WORDS_MAX];
+    int most = 0;
+    for (int why = 0; why < WHY_COUNT; why++)
+        most =
+            why != WHY_WAITS && why != WHY_LIES && s->missing[why] > s->missing[most] ? why : most;
+    if (s->finished < s->runs && s->missing[most] > 0 && most != WHY_ABSENT_WITHOUT_YES)
+        answer_say(answer, "Most of the missing validators are those %s. To do: %s.",
+                   report_reasons[most].why, report_reasons[most].remedy);
+}
+
+/* Says what would make a long halt rare, and which max_enrolment_duration is enough. */
+static void say_advice(struct answer *answer, const struct summary *s)
+{
+    char help[ANSWER_TEXT_MAX], time[WORDS_MAX];
     if (answer_write_help(help, s))
-        sheet_add(findings, "A%s", help + 1);
-    answer_explain_power(findings, s);
-    if (s->runs < RARE_IN)
-        sheet_add(findings,
-                  "It takes at least %d runs to show that something is rarer than 1 in %d.",
-                  RARE_IN, RARE_IN);
-    sheet_add(findings, "%s in %s.",
-              s->upgrade ? answer_name_failed_upgrade(s, 1) : "The chain halts",
-              answer_write_chance(chance, s->halts, s->runs));
-    sheet_add(findings, "%s in %s.",
-              s->upgrade ? "The upgrade does not finish" : "The restarts do not finish",
-              answer_write_chance(chance, s->runs - s->finished, s->runs));
-    for (uint32_t i = 0; i < s->reasons.count && i < REASONS_SHOWN; i++)
-        sheet_add(findings, "Why, in %s run%s: %s.", words_number(count, s->reasons.list[i].runs),
-                  words_plural(s->reasons.list[i].runs), s->reasons.list[i].text);
-    add_jail_findings(findings, s);
-    if (s->violations)
-        sheet_add(findings, "%s violation%s of invariants.", words_number(count, s->violations),
-                  words_plural(s->violations));
+        answer_say(answer, "A%s", help + 1);
+    answer_explain_power(&answer->findings, s);
     if (s->enrolment && summary_advise_enrolment_s(s) < 0)
-        sheet_add(findings,
-                  "No max_enrolment_duration helps: the new version does not come up too often.");
+        answer_say(answer, "No max_enrolment_duration helps: the upgrade fails too often.");
     else if (s->enrolment)
-        sheet_add(findings, "Recommended max_enrolment_duration: %s",
-                  words_duration(count, words_ms(summary_advise_enrolment_s(s))));
+        answer_say(answer, "Recommended max_enrolment_duration: %s",
+                   words_duration(time, words_ms(summary_advise_enrolment_s(s))));
+}
+
+/* Writes the headline and the findings of one summary, the most important first. */
+static void say_all(struct answer *answer, const struct summary *s)
+{
+    char count[WORDS_MAX], condition[CONDITION_MAX];
+    if (s->violations)
+        answer_say(answer, "These runs have %s violation%s of invariants.",
+                   words_number(count, s->violations), words_plural(s->violations));
+    answer->leads_with_failure = say_failure(answer, s);
+    say_duration(answer, s);
+    if (condition_write(condition, s->basis))
+        answer_say(answer, "%s", condition);
+    say_chance_of_long_halt(answer, s);
+    bool is_before_halt = s->upgrade && s->spreads[SPREAD_STANDSTILL].count == 0;
+    if (is_before_halt || (s->upgrade && s->stops && s->halts > s->stops))
+        say_chance(answer, answer_name_failed_upgrade(s, 1), s->halts, s->runs);
+    say_unfinished(answer, s);
+    say_remedy(answer, s);
+    say_who_is_jailed(answer, s);
+    say_advice(answer, s);
+    answer->is_rare = summary_is_long_halt_rare(s);
+    answer->good =
+        answer->is_rare && !s->halts && s->finished == s->runs && !s->jails && !s->violations;
+    answer_add_vote_risk(answer, s->basis);
 }
 
 /* Adds a row with the spread of one figure, if any run has it. */
@@ -277,7 +370,7 @@ static void add_spreads(struct sheet *sheet, const struct summary *s)
     for (size_t i = 0; i < sizeof titles / sizeof *titles; i++)
         sheet_add_column(sheet, "", titles[i]);
     add_spread(sheet, "no block", s, SPREAD_STANDSTILL);
-    add_spread(sheet, "makespan", s, SPREAD_MAKESPAN);
+    add_spread(sheet, "total time", s, SPREAD_MAKESPAN);
     add_spread(sheet, "a wait", s, SPREAD_WAIT);
     if (!s->upgrade && s->halts)
         add_spread(sheet, "halted", s, SPREAD_HALTED);
@@ -291,7 +384,7 @@ static void add_spreads(struct sheet *sheet, const struct summary *s)
 
 /* What decides the columns of a comparison. */
 struct comparison {
-    bool upgrades, restarts, halts, unfinished, jails, enrolment;
+    bool upgrades, restarts, halts, long_halts, unfinished, jails, enrolment;
 };
 
 static struct comparison survey_summaries(const struct answer *answer)
@@ -302,6 +395,7 @@ static struct comparison survey_summaries(const struct answer *answer)
         has.upgrades |= s->upgrade;
         has.restarts |= s->runs && !s->upgrade;
         has.halts |= s->halts > 0;
+        has.long_halts |= s->long_halts > 0;
         has.unfinished |= s->finished < s->runs;
         has.jails |= s->jails > 0;
         has.enrolment |= s->enrolment;
@@ -335,17 +429,21 @@ void answer_add_columns(struct answer *answer)
     struct sheet *sheet = &answer->compared;
     struct comparison has = survey_summaries(answer);
     answer->labels = sheet->columns;
-    sheet_add_column(sheet, "long", "halt");
-    sheet_add_column(sheet, "95 %", "interval");
+    if (has.long_halts) {
+        sheet_add_column(sheet, "long", "halt");
+        sheet_add_column(sheet, "95 %", "interval");
+    }
     if (has.halts)
         add_failure_columns(answer, has);
     sheet_add_column(sheet, "", "runs");
     if (has.unfinished)
         sheet_add_column(sheet, "runs not", "finished");
-    sheet_add_column(sheet, "no block,", "median");
-    sheet_add_column(sheet, "no block,", "95 of 100");
-    sheet_add_column(sheet, "makespan,", "median");
-    sheet_add_column(sheet, "makespan,", "95 of 100");
+    if (has.upgrades || has.halts) {
+        sheet_add_column(sheet, "no block,", "median");
+        sheet_add_column(sheet, "no block,", "95 of 100");
+    }
+    sheet_add_column(sheet, "total time,", "median");
+    sheet_add_column(sheet, "total time,", "95 of 100");
     if (has.restarts)
         sheet_add_column(sheet, "min live,", "median");
     if (has.jails)
@@ -368,13 +466,14 @@ void answer_add_figures(struct answer *answer, const struct summary *s)
             sheet_add(sheet, "%s", "");
         return;
     }
-    add_chance_cells(sheet, s->long_halts, s->runs);
+    if (has.long_halts)
+        add_chance_cells(sheet, s->long_halts, s->runs);
     if (has.halts)
         add_chance_cells(sheet, s->halts, s->runs);
     sheet_add(sheet, "%s", words_number(a, s->runs));
     if (has.unfinished)
         sheet_add(sheet, "%s", words_number(a, s->runs - s->finished));
-    for (size_t i = 0; i < sizeof times / sizeof *times; i++)
+    for (size_t i = has.upgrades || has.halts ? 0 : 2; i < sizeof times / sizeof *times; i++)
         sheet_add(sheet, "%s", answer_write_time(a, s, times[i]));
     if (has.restarts)
         sheet_add(sheet, "%s", write_amount(a, s->by_power, s->spreads[SPREAD_LIVE].median));
@@ -395,8 +494,7 @@ void answer_explain_words(struct answer *answer)
         lists_cut |= s->jail_lists_cut > 0;
         never |= !s->cut_short && s->finished < s->runs;
     }
-    sheet_add(&answer->remarks,
-              "The makespan is how long it takes until the last validator is back.");
+    sheet_add(&answer->remarks, REPORT_TOTAL_TIME);
     if (lists_cut)
         sheet_add(&answer->remarks,
                   "A run names at most %d jailed validators, so the list of names is cut and its "
@@ -417,11 +515,10 @@ void answer_describe_runs(struct answer *answer, const struct summary *summaries
 {
     *answer = (struct answer){.summaries = summaries, .count = count};
     if (summaries[0].runs == 0) {
-        answer_headline(answer, "No run was completed.");
+        answer_say(answer, "No run was completed.");
         return;
     }
-    write_headline(answer, &summaries[0]);
-    add_findings(&answer->findings, &summaries[0]);
+    say_all(answer, &summaries[0]);
     add_spreads(&answer->figures, &summaries[0]);
     answer_explain_words(answer);
     if (count == 1)
@@ -429,7 +526,7 @@ void answer_describe_runs(struct answer *answer, const struct summary *summaries
     sheet_add_column(&answer->compared, "", "strategy");
     answer_add_columns(answer);
     for (uint32_t i = 0; i < count; i++) {
-        sheet_add(&answer->compared, "%s", summaries[i].strategy);
+        sheet_add(&answer->compared, "%s", words_strategy(summaries[i].strategy));
         answer_add_figures(answer, &summaries[i]);
     }
 }

@@ -9,9 +9,10 @@
 #define ANSWER_TEXT_MAX 300
 
 struct answer {                         /* starts as zeros */
-    char headline[ANSWER_HEADLINE_MAX]; /* about all runs */
+    char headline[ANSWER_HEADLINE_MAX]; /* one sentence about all runs */
     bool is_rare;                       /* a long halt is, which gives the headline its colour */
     bool good;                          /* nothing went wrong in any of them */
+    bool leads_with_failure;            /* the headline is about what has gone wrong */
     struct sheet findings;              /* sentences, with the probabilities */
     struct sheet figures;               /* the spreads of one summary; empty for a grid */
     struct sheet compared;           /* a row for each strategy or cell of a grid; can be empty */
@@ -34,9 +35,13 @@ void answer_clear(struct answer *answer);
 
 /* --- for the files that word an answer --- */
 
-/* Appends a sentence to the headline. */
-__attribute__((format(printf, 2, 3))) void answer_headline(struct answer *answer,
-                                                           const char *format, ...);
+/* Adds a sentence. The first one is the headline, and all others are findings. */
+__attribute__((format(printf, 2, 3))) void answer_say(struct answer *answer, const char *format,
+                                                      ...);
+
+/* Adds the risk of paused and jailed validators to a complete answer about an upgrade of KIRA. If
+ * the result depends on their votes, the headline says so, and the answer is not good. */
+void answer_add_vote_risk(struct answer *answer, const struct basis *basis);
 
 /* Writes one of the summary's durations, or the word for one that did not end. */
 const char *answer_write_time(char text[WORDS_MAX], const struct summary *summary, double seconds);
@@ -44,8 +49,11 @@ const char *answer_write_time(char text[WORDS_MAX], const struct summary *summar
 /* Writes "16 of 100 runs (16.0 %; 95 % interval 10.1 to 24.4 %)". */
 const char *answer_write_chance(char text[ANSWER_TEXT_MAX], uint64_t count, uint64_t runs);
 
-/* Writes "The chain halts for over 30m". */
-const char *answer_name_long_halt(char text[ANSWER_TEXT_MAX], const struct summary *summary);
+/* Writes "16 of 100 runs", or "none of 100 runs". */
+const char *answer_write_runs(char text[ANSWER_TEXT_MAX], uint64_t count, uint64_t runs);
+
+/* Writes the length of a long halt: "over 30m". */
+const char *answer_write_long(char text[ANSWER_TEXT_MAX], const struct summary *summary);
 
 /* Writes what would make a long halt rare, as a sentence that begins in lower case. Returns NULL if
  * no run tells. */
@@ -54,10 +62,6 @@ const char *answer_write_help(char text[ANSWER_TEXT_MAX], const struct summary *
 /* Adds a finding after that sentence if it names a share of the voting power. The options count
  * validators, so the finding says how to try it. */
 void answer_explain_power(struct sheet *findings, const struct summary *summary);
-
-/* Returns whether the headline begins with how long it takes, as that of restarts does unless they
- * are likely to halt the chain or not to finish. */
-bool answer_leads_with_duration(const struct summary *summary);
 
 /* Returns the start of a sentence about the runs that did not end on the new version. */
 const char *answer_name_failed_upgrade(const struct summary *summaries, uint32_t count);

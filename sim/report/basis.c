@@ -8,6 +8,7 @@
 #include "sim/base/common.h"
 #include "sim/report/report.h"
 
+#define VALUE_MAX 200
 #define INDENT 12 /* of the assumptions, after their origin */
 
 /* The cells of one assumption. */
@@ -35,6 +36,47 @@ bool basis_get_assumption(const struct basis *basis, uint32_t i, struct assumpti
            strcmp(origin_names[assumption->origin], cells[CELL_ORIGIN]) != 0)
         assumption->origin++;
     return true;
+}
+
+bool basis_find_assumption(const struct basis *basis, const char *key,
+                           struct assumption *assumption)
+{
+    for (uint32_t i = 0; basis && basis_get_assumption(basis, i, assumption); i++)
+        if (strcmp(assumption->key, key) == 0)
+            return true;
+    return false;
+}
+
+/* Returns the value as people read it: "lognormal:2h16m,0.5" for the default "lognormal:136m,0.5",
+ * and "stagger" for "draw". Both are valid values of their options. */
+static const char *reword_value(const struct assumption *one, char text[VALUE_MAX])
+{
+    static const char ours[] = "draw";
+    const char *digits = one->value + strcspn(one->value, "0123456789");
+    char *unit = NULL;
+    unsigned long minutes = strtoul(digits, &unit, 10);
+    bool is_minutes = unit[0] == 'm' && (!unit[1] || unit[1] == ',');
+    if (strcmp(one->key, "strategy") == 0 && strncmp(one->value, ours, strlen(ours)) == 0)
+        (void)snprintf(text, VALUE_MAX, "%s%s", words_strategy(ours), one->value + strlen(ours));
+    else if (one->origin == ORIGIN_DEFAULT && is_minutes && minutes > 60)
+        (void)snprintf(text, VALUE_MAX, "%.*s%luh%lu%s", (int)(digits - one->value), one->value,
+                       minutes / 60, minutes % 60, unit);
+    else
+        return one->value;
+    return text;
+}
+
+void basis_copy_for_people(struct basis *shown, const struct basis *basis)
+{
+    char text[VALUE_MAX];
+    struct assumption one;
+    for (uint32_t i = 0; basis && basis_get_assumption(basis, i, &one); i++) {
+        bool is_zero = strcmp(one.value, "0") == 0 || strcmp(one.value, "0ms") == 0;
+        if (is_zero && one.origin == ORIGIN_DEFAULT && !*one.remark)
+            continue;
+        one.value = reword_value(&one, text);
+        basis_assume(shown, one);
+    }
 }
 
 void basis_set_command(struct basis *basis, const char *text, const char *more)
@@ -80,8 +122,11 @@ void basis_print(FILE *out, const struct basis *basis)
     size_t size = strlen(basis->command) + 16;
     char *shown = array_new(size, 1);
     fputs(basis->assumed.count ? "\nAssumptions:\n" : "\n", out);
+    struct basis plain = {.command = NULL};
+    basis_copy_for_people(&plain, basis);
     for (int origin = 0; origin < ORIGIN_COUNT; origin++)
-        print_assumptions_of(out, basis, (enum origin)origin);
+        print_assumptions_of(out, &plain, (enum origin)origin);
+    basis_clear(&plain);
     fprintf(out, "Repeat this: %s\n", text_shown(basis->command, shown, size));
     free(shown);
 }

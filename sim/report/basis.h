@@ -4,7 +4,7 @@
  *     Assumptions:
  *       given     upgrade switch; lost 18 (drawn anew in each run)
  *       measured  validators 180; block-time 5.9s; slashing 10000,5%
- *       default   no-agent 0; halt 1h; ...
+ *       default   no-agent 0 (every validator has an agent); halt 1h; ...
  *     Repeat this: stagger sim --node http://localhost:26657 --lost 18 --upgrade switch --seed 1
  */
 #ifndef STAGGER_SIM_REPORT_BASIS_H
@@ -37,6 +37,14 @@ void basis_assume(struct basis *basis, struct assumption assumption);
 
 /* Sets *assumption to number i, which borrows from the basis. Returns false after the last one. */
 bool basis_get_assumption(const struct basis *basis, uint32_t i, struct assumption *assumption);
+
+/* Sets *assumption to the one with this key. Returns false if there is none, or no basis. */
+bool basis_find_assumption(const struct basis *basis, const char *key,
+                           struct assumption *assumption);
+
+/* Adds the assumptions to `shown` as people read them: without the defaults that are 0, with long
+ * defaults in hours and minutes, and with stagger's own name for its strategy. */
+void basis_copy_for_people(struct basis *shown, const struct basis *basis);
 
 /* Sets `command` to a copy of the two texts, one after the other. */
 void basis_set_command(struct basis *basis, const char *text, const char *more);

@@ -1,7 +1,9 @@
-/* Turns the assumptions about people and failures into one sentence (condition.h). */
+/* Turns the assumptions about people, failures and votes into sentences (condition.h). */
 #include "sim/report/condition.h"
 
 #include <string.h>
+
+#include "sim/report/words.h"
 
 #define CLAUSE_MAX 120
 #define VALUE_MAX 48
@@ -21,6 +23,8 @@ static const struct wording {
     {"lost", "", " of the validators are lost", false},
     {"late", "operators are late (", ")", false},
     {"fail", "", " of the restarts fail", false},
+    {"bad-version", "the new version does not work on ", " of the hosts", false},
+    {"no-vote", "", " of the validators have not voted YES", false},
     {"hostile", "", " of the validators are hostile", false},
     {"faults", "faults happen (", ")", false},
     {"scenario", "the story is that of a scenario", NULL, false},
@@ -59,6 +63,23 @@ static const char *find_special_clause(const struct assumption *one)
     return NULL;
 }
 
+/* Writes the clause about validators that a list names, whose remark begins with their number and
+ * their share. Returns false for any other assumption. */
+static bool write_list_clause(char clause[CLAUSE_MAX], const struct assumption *one)
+{
+    static const char *const verbs[][3] = {{"no-agent", "works by hand", "work by hand"},
+                                           {"lost", "is lost", "are lost"},
+                                           {"no-vote", "has not voted YES", "have not voted YES"}};
+    bool is_one = strncmp(one->remark, "1 ", 2) == 0;
+    for (size_t i = 0; i < sizeof verbs / sizeof *verbs; i++)
+        if (strcmp(one->key, verbs[i][0]) == 0 && !words_is_amount(one->value) && *one->remark) {
+            (void)snprintf(clause, CLAUSE_MAX, "%.*s %s", (int)strcspn(one->remark, ":"),
+                           one->remark, verbs[i][is_one ? 1 : 2]);
+            return true;
+        }
+    return false;
+}
+
 /* Writes the clause about one key. Returns false if the sentence leaves that key out. */
 static bool write_clause(char clause[CLAUSE_MAX], const struct wording *wording,
                          const struct basis *basis)
@@ -71,6 +92,10 @@ static bool write_clause(char clause[CLAUSE_MAX], const struct wording *wording,
             continue;
         if (strcmp(one.key, "sleep") == 0 && strcmp(one.value, "never") == 0)
             return false;
+        if (strncmp(one.remark, CONDITION_NO_MEMBER, strlen(CONDITION_NO_MEMBER)) == 0)
+            return false;
+        if (write_list_clause(clause, &one))
+            return true;
         const char *whole = wording->after ? find_special_clause(&one) : wording->before;
         if (whole)
             (void)snprintf(clause, CLAUSE_MAX, "%s", whole);
@@ -86,8 +111,11 @@ const char *condition_write(char text[CONDITION_MAX], const struct basis *basis)
 {
     char clauses[WORDINGS][CLAUSE_MAX];
     size_t count = 0, used = 0;
-    for (size_t i = 0; basis && i < WORDINGS; i++)
-        count += write_clause(clauses[count], &wordings[i], basis);
+    struct basis plain = {.command = NULL};
+    basis_copy_for_people(&plain, basis);
+    for (size_t i = 0; i < WORDINGS; i++)
+        count += write_clause(clauses[count], &wordings[i], &plain);
+    basis_clear(&plain);
     for (size_t i = 0; i < count && used < CONDITION_MAX; i++) {
         bool is_last = i + 1 == count;
         const char *joint = is_last ? ", and " : ", ";
@@ -96,4 +124,50 @@ const char *condition_write(char text[CONDITION_MAX], const struct basis *basis)
                              i == 0 ? "This assumes that " : joint, clauses[i], is_last ? "." : "");
     }
     return count > 0 ? text : NULL;
+}
+
+/* --- KIRA's votes --- */
+
+/* Returns whether there are paused or jailed validators, and sets *absent to that assumption. */
+static bool find_absent(const struct basis *basis, struct assumption *absent)
+{
+    return basis_find_assumption(basis, CONDITION_ABSENT, absent) &&
+           strcmp(absent->value, "0") != 0;
+}
+
+const char *condition_write_proviso(char text[PROVISO_MAX], const struct basis *basis)
+{
+    struct assumption absent, votes;
+    bool are_votes_known =
+        basis_find_assumption(basis, "no-vote", &votes) && votes.origin == ORIGIN_MEASURED;
+    text[0] = '\0';
+    if (!find_absent(basis, &absent) || are_votes_known)
+        return text;
+    if (strcmp(absent.value, "1") == 0)
+        (void)snprintf(text, PROVISO_MAX,
+                       ", but only if its paused or jailed validator has voted YES");
+    else
+        (void)snprintf(text, PROVISO_MAX,
+                       ", but only if all %.20s paused or jailed validators have voted YES",
+                       absent.value);
+    return text;
+}
+
+void condition_add_vote_risk(struct sheet *sentences, const struct basis *basis, bool has_happened)
+{
+    static const char remedy[] =
+        "Before the upgrade, each paused or jailed validator has to vote YES or return to the set, "
+        "or the network has to cancel the plan. `stagger chain plan` lists those without a YES";
+    struct assumption absent, votes;
+    bool is_played =
+        basis_find_assumption(basis, "no-vote", &votes) && votes.origin != ORIGIN_DEFAULT;
+    if (has_happened)
+        sheet_add(sentences, "%s.", remedy);
+    else if (find_absent(basis, &absent))
+        sheet_add(sentences,
+                  "One paused or jailed validator without a YES stops the chain for good. %s%s.",
+                  remedy, is_played ? "" : "; pass --no-vote to simulate them");
+    else
+        sheet_add(sentences, "One risk is not in this result: a validator that is paused or jailed "
+                             "at the upgrade, and has not voted YES, stops the chain for good.");
 }

@@ -14,4 +14,18 @@
  * guess. */
 const char *condition_write(char text[CONDITION_MAX], const struct basis *basis);
 
+/* The key of the assumption that counts KIRA's paused and jailed validators before an upgrade. */
+#define CONDITION_ABSENT "paused-or-jailed"
+/* How the remark about a list of names begins if none of them is in the set. */
+#define CONDITION_NO_MEMBER "no validator in the set"
+#define PROVISO_MAX 100
+
+/* Writes the end of an answer that depends on votes which are not known: ", but only if all 18
+ * paused or jailed validators have voted YES". Writes "" for any other. */
+const char *condition_write_proviso(char text[PROVISO_MAX], const struct basis *basis);
+
+/* Adds what every answer about an upgrade of KIRA says of paused and jailed validators: the risk,
+ * or only the remedy if one of them has stopped the chain in a run. */
+void condition_add_vote_risk(struct sheet *sentences, const struct basis *basis, bool has_happened);
+
 #endif

@@ -21,11 +21,6 @@ static struct report_chance estimate_halts(const struct summary *s)
     return summary_estimate_chance(s->halts, s->runs);
 }
 
-static bool halts_clearly_less(const struct summary *a, const struct summary *b)
-{
-    return estimate_halts(a).high < estimate_halts(b).low;
-}
-
 static struct report_chance estimate_long_halts(const struct summary *s)
 {
     return summary_estimate_chance(s->long_halts, s->runs);
@@ -65,11 +60,12 @@ static bool has_too_few_runs(const struct answer *answer)
     return false;
 }
 
-/* The cells at both ends, by is_better(), by their probability of any halt, by their median and by
- * their bad case. */
+/* The cells at both ends, by is_better(), by their probability of any halt, by their median, by
+ * their bad case and by their stops. */
 struct extremes {
     const struct summary *best, *worst, *safest, *riskiest, *fastest, *slowest, *shortest, *longest;
-    uint64_t runs, halts, unfinished, jails, violations;
+    const struct summary *fewest_stops, *most_stops;
+    uint64_t runs, halts, stops, unfinished, jails, violations;
 };
 
 /* Finds the extremes among the cells that were played. They are NULL if there is none. */
@@ -81,7 +77,11 @@ static struct extremes find_extremes(const struct summary *cells, uint32_t count
             continue;
         if (!e.safest)
             e.best = e.worst = e.shortest = e.longest = e.safest = e.riskiest = e.fastest =
-                e.slowest = s;
+                e.slowest = e.fewest_stops = e.most_stops = s;
+        if (s->stops * e.fewest_stops->runs < e.fewest_stops->stops * s->runs)
+            e.fewest_stops = s;
+        if (s->stops * e.most_stops->runs > e.most_stops->stops * s->runs)
+            e.most_stops = s;
         if (is_better(s, e.best))
             e.best = s;
         if (is_better(e.worst, s))
@@ -100,6 +100,7 @@ static struct extremes find_extremes(const struct summary *cells, uint32_t count
             e.slowest = s;
         e.runs += s->runs;
         e.halts += s->halts;
+        e.stops += s->stops;
         e.unfinished += s->runs - s->finished;
         e.jails += s->jails;
         e.violations += s->violations;
@@ -114,22 +115,41 @@ static const char *write_label(char text[LABEL_MAX], const struct summary *s)
     return text;
 }
 
-/* All cells have the same seeds, so their runs cannot be added up to a narrower interval. */
+/* Says in how many runs something happens, in the cells with the least and the most of it. All
+ * cells have the same seeds, so their runs cannot be added up to a narrower interval. */
+static void compare_counts(struct answer *answer, const char *what, const struct summary *low,
+                           uint64_t least, const struct summary *high, uint64_t most)
+{
+    char few[ANSWER_TEXT_MAX], many[ANSWER_TEXT_MAX], labels[2][LABEL_MAX];
+    answer_write_runs(few, least, low->runs);
+    answer_write_runs(many, most, high->runs);
+    if (summary_estimate_chance(least, low->runs).high <
+        summary_estimate_chance(most, high->runs).low)
+        answer_say(answer, "%s in %s with %s, and in %s with %s.", what, many,
+                   write_label(labels[0], high), few, write_label(labels[1], low));
+    else if (strcmp(few, many) == 0)
+        answer_say(answer, "%s in %s with each value.", what, many);
+    else
+        answer_say(answer, "%s in up to %s%s.", what, many,
+                   has_too_few_runs(answer) ? "" : ", with no clear difference between the values");
+}
+
+static void describe_stops(struct answer *answer, const struct extremes *e)
+{
+    if (e->most_stops->stops)
+        compare_counts(answer, "The chain stops for good", e->fewest_stops, e->fewest_stops->stops,
+                       e->most_stops, e->most_stops->stops);
+}
+
 static void describe_long_halts(struct answer *answer, const struct extremes *e)
 {
-    char what[ANSWER_TEXT_MAX], least[ANSWER_TEXT_MAX], most[ANSWER_TEXT_MAX], low[LABEL_MAX],
-        high[LABEL_MAX];
-    answer_name_long_halt(what, e->worst);
-    answer_write_chance(least, e->best->long_halts, e->best->runs);
-    answer_write_chance(most, e->worst->long_halts, e->worst->runs);
-    if (is_clearly_safer(e->best, e->worst))
-        answer_headline(answer, "%s in %s with %s, and in %s with %s.", what, least,
-                        write_label(low, e->best), most, write_label(high, e->worst));
-    else if (strcmp(least, most) == 0)
-        answer_headline(answer, "%s in %s with each value.", what, most);
-    else
-        answer_headline(answer, "%s in up to %s; the values are within chance of each other.", what,
-                        most);
+    char length[ANSWER_TEXT_MAX], what[2 * ANSWER_TEXT_MAX];
+    (void)snprintf(what, sizeof what, "The chain halts for %s",
+                   answer_write_long(length, e->worst));
+    if (e->worst->long_halts)
+        compare_counts(answer, what, e->best, e->best->long_halts, e->worst, e->worst->long_halts);
+    else if (!answer->headline[0] && !e->unfinished)
+        answer_say(answer, "No run has a halt of %s.", length);
 }
 
 static void describe_bad_cases(struct answer *answer, const struct extremes *e)
@@ -139,17 +159,17 @@ static void describe_bad_cases(struct answer *answer, const struct extremes *e)
            longest = get_main_spread(e->longest)->most;
     if (shortest < 0 || shortest >= REPORT_NEVER || e->shortest->upgrade != e->longest->upgrade)
         return;
-    const char *what = e->shortest->upgrade ? "halt" : "makespan";
+    const char *what = e->shortest->upgrade ? "halt" : "total time";
     const char *worst =
         longest < REPORT_NEVER ? answer_write_time(most, e->longest, longest) : "without an end";
     answer_write_time(least, e->shortest, shortest);
     if (!has_too_few_runs(answer) && has_clearly_shorter_bad_case(e->shortest, e->longest))
-        answer_headline(answer,
-                        "In the bad case, 1 run in 20, the %s is %s with %s, and %s with %s.", what,
-                        least, write_label(low, e->shortest), worst, write_label(high, e->longest));
+        answer_say(answer, "In the bad case, 1 run in 20, the %s is %s with %s, and %s with %s.",
+                   what, least, write_label(low, e->shortest), worst,
+                   write_label(high, e->longest));
     else
-        answer_headline(answer, "In the bad case, 1 run in 20, the %s is %s%s.", what,
-                        longest < REPORT_NEVER ? "up to " : "", worst);
+        answer_say(answer, "In the bad case, 1 run in 20, the %s is %s%s.", what,
+                   longest < REPORT_NEVER ? "up to " : "", worst);
 }
 
 /* Adds what would help in the best cell, or in the worst if that one needs no help. */
@@ -162,51 +182,43 @@ static void describe_help(struct answer *answer, const struct extremes *e)
     answer_explain_power(&answer->findings, cell);
 }
 
+/* Says how often restarts halt the chain, or an upgrade does not end on the new version, unless all
+ * such runs have been counted as stops. */
 static void describe_halts(struct answer *answer, const struct extremes *e)
 {
-    char n[4][WORDS_MAX], low[LABEL_MAX], high[LABEL_MAX];
-    bool upgrade = e->riskiest->upgrade;
-    const char *what =
-        upgrade ? answer_name_failed_upgrade(answer->summaries, answer->count) : "The chain halts";
-    if (e->halts == 0)
-        answer_headline(answer, "%s in all %s runs.",
-                        upgrade ? "The new version comes up" : "The chain continues",
-                        words_number(n[0], e->runs));
-    else if (halts_clearly_less(e->safest, e->riskiest))
-        answer_headline(answer, "%s in %s of %s runs with %s, and in %s of %s with %s.", what,
-                        words_number(n[0], e->safest->halts), words_number(n[1], e->safest->runs),
-                        write_label(low, e->safest), words_number(n[2], e->riskiest->halts),
-                        words_number(n[3], e->riskiest->runs), write_label(high, e->riskiest));
-    else
-        answer_headline(answer, "%s in %s of %s runs%s.", what, words_number(n[0], e->halts),
-                        words_number(n[1], e->runs),
-                        has_too_few_runs(answer) ? ""
-                                                 : ", with no clear difference between the values");
+    const char *what = e->riskiest->upgrade
+                           ? answer_name_failed_upgrade(answer->summaries, answer->count)
+                           : "The chain halts";
+    if (e->halts > e->stops)
+        compare_counts(answer, what, e->safest, e->safest->halts, e->riskiest, e->riskiest->halts);
 }
 
 static void describe_durations(struct answer *answer, const struct extremes *e)
 {
     char least[WORDS_MAX], most[WORDS_MAX], low[LABEL_MAX], high[LABEL_MAX];
-    const char *what = e->fastest->upgrade ? "halt" : "makespan";
+    const char *what = e->fastest->upgrade ? "halt" : "total time";
     double fastest = get_main_spread(e->fastest)->median;
     double slowest = get_main_spread(e->slowest)->median;
     if (fastest < 0 || fastest >= REPORT_NEVER || e->fastest->upgrade != e->slowest->upgrade)
         return;
     answer_write_time(least, e->fastest, fastest);
     answer_write_time(most, e->slowest, slowest);
-    if (!is_clearly_faster(e->fastest, e->slowest))
-        answer_headline(answer, "The median %s is %s%s%s%s.", what, least,
-                        strcmp(least, most) ? " to " : "", strcmp(least, most) ? most : "",
-                        has_too_few_runs(answer) ? ""
-                                                 : "; the values make no clear difference to it");
+    if (!is_clearly_faster(e->fastest, e->slowest) && slowest < REPORT_NEVER)
+        answer_say(answer, "The median %s is %s%s%s%s.", what, least,
+                   strcmp(least, most) ? " to " : "", strcmp(least, most) ? most : "",
+                   has_too_few_runs(answer) ? "" : "; the values make no clear difference to it");
     else
-        answer_headline(answer, "The median %s is %s with %s, and %s with %s.", what, least,
-                        write_label(low, e->fastest),
-                        slowest < REPORT_NEVER ? most : "without an end",
-                        write_label(high, e->slowest));
+        answer_say(answer, "The median %s is %s with %s, and %s with %s.", what, least,
+                   write_label(low, e->fastest), slowest < REPORT_NEVER ? most : "without an end",
+                   write_label(high, e->slowest));
 }
 
 /* --- the best hour --- */
+
+static const char *get_hour(const struct summary *s, int axis)
+{
+    return s->vary[axis] + strlen(HOUR_KEY);
+}
 
 /* Returns whether two cells differ in nothing but the hour, which is on axis `axis`. */
 static bool differs_only_in_hour(const struct summary *a, const struct summary *b, int axis)
@@ -225,46 +237,90 @@ static const struct summary *find_best_hour(const struct answer *answer,
     return best;
 }
 
-/* Adds a finding about the best hour among the cells like `first`. With one axis it is in the
- * headline too. */
-static void describe_best_hour(struct answer *answer, const struct summary *first, int axis)
+/* Lists the other hours among the cells like `first` that are as good as the best one, within
+ * chance. Returns the worst of the others, or NULL if none is clearly worse. */
+static const struct summary *compare_hours(const struct answer *answer, const struct summary *first,
+                                           int axis, char equals[EQUALS_MAX])
 {
-    char equals[EQUALS_MAX] = "";
-    size_t used = 0, skip = strlen(HOUR_KEY);
-    const struct summary *best = find_best_hour(answer, first, axis);
-    const char *with = first->vary[!axis], *opening = *with ? "With " : "";
-    bool any_worse = false;
+    const struct summary *best = find_best_hour(answer, first, axis), *worst = NULL;
+    size_t used = 0;
+    equals[0] = '\0';
     for (const struct summary *s = first; s < answer->summaries + answer->count; s++) {
         if (s == best || !differs_only_in_hour(first, s, axis))
             continue;
         if (is_clearly_safer(best, s) || has_clearly_shorter_bad_case(best, s))
-            any_worse = true;
-        else if (used < sizeof equals)
-            used += (size_t)snprintf(equals + used, sizeof equals - used, "%s%s", used ? ", " : "",
-                                     s->vary[axis] + skip);
+            worst = !worst || is_better(worst, s) ? s : worst;
+        else if (used < EQUALS_MAX)
+            used += (size_t)snprintf(equals + used, EQUALS_MAX - used, "%s%s", used ? ", " : "",
+                                     get_hour(s, axis));
     }
-    if (!any_worse) {
-        sheet_add(&answer->findings, "%s%s%so hour is clearly better than another.", opening, with,
-                  *with ? ", n" : "N");
-        return;
-    }
-    if (!*with)
-        answer_headline(answer, "The best hour is %s UTC.", best->vary[axis] + skip);
-    sheet_add(&answer->findings, "%s%s%she best hour is %s UTC. %s%s.", opening, with,
-              *with ? ", t" : "T", best->vary[axis] + skip,
-              used ? "As good, within chance: " : "All others are clearly worse", equals);
+    return worst;
 }
 
-/* Describes the best hour for each value of the other axis, if the hour is varied. */
+/* Returns whether the cell is the first of those that differ only in the hour. */
+static bool begins_hours(const struct answer *answer, const struct summary *s, int axis)
+{
+    return s->runs && strcmp(s->vary[axis], answer->summaries[0].vary[axis]) == 0;
+}
+
+/* Answers which hour is best, if nothing else is varied. */
+static void name_best_hour(struct answer *answer, int axis)
+{
+    char equals[EQUALS_MAX], times[2][WORDS_MAX];
+    const struct summary *best = find_best_hour(answer, answer->summaries, axis);
+    const struct summary *worst = compare_hours(answer, answer->summaries, axis, equals);
+    if (!worst) {
+        answer_say(answer, "No hour is clearly better than another.");
+        return;
+    }
+    double least = get_main_spread(best)->median, most = get_main_spread(worst)->median;
+    if (least < 0 || most <= least || most >= REPORT_NEVER)
+        answer_say(answer, "The best hour is %s UTC, and the worst is %s UTC.",
+                   get_hour(best, axis), get_hour(worst, axis));
+    else
+        answer_say(answer, "The best hour is %s UTC: %s %s then, and %s at %s UTC.",
+                   get_hour(best, axis),
+                   best->upgrade ? "the chain typically halts for" : "the restarts typically take",
+                   answer_write_time(times[0], best, least),
+                   answer_write_time(times[1], worst, most), get_hour(worst, axis));
+    answer_say(answer, "%s%s.",
+               *equals ? "As good, within chance: " : "All other hours are clearly worse", equals);
+}
+
+/* Answers which hour is best for each value of the other axis. */
+static void name_best_hours(struct answer *answer, int axis)
+{
+    char equals[EQUALS_MAX], list[ANSWER_HEADLINE_MAX / 2] = "";
+    const struct summary *end = answer->summaries + answer->count;
+    size_t used = 0;
+    for (const struct summary *s = answer->summaries; s < end && used < sizeof list; s++) {
+        if (!begins_hours(answer, s, axis))
+            continue;
+        bool is_clear = compare_hours(answer, s, axis, equals) != NULL;
+        used += (size_t)snprintf(list + used, sizeof list - used, "%s%s%s with %s",
+                                 used ? ", and " : "",
+                                 is_clear ? get_hour(find_best_hour(answer, s, axis), axis) : "any",
+                                 is_clear ? " UTC" : "", s->vary[!axis]);
+    }
+    answer_say(answer, "The best hour is %s.", list);
+    for (const struct summary *s = answer->summaries; s < end; s++)
+        if (begins_hours(answer, s, axis) && compare_hours(answer, s, axis, equals) && *equals)
+            answer_say(answer, "With %s, as good within chance: %s.", s->vary[!axis], equals);
+}
+
+/* Answers which hour is best, if the hour is varied. */
 static void describe_best_hours(struct answer *answer)
 {
-    const struct summary *cells = answer->summaries;
+    const struct summary *first = answer->summaries;
     for (int axis = 0; axis < 2; axis++) {
-        if (strncmp(cells[0].vary[axis], HOUR_KEY, strlen(HOUR_KEY)) != 0)
+        if (strncmp(first->vary[axis], HOUR_KEY, strlen(HOUR_KEY)) != 0)
             continue;
-        for (uint32_t i = 0; i < answer->count; i++)
-            if (cells[i].runs && strcmp(cells[i].vary[axis], cells[0].vary[axis]) == 0)
-                describe_best_hour(answer, &cells[i], axis);
+        if (has_too_few_runs(answer))
+            answer_say(answer, "The runs are too few to compare the hours.");
+        else if (first->vary[!axis][0])
+            name_best_hours(answer, axis);
+        else
+            name_best_hour(answer, axis);
     }
 }
 
@@ -308,41 +364,54 @@ static void tabulate_cells(struct answer *answer)
 void answer_describe_grid(struct answer *answer, const struct summary *cells, uint32_t count,
                           const struct basis *basis)
 {
-    char number[WORDS_MAX], condition[CONDITION_MAX];
+    char number[WORDS_MAX], runs[ANSWER_TEXT_MAX], condition[CONDITION_MAX];
     struct extremes e = find_extremes(cells, count);
     *answer = (struct answer){.summaries = cells, .count = count};
     tabulate_cells(answer);
     if (e.runs == 0) {
-        answer_headline(answer, "No run was completed.");
+        answer_say(answer, "No run was completed.");
         return;
     }
-    if (condition_write(condition, basis))
-        sheet_add(&answer->findings, "%s", condition);
-    bool is_duration_first = answer_leads_with_duration(e.worst);
+    if (e.violations)
+        answer_say(answer, "Invariants are violated in these runs.");
+    /* No hour is a good one if the chain can stop for good at each. */
+    if (e.fewest_stops->stops > 0)
+        describe_stops(answer, &e);
+    describe_best_hours(answer);
+    answer->leads_with_failure = e.stops > 0 || e.violations > 0;
+    if (e.fewest_stops->stops == 0)
+        describe_stops(answer, &e);
+    if (e.riskiest->upgrade)
+        describe_halts(answer, &e);
+    bool is_duration_first =
+        e.worst->upgrade ? !e.worst->long_halts : summary_is_long_halt_rare(e.worst);
     if (is_duration_first)
         describe_durations(answer, &e);
     describe_long_halts(answer, &e);
-    if (!has_too_few_runs(answer))
-        describe_best_hours(answer);
     if (!is_duration_first)
         describe_durations(answer, &e);
+    if (e.unfinished > (e.riskiest->upgrade ? e.halts : 0))
+        answer_say(answer, "%s in %s.",
+                   e.riskiest->upgrade ? "The upgrade does not finish"
+                                       : "The restarts do not finish",
+                   answer_write_runs(runs, e.unfinished, e.runs));
     describe_bad_cases(answer, &e);
-    describe_halts(answer, &e);
+    if (!e.riskiest->upgrade)
+        describe_halts(answer, &e);
+    if (condition_write(condition, basis))
+        answer_say(answer, "%s", condition);
     describe_help(answer, &e);
     if (has_too_few_runs(answer))
-        answer_headline(
+        answer_say(
             answer,
             "The runs are too few to compare the medians; leave out --runs, or pass at least %d.",
             COMPARED_MIN);
-    if (e.unfinished > (e.riskiest->upgrade ? e.halts : 0))
-        answer_headline(answer, "Runs that do not finish: %s.", words_number(number, e.unfinished));
     if (e.jails)
-        answer_headline(answer, "Validators would be jailed in %s run%s.",
-                        words_number(number, e.jails), words_plural(e.jails));
-    if (e.violations)
-        answer_headline(answer, "Invariants are violated.");
+        answer_say(answer, "Validators would be jailed in %s run%s.", words_number(number, e.jails),
+                   words_plural(e.jails));
     answer->is_rare = summary_is_long_halt_rare(e.worst);
     answer->good = answer->is_rare && !e.halts && !e.unfinished && !e.jails && !e.violations;
+    answer_add_vote_risk(answer, basis);
     answer_explain_words(answer);
     describe_cells(answer);
 }

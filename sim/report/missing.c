@@ -33,7 +33,21 @@ const struct report_reason report_reasons[WHY_COUNT] = {
     [WHY_LIES] = {"that lie", "none"},
     [WHY_LATE] = {"whose operators are late", "reach the operators"},
     [WHY_UNDER_WAY] = {"on which the upgrade is still under way", "wait"},
+    [WHY_ABSENT_WITHOUT_YES] = {"paused or jailed, without a YES",
+                                "before the upgrade, each has to vote YES or return to the set, "
+                                "or the network has to cancel the plan"},
+    [WHY_SET_WITHOUT_YES] = {"without a YES, which is the whole set",
+                             "validators have to vote YES, or the network has to cancel the plan"},
 };
+
+const char *report_explain_fatal_votes(const struct result *row)
+{
+    if (row->upgrade.missing[WHY_ABSENT_WITHOUT_YES])
+        return "a paused or jailed validator has not voted YES";
+    if (row->upgrade.missing[WHY_SET_WITHOUT_YES])
+        return "no validator in the set has voted YES, so all are paused";
+    return NULL;
+}
 
 const char *report_missing(const struct report_upgrade *upgrade, char text[REPORT_MISSING_MAX])
 {

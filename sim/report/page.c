@@ -9,6 +9,7 @@
 
 #include "proto/base/encoding.h"
 #include "sim/report/answer.h"
+#include "sim/report/condition.h"
 #include "sim/report/jail.h"
 #include "sim/report/public.h"
 
@@ -39,7 +40,7 @@ static void write_sentences(FILE *out, const char *key, const struct sheet *sent
 }
 
 /* Writes the JSON members "rows", "verdicts" and "halts_s", with one entry for each result, and
- * "jail", with the sentence about the first one. */
+ * "jail", "sentences" and "is_conditional" about the first one. */
 static void write_result_rows(FILE *out, const struct report *r)
 {
     char verdict[REPORT_VERDICT_MAX];
@@ -68,6 +69,13 @@ static void write_result_rows(FILE *out, const struct report *r)
     fputc(']', out);
     write_sentences(out, "jail", &jail);
     sheet_clear(&jail);
+    struct sheet sentences = {.count = 0};
+    char proviso[PROVISO_MAX];
+    report_describe_run(&r->rows[0], &sentences);
+    write_sentences(out, "sentences", &sentences);
+    sheet_clear(&sentences);
+    fprintf(out, ",\"is_conditional\":%s",
+            *condition_write_proviso(proviso, r->basis) ? "true" : "false");
     fputc(',', out);
 }
 
@@ -142,7 +150,7 @@ static void write_basis(FILE *out, const struct basis *basis)
     report_json_string(out, basis->command);
     struct basis shown = {.command = NULL};
     public_copy_sentences(&shown.network, &basis->network);
-    sheet_append(&shown.assumed, &basis->assumed);
+    basis_copy_for_people(&shown, basis);
     for (uint32_t i = 0; i < shown.assumed.count; i++)
         public_drop_options(shown.assumed.cells[i]);
     basis_write_json(out, &shown, true);

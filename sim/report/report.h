@@ -29,7 +29,8 @@
 #define REPORT_VERDICT_MAX 512
 #define JAILED_NAMED_MAX 24
 #define VARIED_MAX 160
-#define REPORT_NEVER 1e18            /* seconds of what did not end; null in JSON */
+#define REPORT_NEVER 1e18 /* seconds of what did not end; null in JSON */
+#define REPORT_TOTAL_TIME "The total time is how long it takes until the last validator is back."
 #define REPORT_CUT_SHORT "after end" /* instead of "never", if the simulation ended first */
 
 struct violation {
@@ -57,6 +58,8 @@ enum report_why {
     WHY_LIES,
     WHY_LATE,
     WHY_UNDER_WAY,
+    WHY_ABSENT_WITHOUT_YES, /* these two stop KIRA for good */
+    WHY_SET_WITHOUT_YES,
     WHY_COUNT,
 };
 
@@ -254,6 +257,9 @@ struct report_reason {
 };
 extern const struct report_reason report_reasons[WHY_COUNT];
 
+/* Returns how missing votes have stopped the chain, in words that follow "since", or NULL. */
+const char *report_explain_fatal_votes(const struct result *row);
+
 /* Who is missing after an upgrade and what to do, in sentences; "" when nobody is. */
 #define REPORT_MISSING_MAX 2048
 const char *report_missing(const struct report_upgrade *upgrade, char text[REPORT_MISSING_MAX]);
@@ -266,8 +272,15 @@ const char *report_obstacle(const struct result *row);
 const char *report_verdict(const struct result *row, char text[REPORT_VERDICT_MAX]);
 
 /* The table for people: a line a row with its numbers, then a verdict a row, then the violations of
- * each row, at most VIOLATIONS_KEPT of them. The ratio is the makespan's to the first row's. */
+ * each row, at most VIOLATIONS_KEPT of them. The ratio is the total time's to the first row's.
+ * Columns that have nothing but zeros are left out. */
 void report_table(FILE *out, const struct result *rows, uint32_t count);
+
+/* Adds the answer of one simulated run as one sentence, and then what else there is to say. */
+void report_describe_run(const struct result *row, struct sheet *sentences);
+
+/* The same table for runs that have been described: a single row has no verdict. */
+void report_figures(FILE *out, const struct result *rows, uint32_t count);
 
 /* One HTML page for every kind of run, with its data and the script that draws them; it fetches nothing. */
 void report_html(FILE *out, const struct report *report);

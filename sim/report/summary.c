@@ -112,12 +112,19 @@ void tally_add(struct tally *tally, const struct result *row)
     /* an upgrade begins with a halt: what counts there is whether the new version comes up */
     s->halts += s->upgrade ? !report_is_on_new_version(row)
                            : row->chain_stopped_for_good || row->halted_s > 0;
+    s->is_kira = strcmp(row->chain, "kira") == 0;
+    s->stops += row->chain_stopped_for_good && !row->cut_short;
+    s->stops_by_absent += row->upgrade.missing[WHY_ABSENT_WITHOUT_YES] > 0;
+    for (int why = 0; why < WHY_COUNT; why++)
+        s->missing[why] += row->upgrade.missing[why];
     s->jails += row->jail.count > 0;
     s->jail_lists_cut += row->jail.count > row->jail.by_chance + row->jail.named_count;
     for (uint32_t i = 0; i < row->jail.named_count; i++)
         count_run_for(&s->jailed, row->jail.named[i].validator, row->jail.named[i].moniker);
     if (reason)
         count_run_for(&s->reasons, 0, reason);
+    if (row->chain_stopped_for_good && !row->cut_short)
+        count_run_for(&s->stop_reasons, 0, reason);
 }
 
 /* --- statistics --- */
@@ -252,6 +259,9 @@ struct summary tally_summarise(struct tally *tally, double long_s)
         qsort(s.jailed.list, s.jailed.count, sizeof *s.jailed.list, compare_by_validator);
     if (s.reasons.count)
         qsort(s.reasons.list, s.reasons.count, sizeof *s.reasons.list, compare_most_frequent_first);
+    if (s.stop_reasons.count)
+        qsort(s.stop_reasons.list, s.stop_reasons.count, sizeof *s.stop_reasons.list,
+              compare_most_frequent_first);
     free(values);
     free(tally->samples);
     *tally = (struct tally){.room = 0};
@@ -292,5 +302,6 @@ void summary_clear(struct summary *summary)
     free(summary->missed);
     free(summary->jailed.list);
     free(summary->reasons.list);
+    free(summary->stop_reasons.list);
     *summary = (struct summary){.runs = 0};
 }

@@ -62,6 +62,10 @@ struct summary { /* summary_clear() frees what it owns */
     uint64_t finished, cut_short;
     /* runs in which the chain halted; of an upgrade, those that did not end on the new version */
     uint64_t halts;
+    uint64_t stops; /* runs in which the chain stopped for good, not only until their end */
+    uint64_t stops_by_absent;    /* those in which a paused or jailed validator had not voted YES */
+    uint64_t missing[WHY_COUNT]; /* the validators of all runs that are missing after an upgrade */
+    bool is_kira;
     double long_s;
     uint64_t long_halts; /* runs without a block for more than `long_s` */
     /* Thousandths of the power that have to upgrade unattended for those to be rare;
@@ -70,10 +74,11 @@ struct summary { /* summary_clear() frees what it owns */
     uint64_t jails;          /* runs in which a validator would be jailed */
     uint64_t jail_lists_cut; /* runs that jail more validators by name than a row lists */
     struct report_spread spreads[SPREAD_COUNT];
-    double percentiles[PERCENTILES]; /* 1 to 100 of summary_get_main_figure() */
-    uint64_t typical_seed;           /* of a run in which that figure is the median */
-    struct report_counts jailed;     /* the validators that rows name, in their order */
-    struct report_counts reasons;    /* why runs did not finish, the most frequent first */
+    double percentiles[PERCENTILES];   /* 1 to 100 of summary_get_main_figure() */
+    uint64_t typical_seed;             /* of a run in which that figure is the median */
+    struct report_counts jailed;       /* the validators that rows name, in their order */
+    struct report_counts stop_reasons; /* the same as the next, only for `stops` */
+    struct report_counts reasons;      /* why runs did not finish, the most frequent first */
 
     /* The caller adds these. */
     struct report_missed *missed; /* [missed_count] by validator; owned, NULL: not known */

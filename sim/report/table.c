@@ -1,7 +1,9 @@
+#include <ctype.h>
 #include <inttypes.h>
 #include <stdarg.h>
 #include <string.h>
 
+#include "sim/report/condition.h"
 #include "sim/report/report.h"
 #include "sim/report/words.h"
 
@@ -90,6 +92,8 @@ const char *report_explain_unfinished(const struct result *row)
     if (row->cut_short)
         return strcmp(row->strategy, "real") == 0 ? "the blocks that were read end first"
                                                   : "the simulation ended first";
+    if (report_explain_fatal_votes(row))
+        return report_explain_fatal_votes(row);
     if (row->chain_stopped_for_good)
         return u->kind[0] ? "no version gets blocks from more than two thirds of the voting power"
                           : "the chain stops for good";
@@ -148,7 +152,9 @@ static const char *verdict_of_upgrade(const struct result *row, char text[REPORT
     char length[WORDS_MAX], missing[REPORT_MISSING_MAX];
     const struct report_upgrade *u = &row->upgrade;
     words_duration(length, words_ms(u->standstill_s));
-    if (row->chain_stopped_for_good && row->cut_short)
+    if (report_explain_fatal_votes(row))
+        append(text, "the chain stops for good, since %s", row->stopped_why);
+    else if (row->chain_stopped_for_good && row->cut_short)
         append(text, "the network was not back when the simulation ended: %s", row->stopped_why);
     else if (row->chain_stopped_for_good)
         append(text, "the network did not come back: %s", row->stopped_why);
@@ -200,6 +206,58 @@ const char *report_verdict(const struct result *row, char text[REPORT_VERDICT_MA
     return text;
 }
 
+/* --- the answer of one run --- */
+
+/* Adds the text as a sentence, up to `end`, which can be NULL. */
+static void add_sentence(struct sheet *sentences, const char *text, const char *end,
+                         const char *ending)
+{
+    int length = (int)(end ? (size_t)(end - text) : strlen(text));
+    if (length > 0)
+        sheet_add(sentences, "%c%.*s%s.", toupper((unsigned char)*text), length - 1, text + 1,
+                  ending);
+}
+
+static void describe_upgrade(const struct result *row, struct sheet *sentences)
+{
+    char verdict[REPORT_VERDICT_MAX], text[REPORT_VERDICT_MAX + 40], proviso[PROVISO_MAX] = "";
+    bool runs = !row->chain_stopped_for_good && !row->verdict[0];
+    const char *subject =
+        report_is_on_new_version(row) ? "the chain " : "the upgrade fails, and the chain ";
+    bool by_absent = row->upgrade.missing[WHY_ABSENT_WITHOUT_YES] > 0;
+    snprintf(text, sizeof text, "%s%s", runs ? subject : "", report_verdict(row, verdict));
+    const char *rest = strstr(text, "; ");
+    add_sentence(sentences, text, rest, runs ? condition_write_proviso(proviso, row->basis) : "");
+    if (rest && !by_absent)
+        add_sentence(sentences, rest + 2, NULL, "");
+    if (row->basis && strcmp(row->chain, "kira") == 0)
+        condition_add_vote_risk(sentences, row->basis, by_absent);
+}
+
+void report_describe_run(const struct result *row, struct sheet *sentences)
+{
+    char verdict[REPORT_VERDICT_MAX], done[WORDS_MAX], agents[WORDS_MAX], time[WORDS_MAX];
+    if (row->upgrade.kind[0]) {
+        describe_upgrade(row, sentences);
+        return;
+    }
+    report_verdict(row, verdict);
+    bool is_clean = row->halted_s <= 0 && !row->blocks_below_floor && !row->failed &&
+                    !row->left_paused && !row->violation_count;
+    if (row->chain_stopped_for_good && !row->verdict[0])
+        sheet_add(sentences, "The %s.", verdict + (row->cut_short ? strlen("the ") : 0));
+    else if (!report_is_finished(row))
+        sheet_add(sentences, "The restarts do not finish: %s.", verdict);
+    else if (row->makespan_s < 0)
+        sheet_add(sentences, "No validator takes a turn: %s.", verdict);
+    else
+        sheet_add(sentences, "%s of %s validator%s%s restart within %s%s%s.",
+                  words_number(done, row->done), words_number(agents, row->agents),
+                  words_plural(row->agents), row->agents < row->members ? " with an agent" : "",
+                  words_duration(time, words_ms(row->makespan_s)),
+                  is_clean ? ", and the chain keeps making blocks" : "; ", is_clean ? "" : verdict);
+}
+
 /* --- the table --- */
 
 /* in the order of the table */
@@ -220,14 +278,15 @@ enum column {
 
 static const char *const HEADS[COLUMN_COUNT][2] = {
     {"", "strategy"},  {"", "seed"},         {"done/", "agents"}, {"", "floor"},
-    {"least", "live"}, {"blocks", "below"},  {"", "halted"},      {"", "makespan"},
-    {"", "ratio"},     {"missed", "blocks"}, {"left", "paused"},
+    {"least", "live"}, {"blocks", "below"},  {"chain", "halted"}, {"total", "time"},
+    {"time", "ratio"}, {"missed", "blocks"}, {"left", "paused"},
 };
 
 struct table {
     const struct result *rows;
     uint32_t count;
     bool seeds; /* a column of seeds: not all the same */
+    bool shown[COLUMN_COUNT];
     int width[COLUMN_COUNT];
 };
 
@@ -253,7 +312,7 @@ static void row_cells(const struct result *row, const struct result *first,
         snprintf(cells[counts[i].column], NAME_MAX_SHOWN, "%" PRIu64, counts[i].count);
     if (row->upgrade.kind[0] && !row->upgrade.reboots) /* only restarts count them */
         snprintf(cells[COLUMN_MISSED], NAME_MAX_SHOWN, "-");
-    snprintf(cells[COLUMN_STRATEGY], NAME_MAX_SHOWN, "%.39s", row->strategy);
+    snprintf(cells[COLUMN_STRATEGY], NAME_MAX_SHOWN, "%.39s", words_strategy(row->strategy));
     snprintf(cells[COLUMN_DONE], NAME_MAX_SHOWN, "%" PRIu32 "/%" PRIu32, row->done, row->agents);
     share_text(cells[COLUMN_FLOOR], row, row->floor);
     share_text(cells[COLUMN_LEAST], row, row->min_live);
@@ -281,16 +340,20 @@ static void table_measure(struct table *table)
     for (uint32_t i = 0; i < table->count; i++) {
         table->seeds |= table->rows[i].seed != table->rows[0].seed;
         row_cells(&table->rows[i], &table->rows[0], cells);
-        for (int c = 0; c < COLUMN_COUNT; c++)
+        for (int c = 0; c < COLUMN_COUNT; c++) {
             table->width[c] = larger(table->width[c], strlen(cells[c]));
+            table->shown[c] |= c < COLUMN_BELOW || (strcmp(cells[c], "0") && strcmp(cells[c], "-"));
+        }
     }
+    table->shown[COLUMN_SEED] = table->seeds;
+    table->shown[COLUMN_RATIO] &= table->count > 1;
 }
 
 static void put_cell(FILE *out, const struct table *table, enum column column, const char *text)
 {
     if (column == COLUMN_STRATEGY)
         fprintf(out, "%-*s", table->width[column], text);
-    else if (column != COLUMN_SEED || table->seeds)
+    else if (table->shown[column])
         fprintf(out, "  %*s", table->width[column], text);
 }
 
@@ -314,7 +377,7 @@ static void put_numbers(FILE *out, const struct table *table)
 
 static int put_name(FILE *out, const struct table *table, const struct result *row)
 {
-    int at = fprintf(out, "%-*.39s", table->width[COLUMN_STRATEGY], row->strategy);
+    int at = fprintf(out, "%-*.39s", table->width[COLUMN_STRATEGY], words_strategy(row->strategy));
     if (table->seeds) {
         at += fprintf(out, "  %*" PRIu64, table->width[COLUMN_SEED], row->seed);
     }
@@ -326,7 +389,7 @@ static void put_violations(FILE *out, const struct table *table, const struct re
     if (row->violation_count == 0) {
         return;
     }
-    fprintf(out, "\n%.39s", row->strategy);
+    fprintf(out, "\n%.39s", words_strategy(row->strategy));
     if (table->seeds) {
         fprintf(out, ", seed %" PRIu64, row->seed);
     }
@@ -348,7 +411,7 @@ static void put_violations(FILE *out, const struct table *table, const struct re
     }
 }
 
-void report_table(FILE *out, const struct result *rows, uint32_t count)
+static void put_table(FILE *out, const struct result *rows, uint32_t count, bool has_verdicts)
 {
     if (count == 0) {
         return;
@@ -356,20 +419,29 @@ void report_table(FILE *out, const struct result *rows, uint32_t count)
     struct table table = {.rows = rows, .count = count};
     table_measure(&table);
     put_numbers(out, &table);
-    fputc('\n', out);
-    for (uint32_t i = 0; i < count; i++) {
+    fputs(has_verdicts ? "\n" : "", out);
+    for (uint32_t i = 0; has_verdicts && i < count; i++) {
         char verdict[REPORT_VERDICT_MAX];
         int at = put_name(out, &table, &rows[i]);
         words_wrap(out, report_verdict(&rows[i], verdict), at, at);
     }
     fputc('\n', out);
-    words_wrap(out,
-               "The floor is the least that must stay live; it has held if no block was below it. "
-               "The makespan is how long it takes until the last validator is back.",
-               0, 0);
+    fputs("The floor is the least that must stay live; it has held if no block was below it.\n",
+          out);
+    fputs(table.shown[COLUMN_MAKESPAN] ? REPORT_TOTAL_TIME "\n" : "", out);
     for (uint32_t i = 0; i < count; i++) {
         put_violations(out, &table, &rows[i]);
     }
+}
+
+void report_table(FILE *out, const struct result *rows, uint32_t count)
+{
+    put_table(out, rows, count, true);
+}
+
+void report_figures(FILE *out, const struct result *rows, uint32_t count)
+{
+    put_table(out, rows, count, count > 1);
 }
 
 const char *report_weight(char text[WORDS_MAX], bool by_power, uint64_t weight)

@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <inttypes.h>
 #include <stdbool.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "proto/base/shown.h"
@@ -96,6 +97,18 @@ const char *words_fixed(char text[WORDS_MAX], double value, unsigned decimals)
 const char *words_plural(uint64_t n)
 {
     return n == 1 ? "" : "s";
+}
+
+const char *words_strategy(const char *strategy)
+{
+    return strcmp(strategy, "draw") == 0 ? "stagger" : strategy;
+}
+
+bool words_is_amount(const char *value)
+{
+    char *end = NULL;
+    (void)strtod(value, &end); /* which also takes "nan" and "1e9" */
+    return !end[strspn(end, "0123456789.,/%+- ")];
 }
 
 void words_wrap(FILE *out, const char *text, int at, int indent)

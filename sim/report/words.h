@@ -6,6 +6,7 @@
 #ifndef STAGGER_SIM_REPORT_WORDS_H
 #define STAGGER_SIM_REPORT_WORDS_H
 
+#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 
@@ -28,6 +29,12 @@ const char *words_fixed(char text[WORDS_MAX], double value, unsigned decimals);
 
 /* Returns the "s" of a plural, or "". */
 const char *words_plural(uint64_t n);
+
+/* Returns the name under which people are shown a strategy: "stagger" for "draw". */
+const char *words_strategy(const char *strategy);
+
+/* Returns whether an option's value is meant as a number or a fraction, and not as names. */
+bool words_is_amount(const char *value);
 
 /* Prints a safe text and a line end from column `at`. Breaks lines between words, and indents the next ones. */
 void words_wrap(FILE *out, const char *text, int at, int indent);

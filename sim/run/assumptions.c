@@ -6,12 +6,14 @@
 
 #include "sim/config/people.h"
 #include "sim/cosmos/cosmos.h"
+#include "sim/report/condition.h"
 #include "sim/run/describe.h"
 #include "sim/run/network.h"
 #include "sim/world/world.h"
 #include "sim/upgrade/upgrade.h"
 
 #define REMARK_MAX 600
+#define NAMES_SHOWN 8 /* of a list */
 #define ABOUT_MAX 400
 #define OPTIONS_TEXT_MAX 2000
 
@@ -134,6 +136,38 @@ static void complete_late(struct draft *draft)
                    words_fixed(share, 100 * late / total, 1));
 }
 
+/* Says how many validators of the set a list has, with their share and the first names. */
+static void complete_list(struct draft *draft, enum config_list list)
+{
+    const struct genesis *g = draft->genesis;
+    char names[REMARK_MAX / 2 + GENESIS_MONIKER_MAX + 8] = "", share[WORDS_MAX];
+    double listed = 0, total = 0;
+    uint32_t count = 0;
+    size_t used = 0;
+    for (uint32_t v = 0; v < g->record_count; v++) {
+        double power = g->records[v].status == STATUS_ACTIVE ? (double)g->records[v].power : 0;
+        total += power;
+        if (!config_lists(draft->config, list, v))
+            continue;
+        listed += power;
+        if (used < REMARK_MAX / 2)
+            used += (size_t)snprintf(names + used, sizeof names - used, "%s%s", count ? ", " : ": ",
+                                     count < NAMES_SHOWN ? g->records[v].moniker : "...");
+        used = ++count > NAMES_SHOWN ? REMARK_MAX / 2 : used;
+    }
+    if (!draft->given)
+        set_value(draft, "from the genesis");
+    set_remark(draft, CONDITION_NO_MEMBER);
+    if (count > 0)
+        (void)snprintf(draft->remark, REMARK_MAX,
+                       "%" PRIu32 " validator%s with %s %% of the voting power%s", count,
+                       words_plural(count), words_fixed(share, 100 * listed / total, 1), names);
+    used = strlen(draft->remark);
+    if (list == LIST_NO_VOTE && draft->config->absent.without_yes > 0)
+        (void)snprintf(draft->remark + used, REMARK_MAX - used,
+                       ", and %" PRIu32 " paused or jailed", draft->config->absent.without_yes);
+}
+
 /* Time zones from a table count as measured only if most are known. */
 static void complete_zones(struct draft *draft)
 {
@@ -152,7 +186,13 @@ static void complete_people(struct draft *draft)
 {
     const struct sim_config *c = draft->config;
     uint32_t without = config_part(c->no_agent, c->members);
-    if (is_key(draft, "no-agent") && without == 0)
+    uint32_t list = c->lists & config_get_list(config_key_find(draft->key));
+    if (list)
+        complete_list(draft, (enum config_list)list);
+    else if (is_key(draft, "bad-version") && config_has_bad_upgrade(c))
+        (void)snprintf(draft->remark, REMARK_MAX, "%" PRIu32 " validators, drawn by chance",
+                       config_part(c->bad_version, c->members));
+    else if (is_key(draft, "no-agent") && without == 0)
         set_remark(draft, "every validator has an agent");
     else if (is_key(draft, "no-agent"))
         (void)snprintf(draft->remark, REMARK_MAX, "%" PRIu32 " validators, drawn by chance",
@@ -201,7 +241,9 @@ static void copy_explanation(const struct config_key *key, char about[ABOUT_MAX]
     static const char *const shorter[][2] = {
         {"genesis", "the file with the validators and their voting powers"},
         {"validators", "validators in the set"},
-        {"strategy", "who decides when a node stops; draw is the agents"},
+        {"strategy", "who decides when a node stops"},
+        {"no-agent", "their operators work by hand"},
+        {"bad-version", "how often the new version exits, hangs or does not sign"},
         {"upgrade", "switch continues the chain with a new version; fork needs a new genesis"}};
     const char *end = strstr(key->about, " (default");
     size_t length = strcspn(key->about, ";");
@@ -225,6 +267,23 @@ static void assume_cosmos_model(const struct sim_config *c, struct basis *basis)
                                             "what a proposer that is down costs"});
     basis_assume(basis, (struct assumption){"validator-set", "constant", ORIGIN_DEFAULT, NULL,
                                             "nobody joins or leaves it, even if jailed"});
+}
+
+/* Adds how many validators are paused or jailed before an upgrade of KIRA. */
+static void assume_absent(const struct sim_config *c, const struct genesis *genesis,
+                          const struct network_reading *reading, struct basis *basis)
+{
+    char count[WORDS_MAX], remark[REMARK_MAX] = "";
+    uint32_t absent = c->absent.paused + c->absent.jailed;
+    bool shows_states = !genesis->plain || reading->known.states || reading->min_validators;
+    bool is_measured = network_is_real(c) && (absent > 0 || shows_states);
+    (void)snprintf(count, sizeof count, "%" PRIu32, absent);
+    if (absent > 0)
+        (void)snprintf(remark, sizeof remark, "%" PRIu32 " paused, %" PRIu32 " jailed",
+                       c->absent.paused, c->absent.jailed);
+    basis_assume(basis, (struct assumption){CONDITION_ABSENT, count,
+                                            is_measured ? ORIGIN_MEASURED : ORIGIN_DEFAULT, remark,
+                                            "each of these validators has to vote YES"});
 }
 
 void describe_assumptions(const struct sim_config *c, const struct genesis *genesis,
@@ -253,6 +312,8 @@ void describe_assumptions(const struct sim_config *c, const struct genesis *gene
     }
     if (c->chain == CHAIN_OPEN)
         assume_cosmos_model(c, basis);
+    if (c->chain == CHAIN_KIRA && c->upgrade.kind)
+        assume_absent(c, genesis, reading, basis);
 }
 
 /* --- commands --- */

@@ -49,13 +49,28 @@ char **sim_job_extend_arguments(int argc, char **argv, char *const *more, int co
 
 /* --- the files --- */
 
+/* Returns the path of the file of names that an option can have, or "". */
+static const char *get_names_path(const struct sim_config *c, const char *key)
+{
+    const char *value = config_given(c, key);
+    if (!(c->lists & config_get_list(config_key_find(key))) || !value)
+        return "";
+    return value + (*value == '@');
+}
+
 /* Fails if the output would overwrite a file that the run reads. */
 static bool check_not_input(struct job *job, const struct output *output)
 {
     const struct sim_config *c = &job->config;
-    const char *const inputs[] = {c->genesis, c->scenario, c->replay};
-    for (uint32_t i = 0; strcmp(output->path, "-") != 0 && i < c->merge_count + 3; i++)
-        if (output_same(output->path, i < 3 ? inputs[i] : c->merge[i - 3]))
+    const char *const inputs[] = {c->genesis,
+                                  c->scenario,
+                                  c->replay,
+                                  get_names_path(c, "no-agent"),
+                                  get_names_path(c, "lost"),
+                                  get_names_path(c, "no-vote")};
+    const uint32_t count = sizeof inputs / sizeof *inputs;
+    for (uint32_t i = 0; strcmp(output->path, "-") != 0 && i < c->merge_count + count; i++)
+        if (output_same(output->path, i < count ? inputs[i] : c->merge[i - count]))
             return input_fail(job->error,
                               "--%s: %.200s is an input of this run; pass a different file",
                               output->option, output->path);
@@ -115,14 +130,23 @@ void sim_job_print_opening(const struct job *job)
     fputc('\n', out);
 }
 
-/* Prints the table of a single run, and what its figures do not show. */
+/* Prints the answer of a single run, its table, and what its figures do not show. */
 static void print_rows(FILE *out, const struct job *job)
 {
     const struct result *row = &job->rows[0];
     struct sheet sentences = {.count = 0};
     bool nobody = row->agents > row->failed && row->permits == 0 && row->done == 0 &&
                   !row->undone && !row->upgrade.kind[0] && !row->chain_stopped_for_good;
-    report_table(out, job->rows, job->row_count);
+    report_describe_run(row, &sentences);
+    for (uint32_t i = 0; i < sentences.count; i++) {
+        fputs(i == 1 ? "\n" : "", out);
+        words_wrap(out, sentences.cells[i], 0, i ? 2 : 0);
+    }
+    sheet_clear(&sentences);
+    if (!report_explain_fatal_votes(row)) { /* then no strategy gets to do anything */
+        fputc('\n', out);
+        report_figures(out, job->rows, job->row_count);
+    }
     if (nobody && job->config.chain == CHAIN_OPEN)
         sheet_add(&sentences, "Nobody can take a turn. Seven validators of equal power are enough "
                               "for the rule.");

@@ -143,15 +143,20 @@ static void take_network(struct sim_config *config, const struct network_source 
         config->block_time_ms = source->reading.block_ms;
     if (!config_given(config, "chain"))
         config->chain = genesis->kind;
-    if (genesis->plain && !config->min_validators)
+    bool has_min_validators = !genesis->plain || source->reading.min_validators > 0;
+    if (!has_min_validators && !config->min_validators)
         genesis->properties.min_validators = 2 * (uint64_t)genesis->record_count / 3 + 1;
+    /* KIRA counts records outside the set too, so its value can be higher. No turn is possible with
+     * either number. */
+    if (genesis->plain && genesis->properties.min_validators > genesis->record_count)
+        genesis->properties.min_validators = genesis->record_count;
     const struct {
         const char *key;
         bool shown;
     } facts[] = {{"validators", true},
                  {"block-time", source->reading.block_ms > 0},
                  {"chain", genesis->told},
-                 {"min-validators", !genesis->plain},
+                 {"min-validators", has_min_validators},
                  {"slashing", genesis->slashing.window > 0}};
     for (size_t i = 0; network_is_real(config) && i < sizeof facts / sizeof *facts; i++)
         if (facts[i].shown)
@@ -200,7 +205,7 @@ static bool check_cosmos_options(const struct sim_config *config, const struct g
 static bool check_lost_on_cosmos(const struct sim_config *config, const struct genesis *genesis,
                                  char error[CONFIG_ERROR_MAX])
 {
-    if (config->chain == CHAIN_OPEN && !config->upgrade.kind &&
+    if (config->chain == CHAIN_OPEN && !config->upgrade.kind && !(config->lists & LIST_LOST) &&
         config->lost >= (genesis->record_count + 2) / 3)
         return input_fail(error,
                           "--lost: with %" PRIu32 " of %" PRIu32

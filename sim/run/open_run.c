@@ -62,7 +62,7 @@ static void create_plans(struct open_simulation *simulation, uint32_t *order)
     for (uint32_t i = 0; i < simulation->count; i++) {
         uint32_t v = order[i];
         struct random random = random_stream(seed, CHANCE_PEOPLE, v);
-        bool by_hand = i >= with;
+        bool by_hand = c->lists & LIST_NO_AGENT ? config_lists(c, LIST_NO_AGENT, v) : i >= with;
         int64_t wait_ms = by_hand && config_given(c, "people")
                               ? people_wait_ms(c, seed, v, 0, &random)
                               : PEOPLE_NEVER_MS;
@@ -76,8 +76,9 @@ static void create_plans(struct open_simulation *simulation, uint32_t *order)
         simulation->run->result.agents += !by_hand;
     }
     random_shuffle(&lost, order, simulation->count);
-    for (uint32_t i = 0; i < c->lost; i++)
-        simulation->plans[order[i]].up = INT64_MAX;
+    for (uint32_t i = 0; i < simulation->count; i++)
+        if (c->lists & LIST_LOST ? config_lists(c, LIST_LOST, order[i]) : i < c->lost)
+            simulation->plans[order[i]].up = INT64_MAX;
 }
 
 /* --- faults --- */

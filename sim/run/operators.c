@@ -1,5 +1,5 @@
-/* Finds validators by name and by rank, and turns --late, validators that are down and time zones
- * into parts of the configuration. */
+/* Turns --late, lists of names, validators that are down or outside the set, and time zones into
+ * parts of the configuration. */
 #include "sim/run/operators.h"
 
 #include <assert.h>
@@ -7,105 +7,28 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
-#include "proto/base/encoding.h"
-#include "proto/base/shown.h"
 #include "proto/base/text.h"
 #include "sim/base/common.h"
 #include "sim/config/people.h"
 #include "sim/config/values.h"
 #include "sim/cosmos/cosmos.h"
+#include "sim/genesis/monikers.h"
 
 /* --- validators by name --- */
 
-/* Returns how many validators in the set have this name or consensus address, and sets *found to
- * the first. Letter case counts only with `exactly`. */
-static uint32_t count_named(const struct genesis *genesis, const char *name, bool exactly,
-                            uint32_t *found)
+/* Fails if `who` is a rank, such as "20th" or "top12", that the set does not have. */
+static bool check_rank(const struct sim_config *config, const char *option, const char *who,
+                       char error[CONFIG_ERROR_MAX])
 {
-    uint8_t address[ADDRESS_SIZE];
-    bool is_address = hex_decode(name, strlen(name), address, ADDRESS_SIZE);
-    uint32_t count = 0;
-    for (uint32_t v = 0; v < genesis->record_count; v++) {
-        const struct genesis_record *record = &genesis->records[v];
-        bool same =
-            (exactly ? strcmp(record->moniker, name) : strcasecmp(record->moniker, name)) == 0 ||
-            (is_address && memcmp(record->address, address, ADDRESS_SIZE) == 0);
-        if (same && record->status == STATUS_ACTIVE && count++ == 0)
-            *found = v;
-    }
-    return count;
-}
-
-/* Fails with the reason why no validator in the set has this name, or with one that is like it. */
-static bool refuse_name(const char *option, const char *name, const struct genesis *genesis,
-                        const struct network_reading *reading, char error[CONFIG_ERROR_MAX])
-{
-    char quoted[INPUT_QUOTE_MAX];
-    struct input_nearest nearest = {name, NULL, 0};
-    const char *containing = NULL;
-    input_quote(name, quoted);
-    for (uint32_t i = 0; i < reading->left_out_count; i++)
-        if (strcasecmp(reading->left_out[i].name, name) == 0)
-            return input_fail(error, "--%s: the row of '%s' is left out, %s; name one in the set",
-                              option, quoted, reading->left_out[i].why);
-    for (const struct genesis_record *r = genesis->records;
-         r < genesis->records + genesis->record_count; r++) {
-        if (r->status != STATUS_ACTIVE)
-            continue;
-        input_nearest_offer(&nearest, r->moniker);
-        containing = !containing && *name && strcasestr(r->moniker, name) ? r->moniker : containing;
-    }
-    const char *colon = strrchr(name, ':');
-    if (colon && isdigit((unsigned char)colon[1]) && strcmp(option, "late") == 0)
-        return input_fail(
-            error,
-            "--late: no validator in the set is called '%s'; all are late by one time, "
-            "as in A,B:2h, and --vary late=A:1h,B:2h compares them",
-            quoted);
-    const char *like = containing ? containing : nearest.best;
-    char shown[GENESIS_MONIKER_MAX];
-    if (like)
-        return input_fail(error, "--%s: no validator in the set is called '%s'; did you mean '%s'?",
-                          option, quoted, text_shown(like, shown, sizeof shown));
-    return input_fail(error, "--%s: no validator in the set is called '%s'; pass its whole name%s",
-                      option, quoted,
-                      strcmp(option, "late") == 0
-                          ? ", or 3, up to 16 numbers such as 3,5,7, top2, 2nd or 10%"
-                          : "");
-}
-
-/* Finds the one validator in the set that has this name. */
-static bool find_by_name(const char *option, const char *name, const struct genesis *genesis,
-                         const struct network_reading *reading, uint32_t *found,
-                         char error[CONFIG_ERROR_MAX])
-{
-    char quoted[INPUT_QUOTE_MAX], address[HEX_TEXT(ADDRESS_SIZE)];
-    uint32_t count = count_named(genesis, name, true, found);
-    count = count ? count : count_named(genesis, name, false, found);
-    if (count == 0)
-        return refuse_name(option, name, genesis, reading, error);
-    hex_encode_upper(genesis->records[*found].address, ADDRESS_SIZE, address);
-    return count == 1 ||
-           input_fail(error,
-                      "--%s: %" PRIu32
-                      " validators are called '%s'; pass an address, such as the first one's: %s",
-                      option, count, input_quote(name, quoted), address);
-}
-
-/* Fails if --late names a rank, such as "20th" or "top12", that the set does not have. */
-static bool check_late_rank(const struct sim_config *config, char error[CONFIG_ERROR_MAX])
-{
-    const char *who = config->late.who;
     bool top = strncmp(who, "top", 3) == 0;
     char *end;
     unsigned long rank = strtoul(who + (top ? 3 : 0), &end, 10);
     if (rank <= config->members || !(top || isalpha((unsigned char)*end)))
         return true;
     return input_fail(error,
-                      "--late: there is no '%.20s' among %" PRIu32 " validators; pass a lower rank",
-                      who, config->members);
+                      "--%s: there is no '%.20s' among %" PRIu32 " validators; pass a lower rank",
+                      option, who, config->members);
 }
 
 /* Writes the validators of --late as a fault names them. A name can contain commas itself. */
@@ -113,24 +36,25 @@ static bool resolve_late_names(struct sim_config *config, const struct genesis *
                                const struct network_reading *reading, char error[CONFIG_ERROR_MAX])
 {
     char names[sizeof config->late.who], *rest = NULL, *numbers = config->late.numbers;
+    const struct name_search search = {"late", genesis, reading};
     uint32_t v = 0, count = 0;
     size_t used = 0, room = sizeof config->late.numbers;
     memcpy(names, config->late.who, sizeof names);
     if (config_who_is_good(names)) {
         (void)snprintf(numbers, room, "%.*s", (int)room - 1, names);
         return config_check_late(config, genesis->record_count, error) &&
-               check_late_rank(config, error);
+               check_rank(config, "late", names, error);
     }
-    const char *between = count_named(genesis, names, false, &v) ? "" : ",";
+    const char *between = monikers_is_in_set(&search, names) ? "" : ",";
     for (char *name = strtok_r(names, between, &rest); name;
          name = strtok_r(NULL, between, &rest)) {
-        if (!find_by_name("late", text_trim(name), genesis, reading, &v, error))
+        if (!monikers_find(&search, text_trim(name), &v, error))
             return false;
         used += (size_t)snprintf(numbers + used, room - used, "%s%" PRIu32, used ? "," : "", v);
         if (++count > FAULT_WHO_MAX || used >= room)
             return input_fail(error, "--late: too many names; pass at most %d", FAULT_WHO_MAX);
     }
-    return count > 0 || refuse_name("late", config->late.who, genesis, reading, error);
+    return count > 0 || monikers_find(&search, config->late.who, &v, error);
 }
 
 /* --- the targets of faults --- */
@@ -148,14 +72,21 @@ static int compare_heaviest_first(const void *a, const void *b)
     return x->validator < y->validator ? -1 : 1;
 }
 
+/* Returns whether a valid target of a fault is a rank, such as "top2" or "2nd". */
+static bool is_rank(const char *who)
+{
+    size_t digits = strspn(who, "0123456789");
+    return strncmp(who, "top", 3) == 0 || (digits && who[digits] && strchr("snrt", who[digits]));
+}
+
 /* Replaces a fault's target such as "top2" or "2nd" with the validators' numbers. `weights` is
  * sorted, the heaviest first. */
 static void resolve_ranked_target(const struct weight *weights, uint32_t count,
                                   struct sim_fault *fault)
 {
-    size_t digits = strspn(fault->who, "0123456789"), used = 0;
+    size_t used = 0;
     bool top = strncmp(fault->who, "top", 3) == 0;
-    if (!top && (!digits || !fault->who[digits] || !strchr("snrt", fault->who[digits])))
+    if (!is_rank(fault->who))
         return;
     uint32_t number = (uint32_t)strtoul(fault->who + (top ? 3 : 0), NULL, 10);
     number = number < count ? number : count;
@@ -164,8 +95,9 @@ static void resolve_ranked_target(const struct weight *weights, uint32_t count,
                                  used ? "," : "", weights[i].validator);
 }
 
-/* Resolves the targets of all faults that name active validators by their rank in voting power. */
-static void resolve_ranked_targets(struct sim_config *config, const struct genesis *genesis)
+/* Resolves the targets of the faults that name active validators by their rank in voting power. */
+static void resolve_ranked_targets(const struct genesis *genesis, struct sim_fault *faults,
+                                   uint32_t fault_count)
 {
     struct weight *weights = array_new(genesis->record_count, sizeof *weights);
     uint32_t count = 0;
@@ -173,8 +105,8 @@ static void resolve_ranked_targets(struct sim_config *config, const struct genes
         if (genesis->records[v].status == STATUS_ACTIVE)
             weights[count++] = (struct weight){genesis->records[v].power, v};
     qsort(weights, count, sizeof *weights, compare_heaviest_first);
-    for (uint32_t i = 0; count && i < config->fault_count; i++)
-        resolve_ranked_target(weights, count, &config->faults[i]);
+    for (uint32_t i = 0; count && i < fault_count; i++)
+        resolve_ranked_target(weights, count, &faults[i]);
     free(weights);
 }
 
@@ -218,6 +150,115 @@ static void add_faults_for_down_nodes(struct sim_config *config, const struct ge
             snprintf(fault.who, sizeof fault.who, "%" PRIu32, v);
             prepend_fault(config, &fault);
         }
+}
+
+/* --- lists of names, and the validators outside the set --- */
+
+/* Returns the status of a record, or of a row that was left out. Those are numbered after the
+ * records. */
+static enum genesis_status get_status(const struct name_search *search, uint32_t v)
+{
+    if (v < search->genesis->record_count)
+        return search->genesis->records[v].status;
+    const char *why = search->reading->left_out[v - search->genesis->record_count].why;
+    if (strcmp(why, "paused") == 0)
+        return STATUS_PAUSED;
+    return strcmp(why, "jailed") == 0 ? STATUS_JAILED : STATUS_INACTIVE;
+}
+
+/* Stores who is on a list, and what that amounts to in the option's own field. `marks` is as for
+ * monikers_mark(). */
+static void store_list(struct sim_config *config, const struct name_search *search,
+                       enum config_list list, const bool *marks)
+{
+    uint32_t members = 0;
+    for (uint32_t v = 0; v < config->operator_count + search->reading->left_out_count; v++) {
+        enum genesis_status status = get_status(search, v);
+        if (!marks[v])
+            continue;
+        if (status == STATUS_ACTIVE || status == STATUS_NONE) {
+            config->operators[v].lists |= list;
+            config->operators[v].singled_out |= list != LIST_NO_VOTE;
+            members++;
+        } else if (list == LIST_NO_VOTE && config->chain == CHAIN_KIRA) {
+            config->absent.without_yes += status != STATUS_INACTIVE;
+        }
+    }
+    if (list == LIST_LOST)
+        config->lost = members;
+    else if (list == LIST_NO_AGENT)
+        config->no_agent = (double)members / config->members;
+    else
+        config->upgrade.no_vote = (double)members / config->members;
+}
+
+/* Marks the validators that an option's value names: by a list, a file, or a rank as in --late. */
+static bool mark_listed(const struct sim_config *config, const struct name_search *search,
+                        bool *marks, char error[CONFIG_ERROR_MAX])
+{
+    const char *value = config_given(config, search->option);
+    struct sim_fault ranked = {.line = 0};
+    if (!config_who_is_good(value) || !is_rank(value) || monikers_is_in_set(search, value))
+        return monikers_mark(search, value, marks, error);
+    (void)snprintf(ranked.who, sizeof ranked.who, "%s", value);
+    resolve_ranked_targets(search->genesis, &ranked, 1);
+    for (uint32_t v = 0; v < config->operator_count; v++)
+        marks[v] = fault_names(ranked.who, v);
+    return check_rank(config, search->option, value, error);
+}
+
+/* Finds the validators of each option that lists names. */
+static bool settle_lists(struct sim_config *config, struct name_search search,
+                         char error[CONFIG_ERROR_MAX])
+{
+    const struct config_key *key;
+    bool good = true;
+    for (uint32_t i = 0; good && (key = config_key(i)) != NULL; i++) {
+        uint32_t list = config->lists & config_get_list(key);
+        if (!list)
+            continue;
+        bool *marks = array_new((size_t)config->operator_count + search.reading->left_out_count,
+                                sizeof *marks);
+        search.option = key->name;
+        good = mark_listed(config, &search, marks, error);
+        store_list(config, &search, (enum config_list)list, marks);
+        free(marks);
+    }
+    return good;
+}
+
+/* Takes the missing votes from a genesis whose plan is still to come, unless --no-vote is given. A
+ * genesis in which no validator has voted YES is taken not to show the votes. */
+static void take_votes_from_genesis(struct sim_config *config, const struct name_search *search)
+{
+    const struct genesis *genesis = search->genesis;
+    bool shows_votes = false;
+    if (!genesis->plan.pending || genesis->plan.processed || config_given(config, "no-vote"))
+        return;
+    bool *marks =
+        array_new((size_t)genesis->record_count + search->reading->left_out_count, sizeof *marks);
+    for (uint32_t v = 0; v < genesis->record_count; v++) {
+        marks[v] = !genesis->records[v].voted_yes;
+        shows_votes |= genesis->records[v].voted_yes;
+    }
+    if (shows_votes) {
+        config->lists |= LIST_NO_VOTE;
+        config_mark_measured(config, "no-vote");
+        store_list(config, search, LIST_NO_VOTE, marks);
+    }
+    free(marks);
+}
+
+/* Counts the paused and jailed validators for an upgrade of KIRA, and finds the votes. */
+static void settle_absent(struct sim_config *config, const struct name_search *search)
+{
+    if (config->chain != CHAIN_KIRA || !config->upgrade.kind)
+        return;
+    for (uint32_t v = 0; v < config->operator_count + search->reading->left_out_count; v++) {
+        config->absent.paused += get_status(search, v) == STATUS_PAUSED;
+        config->absent.jailed += get_status(search, v) == STATUS_JAILED;
+    }
+    take_votes_from_genesis(config, search);
 }
 
 /* --- what is known about each operator --- */
@@ -271,6 +312,7 @@ static bool settle_zones(struct sim_config *config, const struct genesis *genesi
                          const struct network_reading *reading, char error[CONFIG_ERROR_MAX])
 {
     const char *text = config_given(config, "zones");
+    const struct name_search search = {"zones", genesis, reading};
     struct zone_item item;
     for (uint32_t v = 0; reading->zones && v < genesis->record_count; v++)
         if (reading->zones[v].known)
@@ -279,7 +321,7 @@ static bool settle_zones(struct sim_config *config, const struct genesis *genesi
         config_mark_measured(config, "zones");
     while (text && *text && config_read_zone_item(&text, &item)) {
         uint32_t v = 0;
-        if (item.name[0] && !find_by_name("zones", item.name, genesis, reading, &v, error))
+        if (item.name[0] && !monikers_find(&search, item.name, &v, error))
             return false;
         if (item.name[0])
             set_zone(config, v, item.minutes);
@@ -298,11 +340,16 @@ static bool settle_zones(struct sim_config *config, const struct genesis *genesi
 bool operators_settle(struct sim_config *config, const struct genesis *genesis,
                       const struct network_reading *reading, char error[CONFIG_ERROR_MAX])
 {
+    const struct name_search search = {"", genesis, reading};
     config->operators = array_new(genesis->record_count, sizeof *config->operators);
+    config->operator_count = genesis->record_count;
+    if (!settle_lists(config, search, error))
+        return false;
+    settle_absent(config, &search);
     if (config->late.who[0] && !resolve_late_names(config, genesis, reading, error))
         return false;
     add_late_operator_faults(config);
-    resolve_ranked_targets(config, genesis);
+    resolve_ranked_targets(genesis, config->faults, config->fault_count);
     if (config->late.numbers[0])
         memcpy(config->late.numbers, config->faults[0].who, sizeof config->late.numbers);
     add_faults_for_down_nodes(config, genesis);

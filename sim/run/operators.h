@@ -1,5 +1,5 @@
 /* Adds to a configuration what is known about the operators of its network: who is late or down, as
- * faults, and their time zones. */
+ * faults; who is on a list of names; who is paused or jailed; and their time zones. */
 #ifndef STAGGER_SIM_RUN_OPERATORS_H
 #define STAGGER_SIM_RUN_OPERATORS_H
 

@@ -26,11 +26,10 @@ static const char *explain_guess(const struct sim_config *c, const struct genesi
 static void describe_validators(const struct sim_config *c, const struct genesis *g,
                                 struct sheet *sentences)
 {
-    static const char *const rules[] = {
-        [CHAIN_KIRA] = "KIRA's rules",
-        [CHAIN_DCL] = "DCL's rules",
-        [CHAIN_OPEN] = "the open draw, as on Cosmos chains, which cannot pause validators"};
-    char down_text[40] = "", share[WORDS_MAX],
+    static const char *const rules[] = {[CHAIN_KIRA] = "KIRA's rules",
+                                        [CHAIN_DCL] = "DCL's rules",
+                                        [CHAIN_OPEN] = "a Cosmos chain's rules"};
+    char down_text[40] = "", outside[40] = "", share[WORDS_MAX],
          largest[GENESIS_MONIKER_MAX + 32] = "each in the set";
     uint32_t down = 0;
     int64_t most = 0, least = INT64_MAX;
@@ -47,10 +46,13 @@ static void describe_validators(const struct sim_config *c, const struct genesis
     }
     if (down)
         (void)snprintf(down_text, sizeof down_text, ", %" PRIu32 " of them down", down);
+    if (g->record_count > c->members)
+        (void)snprintf(outside, sizeof outside, " in the set and %" PRIu32 " outside",
+                       g->record_count - c->members);
     if (most != least)
         (void)snprintf(largest, sizeof largest, "the heaviest %s", heaviest);
-    sheet_add(sentences, "%s: %" PRIu32 " validator%s%s, %s with %s %%, by %s%s", g->chain_id,
-              g->record_count, words_plural(g->record_count), down_text, largest,
+    sheet_add(sentences, "%s: %" PRIu32 " validator%s%s%s, %s with %s %%, by %s%s", g->chain_id,
+              c->members, words_plural(c->members), outside, down_text, largest,
               words_fixed(share, 100 * (double)most / total, 1), rules[c->chain],
               explain_guess(c, g));
 }
@@ -90,7 +92,7 @@ static void describe_gaps(const struct genesis *g, const struct network_reading 
 /* Adds one sentence with all rows that were left out for the same reason as row `first`, and marks
  * them as listed. */
 static void describe_rows_like(const struct network_reading *reading, uint32_t first, bool *listed,
-                               struct sheet *sentences)
+                               const char *noun, struct sheet *sentences)
 {
     char *text = NULL;
     size_t size = 0;
@@ -107,9 +109,20 @@ static void describe_rows_like(const struct network_reading *reading, uint32_t f
             fprintf(out, " (line %" PRIu32 ")", row->line);
     }
     (void)fclose(out);
-    sheet_add(sentences, "%" PRIu32 " row%s left out, %s: %s.", count, count == 1 ? " is" : "s are",
-              reading->left_out[first].why, text);
+    sheet_add(sentences, "%" PRIu32 " %s%s left out, %s: %s.", count, noun,
+              count == 1 ? " is" : "s are", reading->left_out[first].why, text);
     free(text);
+}
+
+/* Adds a sentence for each reason why rows were left out. `noun` is what it calls a row. */
+static void describe_left_out(const struct network_reading *reading, const char *noun,
+                              struct sheet *sentences)
+{
+    bool *listed = array_new(reading->left_out_count, sizeof *listed);
+    for (uint32_t i = 0; i < reading->left_out_count; i++)
+        if (!listed[i])
+            describe_rows_like(reading, i, listed, noun, sentences);
+    free(listed);
 }
 
 /* Adds the notes on what might be wrong with the source, or with the rules that it is played by. */
@@ -138,11 +151,21 @@ static void add_doubts(const struct sim_config *c, const struct genesis *g,
                   "time zones that are not understood, and are drawn by chance: %" PRIu32
                   ", such as '%s'; write them like UTC+1",
                   reading->unknown_zones, reading->unknown_zone);
-    if (c->quiet && reading->left_out_count)
+    if (c->quiet && reading->left_out_count && !c->node[0])
         sheet_add(notes,
                   "rows that are left out: %" PRIu32
                   "; the rows, the page and a run without --quiet list them",
                   reading->left_out_count);
+    if (reading->min_validators > c->members && !c->min_validators && c->chain != CHAIN_OPEN)
+        sheet_add(notes,
+                  "the chain's min_validators is %" PRIu64 ", above the %" PRIu32
+                  " validators in its set, so none can take a turn",
+                  reading->min_validators, c->members);
+    if (c->quiet && c->absent.paused + c->absent.jailed > 0)
+        sheet_add(notes,
+                  "%" PRIu32 " validators are paused or jailed; if one has not voted YES, the "
+                  "upgrade stops the chain for good",
+                  c->absent.paused + c->absent.jailed);
     if (c->takes_pauses)
         sheet_add(notes, "this looks like a Cosmos chain, but is played by KIRA's rules, since the "
                          "options need a chain that can pause validators; --chain cosmos shows "
@@ -151,25 +174,21 @@ static void add_doubts(const struct sim_config *c, const struct genesis *g,
         sheet_add(notes, "--chain: the genesis is of a different kind of chain");
 }
 
-/* Names the one case that stops KIRA for good, since the simulation leaves it out. */
-static void add_risk_of_absent_voters(const struct genesis *g,
-                                      const struct network_reading *reading, struct sheet *notes)
+/* Lists the paused and jailed validators of a genesis, whose votes decide whether KIRA survives an
+ * upgrade. Those of other sources are among the rows that were left out. */
+static void describe_absent_records(const struct sim_config *c, const struct genesis *g,
+                                    struct sheet *sentences)
 {
-    uint32_t paused = 0, jailed = 0;
-    for (uint32_t i = 0; i < reading->left_out_count; i++) {
-        paused += strcmp(reading->left_out[i].why, "paused") == 0;
-        jailed += strcmp(reading->left_out[i].why, "jailed") == 0;
-    }
-    for (uint32_t i = 0; i < g->record_count; i++) {
-        paused += g->records[i].status == STATUS_PAUSED;
-        jailed += g->records[i].status == STATUS_JAILED;
-    }
-    if (paused + jailed > 0)
-        sheet_add(notes,
-                  "the result assumes that the paused validators (%" PRIu32
-                  ") and the jailed ones (%" PRIu32
-                  ") have voted YES. If one has not, the upgrade stops the chain for good",
-                  paused, jailed);
+    static const char *const states[2][2] = {{"paused", "paused without a YES"},
+                                             {"jailed", "jailed without a YES"}};
+    struct network_reading absent = {.left_out_count = 0};
+    bool shows_votes = (c->lists & LIST_NO_VOTE) && !config_given(c, "no-vote");
+    for (const struct genesis_record *r = g->records; r < g->records + g->record_count; r++)
+        if (r->status == STATUS_PAUSED || r->status == STATUS_JAILED)
+            reading_leave_out(&absent, 0, r->moniker,
+                              states[r->status == STATUS_JAILED][shows_votes && !r->voted_yes]);
+    describe_left_out(&absent, "validator", sentences);
+    reading_clear(&absent);
 }
 
 /* Adds the notes on options that do less than they ask for. */
@@ -179,6 +198,10 @@ static void add_option_doubts(const struct sim_config *c, struct sheet *notes)
         c->agents >= 0 ? c->agents == 0 : config_part(c->no_agent, c->members) == c->members;
     if (c->late.is_repeated && !c->vary[0].key[0])
         sheet_add(notes, "--late: only the last one counts; name several validators as in A,B:2h");
+    if ((c->lists & LIST_LOST) && c->lost == 0)
+        sheet_add(notes, "--lost: it names no validator in the set");
+    if ((c->lists & LIST_NO_AGENT) && !(c->no_agent > 0))
+        sheet_add(notes, "--no-agent: it names no validator in the set");
     if (c->lost > c->members)
         sheet_add(notes, "--lost: there are only %" PRIu32 " validators, and all are lost",
                   c->members);
@@ -193,18 +216,14 @@ void describe_network(const struct sim_config *c, const struct genesis *g,
     add_option_doubts(c, &basis->notes);
     if (!c->genesis[0] && !c->node[0])
         return;
-    bool *listed = array_new(reading->left_out_count, sizeof *listed);
     describe_validators(c, g, &basis->network);
     describe_column(reading, &basis->network);
     describe_gaps(g, reading, &basis->network);
     if (c->chain == CHAIN_OPEN && c->strategy == STRATEGY_DRAW &&
         (!c->upgrade.kind || c->upgrade.then_reboot))
         cosmos_describe_too_heavy(g->records, g->record_count, &basis->network);
-    for (uint32_t i = 0; i < reading->left_out_count; i++)
-        if (!listed[i])
-            describe_rows_like(reading, i, listed, &basis->network);
-    free(listed);
+    describe_left_out(reading, c->node[0] ? "validator" : "row", &basis->network);
+    if (c->absent.paused + c->absent.jailed > 0)
+        describe_absent_records(c, g, &basis->network);
     add_doubts(c, g, reading, &basis->notes);
-    if (c->chain == CHAIN_KIRA && c->upgrade.kind)
-        add_risk_of_absent_voters(g, reading, &basis->notes);
 }

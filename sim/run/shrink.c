@@ -85,6 +85,18 @@ static char *text_of(const struct shrink *s, const struct sim_config *config)
     return text;
 }
 
+/* Takes what the names in the scenario's lines, and the network's votes, have amounted to. */
+static void take_lists(struct sim_config *config, const struct sim_config *settled)
+{
+    config->absent = settled->absent;
+    if (!config_given(settled, "no-vote"))
+        config->lists |= settled->lists & LIST_NO_VOTE;
+    if (config->lists & LIST_LOST)
+        config->lost = settled->lost;
+    if (config->lists & LIST_NO_AGENT)
+        config->no_agent = settled->no_agent;
+}
+
 /* Takes the scenario, which is freed, for the best if it fails alike; then its lines are in order again. */
 static bool try_text(struct shrink *s, char *text)
 {
@@ -97,6 +109,7 @@ static bool try_text(struct shrink *s, char *text)
     config.block_time_ms = s->config->block_time_ms;
     config.epoch_blocks = s->config->epoch_blocks;
     config.operators = s->config->operators; /* borrowed */
+    take_lists(&config, s->config);
     config.has_own_zones = s->config->has_own_zones;
     config.clock_origin_ms = s->config->clock_origin_ms;
     memcpy(config.sleep, s->config->sleep, sizeof config.sleep);

@@ -29,7 +29,8 @@ static bool run_row(struct job *job, enum strategy strategy, uint64_t seed)
     struct run run = {.config = &config, .genesis = &job->genesis, .seed = seed};
     run.trace = first ? job->outputs[OUTPUT_TRACE].file : NULL;
     run.history = first && job->outputs[OUTPUT_HTML].file ? &job->history : NULL;
-    run.progress = config.quiet ? NULL : progress_create(strategy_name(strategy), 1000);
+    run.progress =
+        config.quiet ? NULL : progress_create(words_strategy(strategy_name(strategy)), 1000);
     bool ok = run_one(&run);
     progress_end(&run.progress);
     if (!ok) {

@@ -133,7 +133,7 @@ static bool run_batches(struct sweep *sweep, struct batch *b, struct tally *tall
 {
     bool quiet = sweep->config->quiet, ok = true;
     const char *name = sweep->label[0]          ? sweep->label
-                       : sweep->config->compare ? strategy_name(b->config.strategy)
+                       : sweep->config->compare ? words_strategy(strategy_name(b->config.strategy))
                                                 : "seeds";
     uint64_t room = (uint64_t)b->room * (uint64_t)sweep->group->size;
     b->progress = quiet ? NULL : progress_create(name, b->seeds.count);

@@ -241,6 +241,13 @@ static bool is_gone_for_good(const struct network_host *host)
     return host->lost || host->trouble_until_ms[TROUBLE_ASLEEP] == NEVER_MS;
 }
 
+/* Returns whether the host runs a version of --bad-version that has never signed. */
+static bool has_mute_version(const struct network *net, uint32_t host_id)
+{
+    return config_has_bad_upgrade(net->config) && net->hosts[host_id].rung.new_program &&
+           network_has_trouble(net, host_id, TROUBLE_BLOCKS);
+}
+
 /* Counts in the result the hosts that have finished, are lost or are missing, with the reasons. The
  * run is `undone` if agents without a lasting problem of their own have not finished, although the
  * agents hold a quorum. */
@@ -253,13 +260,15 @@ static void count_host_outcomes(struct network *net, const struct network_chain 
         const struct network_host *host = &net->hosts[host_id];
         bool finished = host->role == HOST_AGENT ? has_finished_upgrade(host)
                                                  : network_is_on_chain(host, chain);
+        bool is_mute = has_mute_version(net, host_id);
+        finished &= !is_mute;
         r->done += host->wants_agent && finished;
         r->failed += host->wants_agent && host->lost;
         r->left_paused += host->role == HOST_AGENT && host->position == VALIDATOR_NONE &&
                           !host->lost && !host->rejoined;
         int64_t power = host->position != VALIDATOR_NONE ? host->power : 0;
         honest += host->role == HOST_AGENT && !host->lost ? power : 0;
-        came += network_is_on_chain(host, chain) ? power : 0;
+        came += network_is_on_chain(host, chain) && !is_mute ? power : 0;
         if (finished)
             continue;
         enum report_why why = explain_missing_host(net, host_id, chain);
@@ -280,8 +289,9 @@ static void count_host_outcomes(struct network *net, const struct network_chain 
 static bool is_cut_short(struct network *net, bool makes_blocks)
 {
     const struct result *r = net->result;
+    const struct network_chain *chain = find_leading_chain(net);
     for (const struct network_host *host = net->hosts; host < net->hosts + net->host_count; host++)
-        if (!is_gone_for_good(host) &&
+        if (!is_gone_for_good(host) && !network_is_on_chain(host, chain) &&
             host->reaction_ms > net->now_ms - net->config->upgrade.halt_ms && net->halted)
             return true;
     if (!net->config->until_ms || is_run_complete(net))
@@ -296,7 +306,8 @@ static double ms_to_seconds(int64_t ms)
     return (double)ms / 1000;
 }
 
-/* Completes the result of a run that ended while the old chain still made its blocks. */
+/* Completes the result of a run that ended on the old chain: at the time limit, or because missing
+ * votes have stopped it. */
 static void finish_before_halt(struct network *net)
 {
     struct result *r = net->result;
@@ -306,12 +317,13 @@ static void finish_before_halt(struct network *net)
         live += host->node_up ? host->power : 0;
     }
     r->min_live = network_power_for_report(net, live);
-    r->cut_short = true;
+    r->cut_short = !r->chain_stopped_for_good;
     r->upgrade.attempt = -1;
     r->makespan_s = r->upgrade.standstill_s = r->upgrade.reboots_s = -1;
     r->lower_bound_s = ms_to_seconds(network_shortest_halt_ms(net));
-    snprintf(r->verdict, sizeof r->verdict,
-             "the simulation ended before the halt; pass an --until that is later than --halt");
+    if (r->cut_short)
+        snprintf(r->verdict, sizeof r->verdict,
+                 "the simulation ended before the halt; pass an --until that is later than --halt");
 }
 
 void network_finish_result(struct network *net)

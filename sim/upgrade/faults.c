@@ -314,10 +314,26 @@ static void add_fault_set(struct network *net, const struct fault_set *set)
     net->loss_ms = net->config->upgrade.halt_ms + AFTER_HALT_MS;
 }
 
+/* Gives the hosts of --bad-version a new version that exits, or runs and does not sign. */
+static void spoil_new_version(struct network *net)
+{
+    struct random random = random_stream(net->seed, NETWORK_BAD_VERSION, 0);
+    uint32_t left = config_part(net->config->bad_version, net->host_count);
+    for (uint32_t host_id = 0; left > 0; host_id++) {
+        if (random_below(&random, net->host_count - host_id) >= left)
+            continue;
+        enum trouble trouble = random_below(&random, 2) ? TROUBLE_START : TROUBLE_BLOCKS;
+        net->hosts[host_id].trouble_until_ms[trouble] = NEVER_MS;
+        left--;
+    }
+}
+
 void network_schedule_faults(struct network *net)
 {
     const struct sim_config *c = net->config;
     net->faults = memory_take(&net->memory, RANDOM_MAX + FAULTS_MAX, sizeof *net->faults);
+    if (config_has_bad_upgrade(c))
+        spoil_new_version(net);
     if (c->fault_set)
         add_fault_set(net, &fault_sets[c->fault_set]);
     for (uint32_t i = 0; i < c->fault_count; i++)

@@ -11,7 +11,7 @@ static bool is_undisturbed(const struct network *net)
         if (f->kind != FAULT_ASLEEP &&
             (f->kind != FAULT_LOSE_HOST || f->at_ms >= net->config->upgrade.halt_ms))
             return false;
-    return true;
+    return !config_has_bad_upgrade(net->config);
 }
 
 void network_choose_shortcuts(struct network *net)

@@ -11,14 +11,34 @@
 
 /* --- who takes part --- */
 
-/* Draws which hosts lie, which have an agent and which work by hand. Then draws, among all but the
- * liars, those that are paused for not voting, as only KIRA does; the rest become the members.
- * `order` holds the host ids and is shuffled. */
+/* Draws, among all but the liars, the `paused` hosts that have not voted YES, unless they are
+ * listed. The rest become the members. `order` holds the host ids in a random order. */
+static void seat_members(struct network *net, const uint32_t *order, uint32_t paused)
+{
+    const struct sim_config *c = net->config;
+    for (uint32_t i = 0; i < net->host_count; i++) {
+        struct network_host *host = &net->hosts[order[i]];
+        bool has_voted =
+            (c->lists & LIST_NO_VOTE) && !config_lists(c, LIST_NO_VOTE, host->validator);
+        bool stays = paused == 0 || host->role == HOST_LIAR || has_voted;
+        host->position = stays ? net->members++ : VALIDATOR_NONE;
+        paused -= !stays;
+        if (!stays)
+            continue;
+        net->member_hosts[host->position] = order[i];
+        net->power += host->power;
+        net->power_through[host->position] = net->power;
+        net->liars += host->role == HOST_LIAR;
+    }
+}
+
+/* Draws which hosts lie, which have an agent and which work by hand, as far as no list names them,
+ * and then the members. `order` holds the host ids and is shuffled. */
 static void assign_roles(struct network *net, uint32_t *order)
 {
     const struct sim_config *c = net->config;
     struct random random = random_stream(net->seed, NETWORK_ROLES, 0);
-    uint32_t paused = c->chain == CHAIN_KIRA ? config_part(c->upgrade.no_vote, net->host_count) : 0;
+    uint32_t paused = network_count_non_voters(net);
     paused = paused < net->host_count ? paused : net->host_count - 1;
     uint32_t liars = config_part(c->hostile, net->host_count),
              most = (net->host_count - paused - 1) / 3;
@@ -33,6 +53,8 @@ static void assign_roles(struct network *net, uint32_t *order)
     for (uint32_t i = 0; i < net->host_count; i++) {
         struct network_host *host = &net->hosts[order[i]];
         host->wants_agent = i >= net->host_count - agents;
+        if (c->lists & LIST_NO_AGENT)
+            host->wants_agent = i >= liars && !config_lists(c, LIST_NO_AGENT, host->validator);
         bool lies = i < liars && 3 * (lying + host->power) < total;
         bool agent =
             host->wants_agent && c->strategy == STRATEGY_DRAW && !network_is_cosmos_chain(net);
@@ -43,18 +65,7 @@ static void assign_roles(struct network *net, uint32_t *order)
             host->role = agent ? HOST_AGENT : HOST_BY_HAND;
     }
     random_shuffle(&random, order, net->host_count);
-    for (uint32_t i = 0; i < net->host_count; i++) {
-        struct network_host *host = &net->hosts[order[i]];
-        bool stays = paused == 0 || host->role == HOST_LIAR;
-        host->position = stays ? net->members++ : VALIDATOR_NONE;
-        paused -= !stays;
-        if (!stays)
-            continue;
-        net->member_hosts[host->position] = order[i];
-        net->power += host->power;
-        net->power_through[host->position] = net->power;
-        net->liars += host->role == HOST_LIAR;
-    }
+    seat_members(net, order, paused);
 }
 
 /* Sets every power to 1 if all are equal, so that power counts members. */
@@ -209,15 +220,19 @@ static void assign_last_block(struct network *net)
  * liars. */
 static void on_halt_reached(struct network *net, const struct happening *happening)
 {
+    for (uint32_t host_id = 0; host_id < net->host_count; host_id++)
+        net->result->upgrade.ready +=
+            net->hosts[host_id].wants_agent && net->hosts[host_id].prepared;
+    if (network_check_fatal_votes(net)) {
+        net->over = true;
+        return;
+    }
     net->halted = true;
     net->block_ms = net->now_ms;
     net->viable_attempt = network_find_viable_attempt(net);
     assign_last_block(net);
-    for (uint32_t host_id = 0; host_id < net->host_count; host_id++) {
-        net->result->upgrade.ready +=
-            net->hosts[host_id].wants_agent && net->hosts[host_id].prepared;
+    for (uint32_t host_id = 0; host_id < net->host_count; host_id++)
         network_report_node_state(net, host_id);
-    }
     network_call_operators(net,
                            net->config->strategy == STRATEGY_OMNISCIENT ? net->viable_attempt : 0);
     network_hasten_gossip(net);
@@ -237,14 +252,17 @@ static void write_trace_header(const struct network *net)
                         net->hosts[host_id].position != VALIDATOR_NONE);
 }
 
-/* Takes down as many random hosts as --lost specifies, from the start and for good. */
-static void lose_random_hosts(struct network *net)
+/* Takes down the hosts that --lost names, or as many random ones as it specifies, from the start
+ * and for good. */
+static void lose_hosts(struct network *net)
 {
     struct random random = random_stream(net->seed, NETWORK_LOST, 0);
     uint32_t left = net->config->lost < net->host_count ? net->config->lost : net->host_count;
-    while (left > 0) {
-        uint32_t host_id = (uint32_t)random_below(&random, net->host_count);
-        if (net->hosts[host_id].lost)
+    bool is_listed = net->config->lists & LIST_LOST;
+    for (uint32_t next = 0; is_listed ? next < net->host_count : left > 0; next++) {
+        uint32_t host_id = is_listed ? next : (uint32_t)random_below(&random, net->host_count);
+        if (net->hosts[host_id].lost ||
+            (is_listed && !config_lists(net->config, LIST_LOST, net->hosts[host_id].validator)))
             continue;
         network_crash_host(net, host_id);
         net->hosts[host_id].lost = true;
@@ -264,7 +282,7 @@ void network_run(struct network *net)
         else
             network_prepare_host(net, host_id);
     }
-    lose_random_hosts(net);
+    lose_hosts(net);
     network_on_progress_timer(net, NULL);
     while (!net->over && queue_take(&net->queue, &next)) {
         net->now_ms = next.at_ms;

@@ -12,6 +12,7 @@
  *           ──> talk.c     gossip, and the false records of liars
  *           ──> people.c   operators who upgrade by hand
  *           ──> faults.c   the faults of the scenario and of the seed
+ *           ──> votes.c    KIRA's missing votes, which can stop the chain at the halt
  *           <── checks.c   the invariants, after every step, vote and block
  *               end.c      the result: who is missing and why
  *
@@ -67,6 +68,8 @@ enum network_stream {
     NETWORK_FAULTS,
     NETWORK_WHO,
     NETWORK_LOST,
+    NETWORK_ABSENT,
+    NETWORK_BAD_VERSION,
 };
 
 /* The problems that a host can have. The order matches the faults from FAULT_NO_DOWNLOAD and the
@@ -469,6 +472,15 @@ bool network_is_link_fault(enum fault_kind kind);
 
 /* Returns whether the host is among the targets of faults[fault_index]. */
 bool network_fault_affects_host(const struct network *net, uint32_t fault_index, uint32_t host_id);
+
+/* --- votes.c --- */
+
+/* Returns how many validators in the set have not voted YES. Only KIRA pauses them. */
+uint32_t network_count_non_voters(const struct network *net);
+
+/* Returns whether the missing votes stop the chain for good at the halt. If so, it writes the
+ * reason to the result. */
+bool network_check_fatal_votes(struct network *net);
 
 /* --- checks.c --- */
 

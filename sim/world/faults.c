@@ -101,13 +101,15 @@ static void add_by_hand(struct world *w)
     }
 }
 
-/* --lost: as many others from the beginning. */
+/* --lost: those that it names, or as many as it says, from the beginning. */
 static void add_lost(struct world *w)
 {
     struct random random = random_stream(w->seed, STREAM_LOST, 0);
     for (uint32_t i = 0, tries = 0; i < w->config->lost && tries < 100 * w->count; tries++) {
-        uint32_t v = (uint32_t)random_below(&random, w->count);
-        if (w->roles[v] == ROLE_ABSENT || w->hosts[v].lost)
+        bool is_listed = w->config->lists & LIST_LOST;
+        uint32_t v = is_listed ? tries % w->count : (uint32_t)random_below(&random, w->count);
+        if (w->roles[v] == ROLE_ABSENT || w->hosts[v].lost ||
+            (is_listed && !config_lists(w->config, LIST_LOST, v)))
             continue;
         struct sim_fault f = {.kind = FAULT_LOSE_HOST};
         snprintf(f.who, sizeof f.who, "%u", v);

@@ -99,11 +99,14 @@ static void assign_roles(struct world *w)
     uint32_t hostile = config_part(config->hostile, count);
     pick_some(w, members, count, hostile, 0, ROLE_HOSTILE);
     uint32_t rest = count - hostile;
-    if (config->agents < 0)
+    for (uint32_t i = hostile; i < count; i++)
+        if (config_lists(config, LIST_NO_AGENT, members[i]))
+            w->roles[members[i]] = ROLE_BYSTANDER;
+    if (config->agents >= 0)
+        pick_some(w, members + hostile, rest, (uint32_t)config->agents, 1, ROLE_AGENT);
+    else if (!(config->lists & LIST_NO_AGENT))
         pick_some(w, members + hostile, rest, config_part(config->no_agent, count), 1,
                   ROLE_BYSTANDER);
-    else
-        pick_some(w, members + hostile, rest, (uint32_t)config->agents, 1, ROLE_AGENT);
     free(members);
 }
 

@@ -539,7 +539,7 @@ class Results(Case):
         rows = lines_of(done)
         self.assertEqual([row.get("seed") for row in rows], [3, 4, 5, None])
         self.assertEqual((rows[3]["summary"], rows[3]["runs"]), (True, 3))
-        self.assertIn("makespan", done.err)
+        self.assertIn("total time", done.err)
         lines = lines_of(self.accepted([*SMALL, "--trace", "-"]))
         self.assertEqual(lines[0]["type"], "world")
         page = self.accepted([*SMALL, "--html", "-"]).out

@@ -159,7 +159,9 @@ class Questions(unittest.TestCase):
                 delta=1,
             )
         said = simulate(f"{words} --zones UTC+9 --utc-hour best --runs 8")[1]
-        good = re.search(r"best hour is (\d+):00 UTC\. As good, within chance: (.*?)\.", said)
+        good = re.search(
+            r"best hour is (\d+):00 UTC: [^.]*\. As good, within chance: (.*?)\.", said
+        )
         assert good, said
         self.assertEqual(
             {int(good[1]), *map(int, re.findall(r"(\d+):00", good[2]))}, {22, 23, *range(14)}
@@ -259,13 +261,13 @@ class Headlines(unittest.TestCase):
         self.assertRegex(said, r"This assumes [^.]* operators sleep in the hours 23")
 
     def test_a_table_explains_its_words(self) -> None:
-        self.assertIn("The makespan is how long", simulate("--validators 8 --runs 2")[1])
+        self.assertIn("The total time is how long", simulate("--validators 8 --runs 2")[1])
         self.assertIn("The floor is the least", simulate("--validators 8")[1])
 
     def test_restarts_lead_with_their_duration_unless_they_halt_the_chain(self) -> None:
         for words, opening in (
-            ("--runs 2", "In half of all runs, the restarts are done"),
-            ("--runs 2 --vary reboot=10s,20s", "The median makespan"),
+            ("--runs 2", "The restarts typically take"),
+            ("--runs 2 --vary reboot=10s,20s", "The median total time"),
             ("--runs 2 --strategy all-at-once --reboot 1h", "The chain halts for over"),
         ):
             simulate(f"--validators 8 {words} --html page.html")
@@ -509,20 +511,8 @@ class Tables(unittest.TestCase):
         )
         self.assertRegex(
             simulate("--genesis - --upgrade switch --runs 2", given=table)[1],
-            "80 rows are left out, jailed; .* of 2 runs .*v10 .*v89 ",
+            "80 rows are left out, jailed; .* of 2 runs\\. .*v10 .*v89 ",
         )
-
-    def test_an_upgrade_on_kira_names_the_risk_of_absent_voters(self) -> None:
-        states = ["ACTIVE"] * 7 + ["PAUSED"] * 2 + ["JAILED"]
-        table = "name,power,status\n" + "".join(f"v{i},1,{one}\n" for i, one in enumerate(states))
-        risk = r"paused validators \(2\) and the jailed ones \(1\) .* stops the chain for good"
-        for words, is_named in (
-            ("--chain kira --upgrade switch", True),
-            ("--chain kira", False),
-            ("--chain cosmos --upgrade switch", False),
-        ):
-            said = simulate(f"--genesis - {words}", given=table)[1]
-            self.assertEqual(bool(re.search(risk, said)), is_named, said)
 
     def test_a_table_without_rows_is_not_called_a_genesis(self) -> None:
         self.assertIn(

@@ -230,7 +230,7 @@ def write_chance(count: int, runs: int) -> str:
 def write_spreads(rows: list[Row]) -> list[list[str]]:
     """Returns the lines of the table of one summary."""
     upgrade, s = rows[0]["upgrade"], compute_summary(rows)
-    times = [("no block", "standstill_s"), ("makespan", "makespan_s"), ("a wait", "wait_s")] + [
+    times = [("no block", "standstill_s"), ("total time", "makespan_s"), ("a wait", "wait_s")] + [
         ("halted", "halted_s")
     ] * (not upgrade and s["halts"] > 0)
     lines = [
@@ -260,14 +260,18 @@ def write_comparison(rows: list[Row], everything: list[Row]) -> list[str]:
     """Returns the figures of one strategy or one cell of a grid."""
     s, upgrade = compute_summary(rows), rows[0]["upgrade"]
     cells = []
-    for name in ["long_halt"] + ["halt"] * (count_halts(everything) > 0):
+    for name in ["long_halt"] * any(map(has_long_halt, everything)) + ["halt"] * (
+        count_halts(everything) > 0
+    ):
         low, high = (write_fixed(100 * end) for end in s[f"{name}_interval"])
         cells += [f"{write_fixed(100 * s[f'{name}_probability'])} %", f"{low} to {high} %"]
     cells.append(str(len(rows)))
     cells += [str(len(rows) - s["finished"])] * any(not row["finished"] for row in everything)
     cells += [
         write_time(compute_spread(rows, key)[i], rows)
-        for key in ("standstill_s" if upgrade else "halted_s", "makespan_s")
+        for key in ["standstill_s" if upgrade else "halted_s"]
+        * bool(upgrade or count_halts(everything))
+        + ["makespan_s"]
         for i in (1, 3)
     ]
     cells += [write_amount(compute_spread(rows, "min_live")[1], rows[0]["by_power"])] * (
@@ -349,54 +353,67 @@ class Summary(unittest.TestCase):
                 or row["unattended_needed"] > row["unattended_power"],
             )
 
+    def check_headline_of_runs(self, headline: str, rows: list[Row]) -> None:
+        """It is one sentence, about the worst that has happened, or else about the duration."""
+        s, upgrade = compute_summary(rows), rows[0]["upgrade"]
+        if any(row["chain_stopped_for_good"] and not row["cut_short"] for row in rows):
+            opening = "The chain stops for good"
+        elif upgrade:
+            opening = "The (upgrade fails|new version is not)" if s["halts"] else "The chain typ"
+        elif s["long_halt_probability"] >= 0.05:
+            opening = "The chain halts for over"
+        elif compute_spread(rows, "makespan_s")[1] == NEVER:
+            opening = "The restarts do not finish"
+        else:
+            opening = "The restarts typically take"
+        self.assertRegex(headline, f"^{opening}")
+        self.assertNotRegex(headline, r"\. [A-Z]")
+
     def check_answer_of_runs(self, answer: Row, rows: list[Row]) -> None:
         s, runs = compute_summary(rows), len(rows)
         key = "standstill_s" if rows[0]["upgrade"] else "makespan_s"
         _, median, _, bad = compute_spread(rows, key)
-        self.assertRegex(
-            answer["headline"],
-            r"The chain halts for over [^.]* in "
-            rf"{re.escape(write_chance(s['long_halts'], runs))}\.",
-        )
-        leads_with_duration = not rows[0]["upgrade"] and answer["rare"] and median != NEVER
-        self.assertRegex(
-            answer["headline"],
-            "^In half of all runs, the restarts"
-            if leads_with_duration
-            else "^The chain halts for over",
+        said = " ".join([answer["headline"], *answer["findings"]])
+        self.check_headline_of_runs(answer["headline"], rows)
+        low, high = (write_fixed(100 * end) for end in s["long_halt_interval"])
+        share = write_fixed(100 * s["long_halt_probability"])
+        self.assertIn(
+            f"is {share} % (95 % interval {low} to {high} %)."
+            if s["long_halts"]
+            else f"can still be up to {high} %.",
+            said,
         )
         self.assertEqual(
-            re.findall(r"it is (\S+) or more", answer["headline"]),
+            re.findall(r"(?:halts for|they take) (\S+) or more", said),
             [write_time(bad, rows)] * (bad != NEVER),
         )
         self.assertEqual(answer["rare"], s["long_halt_probability"] < 0.05)
         self.assertEqual(
-            re.findall(r"if at least (\S+ %)", answer["findings"][0]),
+            re.findall(r"if at least (\S+ %)", said),
             [write_amount(n, True) for n in [s.get("unattended_needed")] if n],
         )
-        self.assertIn(f" in {s['halts'] or runs} of {runs} runs.", answer["headline"])
         self.assertEqual(
-            re.findall(r"(?:at most|within) (\S+)\.", answer["headline"]),
+            re.findall(r"typically (?:halts for|take) (\S+),", said),
             [write_time(median, rows)] * (median != NEVER),
-        )
-        self.assertLessEqual(
-            {int(n) for n in re.findall(r"in (\d+) runs?\.", answer["headline"])},
-            {runs - s["finished"], s.get("jails")},
         )
         self.assertEqual(
             answer["good"],
             answer["rare"] and s["halts"] == 0 and s["finished"] == runs and not s.get("jails"),
         )
-        counts = [s["halts"], runs - s["finished"]] + (
-            [s["jails"]] + [one["runs"] for one in s["jailed_named"]] if "jails" in s else []
-        )
+        # Every count but 0 is said, and no other one.
+        stops = sum(row["chain_stopped_for_good"] and not row["cut_short"] for row in rows)
+        counts = {s["halts"], s["long_halts"], runs - s["finished"], stops, s.get("jails", 0)}
+        counts |= {one["runs"] for one in s.get("jailed_named", [])}
+        found = {int(n) for n in re.findall(rf"(\d+) of {runs} runs", said)}
+        self.assertLessEqual(found, counts - {0})
+        self.assertLessEqual(counts - {0, s["long_halts"]}, found)
+        for chance in re.findall(r"\d+ of \d+ runs \(.*?\)", said):
+            self.assertEqual(chance, write_chance(int(chance.split()[0]), runs))
+        reasons = s["unfinished_why"][:3]
+        if len(reasons) == 1 and reasons[0]["why"] in answer["headline"]:
+            reasons = []
         self.assertEqual(
-            re.findall(r"\d+ of \d+ runs \(.*?\)", " ".join(answer["findings"])),
-            [write_chance(count, runs) for count in counts],
-        )
-        self.assertEqual(
-            [int(n) for n in re.findall(r"Why, in (\d+)", " ".join(answer["findings"]))],
-            [one["runs"] for one in s["unfinished_why"][:3]],
+            [int(n) for n in re.findall(r"Why, in (\d+)", said)], [one["runs"] for one in reasons]
         )
         self.assertEqual(answer["figures"][1:], write_spreads(rows))
         values = list_values(rows, key)
@@ -406,23 +423,32 @@ class Summary(unittest.TestCase):
             key,
         )
 
-    def check_headline_of_grid(self, headline: str, groups: list[list[Row]]) -> None:
+    def check_answer_of_grid(self, answer: Row, groups: list[list[Row]]) -> None:
         """Every share and every duration in it must be that of a cell, or of all rows."""
         key = "standstill_s" if groups[0][0]["upgrade"] else "makespan_s"
         everything = [row for rows in groups for row in rows]
-        sentences = re.split(r"\. (?=[A-Z])", headline)
+        self.assertNotRegex(answer["headline"], r"\. [A-Z]")
+        sentences = [answer["headline"], *answer["findings"]]
         counts = [sum(map(has_long_halt, rows)) for rows in groups]
-        first = sentences.pop(
-            1
-            if headline.startswith("The median makespan") and 20 * max(counts) < len(groups[0])
-            else 0
-        )
-        rest = ". ".join(sentences)
-        least, most = (write_chance(count, len(groups[0])) for count in (min(counts), max(counts)))
-        self.assertIn(re.findall(r"\d+ of \d+ runs \(.*?\)", first), ([most], [least, most]))
+        long = [one for one in sentences if one.startswith("The chain halts for over")]
+        self.assertEqual(len(long), max(counts) > 0)
+        if long:
+            self.assertIn(
+                re.findall(rf"(\w+) of {len(groups[0])} runs", long[0]),
+                ([str(max(counts))], [str(max(counts)), str(min(counts) or "none")]),
+            )
+        rest = " ".join(one for one in sentences if one not in long and "assumes" not in one)
         self.assertLessEqual(
             set(re.findall(r"\d+ of \d+", rest)),
-            {f"{count_halts(rows)} of {len(rows)}" for rows in [*groups, everything]},
+            {
+                f"{count} of {len(rows)}"
+                for rows in [*groups, everything]
+                for count in (
+                    count_halts(rows),
+                    sum(not row["finished"] for row in rows),
+                    sum(row["chain_stopped_for_good"] and not row["cut_short"] for row in rows),
+                )
+            },
         )
         self.assertLessEqual(
             set(re.findall(r"(?<![=\w])\d+[hms]\w*", rest)),
@@ -451,7 +477,7 @@ class Summary(unittest.TestCase):
         for summary, rows in zip(data["summaries"], groups, strict=True):
             self.check_summary(summary, rows, ("wall_s",))
         if everything[0]["vary_1"]:
-            self.check_headline_of_grid(answer["headline"], groups)
+            self.check_answer_of_grid(answer, groups)
         else:
             self.check_answer_of_runs(answer, groups[0])
         self.assertEqual(
@@ -484,11 +510,7 @@ class Summary(unittest.TestCase):
             self.assertIn(command, page)
             self.assertNotRegex(page.replace(command, ""), "--[a-z]|makespan|lognormal")
             for text in texts:
-                plain = (
-                    text.replace("makespan", "total time")
-                    .replace("block-time", "block time")
-                    .replace("=", " ")
-                )
+                plain = text.replace("`", '"').replace("block-time", "block time").replace("=", " ")
                 self.assertIn("".join(plain.split()), "".join(page.split()))
 
     def test_the_advised_share_makes_a_long_halt_rare(self) -> None:

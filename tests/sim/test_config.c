@@ -115,8 +115,10 @@ static void absurd_numbers_are_refused(void **state)
     for (uint32_t i = 0; (key = config_key(i)) != NULL; i++) {
         bool text = strcmp(key->argument ? key->argument : "", "FILE") == 0 ||
                     strcmp(key->name, "power-column") == 0 || strcmp(key->name, "name") == 0;
+        /* What can be a validator's name is refused only with the network. */
         for (size_t j = 0; !text && j < sizeof absurd / sizeof absurd[0]; j++)
-            if (strcmp(key->name, "scenario") != 0 && strcmp(key->name, "replay") != 0)
+            if (strcmp(key->name, "scenario") != 0 && strcmp(key->name, "replay") != 0 &&
+                (!config_get_list(key) || words_is_amount(absurd[j])))
                 assert_refused(key->name, absurd[j]);
         if (key->argument)
             assert_refused(key->name, "");

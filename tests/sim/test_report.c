@@ -232,7 +232,7 @@ static void test_summary(void **state)
                     "\"finished\":4,");
     text_has(&text, "do not finish in 1 of 5 runs (20.0 %; 95 % interval 3.6 to 62.4 %).\n");
     text_has(&text, "25 violations of invariants");
-    text_has(&text, "makespan  20m00s  23m20s  never      never\n");
+    text_has(&text, "total time  20m00s  23m20s  never      never\n");
     summary_clear(&s);
     free(text.bytes);
 }
@@ -251,7 +251,7 @@ static void test_summary_of_nothing(void **state)
     text_close(out);
     text_has(&text, "\"makespan_s\":{\"min\":null,\"median\":null,\"max\":null}");
     text_has(&text, "\"min_live\":{\"min\":204,\"median\":204,\"max\":204}");
-    text_has(&text, "do not finish in 1 of 1 run (");
+    text_has(&text, "do not finish in 1 of 1 run, since ");
     summary_clear(&s);
     free(text.bytes);
     s = summarise(NULL, 0);
@@ -362,19 +362,11 @@ static void test_table(void **state)
     rows[2].blocks_below_floor = 31;
     rows[2].makespan_s = 684;
     struct text text = table_of(rows, 3);
-    text_has(
-        &text,
-        "strategy       agents  floor   live   below    halted  makespan  ratio  blocks  paused\n");
-    text_has(
-        &text,
-        "draw          260/260    200    204       0         -    22m48s   1.00       0       0\n");
-    text_has(
-        &text,
-        "all-at-once     0/260    200    204       0  for good         -      -       0       0\n");
-    text_has(
-        &text,
-        "random-delay  260/260    200    204      31         -    11m24s   0.50       0       0\n");
-    text_has(&text, "\ndraw          floor held\n");
+    text_has(&text, "strategy       agents  floor   live   below    halted    time  ratio\n");
+    text_has(&text, "stagger       260/260    200    204       0         -  22m48s   1.00\n");
+    text_has(&text, "all-at-once     0/260    200    204       0  for good       -      -\n");
+    text_has(&text, "random-delay  260/260    200    204      31         -  11m24s   0.50\n");
+    text_has(&text, "\nstagger       floor held\n");
     text_has(&text, "\nall-at-once   chain stopped for good: validator 12 was still paused");
     text_has(&text, "\nrandom-delay  broke the floor in 31 blocks\n");
     text_lacks(&text, "\x1B");
@@ -393,8 +385,8 @@ static void test_table_of_seeds(void **state)
     rows[1].makespan_s = 0;
     struct text text = table_of(rows, 2);
     text_has(&text, "seed");
-    text_has(&text, "\ndraw           7  floor held\n");
-    text_has(&text, "\ndraw      100000  floor held\n");
+    text_has(&text, "\nstagger        7  floor held\n");
+    text_has(&text, "\nstagger   100000  floor held\n");
     assert_true(longest_line(&text) <= 100);
     free(text.bytes);
     text = table_of(rows, 0);
@@ -408,7 +400,7 @@ static void test_table_violations(void **state)
     struct result row = report_good_row();
     report_violate(&row, 23);
     struct text text = table_of(&row, 1);
-    text_has(&text, "\ndraw: 23 violations of invariants\n");
+    text_has(&text, "\nstagger: 23 violations of invariants\n");
     text_has(&text, "\n  I1 at height 100, validator 0: live 0 < floor\n");
     text_has(&text, "\n  I1 at height 101: live 1 < floor\n");
     text_has(&text, "\n  and 3 more\n");
@@ -416,7 +408,7 @@ static void test_table_violations(void **state)
     free(text.bytes);
     report_violate(&row, 1);
     text = table_of(&row, 1);
-    text_has(&text, "\ndraw: 1 violation of invariants\n");
+    text_has(&text, "\nstagger: 1 violation of invariants\n");
     text_lacks(&text, "more");
     free(text.bytes);
 }
