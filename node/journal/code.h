@@ -35,8 +35,8 @@
  *      3 sent        written twice. Empty: no transaction is on its way. Otherwise kind; hash (32 bytes); signed: the latest block
  *                    when it was signed; timeout height; account number; sequence; fee; attempt; size; bytes
  *      4 core        the policy, then the core, each in the order of its struct in coord/coord.h, then what both have gained since:
- *                    whether versions are on trial, since when the validator has signed nothing, and whether a restore
- *                    needs a new signature
+ *                    see code_later(). Only a replay reads core and event, so an agent of an earlier release can continue
+ *                    a journal whose decisions it cannot repeat
  *      5 event       kind; time; what struct coord_event holds for that kind; number of effects; their digest, with the memory after
  *                    the step
  *      6 note        time, 0 if it is only kept over a restart; choice: plain, runtime, reason, boot, plan (of an upgrade for which

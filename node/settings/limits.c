@@ -71,7 +71,7 @@ bool limits_policy(const struct settings *settings, struct coord_policy *policy,
     made.failures_max = (uint32_t)settings_whole(settings, SETTING_LIMITS_FAILURES_MAX);
     made.attempts_max = (uint32_t)settings_whole(settings, SETTING_LIMITS_ATTEMPTS);
     made.retry_ms = settings_ms(settings, SETTING_LIMITS_RETRY);
-    made.sends_fillers = true;
+    made.sends_fillers = !settings_chain(settings)->empty_blocks;
     if (!limits_hours(settings, SETTING_LIMITS_HOURS, &made.hours_from_min, &made.hours_to_min,
                       fault))
         return false;

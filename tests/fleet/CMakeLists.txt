@@ -28,6 +28,7 @@ endforeach()
 # They build the last release, and then start the clock themselves.
 stagger_script(fleet_fork_mixed real 1800)
 stagger_script(fleet_fork_updated real 1800)
+stagger_script(fleet_pool_mixed real 1800)
 
 # dockerd is not on the clock.
 foreach(name IN ITEMS fork_docker switch_docker switch_building rolling_building)

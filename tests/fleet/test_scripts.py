@@ -28,6 +28,7 @@ SCRIPTS = {
     "fleet_late_exit": "tests.fleet.late_exit",
     "fleet_open": "tests.fleet.open",
     "fleet_pool": "tests.fleet.pool",
+    "fleet_pool_mixed": "tests.fleet.pool_mixed",
     "fleet_quiet": "tests.fleet.fork --quiet --kills 2 --seed 1",
     "fleet_reboot": "tests.fleet.reboot",
     "fleet_rehearse": "tests.fleet.fork --rehearse",
