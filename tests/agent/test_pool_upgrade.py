@@ -86,6 +86,23 @@ class Turns(Case):
         self.assertIn("the chain halts there", said)
 
 
+class Pace(Case):
+    block_time = "5s"  # as on DCL
+
+    def test_a_turn_waits_only_for_the_blocks_that_its_draw_needs(self) -> None:
+        """Those are five if the join is in a boundary block, and the first one comes at once."""
+        agent = self.start_agent()
+        self.make_blocks()
+        self.make_blocks()  # the chain is then old enough for a draw
+        time.sleep(5)
+        for _ in range(6):
+            began = time.monotonic()
+            agent.command("reboot")
+            agent.until(lambda status: status["state"] == "PAUSING", "its turn begins")
+            self.assertLess(time.monotonic() - began, 4 * 5 + 2)
+            agent.until(lambda status: status["state"] == "DONE", "its turn ends")
+
+
 class Trustees(Case):
     def vote_on_disabling(self, number: int, verb: str) -> None:
         voter = Account(self.net, number)

@@ -19,6 +19,8 @@ OLD, NEW, PLAN = "1.5.2", "1.6.0", "v1.6.0"
 
 
 class Case(unittest.TestCase):
+    block_time = "1s"
+
     def start_network(self, chain: str, *options: str) -> None:
         """Starts three validators. The first one's node is left to its agent."""
         self.net = self.enterContext(
@@ -26,7 +28,7 @@ class Case(unittest.TestCase):
                 chain,
                 4,
                 "--block-time",
-                "1s",
+                self.block_time,
                 "--timeout-propose",
                 "1s",
                 "--external-nodes",
