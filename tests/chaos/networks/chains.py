@@ -152,10 +152,8 @@ class Chains:
         is_after_switch = is_old_chain and block.height > upgrade.last_height
         if is_after_switch or genesis.software in upgrade.versions:
             upgrade.continued_at = min(upgrade.continued_at, now())
-        if (
-            block.height
-            != (upgrade.last_height + 1 if is_old_chain else genesis.first_height) + TRIAL_BLOCKS
-        ):
+        first_height = upgrade.last_height + 1 if is_old_chain else genesis.first_height
+        if block.height != first_height + (0 if upgrade.is_of_pool else TRIAL_BLOCKS):
             return
         upgrade.final_chains.append(block.chain)
         upgrade.final_at, upgrade.has_passed = (

@@ -46,6 +46,7 @@ class Upgrade:
     fix: str = ""  # the version that all operators have brought for it during the halt
     gaps: tuple[str, ...] = ()  # what each validator's operator has left undone (outlook.py)
     continued_at: float = FOREVER  # the first block of the new version
+    is_of_pool: bool = False  # DCL's has no way back, so its first block makes it final
 
     def find_gap(self, number: int) -> str:
         return self.gaps[number] if number < len(self.gaps) else ""

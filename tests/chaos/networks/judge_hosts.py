@@ -18,6 +18,7 @@ from ..judge.starts import find_watched_state
 from .history import HALTING_KINDS, HostRecord, NetworkHistory, Start, Upgrade
 
 STILL_S = 7 * 60  # without a block: longer than any attempt may take for one
+POOL_STILL_S = 31 * 60  # the same at DCL's height, where nodes can migrate for half an hour
 FINAL_S = 120  # for a host to follow an attempt that has become final
 SEEN_S = 60  # within which a member's state is known to the others
 
@@ -335,9 +336,10 @@ def has_advanced(run: Run) -> bool:
     return all(run.last_block > mark.height for mark in run.marks.values() if mark)
 
 
-def check_stillness(_: NetworkHistory, host: HostRecord) -> Violations:
+def check_stillness(history: NetworkHistory, host: HostRecord) -> Violations:
     """A halt is a named reason, but it has a deadline. A stop or start of the node is progress,
     unless it exits without a new block."""
+    pool_halts = [(one.halted_at, one.final_at) for one in history.upgrades if one.is_of_pool]
     for status in host.history.statuses:
         last_at = max(
             status.agent_started_at,
@@ -355,7 +357,8 @@ def check_stillness(_: NetworkHistory, host: HostRecord) -> Violations:
                 if run.asked_to_stop_at <= status.at
             ),
         )
-        if status.at - last_at > STILL_S and all(
+        is_at_height = any(since <= status.at < until for since, until in pool_halts)
+        if status.at - last_at > (POOL_STILL_S if is_at_height else STILL_S) and all(
             concern["level"] == "info" for concern in status.answer["concerns"]
         ):
             yield Violation(

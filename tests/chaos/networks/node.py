@@ -90,6 +90,9 @@ class NetworkNodes(Nodes):
         ]
         home = Path(words[words.index("--home") + 1]) if "--home" in words[:-1] else HOME
         if self.seat.chain.kind == "dcl" and home != HOME and "--help" not in words:
+            if words[:1] == ["start"]:
+                knows_name = version.software in self.seat.chains.history.upgrades[-1].versions
+                self.record.tryouts.append(Tryout(now(), "new version", not knows_name))
             puppet.tell("become " + "\t".join(list_program_words(version.software, *words)))
             return None
         if words[:1] == ["export"]:

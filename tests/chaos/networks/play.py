@@ -31,6 +31,7 @@ FOLLOW_S = 150  # for a host to follow, or to finish what it does
 ENDING_S = 4 * 60
 # in which the operators' commands have to bring a halted chain back, or the story ends
 REVIVAL_S = 90
+PLAN_STEPS = ("upgrade the network", "upgrade the pool")
 STEP_KEYS = ("do", "after", "wait", "kill", "host")
 
 
@@ -92,7 +93,7 @@ class Steps:
             if "kill" in step and all(kill.done() for kill in self.kills):
                 self.kills.append(host.processes.start_task(kill_at_work(host, **step["kill"])))
             task = host.processes.start_task(NETWORK_STEPS[step["do"]].run(host, **arguments))
-        (self.plans if step["do"] == "upgrade the network" else self.running).append(task)
+        (self.plans if step["do"] in PLAN_STEPS else self.running).append(task)
         self.last_began_at = now()
 
     def are_over(self) -> bool:

@@ -36,7 +36,7 @@ async def prepare_host(host: NetworkHost, gap: str, height: int) -> None:
     """DCL.md, "A pool upgrade". A binary that does not know the name is a later build of the old
     release."""
     software = f"{FIRST_SOFTWARE}.1" if gap == "unknown name" else NAME
-    version = host.add_version(NAME, software, {"behaviour": "good"})
+    version = host.add_version(software, software, {"behaviour": "good"})
     host.recorder.note(Event.UPGRADE_PLANNED, f"for block {height}")
     host.history.targets[NAME] = version.name
     if gap != "no binary":
@@ -56,7 +56,7 @@ async def upgrade_pool(host: NetworkHost, gaps: Sequence[str]) -> None:
     cluster, history = host.cluster, host.cluster.history
     height = cluster.chains.present.height + AHEAD_BLOCKS
     upgrade = Upgrade("switch", NAME, "good", 1, now(), FOREVER, history.present_chain)
-    upgrade.gaps, upgrade.is_scheduled = tuple(gaps), True
+    upgrade.gaps, upgrade.is_scheduled, upgrade.is_of_pool = tuple(gaps), True, True
     history.upgrades.append(upgrade)
     with cluster.root.enter():
         for trustee, words in enumerate(
