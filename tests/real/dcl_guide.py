@@ -26,6 +26,7 @@ from typing import Any
 from tests.cli.test_docs import read_section
 from tests.fleet.fleet import Fleet
 from tests.fleet.place import Place, own_world
+from tests.fleet.pool_mixed import FILLER, JOIN, count_transactions, list_draws
 from tests.real.dcl import PROGRAMS, TEST_KEYS, DclNet
 from tests.real.network import set_values
 from tests.real.peers import SKIP
@@ -77,7 +78,8 @@ class RestingNet(DclNet):
         return int(wait_until(find_last_block, "the chain rests"))
 
     def send_by_dcld(self, number: int, *words: str) -> None:
-        """Sends a transaction through the node of validator 0, and waits for its two blocks."""
+        """Sends a transaction from a validator's account, and waits for its two blocks."""
+        height = self.height()
         said = self.run_program(
             *("tx", *words, "--from", "own", "--chain-id", self.settings.chain_id, *TEST_KEYS),
             *("--node", self.urls[0].replace("http", "tcp"), "--yes", "--output", "json"),
@@ -85,8 +87,13 @@ class RestingNet(DclNet):
         )
         sent = json.loads(said)
         assert sent["code"] == 0, sent
-        wait_until(lambda: self.call(0, "unconfirmed_txs")["total"] == "0", "it is in a block")
+        wait_until(lambda: self.height() >= height + 2, "it is in a block")
         self.rest()
+
+    def make_two_blocks(self) -> None:
+        """Approves a plan that no one has proposed, which fails in its block. The sender has the
+        account number 0, the only one that a node accepts before its first block after a start."""
+        self.send_by_dcld(0, "dclupgrade", "approve-upgrade", "--name", "none")
 
     def count_members(self) -> int:
         return int(self.call(0, "validators")["total"])
@@ -181,7 +188,8 @@ class GuidedFleet(Fleet):
 def take_turns(fleet: GuidedFleet) -> None:
     host, (reboot,) = fleet.hosts[1], list_commands("Turns")
     for number in range(1, TURNS + 1):
-        began, first, pid = time.monotonic(), fleet.net.height(), host.node_pid()
+        first, pid = fleet.net.height(), host.node_pid()
+        began = time.monotonic()
         with subprocess.Popen(
             [STAGGER, *reboot.split()[1:], "--config", host.conf], stdout=subprocess.DEVNULL
         ) as command:
@@ -194,17 +202,15 @@ def take_turns(fleet: GuidedFleet) -> None:
 
 
 def compare_draws(fleet: GuidedFleet) -> None:
-    """The last release reads the same draws, and so the same joins, from blocks with fillers."""
-    draws = [
-        json.loads(
-            subprocess.check_output(
-                [program, "turns", "--all", "--json", "--chain", "dcl", "--node", fleet.url(0)]
-            )
-        )
+    """The last release reads the same draws from blocks with fillers."""
+    ours, theirs = (
+        list_draws(str(program), "--config", str(fleet.hosts[0].conf))
         for program in (STAGGER, build_release(Path(STAGGER).parent, LAST_RELEASE))
-    ]
-    assert draws[0]["epochs"] == draws[1]["epochs"]
-    report(f"both programs agree on {len(draws[0]['epochs'])} draws")
+    )
+    assert ours == theirs
+    assert sum(len(draw["permits"]) for draw in ours) == TURNS
+    assert count_transactions(fleet.net, JOIN) == TURNS
+    report(f"both agree on {len(ours)} draws, with {count_transactions(fleet.net, FILLER)} fillers")
 
 
 def disable_without_agent(fleet: GuidedFleet) -> None:
@@ -231,16 +237,31 @@ def disable_without_agent(fleet: GuidedFleet) -> None:
 
 
 def wait_for_empty_block(fleet: GuidedFleet) -> None:
-    """No agent has a problem while the chain rests, or after its empty block."""
-    height, began = fleet.net.rest(), time.monotonic()
+    """Both nodes that an agent knows have restarted, so its turn waits for the empty block.
+    Its estimate has to show that, and no agent has a problem meanwhile."""
+    net, waiting = fleet.net, fleet.hosts[1]
+    net.make_two_blocks()
+    height, began = net.rest(), time.monotonic()
+    for host in fleet.hosts[:2]:
+        pid = host.node_pid()
+        host.follow("stagger reboot --now")
+        wait_until(lambda host=host, pid=pid: host.node_pid() not in (0, pid), "the node restarts")
+        wait_until(host.version, "the node answers")
+    waiting.follow("stagger reboot")
+    time.sleep(TURN_BEGINS_S)  # in which the nodes have refused its join
+    waiting.type("stagger status")
+    while (statuses := [host.status() for host in fleet.hosts]) and net.height() == height:
+        estimate = statuses[waiting.number]["estimate"]
+        assert estimate["known"] and estimate["in_ms"] >= 60_000, estimate
+        for status in statuses:
+            assert all(one["level"] == "info" for one in status["concerns"]), status["concerns"]
+        assert time.monotonic() - began < REST_S + PATIENCE_S
+        time.sleep(10)
+    report(f"the empty block has come after {time.monotonic() - began:.0f} s")
+    assert time.monotonic() - began > REST_S - TURN_BEGINS_S
+    waiting.wait_for(lambda status: status["state"] == "DONE" and status["in_set"], "has its turn")
     for host in fleet.hosts:
         host.wait_for(lambda status: not status["concerns"], "has no problem")
-    calm_until = began + REST_S + 90
-    while time.monotonic() < calm_until:
-        for host in fleet.hosts:
-            assert not (concerns := host.status()["concerns"]), f"agent {host.number}: {concerns}"
-        time.sleep(15)
-    assert fleet.net.height() == height + 1
 
 
 def try_unknown_name(fleet: GuidedFleet) -> None:
@@ -305,7 +326,7 @@ def upgrade_pool(fleet: GuidedFleet) -> None:
     lose_two_hosts(fleet)
     assert "the network will continue" in first.follow(list_commands("A pool upgrade")[3])
     while net.rest() < height - 2:
-        net.send_by_dcld(0, "validator", "enable-node")  # it is refused, and makes two blocks
+        net.make_two_blocks()
     first.follow(list_commands("A pool upgrade")[0], {NEW: "next", "4500000": "9999", "--wait": ""})
     for host in fleet.hosts:
         wait_until(lambda host=host: host.version() == NEW[1:], f"node {host.number} runs {NEW}")
@@ -338,6 +359,7 @@ def main() -> None:
     ):
         for host in fleet.hosts:
             host.wait_for(lambda status: status["gossip"].get("heard", 0) >= 3, "hears the others")
+        fleet.net.make_two_blocks()  # all nodes have just restarted
         for name in sys.argv[1:] or STAGES:
             report(f"--- {name}")
             STAGES[name](fleet)
