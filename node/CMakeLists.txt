@@ -196,6 +196,7 @@ add_library(stagger_node STATIC
     command/check_config.c
     command/check_report.c
     command/check_running.c
+    command/checklist_print.c
     command/checksum.c
     command/commands.c
     command/control.c
@@ -515,6 +516,7 @@ add_library(stagger_node STATIC
     status/alarm_file.c
     status/alarm_misses.c
     status/blocker.c
+    status/checklist.c
     status/concern.c
     status/concern_agreed.c
     status/concern_alarm.c
@@ -601,6 +603,10 @@ add_library(stagger_node STATIC
     upgrade/rolling.c
     upgrade/rolling_installed.c
     upgrade/halt.c
+    upgrade/checklist.c
+    upgrade/checklist_facts.c
+    upgrade/checklist_network.c
+    upgrade/checklist_own.c
     upgrade/confirmed.c
     upgrade/target.c
     upgrade/era.c

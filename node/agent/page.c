@@ -11,8 +11,10 @@
 #include "node/feed/observer.h"
 #include "node/feed/turns.h"
 #include "node/rollcall/rollcall.h"
+#include "node/status/checklist.h"
 #include "node/status/concern.h"
 #include "node/status/standing.h"
+#include "node/upgrade/checklist.h"
 #include "node/upgrade/halt.h"
 #include "node/upgrade/prospect.h"
 #include "node/upgrade/upgrade.h"
@@ -65,6 +67,8 @@ static json_t *make_own_validator_json(const struct agent *agent,
                                        const struct validator_status *status)
 {
     const struct status_estimate estimate = status_estimate_wait(agent, status);
+    const struct coord_memory *memory = &agent->core.memory;
+    bool has_reason = memory->errand == ERRAND_MAINTENANCE || !coord_between_turns(memory->state);
     return json_pack(
         "{s:o*, s:o*, s:o*, s:s, s:o*, s:o*, s:o*, s:b, s:o*, s:o*, s:s, s:o, s:o*}", "follower",
         agent_is_follower(agent) ? json_true() : NULL, "name",
@@ -74,8 +78,9 @@ static json_t *make_own_validator_json(const struct agent *agent,
         status->why.code ? json_text(status->why.sentence) : NULL, "when",
         make_estimate_json(&estimate), "place",
         status->place > 0 ? json_integer(status->place) : NULL, "permit", status->permit, "target",
-        make_text_or_null(status->target), "reason", make_text_or_null(agent->turn.reason), "signs",
-        agent->page->signs, "node", make_node_json(agent), "trial", agent_trial_json(agent));
+        make_text_or_null(status->target), "reason",
+        make_text_or_null(has_reason ? agent->turn.reason : ""), "signs", agent->page->signs,
+        "node", make_node_json(agent), "trial", agent_trial_json(agent));
 }
 
 /* Returns the members of the node's group, or NULL if it has none. */
@@ -146,22 +151,15 @@ static json_t *make_upgrade_states_json(const struct agent *agent)
     return roll;
 }
 
-/* Returns the upgrade as `status --json` has it, without the members that change every second.
- * Returns NULL if there is no upgrade. */
-static json_t *make_upgrade_json(const struct agent *agent)
+/* Removes the upgrade's members that change every second, or the key if there is no upgrade. */
+static void trim_upgrade(json_t *state)
 {
-    json_t *upgrade = upgrade_json(agent), *value;
-    const char *key;
-    void *next;
+    static const char *const keys[] = {"left_ms", "sha256", "seen", "waits_until", "waits_ms"};
+    json_t *upgrade = json_object_get(state, "upgrade");
+    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++)
+        (void)json_object_del(upgrade, keys[i]);
     if (json_is_null(upgrade))
-        return NULL;
-    json_object_foreach_safe(upgrade, next, key, value)
-    {
-        if (strcmp(key, "left_ms") == 0 || strcmp(key, "sha256") == 0 || strcmp(key, "seen") == 0 ||
-            strncmp(key, "waits_", 6) == 0)
-            (void)json_object_del(upgrade, key);
-    }
-    return upgrade;
+        (void)json_object_del(state, "upgrade");
 }
 
 /* Returns how an upgrade has ended: with the new version, or back on the old one. Returns NULL
@@ -248,15 +246,17 @@ static json_t *make_page_state(struct agent *agent)
     const struct validator_status status = status_compute_with_concerns(agent, all);
     json_t *state = make_network_json(agent);
     json_object_update_new(state, concerns_json(agent, all));
-    free(all);
     json_object_update_new(
         state, json_pack("{s:o*, s:b, s:o, s:o, s:o*, s:o*, s:o*}", "group", make_group_json(agent),
                          "still", status.still || agent->follow.halted, "mine",
                          make_own_validator_json(agent, &status), "said", make_log_json(agent),
-                         "upgrade", make_upgrade_json(agent), "plan",
+                         "upgrade", upgrade_json(agent), "plan",
                          agent->chain ? page_build_plan_json(agent->chain) : NULL, "verdict",
                          make_upgrade_outcome_json(agent)));
     prospect_add_to_status(agent, state);
+    json_set(state, CHECKLIST_KEY, status_build_checklist(agent, all, state));
+    trim_upgrade(state);
+    free(all);
     if (rollcall_get(agent->rollcall))
         json_set(state, ROLLCALL_KEY, json_incref(rollcall_get(agent->rollcall)));
     return state;

@@ -13,7 +13,9 @@
 #include "node/runtime/services.h"
 #include "node/guard/witness.h"
 #include "node/status/alarm.h"
+#include "node/status/checklist.h"
 #include "node/status/concern.h"
+#include "node/upgrade/checklist.h"
 #include "node/status/planned.h"
 #include "node/status/standing.h"
 #include "node/chain/proposals.h"
@@ -382,6 +384,8 @@ json_t *agent_status(const struct agent *agent)
                                      "gossip", gossip_json(agent), "journal", journal_json(agent)));
     json_t *report = rollcall_get(agent->rollcall);
     prospect_add_to_status(agent, object);
+    json_set(object, CHECKLIST_KEY, status_build_checklist(agent, all, object));
+    json_set(object, "prepared", status_list_prepared_versions(agent));
     json_set(object, "evidence", alarm_build_json(agent));
     json_set(object, "trial", agent_trial_json(agent));
     json_set(object, "proposals", proposals_list_json(agent_facts(agent)));

@@ -5,7 +5,10 @@
 #include "node/agent/internal.h"
 #include "node/agent/page.h"
 #include "node/base/json_value.h"
+#include "node/status/checklist.h"
 #include "node/status/concern.h"
+#include "node/upgrade/checklist.h"
+#include "node/upgrade/upgrade.h"
 #include "node/rollcall/rollcall.h"
 
 /* Answers /healthz with 200 always. An answer shows that the loop is alive, and waiting for
@@ -28,6 +31,20 @@ static void on_readyz(void *owner, struct web_exchange *exchange)
         web_answer_line(exchange, 503, *waits ? waits : status_compute(agent).sentence);
 }
 
+/* Adds the keys upgrade and checklist. The checklist decides whether the node is ready. */
+static void add_upgrade(const struct agent *agent, const struct concerns *all, json_t *answer)
+{
+    json_t *status = json_pack("{s:o}", "upgrade", upgrade_json(agent));
+    prospect_add_to_status(agent, status);
+    json_t *checklist = status_build_checklist(agent, all, status);
+    json_t *summary = concerns_summarize_upgrade(agent);
+    if (json_is_object(checklist) && json_is_object(summary))
+        (void)json_object_set(summary, "ready", json_object_get(checklist, "ready"));
+    json_set(answer, "upgrade", summary);
+    json_set(answer, CHECKLIST_KEY, checklist);
+    json_decref(status);
+}
+
 /* Answers /concerns with the agent's concerns, version and next upgrade as JSON, for `stagger watch
  * --agent`, which shows many agents at once. */
 static void on_concerns(void *owner, struct web_exchange *exchange)
@@ -35,13 +52,13 @@ static void on_concerns(void *owner, struct web_exchange *exchange)
     const struct agent *agent = owner;
     struct concerns *all = concerns_collect(agent);
     json_t *object = concerns_json(agent, all);
+    add_upgrade(agent, all, object);
     free(all);
     json_object_update_new(
         object, json_pack("{s:o, s:o, s:s, s:s}", "time", agent_time_json(agent_now()), "moniker",
                           json_text(agent->self.moniker), "chain_id", agent->self.chain_id, "signs",
                           agent->page ? agent->page->signs : ""));
     json_set(object, "version", json_some(agent_page_get_version(agent)));
-    json_set(object, "upgrade", concerns_summarize_upgrade(agent));
     json_t *trial = agent_trial_json(agent);
     if (json_is_object(trial))
         json_set(object, "trial", trial);

@@ -56,6 +56,7 @@ __attribute__((format(printf, 3, 4))) static void set_state(struct image_watch *
     bool is_new = strcmp(text, watch->image.text) != 0;
     watch->image.state = state;
     memcpy(watch->image.text, text, sizeof text);
+    memcpy(watch->image.reason, text, sizeof text);
     if (is_new)
         watch->config.changed(watch->config.owner, state != READY_ABSENT && state != READY_UNFIT,
                               text);
@@ -149,7 +150,7 @@ static void handle_missing_image(struct image_watch *watch)
     if (!*watch->planned)
         set_state(watch, READY_ABSENT,
                   "the image %s is not on this host; give yours that tag, or run `stagger upgrade "
-                  "prepare --name %.90s --image IMAGE`",
+                  "prepare --name %s --image IMAGE`",
                   watch->tag, shell_quote_word(watch->image.upgrade, name));
     else if (*watch->pull_error.text)
         set_state(watch, READY_ABSENT, "the plan's image %s could not be pulled: %.250s",
@@ -161,6 +162,9 @@ static void handle_missing_image(struct image_watch *watch)
                   "the plan's image %s is not on this host; `stagger upgrade prepare` pulls it, "
                   "and so does the agent with process.download = yes",
                   watch->planned);
+    if (!*watch->planned)
+        text_fit(watch->image.reason, sizeof watch->image.reason,
+                 "the image %s is not on this host", watch->tag);
 }
 
 /* --- the check --- */

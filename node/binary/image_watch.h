@@ -20,6 +20,7 @@ struct upgrade_image {
     char upgrade[RUNTIME_TARGET_MAX];
     enum ready_state state; /* READY_NOTHING before the first answer */
     char text[READY_TEXT_MAX];
+    char reason[READY_TEXT_MAX];   /* the same without the command that brings a different image */
     char name[RUNTIME_TARGET_MAX]; /* the tag, or the plan's image */
     char id[DOCKER_ID_MAX];        /* "": it is not here, or the Engine does not answer */
     bool is_container_fit;

@@ -42,6 +42,8 @@ struct ready {
     char name[RUNTIME_TARGET_MAX];
     enum ready_state state;
     char text[READY_TEXT_MAX];
+    char reason[READY_TEXT_MAX]; /* the text without its command; "": it has none */
+    bool has_caveat;             /* the text of a binary that runs says more than that */
     struct errand *errand;
     struct errand_result result;
     char line[ERRAND_LINE_MAX]; /* its last one */
@@ -79,6 +81,7 @@ __attribute__((format(printf, 3, 4))) static void set_state(struct ready *ready,
     bool same = state == ready->state && strcmp(text, ready->text) == 0;
     ready->state = state;
     memcpy(ready->text, text, sizeof text);
+    ready->reason[0] = '\0';
     if (!same && *text)
         ready->config.changed(ready->config.owner, state == READY_FETCHING || state == READY_OK,
                               text);
@@ -182,6 +185,7 @@ static void report_ready(struct ready *ready)
 {
     bool has_libraries = !runtime_driver(ready->config.settings)->is_parent &&
                          version_env_has_libraries(ready->path);
+    ready->has_caveat = has_libraries || ready->is_list_unread;
     set_state(ready, READY_OK, "%.200s is in place and runs here%s%s%s%s", ready->path,
               *ready->version ? ": " : "", ready->version,
               has_libraries ? "; the node's service must find its libraries: LD_LIBRARY_PATH" : "",
@@ -202,6 +206,8 @@ static void report_untried(struct ready *ready, const char *why)
         ready, READY_UNTRIED,
         "%.150s is in place; whether it runs here is tried when you accept it with `%s`: %.250s",
         ready->path, shell_write_line(&accept, line), why);
+    text_fit(ready->reason, sizeof ready->reason,
+             "%s is in place, and is tried once you accept it: %s", ready->path, why);
 }
 
 /* Sets the state to untried after a try that has timed out, and when it is repeated. `how` says
@@ -283,6 +289,7 @@ static void note_test_begun(struct ready *ready, bool is_repeated)
     if (is_repeated)
         return;
     ready->state = READY_TESTING;
+    ready->reason[0] = '\0';
     snprintf(ready->text, sizeof ready->text, "%.200s is in place, and is being tried",
              ready->path);
 }
@@ -314,12 +321,14 @@ static void test_binary_if_changed(struct ready *ready)
         cosmovisor_executable(ready->config.tree, ready->name, ready->path, &fault) &&
         (ready->is_confined
              ? start_prepare_command(ready, NULL, on_digest_computed, &fault)
-             : start_child(ready, argv, false, timeout_ms, on_version_command_ended, &fault)))
+             : start_child(ready, argv, false, timeout_ms, on_version_command_ended, &fault))) {
         note_test_begun(ready, is_repeated);
-    else
-        set_state(ready, READY_UNFIT,
-                  "%.250s; `stagger upgrade prepare --name %.90s --file FILE` replaces it",
-                  fault.text, shell_quote_word(ready->name, name));
+        return;
+    }
+    set_state(ready, READY_UNFIT,
+              "%.250s; `stagger upgrade prepare --name %s --file FILE` replaces it", fault.text,
+              shell_quote_word(ready->name, name));
+    text_fit(ready->reason, sizeof ready->reason, "%s", fault.text);
 }
 
 /* --- a binary that is missing --- */
@@ -398,6 +407,10 @@ static void handle_missing_binary(struct ready *ready, const struct fetch_source
                   kind == PLAN_INFO_INVALID ? "; it cannot be fetched, the plan's info is wrong: "
                                             : "",
                   kind == PLAN_INFO_INVALID ? why.text : "");
+    if (ready->state == READY_ABSENT && line && kind != PLAN_INFO_INVALID)
+        text_fit(ready->reason, sizeof ready->reason, "%s",
+                 named ? "the plan has a download, which needs process.download = yes"
+                       : "the plan has no download for it");
 }
 
 /* --- a list of binaries that changes --- */
@@ -548,7 +561,7 @@ void ready_poll_binary(struct ready *ready, const char *name, const struct fetch
         ready->is_confined = false;
         snprintf(ready->name, sizeof ready->name, "%s", name);
         ready->state = READY_NOTHING;
-        ready->text[0] = '\0';
+        ready->text[0] = ready->reason[0] = '\0';
         ready->tested_file = (struct stat){0};
         ready->fetch_at_ms = ready->pause_ms = ready->listed_ms = 0;
         ready->is_list_unread = false;
@@ -640,6 +653,16 @@ const char *ready_get_text(const struct ready *ready)
 const char *ready_get_version(const struct ready *ready)
 {
     return ready_get_state(ready) == READY_OK ? ready->version : "";
+}
+
+const char *ready_get_reason(const struct ready *ready)
+{
+    return ready && *ready->reason ? ready->reason : ready_get_text(ready);
+}
+
+bool ready_has_caveat(const struct ready *ready)
+{
+    return ready_get_state(ready) == READY_OK && ready->has_caveat;
 }
 
 const uint8_t *ready_get_digest(const struct ready *ready)

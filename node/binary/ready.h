@@ -93,6 +93,10 @@ enum ready_state ready_get_state(const struct ready *ready);
 const char *ready_state_name(enum ready_state state); /* "absent", for JSON */
 /* a sentence with what to do; "" for nothing */
 const char *ready_get_text(const struct ready *ready);
+/* Returns the same without the command that brings or accepts a binary. */
+const char *ready_get_reason(const struct ready *ready);
+/* Returns whether the text of a binary that is ready has a warning. */
+bool ready_has_caveat(const struct ready *ready);
 /* Returns what the binary's command `version` has printed, or "" unless it is ready. */
 const char *ready_get_version(const struct ready *ready);
 /* Returns the binary's SHA-256, or NULL if it is not ready or is not a file. */

@@ -325,6 +325,20 @@ bool resource_find_binary(const struct query_plan *plan, const struct settings *
                      *unknown ? "; if it is one of these, set upgrade.resources: " : "", unknown);
 }
 
+const char *resource_explain_lack(const struct resource *found, const struct settings *settings)
+{
+    bool uses_images = runtime_driver(settings)->takes_image;
+    if (found->form == RESOURCE_NOWHERE || !*found->url)
+        return "the plan has no download for it";
+    if (found->form == RESOURCE_FILE && uses_images)
+        return "the plan has a binary, and this node needs an image";
+    if (found->form == RESOURCE_IMAGE && !uses_images)
+        return "the plan has an image, and this node needs a binary";
+    if (found->form == RESOURCE_SOURCES && !can_build_sources(settings, uses_images))
+        return "the plan has only sources, which the agent builds if you set upgrade.build";
+    return "the plan's download cannot be verified, unless you set upgrade.checksum";
+}
+
 /* --- other services that are upgraded with the node --- */
 
 /* Writes the image's name, with its digest if the plan has one. Writes "" if the resource is not

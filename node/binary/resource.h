@@ -69,6 +69,8 @@ enum resource_use resource_use(const struct settings *settings, const char *id);
  * used; *found then holds what is known of it. */
 MUST_CHECK bool resource_find_binary(const struct query_plan *plan, const struct settings *settings,
                                      struct resource *found, struct fault *fault);
+/* Returns in few words, and without a command, why that has failed. */
+const char *resource_explain_lack(const struct resource *found, const struct settings *settings);
 
 /* Converts the resource into a source for ready_poll_binary(), which borrows its strings. `trouble`
  * is why it must not be used, or "". */

@@ -7,11 +7,13 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "node/command/checklist_print.h"
 #include "node/command/control.h"
 #include "node/command/rollcall_print.h"
 #include "node/command/status_verdict.h"
 #include "node/feed/turns.h"
 #include "node/rollcall/rollcall.h"
+#include "node/upgrade/checklist.h"
 
 #define LINE_MAX_BYTES 2048
 #define LABEL_COLUMNS 11
@@ -342,16 +344,44 @@ static void print_draw(FILE *out, const json_t *d, bool wanted)
                              wanted ? format_permit_holder : format_unneeded_permit);
 }
 
-/* Prints the upgrade's sentence, without what the node lacks if a problem has said that. */
-static void print_upgrade_text(FILE *out, const json_t *status_json, const json_t *upgrade)
+/* Returns whether the first problem's line "to type" has this command. */
+static bool is_command_printed(const json_t *status_json, const char *command)
 {
-    const char *text = in_text(upgrade, "text"), *needs = in_text(upgrade, "needs");
-    const char *said = *needs && is_in_concerns(status_json, needs) ? strstr(text, needs) : NULL;
-    if (said && said - text > 2 && strncmp(said - 2, ": ", 2) == 0)
-        print_labeled_line(out, "upgrade", "%.*s%s", (int)(said - text) - 2, text,
-                           said + strlen(needs));
-    else
-        print_labeled_line(out, "upgrade", "%s", text);
+    const json_t *first = json_array_get(json_object_get(status_json, "concerns"), 0);
+    return strcmp(in_text(first, "level"), "info") != 0 &&
+           strcmp(in_text(first, "remedy"), command) == 0;
+}
+
+/* Prints the checklist's first row that needs the operator, without what a problem has said. */
+static void print_task(FILE *out, const json_t *status_json, const json_t *task)
+{
+    const char *command = in_text(task, "command");
+    bool is_told = is_in_concerns(status_json, in_text(task, "reason"));
+    print_labeled_line(out, "to do", "%s %s%s%s", in_text(task, "name"), in_text(task, "state"),
+                       is_told ? "" : ": ", is_told ? "" : in_text(task, "reason"));
+    if (*command && !is_command_printed(status_json, command))
+        print_labeled_line(out, "", "`%s`", command);
+}
+
+/* Prints the upgrade's title, the first row that needs the operator, and the few rows that tell
+ * what happens without one. */
+static void print_checklist(FILE *out, const json_t *status_json, const json_t *checklist)
+{
+    static const char *const names[] = {"host", "arming", "install", "network"};
+    const json_t *task = checklist_find_task(checklist);
+    bool is_ready = in_bool(checklist, "ready") && strcmp(in_text(checklist, "phase"), "over") != 0;
+    char title[CHECKLIST_TITLE_MAX];
+    print_labeled_line(out, "upgrade", "%s%s", checklist_format_title(checklist, title),
+                       is_ready ? ": the node is ready for it" : "");
+    if (task)
+        print_task(out, status_json, task);
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        const json_t *row = checklist_find_row(checklist, names[i]);
+        bool is_ok = strcmp(in_text(row, "level"), "ok") == 0;
+        if (row && row != task)
+            print_labeled_line(out, names[i], "%s%s%s", is_ok ? "" : in_text(row, "state"),
+                               is_ok ? "" : ": ", in_text(row, "reason"));
+    }
 }
 
 /* Prints the upgrade in progress, or the pending plan with this validator's vote, and any warning
@@ -363,13 +393,19 @@ static void print_upgrade(FILE *out, const json_t *status_json)
     const char *time = in_text(plan, "upgrade_time"); /* these strings sort by time */
     const char *detail = strstr(in_text(upgrade, "text"), ": ");
     const char *due = "";
+    const json_t *checklist = json_object_get(status_json, CHECKLIST_KEY);
+    /* A checklist that begins with the progress has the upgrade's sentence as its reason. */
+    const json_t *first = json_array_get(json_object_get(checklist, "rows"), 0);
+    bool has_rows = first && first != checklist_find_row(checklist, "progress");
     /* Only KIRA's plans have a time, and only there does the agent know of a validator's vote. */
     bool has_vote = *time && !is_follower(status_json) &&
                     !json_is_null(json_object_get(status_json, "account"));
     if (*time)
         due = strcmp(time, in_text(status_json, "head_time")) > 0 ? ", at " : ", due since ";
-    if (json_is_object(upgrade) && !(detail && is_in_concerns(status_json, detail)))
-        print_upgrade_text(out, status_json, upgrade);
+    if (has_rows)
+        print_checklist(out, status_json, checklist);
+    else if (json_is_object(upgrade) && !(detail && is_in_concerns(status_json, detail)))
+        print_labeled_line(out, "upgrade", "%s", in_text(upgrade, "text"));
     else if (!json_is_object(upgrade) && json_is_object(plan) && !has_vote)
         print_labeled_line(out, "upgrade", "pending%s%s", due, time);
     else if (!json_is_object(upgrade) && json_is_object(plan))
@@ -377,10 +413,11 @@ static void print_upgrade(FILE *out, const json_t *status_json)
                            in_bool(plan, "voted_yes")
                                ? "voted YES"
                                : "this validator has NOT voted YES and takes no turn until it has");
-    print_field_if_set(out, "network", json_object_get(upgrade, "readiness"), "text");
+    if (!has_rows)
+        print_field_if_set(out, "network", json_object_get(upgrade, "readiness"), "text");
     print_field_if_set(out, "doubt", upgrade, "doubt");
     static const char *const keys[] = {"outlook", "loss"};
-    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++)
+    for (size_t i = has_rows ? 1 : 0; i < sizeof keys / sizeof *keys; i++)
         if (!is_in_concerns(status_json, in_text(json_object_get(status_json, keys[i]), "text")))
             print_field_if_set(out, keys[i], json_object_get(status_json, keys[i]), "text");
     const json_t *lost = json_object_get(status_json, "lost");
@@ -630,19 +667,34 @@ void status_page_print_details(FILE *out, const json_t *status)
 
 /* --- fitting the text to a terminal --- */
 
+/* Returns where a text of more than `room` bytes is broken: at a blank in the second half of what
+ * follows its label of `skipped` bytes, or else between two characters. */
+static int find_line_end(const char *text, int room, int skipped)
+{
+    int end = room;
+    while (end > (room + skipped) / 2 && text[end] != ' ')
+        end--;
+    if (text[end] != ' ')
+        end = room;
+    while (end > 1 && ((unsigned char)text[end] & 0xC0) == 0x80)
+        end--;
+    return end;
+}
+
 /* Prints `length` bytes of text, wrapped between words at `columns` and cut after `rows` rows.
- * Returns the number of rows. With `out` NULL it only counts them. */
-static int print_wrapped_line(FILE *out, const char *text, int length, int columns, int rows)
+ * Further rows are indented by `hanging`. Returns the number of rows. With `out` NULL it only
+ * counts them. */
+static int print_wrapped_line(FILE *out, const char *text, int length, int hanging, int columns,
+                              int rows)
 {
     int shown = 0, row = 0;
     for (; row < rows && (row == 0 || shown < length); row++) {
-        int indent = row ? LABEL_COLUMNS : 0, room = columns - indent, part = length - shown;
+        int indent = row ? hanging : 0, room = columns - indent, part = length - shown;
         bool cut = part > room && row + 1 == rows;
         if (cut)
             room -= 4;
         if (part > room)
-            for (part = room; part > room / 2 && text[shown + part] != ' ';)
-                part--;
+            part = find_line_end(text + shown, room, row ? 0 : hanging);
         if (out)
             fprintf(out, "%*s%.*s%s\n", indent, "", part, text + shown, cut ? " ..." : "");
         shown += part;
@@ -652,13 +704,18 @@ static int print_wrapped_line(FILE *out, const char *text, int length, int colum
     return row;
 }
 
+void status_page_print_wrapped(FILE *out, const char *text, int hanging, int columns)
+{
+    (void)print_wrapped_line(out, text, (int)strlen(text), hanging, columns, INT_MAX);
+}
+
 /* Returns how many rows the text takes if no line is cut. */
 static int count_rows(const char *text, int columns)
 {
     int rows = 0;
     while (*text) {
         int length = (int)strcspn(text, "\n");
-        rows += print_wrapped_line(NULL, text, length, columns, INT_MAX);
+        rows += print_wrapped_line(NULL, text, length, LABEL_COLUMNS, columns, INT_MAX);
         text += length + (text[length] == '\n');
     }
     return rows;
@@ -669,7 +726,8 @@ bool status_page_fit_terminal(FILE *out, const char *text, int columns, int rows
     bool fits = count_rows(text, columns) <= rows;
     for (int count = 0; *text && rows > 0; count++) {
         int length = (int)strcspn(text, "\n"), most = count < LINES_FIRST ? ROWS_FIRST : ROWS_MAX;
-        rows -= print_wrapped_line(out, text, length, columns, fits || rows < most ? rows : most);
+        rows -= print_wrapped_line(out, text, length, LABEL_COLUMNS, columns,
+                                   fits || rows < most ? rows : most);
         text += length + (text[length] == '\n');
     }
     return fits;

@@ -29,4 +29,7 @@ struct winsize status_page_measure_terminal(void);
  * does not fit, they are cut after a few rows, and it returns false. */
 bool status_page_fit_terminal(FILE *out, const char *text, int columns, int rows);
 
+/* Prints one line, wrapped between words at `columns`. Further rows are indented by `hanging`. */
+void status_page_print_wrapped(FILE *out, const char *text, int hanging, int columns);
+
 #endif

@@ -4,18 +4,19 @@
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
+#include "node/command/checklist_print.h"
 #include "node/command/control.h"
 #include "node/command/plan_view.h"
 #include "node/command/rollcall_print.h"
+#include "node/command/status_page.h"
 #include "node/command/upgrade.h"
-#include "node/home/halt_settings.h"
 #include "node/rpc/rpc.h"
-#include "node/upgrade/rehearsal.h"
+#include "node/upgrade/checklist.h"
 
 #define TEXT_MAX 4000
 #define LISTED 20
-#define NO_UPGRADE "no upgrade is scheduled"
 #define ASKING_MS 4000 /* for which `go` waits until the agent has read the latest votes */
 #define AGAIN_MS 400
 
@@ -66,212 +67,19 @@ static const char *get_validator_name(const json_t *who)
     return *moniker ? moniker : in_text(who, "address");
 }
 
-static void print_unready_validators(FILE *out, const json_t *upgrade)
-{
-    const json_t *list = json_object_get(upgrade, "missing"), *who;
-    size_t i;
-    json_array_foreach(list, i, who)
-    {
-        if (i < LISTED)
-            print_labeled_line(
-                out, "not ready", "%s%s", get_validator_name(who),
-                in_bool(who, "agent") ? "" : " (its agent does not answer, or it has none)");
-    }
-    if (i > LISTED)
-        fprintf(out, "  and %zu more\n", i - LISTED);
-}
-
-/* Prints that the agents have enough voting power to roll back, with `spare` more than they need,
- * and whether this host has tried that. */
-static void print_possible_fallback(FILE *out, const json_t *upgrade, int64_t spare)
-{
-    const json_t *rehearsed = json_object_get(upgrade, "rehearsed");
-    const struct rehearsal rehearsal = rehearsal_from_json(rehearsed);
-    const struct rehearsal_text untried = rehearsal_qualify_fallback(&rehearsal);
-    bool is_qualified = json_is_object(rehearsed) && *untried.text;
-    char margin[80] = "but only if every agent is running";
-    if (spare > 0)
-        snprintf(margin, sizeof margin, "even if agents with %" PRId64 " voting power are down",
-                 spare);
-    print_labeled_line(out, "fallback", "possible if the upgrade fails, %s%s%s", margin,
-                       is_qualified ? "; " : "", is_qualified ? untried.text : "");
-}
-
-/* Prints whether the agents can roll back a failed upgrade by themselves. */
-static void print_fallback(FILE *out, const json_t *upgrade)
-{
-    const json_t *power = json_object_get(upgrade, "power");
-    const struct rehearsal rehearsal = rehearsal_from_json(json_object_get(upgrade, "rehearsed"));
-    int64_t bound = in_number(power, "remote_signers"), failed = in_number(power, "failed_returns");
-    int64_t spare = in_number(power, "agents") - bound - failed - in_number(power, "needed");
-    if (rehearsal_get_fallback(&rehearsal)->state == REHEARSAL_FAILED)
-        print_labeled_line(out, "fallback", "%s; %s", spare < 0 ? "none" : "only on other hosts",
-                           rehearsal_qualify_fallback(&rehearsal).text);
-    else if (in_bool(upgrade, "remote_signer"))
-        print_labeled_line(
-            out, "fallback",
-            "this node cannot return to the old version by itself: a remote signer "
-            "(priv_validator_laddr) knows what it signed last, so do it by hand; if the chain gets "
-            "a new id, the signer's settings need it too");
-    else if (spare < 0 && failed > 0)
-        print_labeled_line(out, "fallback",
-                           "none; the return has failed its rehearsal on hosts with %" PRId64
-                           " voting power",
-                           failed);
-    else if (spare < 0 && bound > 0)
-        print_labeled_line(
-            out, "fallback",
-            "if the upgrade fails, the network cannot return to the old version by itself: "
-            "validators with %" PRId64
-            " voting power have a remote signer, and must return by hand",
-            bound);
-    else if (spare < 0)
-        print_labeled_line(
-            out, "fallback",
-            "if the upgrade fails, the network cannot return to the old version by itself: agents "
-            "with %" PRId64 " more voting power are needed",
-            -spare);
-    else
-        print_possible_fallback(out, upgrade, spare);
-}
-
-static void print_ready_power(FILE *out, const json_t *upgrade)
-{
-    const json_t *power = json_object_get(upgrade, "power");
-    print_labeled_line(
-        out, "network", "%" PRId64 " of %" PRId64 " voting power is ready, %" PRId64 " is needed",
-        in_number(power, "ready"), in_number(power, "total"), in_number(power, "needed"));
-    print_fallback(out, upgrade);
-}
-
-/* Prints a line for each part of the rehearsal. An older agent has only a sentence. */
-static void print_rehearsal(FILE *out, const json_t *upgrade)
-{
-    const json_t *rehearsed = json_object_get(upgrade, "rehearsed");
-    const struct rehearsal rehearsal = rehearsal_from_json(rehearsed);
-    if (!json_is_object(rehearsed)) {
-        print_labeled_line(out, "rehearsal", "%s", in_text(upgrade, "rehearsal"));
-        return;
-    }
-    for (enum rehearsal_part part = 0; part < REHEARSAL_PART_COUNT; part++) {
-        const struct rehearsal_result *result = &rehearsal.parts[part];
-        char rest[sizeof(struct rehearsal_text) + 32] = "";
-        if (result->state == REHEARSAL_PASSED)
-            snprintf(rest, sizeof rest, " in %.1f s", (double)result->took_ms / 1000);
-        else if (result->state != REHEARSAL_RUNNING)
-            snprintf(rest, sizeof rest, ": %s", rehearsal_explain_result(result).text);
-        print_labeled_line(out, part == 0 ? "rehearsal" : "", "%-12s %s%s",
-                           rehearsal_name_part(part), rehearsal_name_state(result->state), rest);
-    }
-}
-
-/* Prints the validators whose new binary differs from this node's. Two builds can diverge long
- * after a good start. */
-static void print_differing_binaries(FILE *out, const json_t *upgrade)
-{
-    const json_t *list = json_object_get(upgrade, "programs"), *program;
-    char names[TEXT_MAX];
-    size_t i, at;
-    json_array_foreach(list, i, program)
-    {
-        const json_t *validators = json_object_get(program, "validators"), *who;
-        int64_t count = in_number(program, "count");
-        size_t used = 0;
-        if (in_bool(program, "ours") || json_array_size(list) < 2)
-            continue;
-        json_array_foreach(validators, at, who)
-        {
-            if (at < LISTED && used < sizeof names)
-                used += (size_t)snprintf(names + used, sizeof names - used, "%s%s", at ? ", " : " ",
-                                         get_validator_name(who));
-        }
-        print_labeled_line(out, "", "%" PRId64 " %s a different binary, sha256 %s...:%s%s", count,
-                           count == 1 ? "has" : "have", in_text(program, "sha256"),
-                           used ? names : "", at > LISTED ? " and others" : "");
-    }
-    if (json_array_size(list) > 1 && !in_bool(json_array_get(list, 0), "ours"))
-        print_labeled_line(out, "",
-                           "most others have a different one: compare it with the plan's checksum");
-}
-
-/* Prints the three sums of who is ready for an upgrade at a height, and whom to call. Prints
- * nothing if the agents do not tell each other. */
-static void print_height_readiness(FILE *out, const json_t *sums)
-{
-    print_labeled_line(out, "network", "%s", in_text(sums, "text"));
-    rollcall_print_validators(out, "  ", "not ready", json_object_get(sums, "not_ready_validators"),
-                              in_number(sums, "not_ready_count"), in_number(sums, "total"), LISTED);
-    rollcall_print_validators(out, "  ", "unknown", json_object_get(sums, "unknown_validators"),
-                              in_number(sums, "unknown_count"), in_number(sums, "total"), LISTED);
-}
-
-/* Prints how ready this node and the other validators are for the scheduled upgrade. */
-static void print_readiness(FILE *out, const json_t *status, const json_t *upgrade)
-{
-    const json_t *plan = json_object_get(status, "plan");
-    const char *needs = in_text(upgrade, "needs"), *digest = in_text(upgrade, "sha256");
-    bool ready = strcmp(in_text(upgrade, "state"), "READY") == 0;
-    if (*needs)
-        print_labeled_line(out, "this node", "%s", needs);
-    else
-        print_labeled_line(out, "this node", "%s", ready ? "ready" : "getting ready");
-    print_labeled_line(out, "program", "%s", digest);
-    if (*digest && !in_bool(upgrade, "verified"))
-        print_labeled_line(out, "", "no checksum, in the plan or in your settings, confirms it");
-    print_rehearsal(out, upgrade);
-    print_labeled_line(out, "rollback", "%s",
-                       in_text(json_object_get(upgrade, "rollback"), "text"));
-    print_labeled_line(out, "yours", "%s", in_text(upgrade, "services"));
-    if (in_bool(upgrade, "asks"))
-        print_labeled_line(out, "waits", "for your confirmation: `stagger upgrade go`");
-    /* On a plan with a height, a validator has no vote. */
-    if (json_is_object(plan) && !json_is_null(json_object_get(plan, "upgrade_time")))
-        print_labeled_line(
-            out, "vote",
-            in_bool(plan, "voted_yes") ? "YES" : "not YES: `stagger chain plan` shows what to do");
-    print_ready_power(out, upgrade);
-    print_differing_binaries(out, upgrade);
-    if (!json_is_object(json_object_get(status, "outlook")))
-        print_unready_validators(out, upgrade);
-}
-
-/* Prints whether the network will get through the halt, whom to call, and what can be or was
- * lost. */
+/* Prints whether the network will get through the halt, whom to call, and what can be lost. It is
+ * for a status without a checklist. */
 static void print_outlook(FILE *out, const json_t *status)
 {
     const json_t *outlook = json_object_get(status, "outlook"), *one;
-    bool has_lists = json_object_get(json_object_get(status, "upgrade"), "readiness") != NULL;
     size_t i;
     print_labeled_line(out, "outlook", "%s", in_text(outlook, "text"));
-    json_array_foreach(has_lists ? NULL : json_object_get(outlook, "call"), i, one)
+    json_array_foreach(json_object_get(outlook, "call"), i, one)
     {
         print_labeled_line(out, i > 0 ? "" : "call", "%s: %s", get_validator_name(one),
                            in_text(one, "text"));
     }
     print_labeled_line(out, "loss", "%s", in_text(json_object_get(status, "loss"), "text"));
-    json_array_foreach(json_object_get(status, "lost"), i, one)
-    {
-        print_labeled_line(out, "lost", "%s", in_text(one, "text"));
-    }
-}
-
-/* Prints the services that the upgrade installs in addition to the node, with their state, and
- * whether the host reboots. */
-static void print_extra_services(FILE *out, const json_t *status, const json_t *upgrade)
-{
-    const json_t *list = json_object_get(upgrade, "beside"), *service;
-    size_t i;
-    json_array_foreach(list, i, service)
-    {
-        const char *text = in_text(service, "text"), *state = in_text(service, "state");
-        if (!*text)
-            text = strcmp(state, "installed") == 0
-                       ? "installed"
-                       : "is installed with the node, or in a turn before";
-        print_labeled_line(out, i ? "" : "beside", "%s %s, by %s: %s", in_text(service, "id"),
-                           in_text(service, "version"), in_text(service, "way"), text);
-    }
-    print_labeled_line(out, "host", "%s", in_text(status, "reboot"));
 }
 
 /* Prints what the upgrade does to the chain, and which validators have not voted YES. It is for a
@@ -341,35 +149,60 @@ static void print_trial_and_node_problems(FILE *out, const json_t *status)
     }
 }
 
-/* Prints the part of the upgrade's status that does not change merely because time passes. If the
- * text starts with a blank, the caller must put print_upgrade_heading() before it. */
-static void print_status_body(FILE *out, const json_t *status)
+static void print_no_upgrade(FILE *out, const json_t *status)
+{
+    const json_t *prepared = json_object_get(status, "prepared");
+    fprintf(out, "no upgrade is scheduled%s\n",
+            json_is_object(json_object_get(status, "plan"))
+                ? "; one is being voted on: `stagger chain plan`"
+                : "");
+    for (size_t i = 0; i < json_array_size(prepared); i++)
+        print_labeled_line(out, "prepared", "%s, for an upgrade of that name",
+                           in_list(prepared, i));
+}
+
+/* Prints what is known without a checklist: from a node, from an agent that has just started, or
+ * that there is no upgrade. */
+static void print_plain_status(FILE *out, const json_t *status)
 {
     const json_t *upgrade = json_object_get(status, "upgrade");
-    bool stands = in_bool(upgrade, "stands");
-    if (json_is_object(json_object_get(upgrade, "power")) && !stands)
-        print_readiness(out, status, upgrade);
-    else if (json_object_get(upgrade, "votes") && !stands)
+    if (json_object_get(upgrade, "votes") && !in_bool(upgrade, "stands"))
         print_effect_and_votes(out, upgrade);
-    else if (json_is_object(upgrade)) {
+    else if (json_is_object(upgrade))
         print_line(out, "%s", in_text(upgrade, "text"));
-        print_labeled_line(out, "transfers", "%s", in_text(upgrade, "transactions"));
-        print_labeled_line(out, "genesis", "%s", in_text(upgrade, "genesis_sha256"));
-        print_height_readiness(out, json_object_get(upgrade, "readiness"));
-        print_differing_binaries(out, upgrade);
-    } else if (json_is_object(json_object_get(status, "outlook")))
-        print_line(out, "upgrade %s comes, and this agent does not install it",
-                   in_text(json_object_get(status, "outlook"), "name"));
+    else if (json_is_object(json_object_get(status, "outlook")))
+        print_line(out, "upgrade %s comes", in_text(json_object_get(status, "outlook"), "name"));
     else if (!json_is_object(json_object_get(status, ROLLCALL_KEY)))
-        fprintf(out, NO_UPGRADE "%s\n",
-                json_is_object(json_object_get(status, "plan"))
-                    ? "; one is being voted on: `stagger chain plan`"
-                    : "");
+        print_no_upgrade(out, status);
     print_outlook(out, status);
-    print_halt(out, status);
-    print_extra_services(out, status, upgrade);
     print_labeled_line(out, "doubt", "%s", in_text(upgrade, "doubt"));
+}
+
+/* Prints the part of the upgrade's status that does not change merely because time passes. If the
+ * text starts with a blank, the caller must put a heading before it. */
+static void print_status_body(FILE *out, const json_t *status, const json_t *checklist)
+{
+    const json_t *lost = json_object_get(status, "lost");
+    if (json_is_object(checklist))
+        checklist_print_rows(out, checklist,
+                             isatty(STDOUT_FILENO) ? status_page_measure_terminal().ws_col : 0);
+    else
+        print_plain_status(out, status);
+    for (size_t i = 0; i < json_array_size(lost); i++)
+        print_labeled_line(out, "lost", "%s", in_text(json_array_get(lost, i), "text"));
+    print_halt(out, status);
+    print_labeled_line(out, "host", "%s", in_text(status, "reboot"));
     print_trial_and_node_problems(out, status);
+}
+
+/* Returns a new reference to the agent's checklist. For an agent of an earlier release, it is built
+ * from the status. A node gives none. */
+static json_t *get_checklist(const json_t *status)
+{
+    if (json_object_get(status, CHECKLIST_KEY) || json_object_get(status, "nodes"))
+        return json_incref(json_object_get(status, CHECKLIST_KEY));
+    const struct checklist_facts facts = checklist_read_facts(status);
+    return checklist_build(&facts);
 }
 
 /* Prints the heading: the upgrade's name and when it is due. */
@@ -408,19 +241,23 @@ static void print_status_footer(const json_t *status)
  * change. */
 static void on_status_received(void *owner, const json_t *object)
 {
-    char *text = NULL;
+    char *text = NULL, title[CHECKLIST_TITLE_MAX];
     size_t size;
     FILE *out = open_memstream(&text, &size);
     if (!out)
         return;
-    print_status_body(out, object);
-    if (fclose(out) != 0 || !remember_if_changed(owner, text))
-        return;
-    if (*text == ' ')
-        print_upgrade_heading(json_object_get(object, "upgrade"));
-    fputs(text, stdout);
-    print_status_footer(object);
-    (void)fflush(stdout);
+    json_t *checklist = get_checklist(object);
+    print_status_body(out, object, checklist);
+    if (fclose(out) == 0 && remember_if_changed(owner, text)) {
+        if (json_is_object(checklist))
+            print_line(stdout, "upgrade %s", checklist_format_title(checklist, title));
+        else if (*text == ' ')
+            print_upgrade_heading(json_object_get(object, "upgrade"));
+        fputs(text, stdout);
+        print_status_footer(object);
+        (void)fflush(stdout);
+    }
+    json_decref(checklist);
 }
 
 /* Prints the text of the agent's answer to `go`, `cancel`, `give-up`, `retry` or `trust`. */
@@ -511,11 +348,6 @@ static enum command_status talk_until_answered(struct control_talk talk, json_t 
     }
 }
 
-static void print_prepared_version(void *out, const char *name)
-{
-    print_labeled_line(out, "prepared", "%s, for an upgrade of that name", name);
-}
-
 /* Sends the subcommand to the agent and prints the answer; with --node it queries nodes instead.
  * Returns the exit status. */
 static int run_upgrade_request(struct command_call *call)
@@ -538,9 +370,6 @@ static int run_upgrade_request(struct command_call *call)
     else
         request = json_pack("{s:s, s:s}", "command", "upgrade", "do", word);
     enum command_status ended = talk_until_answered(talk, request);
-    if (args->last && strncmp(args->last, NO_UPGRADE, strlen(NO_UPGRADE)) == 0)
-        halt_settings_list_unused_versions(call->settings, UINT64_MAX, print_prepared_version,
-                                           stdout);
     if (status && ended == COMMAND_NO_NETWORK)
         stderr_say(name, "note: to ask a node instead of an agent, pass --node URL");
     return (int)ended;

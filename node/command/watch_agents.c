@@ -431,6 +431,7 @@ static void mark_not_answering(json_t *row, const char *trouble)
     (void)json_object_del(row, "concerns");
     (void)json_object_del(row, "concern_count");
     (void)json_object_del(row, "roll_call");
+    (void)json_object_del(row, "checklist");
     if (!upgrade)
         return;
     (void)json_object_del(upgrade, "ready");

@@ -9,6 +9,7 @@
 #include "node/command/status_check.h"
 #include "node/command/watch_row.h"
 #include "node/status/concern.h"
+#include "node/upgrade/checklist.h"
 #include "proto/base/shown.h"
 
 #define CELL_BYTES 600
@@ -62,27 +63,36 @@ static bool is_fixed_command(const char *text)
     return false;
 }
 
-/* Returns whether a text is a call of stagger in which a shell would see nothing but words. */
-static bool is_plain_stagger_call(const char *text)
+/* Writes the line about a remedy, or "" if that is empty or the line does not fit into `columns`.
+ * The remedy comes from another host, or from anyone on the way there, so only a fixed command is
+ * offered as the one to type. */
+static const char *describe_remedy(const char *remedy, size_t columns, char line[LINE_BYTES])
 {
-    static const char plain[] =
-        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789 ._+-/";
-    return strncmp(text, "stagger ", strlen("stagger ")) == 0 && text[strspn(text, plain)] == '\0';
-}
-
-/* Writes the line about the remedy of the row's problem, or "" if it has none or the line does not
- * fit into `columns`. The remedy comes from another host, or from anyone on the way there, so only
- * a fixed command is offered as the one to type. */
-static const char *describe_remedy(const json_t *row, size_t columns, char line[LINE_BYTES])
-{
-    const char *remedy = in_text(find_problem(row), "remedy");
     if (is_fixed_command(remedy))
         snprintf(line, LINE_BYTES, "%s", remedy);
-    else if (is_plain_stagger_call(remedy))
+    else if (watch_row_is_plain_call(remedy))
         snprintf(line, LINE_BYTES, "it suggests \"%s\" (check on its host)", remedy);
     else
         snprintf(line, LINE_BYTES, "`stagger status` on its host shows what to do");
     return *remedy && strlen(line) <= columns ? line : "";
+}
+
+static const json_t *get_checklist_rows(const json_t *row)
+{
+    return json_object_get(json_object_get(row, CHECKLIST_KEY), "rows");
+}
+
+/* Writes the states of the row's checklist, such as "binary missing, vote ok"; "" without one. */
+static const char *summarize_checklist(const json_t *row, char line[LINE_BYTES])
+{
+    const json_t *items = get_checklist_rows(row);
+    size_t used = 0;
+    *line = '\0';
+    for (size_t i = 0; i < json_array_size(items); i++)
+        used += strlen(text_fit(line + used, LINE_BYTES / 16, "%s%s %s", i > 0 ? ", " : "",
+                                in_text(json_array_get(items, i), "name"),
+                                in_text(json_array_get(items, i), "state")));
+    return text_shown(line, line, LINE_BYTES);
 }
 
 static const char *get_text_or(const json_t *object, const char *key, const char *fallback)
@@ -139,13 +149,27 @@ static void describe_upgrade(const json_t *row, char text[LINE_BYTES])
              due, clock, name_readiness(row, words));
 }
 
+static void print_checklist_lines(const json_t *row, FILE *out)
+{
+    const json_t *items = get_checklist_rows(row);
+    char line[LINE_BYTES];
+    for (size_t i = 0; i < json_array_size(items); i++) {
+        const json_t *item = json_array_get(items, i);
+        print_line(out, "%-8s   %-12s  %-9s  %s", "", in_text(item, "name"), in_text(item, "state"),
+                   in_text(item, "reason"));
+        if (*describe_remedy(in_text(item, "command"), LINE_BYTES, line))
+            print_line(out, "%-8s   %-12s  %-9s  %s", "", "", "", line);
+    }
+}
+
 void watch_print_lines(const json_t *rows, FILE *out)
 {
     char upgrade[LINE_BYTES], line[LINE_BYTES];
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const json_t *row = json_array_get(rows, i);
         const char *url = in_text(row, "url"), *chain = in_text(row, "chain_id");
-        const char *remedy = describe_remedy(row, LINE_BYTES, line);
+        const char *remedy =
+            describe_remedy(in_text(find_problem(row), "remedy"), LINE_BYTES, line);
         describe_upgrade(row, upgrade);
         print_line(out, "%-8s %s%s%s: %s [%s; version %s%s; %s]", name_state(row),
                    get_text_or(row, "moniker", url), *chain ? " on " : "", chain,
@@ -153,6 +177,7 @@ void watch_print_lines(const json_t *rows, FILE *out)
                    in_bool(row, "on_trial") ? ", on trial" : "", upgrade);
         if (*remedy)
             print_line(out, "%-8s %s", "", remedy);
+        print_checklist_lines(row, out);
     }
 }
 
@@ -262,10 +287,15 @@ static void print_cells(FILE *out, const struct cells *cells, const uint32_t wid
     fputc('\n', out);
 }
 
-/* Returns the line about the row's remedy if it fits below the row, and else "". */
+/* Returns the line about the remedy of the row's problem, or else of its checklist's first task,
+ * if that fits below the row. Otherwise returns "". */
 static const char *find_fitting_remedy(const json_t *row, uint32_t columns, char line[LINE_BYTES])
 {
-    return describe_remedy(row, columns > strlen(INDENT) ? columns - strlen(INDENT) : 0, line);
+    const char *remedy =
+        find_problem(row)
+            ? in_text(find_problem(row), "remedy")
+            : in_text(checklist_find_task(json_object_get(row, CHECKLIST_KEY)), "command");
+    return describe_remedy(remedy, columns > strlen(INDENT) ? columns - strlen(INDENT) : 0, line);
 }
 
 /* Returns how many rows fit into `lines`, with one line for each problem, and takes theirs from
@@ -338,6 +368,8 @@ void watch_print_screen(const json_t *rows, uint32_t columns, uint32_t lines, FI
             spare_lines -=
                 print_detail(out, text_shown(describe_state(row), problem, sizeof problem), columns,
                              spare_lines);
+        if (spare_lines > 0 && *summarize_checklist(row, problem))
+            spare_lines -= 1 + print_detail(out, problem, columns, spare_lines - 1);
         if (*find_fitting_remedy(row, columns, remedy))
             (void)print_detail(out, remedy, columns, 0);
     }

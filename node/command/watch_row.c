@@ -13,8 +13,12 @@
 #include "proto/base/input.h"
 #include "proto/base/shown.h"
 #include "node/rollcall/rollcall.h"
+#include "node/upgrade/checklist.h"
 
 #define NAME_BYTES 256
+#define REASON_BYTES 400
+#define ROWS_MAX 16                                      /* of a checklist */
+#define DETAILS_MAX 4                                    /* of one of those */
 #define AHEAD_MAX_MS (INT64_C(100) * 365 * 86400 * 1000) /* no estimate reaches further */
 
 /* --- reading --- */
@@ -69,6 +73,44 @@ static json_t *copy_upgrade(const json_t *from, bool is_ready)
     return upgrade;
 }
 
+bool watch_row_is_plain_call(const char *text)
+{
+    static const char plain[] =
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789 ._+-/";
+    return strncmp(text, "stagger ", strlen("stagger ")) == 0 && text[strspn(text, plain)] == '\0';
+}
+
+/* A command is copied whole, and only if a shell would see nothing but words in it. */
+static json_t *copy_checklist_row(const json_t *from)
+{
+    const char *command = in_text(from, "command");
+    const json_t *details = json_object_get(from, "details");
+    json_t *row = json_pack("{s:[]}", "details");
+    char cut[REASON_BYTES];
+    copy_name(row, from, "name");
+    copy_name(row, from, "state");
+    copy_name(row, from, "level");
+    set_text(row, "reason", in_text(from, "reason"), REASON_BYTES);
+    if (watch_row_is_plain_call(command) && strlen(command) < REASON_BYTES)
+        set_text(row, "command", command, REASON_BYTES);
+    for (size_t i = 0; i < json_array_size(details) && i < DETAILS_MAX; i++)
+        json_array_append_new(json_object_get(row, "details"),
+                              json_text(text_fit(cut, sizeof cut, "%s", in_list(details, i))));
+    return row;
+}
+
+/* Gives the row the rows of the agent's checklist, if it has one. */
+static void copy_checklist(json_t *row, const json_t *checklist)
+{
+    const json_t *from = json_object_get(checklist, "rows");
+    if (json_array_size(from) == 0)
+        return;
+    json_t *rows = json_array();
+    for (size_t i = 0; i < json_array_size(from) && i < ROWS_MAX; i++)
+        json_array_append_new(rows, copy_checklist_row(json_array_get(from, i)));
+    json_set(row, CHECKLIST_KEY, json_pack("{s:o}", "rows", rows));
+}
+
 static void set_estimated_time(json_t *upgrade, int64_t in_ms)
 {
     char text[TURNS_TIME_MAX];
@@ -121,8 +163,11 @@ json_t *watch_row_read_concerns(const json_t *answer)
         json_set(row, "on_trial", json_true());
     if (json_is_object(told))
         upgrade = copy_upgrade(told, in_bool(told, "ready"));
+    if (json_is_null(json_object_get(told, "ready")))
+        (void)json_object_del(upgrade, "ready");
     if (upgrade)
         json_set(row, "upgrade", upgrade);
+    copy_checklist(row, json_object_get(answer, CHECKLIST_KEY));
     return row;
 }
 

@@ -21,6 +21,9 @@ json_t *watch_row_read_concerns(const json_t *answer);
  * agent's. */
 json_t *watch_row_read_page(const json_t *state);
 
+/* Returns whether a text is a call of stagger in which a shell would see nothing but words. */
+bool watch_row_is_plain_call(const char *text);
+
 /* Returns whether the row has an upgrade for which the node is not known to be ready. */
 bool watch_row_is_unready(const json_t *row);
 /* Returns when the row's upgrade is due, in Unix milliseconds: 0 if the node has halted for it,

@@ -10,9 +10,11 @@
 #include "node/rollcall/rollcall.h"
 #include "node/runtime/services.h"
 #include "node/state/pace.h"
+#include "node/status/checklist.h"
 #include "node/status/concern.h"
 #include "node/status/concern_outlook.h"
 #include "node/status/status.h"
+#include "node/upgrade/checklist.h"
 #include "node/upgrade/halt.h"
 #include "node/upgrade/loss.h"
 #include "node/upgrade/missed_fork.h"
@@ -128,10 +130,9 @@ static bool does_attempt_fail_here(const struct halt_summary *summary)
     return m->ends >= EXITS_MIN && (has_blocks || (m->state == LADDER_LAUNCHED && !summary->stops));
 }
 
-/* Returns whether the upgrade would succeed here if it came now. That is more than having no
- * concern, which a binary on its way, a mere proposal or a halt height that waits for its turn
- * does not raise. */
-static bool is_node_ready(const struct agent *agent, const json_t *plan)
+/* That is more than having no concern, which a binary on its way, a mere proposal or a halt height
+ * that waits for its turn does not raise. */
+bool concerns_is_node_ready(const struct agent *agent, const json_t *plan)
 {
     const char *program = in_text(plan, "program"), *kind = in_text(plan, "kind");
     const char *agreed = in_text(json_object_get(plan, "agreed"), "state");
@@ -150,16 +151,18 @@ json_t *concerns_summarize_upgrade(const struct agent *agent)
 {
     json_t *plan = upgrade_json(agent);
     if (!json_is_object(plan))
+        plan = checklist_describe_unmanaged_plan(agent);
+    if (!json_is_object(plan))
         return plan;
     int64_t in_ms = estimate_time_left_ms(agent, plan);
     bool is_estimated = !*in_text(plan, "time") && in_ms != FEW_READY_MS;
     json_t *time = is_estimated ? agent_time_json((struct instant){agent_now().ms + in_ms})
                                 : json_some(in_text(plan, "time"));
-    json_t *summary = json_pack("{s:s, s:o, s:O?, s:o, s:b, s:b, s:b, s:s}", "name",
-                                in_text(plan, "name"), "kind", json_some(in_text(plan, "kind")),
-                                "height", json_object_get(plan, "height"), "time", time,
-                                "estimated", is_estimated, "stands", in_bool(plan, "stands"),
-                                "ready", is_node_ready(agent, plan), "text", in_text(plan, "text"));
+    json_t *summary = json_pack(
+        "{s:s, s:o, s:O?, s:o, s:b, s:b, s:b, s:s}", "name", in_text(plan, "name"), "kind",
+        json_some(in_text(plan, "kind")), "height", json_object_get(plan, "height"), "time", time,
+        "estimated", is_estimated, "stands", in_bool(plan, "stands"), "ready",
+        concerns_is_node_ready(agent, plan), "text", in_text(plan, "text"));
     json_decref(plan);
     return summary;
 }

@@ -98,6 +98,8 @@ void agreed_update_history(struct agent *agent, bool has_succeeded);
 
 /* Writes the state of the plan as a sentence. */
 void agreed_report_describe(const struct agent *agent, char *text, size_t size);
+/* Does the same without the plan's name and height, as long as it is still to come. */
+void agreed_report_explain_arming(const struct agent *agent, char *text, size_t size);
 /* Adds the plan to `upgrade`, which describes the present upgrade or is JSON null. Takes ownership
  * of it, and returns the result. */
 json_t *agreed_report_json(const struct agent *agent, json_t *upgrade);

@@ -8,6 +8,7 @@
 #include "node/upgrade/versions.h"
 
 #define PHRASE_MAX 600
+#define UNLOGGED_ADVICE "; set the node's log_level to info, or the agent might miss its halt"
 
 /* --- in words --- */
 
@@ -48,6 +49,17 @@ static void describe_arming(const struct agent *agent, char text[PHRASE_MAX])
                                                        : "has restarted in its turn");
 }
 
+void agreed_report_explain_arming(const struct agent *agent, char *text, size_t size)
+{
+    char arming[PHRASE_MAX];
+    if (agent->upgrade->agreed->record.stage != AGREED_PLANNED) {
+        agreed_report_describe(agent, text, size);
+        return;
+    }
+    describe_arming(agent, arming);
+    text_fit(text, size, "%s%s", arming, agreed_is_halt_unlogged(agent) ? UNLOGGED_ADVICE : "");
+}
+
 void agreed_report_describe(const struct agent *agent, char *text, size_t size)
 {
     const struct agreed_record *record = &agent->upgrade->agreed->record;
@@ -59,10 +71,7 @@ void agreed_report_describe(const struct agent *agent, char *text, size_t size)
         snprintf(text, size, "the upgrade is cancelled, and the node will not halt for it");
     else if (record->stage == AGREED_PLANNED)
         snprintf(text, size, "upgrade %.60s comes at the agreed height %" PRIu64 ": %s%s", name,
-                 height, arming,
-                 agreed_is_halt_unlogged(agent)
-                     ? "; set the node's log_level to info, or the agent might miss its halt"
-                     : "");
+                 height, arming, agreed_is_halt_unlogged(agent) ? UNLOGGED_ADVICE : "");
     else if (record->stage == AGREED_MISSED)
         snprintf(text, size,
                  "the node did not halt at the agreed height %" PRIu64 " of upgrade %.60s, and %s",

@@ -322,6 +322,8 @@ enum outlook_part halt_classify_voter(const struct halt *halt, uint32_t who);
 /* Sums the voting power that has reached each stage of the upgrade. Before the halt, it counts the
  * validators that will be in the set after it. */
 struct halt_power halt_sum_power(const struct halt *halt);
+/* Returns what keeps this host from following a halt, apart from the new binary, or "". */
+const char *halt_describe_hindrance(const struct halt *halt);
 /* Returns whether an upgrade with a halt is scheduled, and this node lacks nothing for it. */
 bool halt_is_ready(const struct halt *halt);
 /* Describes the upgrade's state, and what it waits for, in one sentence. */

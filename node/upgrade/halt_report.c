@@ -19,9 +19,8 @@
 #define LISTED_MAX 100
 #define LATE_MS 60000 /* after its time, a plan no longer "comes" */
 
-/* Returns what keeps this host from following a halt, apart from the new binary, or "". A patch
- * that hangs cannot show the chain's last block, and is undone only when its trial ends. */
-static const char *describe_hindrance(const struct halt *halt)
+/* A patch that hangs cannot show the chain's last block, and is undone only when its trial ends. */
+const char *halt_describe_hindrance(const struct halt *halt)
 {
     if (!*halt->hindrance && guard_is_patch_unreachable(halt->agent))
         return "a patch is on trial, and its node does not answer; "
@@ -36,7 +35,7 @@ static struct roll_record get_own_record(const struct halt *halt)
     struct roll_record record = ladder_record(&halt->core);
     enum ready_state program = ready_get_state(halt->program->ready);
     if (record.word == ROLL_READY &&
-        (*describe_hindrance(halt) || program == READY_ABSENT || program == READY_UNFIT))
+        (*halt_describe_hindrance(halt) || program == READY_ABSENT || program == READY_UNFIT))
         record.word = ROLL_PREPARING;
     return record;
 }
@@ -153,16 +152,18 @@ static unsigned explain_own_return(const struct halt *halt)
                : 0;
 }
 
-/* The voting power of the hosts that have said that they cannot return. */
-struct power_without_return {
-    int64_t remote_signers, failed_rehearsals;
+/* The voting power of the hosts that can return, and of those that have said that they cannot. */
+struct return_power {
+    int64_t able, remote_signers, failed_rehearsals;
 };
 
-/* Sums that power, of the voters that have come at least as far as `least`. */
-static struct power_without_return sum_power_without_return(const struct halt *halt,
-                                                            enum roll_word least)
+/* Sums that power. Once enough hosts are ready for the upgrade to begin, the others no longer
+ * count. */
+static struct return_power sum_return_power(const struct halt *halt, const struct halt_power *count)
 {
-    struct power_without_return sums = {0};
+    bool can_begin = count->prepared >= count->needed;
+    enum roll_word least = can_begin ? ROLL_READY : ROLL_SILENT;
+    struct return_power sums = {.able = can_begin ? count->prepared : count->heard};
     for (uint32_t i = 0; i < halt->voters.roll.count; i++) {
         struct statement statement;
         unsigned missing = 0;
@@ -172,6 +173,7 @@ static struct power_without_return sum_power_without_return(const struct halt *h
             missing = statement.missing;
         if (get_voter_record(halt, i).word < least || !(missing & STATEMENT_NO_RETURN))
             continue;
+        sums.able -= halt->voters.voices[i].power;
         if (missing & STATEMENT_RETURN_FAILED)
             sums.failed_rehearsals += halt->voters.voices[i].power;
         else
@@ -312,8 +314,8 @@ static const char *describe_missing_files(const struct halt *halt)
         return absent && m->attempt == 0 && m->state < LADDER_AGREEING
                    ? ready_get_text(halt->program->ready)
                    : "";
-    if (*describe_hindrance(halt))
-        return describe_hindrance(halt);
+    if (*halt_describe_hindrance(halt))
+        return halt_describe_hindrance(halt);
     return program != READY_OK ? ready_get_text(halt->program->ready) : "";
 }
 
@@ -434,18 +436,16 @@ static const char *describe_ladder_state(enum ladder_state state)
     return words[state];
 }
 
-/* Writes a warning if the agents could not return from a failed upgrade, or only just. Once enough
- * hosts are ready for it to begin, the others no longer count. The warning about remote signers
- * replaces one about missing agents in `text`, which counts those hosts as able to return. */
+/* Writes a warning if the agents could not return from a failed upgrade, or only just; otherwise
+ * "". */
 static void describe_return(const struct halt *halt, const struct halt_power *count, char *text,
                             size_t size)
 {
-    bool can_begin = count->prepared >= count->needed;
     const struct rehearsal rehearsal = rehearse_get_results(halt);
-    const struct power_without_return bound =
-        sum_power_without_return(halt, can_begin ? ROLL_READY : ROLL_SILENT);
-    int64_t able = (can_begin ? count->prepared : count->heard) - bound.remote_signers -
-                   bound.failed_rehearsals;
+    const struct return_power bound = sum_return_power(halt, count);
+    int64_t able = bound.able;
+    const struct ladder_say few = {LINE_WAIT_AGENTS, {0, count->needed - able, count->total}};
+    *text = '\0';
     if (bound.failed_rehearsals > 0 && able < count->needed)
         snprintf(text, size,
                  "if the upgrade fails, the agents cannot bring the network back: the return has "
@@ -456,7 +456,9 @@ static void describe_return(const struct halt *halt, const struct halt_power *co
                  "if the upgrade fails, the agents cannot bring the network back: validators with "
                  "%" PRId64 " voting power have a remote signer, and must return by hand",
                  bound.remote_signers);
-    else if (!*text && able == count->needed && count->total > 1)
+    else if (able < count->needed && !agent_is_follower(halt->agent))
+        ladder_sentence(&few, text, size);
+    else if (able == count->needed && count->total > 1)
         snprintf(text, size,
                  "if the upgrade fails, the agents can bring the network back, but only if all of "
                  "them are running%s",
@@ -575,14 +577,14 @@ static json_t *build_starting_json(const struct halt *halt)
 static json_t *build_power_json(const struct halt *halt)
 {
     const struct halt_power count = halt_sum_power(halt);
-    const struct power_without_return bound = sum_power_without_return(halt, ROLL_SILENT);
-    return json_pack("{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I}", "total",
+    const struct return_power bound = sum_return_power(halt, &count);
+    return json_pack("{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I}", "total",
                      (json_int_t)count.total, "needed", (json_int_t)count.needed, "agents",
                      (json_int_t)count.heard, "ready", (json_int_t)count.ready, "halted",
                      (json_int_t)count.halted, "genesis", (json_int_t)count.genesis, "launched",
                      (json_int_t)count.launched, "enrolled", (json_int_t)count.enrolled,
                      "remote_signers", (json_int_t)bound.remote_signers, "failed_returns",
-                     (json_int_t)bound.failed_rehearsals);
+                     (json_int_t)bound.failed_rehearsals, "returning", (json_int_t)bound.able);
 }
 
 /* Returns the JSON keys about the current attempt: its heights, genesis, voting power, and who is

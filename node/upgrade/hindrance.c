@@ -27,6 +27,16 @@ static void add_hindrance(json_t *upgrade, bool is_proven, const char *sentence)
     append_sentence(upgrade, "text", sentence);
 }
 
+/* Does that for something that the host lacks, and also lists it if it is proven. */
+static void add_host_hindrance(json_t *upgrade, bool is_proven, const char *sentence)
+{
+    add_hindrance(upgrade, is_proven, sentence);
+    if (is_proven && !json_object_get(upgrade, "hindrances"))
+        json_set(upgrade, "hindrances", json_array());
+    if (is_proven)
+        (void)json_array_append_new(json_object_get(upgrade, "hindrances"), json_text(sentence));
+}
+
 /* Returns whether the new version would find the validator's signature in its latest blocks, and
  * exit. A turn waits until they are past, and a fork begins without blocks. */
 static bool would_exit_for_own_signature(const struct agent *agent, const json_t *upgrade)
@@ -93,15 +103,16 @@ void hindrance_add_to_report(const struct agent *agent, json_t *upgrade)
     if (!is_still_to_come(agent, upgrade))
         return;
     if (*findings->of_host)
-        add_hindrance(upgrade, !findings->can_be_repaired, findings->of_host);
+        add_host_hindrance(upgrade, !findings->can_be_repaired, findings->of_host);
     if (would_exit_for_own_signature(agent, upgrade))
-        add_hindrance(upgrade, true,
-                      "double_sign_check_height would make the new version exit: set it to 0 in "
-                      "the node's config.toml, which needs no restart, and set it again after the "
-                      "upgrade");
+        add_host_hindrance(
+            upgrade, true,
+            "double_sign_check_height would make the new version exit: set it to 0 in "
+            "the node's config.toml, which needs no restart, and set it again after the "
+            "upgrade");
     struct fault why;
     const struct query_plan *hindered = find_plan_against_settings(agent, &why);
     if (hindered)
-        add_hindrance(upgrade, !hindered->instate, why.text);
+        add_host_hindrance(upgrade, !hindered->instate, why.text);
     add_replaced_binary(agent, upgrade);
 }

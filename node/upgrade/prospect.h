@@ -50,6 +50,14 @@ const char *prospect_describe(const struct prospect *prospect, const char *hint,
                               char text[PROSPECT_TEXT_MAX]);
 /* Returns the command that this host's operator types first. */
 struct shell_line prospect_advise(const struct prospect *prospect);
+/* These give the same in parts, for the checklist: the answer without the upgrade's name, a new
+ * array with a sentence for each cause, and the command that saves or cancels a plan that is in
+ * trouble, which can be empty. */
+const char *prospect_explain_answer(const struct prospect *prospect, char text[PROSPECT_TEXT_MAX]);
+json_t *prospect_list_causes(const struct prospect *prospect);
+struct shell_line prospect_advise_on_plan(const struct prospect *prospect);
+/* Returns whether only this host's rehearsal keeps the answer from being known. */
+bool prospect_awaits_rehearsal(const struct prospect *prospect);
 /* Returns the key outlook as a new value, which is null if there is nothing to answer. */
 json_t *prospect_build_json(const struct prospect *prospect);
 /* Adds the keys outlook, loss and lost to a status or a page's state, which has the key upgrade. */

@@ -6,7 +6,8 @@
 #include "node/upgrade/loss.h"
 #include "node/upgrade/prospect.h"
 
-#define NAMED_MAX 4 /* of each cause, in a sentence */
+#define NAMED_MAX 4   /* of each cause, in a sentence */
+#define LISTED_MAX 80 /* the same in the checklist */
 #define JAIL_ADVICE "; a jailed validator cannot unpause, and needs a proposal that unjails it"
 
 /* The reasons to call a validator's operator, the worst first. */
@@ -72,13 +73,18 @@ static bool can_unpause_help(const struct prospect *prospect)
     return prospect->own == OUTLOOK_BLOCKING && !prospect->is_blocker_jailed;
 }
 
-struct shell_line prospect_advise(const struct prospect *prospect)
+struct shell_line prospect_advise_on_plan(const struct prospect *prospect)
 {
-    const struct shell_line cancel = advise_cancellation(prospect);
     if (can_unpause_help(prospect))
         return SHELL_LINE("stagger", "unpause");
-    if (is_plan_bad(prospect) && shell_has_command(&cancel))
-        return cancel;
+    return is_plan_bad(prospect) ? advise_cancellation(prospect) : (struct shell_line){.count = 0};
+}
+
+struct shell_line prospect_advise(const struct prospect *prospect)
+{
+    const struct shell_line for_plan = prospect_advise_on_plan(prospect);
+    if (shell_has_command(&for_plan))
+        return for_plan;
     if (prospect->own == OUTLOOK_UNCONFIRMED)
         return SHELL_LINE("stagger", "upgrade", "go");
     return SHELL_LINE("stagger", "upgrade", "status");
@@ -97,18 +103,15 @@ static bool rests_on_rehearsal(const struct prospect *prospect)
            prospect->outlook.ready >= prospect->outlook.needed;
 }
 
-static void write_answer(FILE *out, const struct prospect *prospect)
+bool prospect_awaits_rehearsal(const struct prospect *prospect)
 {
-    static const char *const answers[] = {
-        [OUTLOOK_NOT_KNOWN] = "it is not known whether the network gets through upgrade",
-        [OUTLOOK_WILL_CONTINUE] = "the network will continue after upgrade",
-        [OUTLOOK_WILL_NOT] = "the network will not continue after upgrade"};
+    return rests_on_rehearsal(prospect) && prospect->tally.awaits_rehearsal;
+}
+
+static void write_grounds(FILE *out, const struct prospect *prospect)
+{
     const struct outlook *outlook = &prospect->outlook;
-    bool is_early = rests_on_rehearsal(prospect) && prospect->tally.awaits_rehearsal;
-    fprintf(out, "%s %.60s: ",
-            is_early ? "it is not known yet whether the network gets through upgrade"
-                     : answers[get_shown_answer(prospect)],
-            prospect->name);
+    bool is_early = prospect_awaits_rehearsal(prospect);
     if (prospect->timing.is_vote_open)
         fputs("its vote is still open", out);
     else if (outlook->is_fatal)
@@ -136,12 +139,28 @@ static void write_answer(FILE *out, const struct prospect *prospect)
         fputs("; the votes could not be read", out);
 }
 
-static void write_cause(FILE *out, const struct prospect *prospect, const struct cause *cause)
+static void write_answer(FILE *out, const struct prospect *prospect)
+{
+    static const char *const answers[] = {
+        [OUTLOOK_NOT_KNOWN] = "it is not known whether the network gets through upgrade",
+        [OUTLOOK_WILL_CONTINUE] = "the network will continue after upgrade",
+        [OUTLOOK_WILL_NOT] = "the network will not continue after upgrade"};
+    fprintf(out, "%s %.60s: ",
+            prospect_awaits_rehearsal(prospect)
+                ? "it is not known yet whether the network gets through upgrade"
+                : answers[get_shown_answer(prospect)],
+            prospect->name);
+    write_grounds(out, prospect);
+}
+
+/* Writes the cause with the names of at most `most` of its validators. */
+static void write_cause(FILE *out, const struct prospect *prospect, const struct cause *cause,
+                        uint32_t most)
 {
     const json_t *list = prospect->called[cause->part];
     uint32_t count = prospect->tally.count[cause->part];
-    fprintf(out, "; %s: ", cause->label);
-    for (size_t i = 0; i < json_array_size(list) && i < NAMED_MAX; i++) {
+    fprintf(out, "%s: ", cause->label);
+    for (size_t i = 0; i < json_array_size(list) && i < most; i++) {
         const json_t *who = json_array_get(list, i);
         fputs(i > 0 ? ", " : "", out);
         if (*in_text(who, "moniker"))
@@ -149,8 +168,21 @@ static void write_cause(FILE *out, const struct prospect *prospect, const struct
         else
             fprintf(out, "%.8s", in_text(who, "address"));
     }
-    if (count > NAMED_MAX)
-        fprintf(out, " and %" PRIu32 " more", count - NAMED_MAX);
+    if (count > most)
+        fprintf(out, " and %" PRIu32 " more", count - most);
+}
+
+static const char *get_advice(const struct prospect *prospect, const struct cause *cause)
+{
+    bool is_jail = cause->part == OUTLOOK_BLOCKING && prospect->is_blocker_jailed;
+    return is_jail ? JAIL_ADVICE : cause->advice;
+}
+
+/* If the chain stops for good, the hosts do not matter. */
+static bool does_cause_matter(const struct prospect *prospect, const struct cause *cause)
+{
+    return is_cause_named(prospect, cause->part) &&
+           !(prospect->outlook.is_fatal && cause->part < OUTLOOK_LEAVING);
 }
 
 static void write_way_out(FILE *out, const struct prospect *prospect)
@@ -158,45 +190,96 @@ static void write_way_out(FILE *out, const struct prospect *prospect)
     const struct shell_line cancel = advise_cancellation(prospect);
     char line[SHELL_TEXT_MAX];
     if (prospect->is_by_trustees)
-        fputs("; otherwise the trustees have to approve a later plan, which needs a different name "
+        fputs("otherwise the trustees have to approve a later plan, which needs a different name "
               "and a release of dcld that knows it: "
               "`stagger tx submit-upgrade --name NAME --height HEIGHT`",
               out);
     else if (!prospect->has_time)
-        fputs("; otherwise the upgrade has to move to a later height", out);
+        fputs("otherwise the upgrade has to move to a later height", out);
     else if (*shell_write_line(&cancel, line))
-        fprintf(out, "; %scancel the plan: `%s`", is_plan_bad(prospect) ? "" : "or ", line);
+        fprintf(out, "%scancel the plan: `%s`", is_plan_bad(prospect) ? "" : "or ", line);
     else
-        fputs("; it is too late to cancel the plan", out);
+        fputs("it is too late to cancel the plan", out);
 }
 
-/* A pager shows only the first words, so the command follows the worst cause. If the chain stops
- * for good, the hosts do not matter. */
+/* A pager shows only the first words, so the command follows the worst cause. */
 static void write_causes(FILE *out, const struct prospect *prospect, const char *hint)
 {
     bool needs_way_out = get_shown_answer(prospect) == OUTLOOK_WILL_NOT;
     for (size_t i = 0; i < CAUSE_COUNT && ftell(out) < PROSPECT_TEXT_MAX / 2; i++) {
-        if (!is_cause_named(prospect, causes[i].part) ||
-            (prospect->outlook.is_fatal && causes[i].part < OUTLOOK_LEAVING))
+        if (!does_cause_matter(prospect, &causes[i]))
             continue;
-        write_cause(out, prospect, &causes[i]);
+        fputs("; ", out);
+        write_cause(out, prospect, &causes[i], NAMED_MAX);
         if (needs_way_out && is_plan_bad(prospect) && !can_unpause_help(prospect)) {
+            fputs("; ", out);
             write_way_out(out, prospect);
             needs_way_out = false;
         }
-        bool is_jail = causes[i].part == OUTLOOK_BLOCKING && prospect->is_blocker_jailed;
-        fprintf(out, "%s%s", is_jail ? JAIL_ADVICE : causes[i].advice, hint);
+        fprintf(out, "%s%s", get_advice(prospect, &causes[i]), hint);
         hint = "";
     }
-    if (needs_way_out)
+    if (needs_way_out) {
+        fputs("; ", out);
         write_way_out(out, prospect);
+    }
+}
+
+/* Returns a stream that writes at most `size` bytes to `text`, with their NUL; or NULL. */
+static FILE *open_text(char *text, size_t size)
+{
+    text[0] = text[size - 1] = '\0';
+    return fmemopen(text, size - 1, "w");
+}
+
+const char *prospect_explain_answer(const struct prospect *prospect, char text[PROSPECT_TEXT_MAX])
+{
+    static const char *const answers[] = {[OUTLOOK_NOT_KNOWN] = "",
+                                          [OUTLOOK_WILL_CONTINUE] = "the network will continue: ",
+                                          [OUTLOOK_WILL_NOT] = "the network will not continue: "};
+    FILE *out = open_text(text, PROSPECT_TEXT_MAX);
+    if (!out)
+        return text;
+    fputs(answers[get_shown_answer(prospect)], out);
+    write_grounds(out, prospect);
+    (void)fclose(out);
+    return text;
+}
+
+/* The plan's way out is left out where it is the row's command. */
+json_t *prospect_list_causes(const struct prospect *prospect)
+{
+    const struct shell_line command = prospect_advise_on_plan(prospect);
+    json_t *list = json_array();
+    char text[LISTED_MAX * 40];
+    FILE *out;
+    for (const struct cause *cause = causes; cause < causes + CAUSE_COUNT; cause++) {
+        if (!does_cause_matter(prospect, cause) || !(out = open_text(text, sizeof text)))
+            continue;
+        write_cause(out, prospect, cause, LISTED_MAX);
+        if (cause->part == OUTLOOK_BLOCKING || cause->part == OUTLOOK_FAILED)
+            fputs(get_advice(prospect, cause), out);
+        (void)fclose(out);
+        (void)json_array_append_new(list, json_text(text));
+    }
+    if (get_shown_answer(prospect) != OUTLOOK_WILL_NOT || !(out = open_text(text, sizeof text)))
+        return list;
+    if (!shell_has_command(&command)) {
+        fputs("call their operators; ", out);
+        write_way_out(out, prospect);
+    } else {
+        fputs(can_unpause_help(prospect) ? "return this validator to the set" : "cancel the plan",
+              out);
+    }
+    (void)fclose(out);
+    (void)json_array_append_new(list, json_text(text));
+    return list;
 }
 
 const char *prospect_describe(const struct prospect *prospect, const char *hint,
                               char text[PROSPECT_TEXT_MAX])
 {
-    text[0] = text[PROSPECT_TEXT_MAX - 1] = '\0';
-    FILE *out = fmemopen(text, PROSPECT_TEXT_MAX - 1, "w");
+    FILE *out = open_text(text, PROSPECT_TEXT_MAX);
     if (!out)
         return text;
     write_answer(out, prospect);

@@ -47,10 +47,11 @@ static void compute_plan_id(const json_t *upgrade, uint8_t id[STATEMENT_PLAN_SIZ
     memcpy(id, hash, STATEMENT_PLAN_SIZE);
 }
 
-/* Returns whether the node would not bring its validator's vote to the height. */
-static bool is_node_out_of_order(const struct agent *agent)
+bool readiness_is_node_out_of_order(const struct agent *agent, const json_t *upgrade)
 {
     const struct feed_own *own = agent_get_own_node(agent);
+    if (in_bool(upgrade, "stands") || agent_node_or_chain_is_upgrading(agent))
+        return false;
     if (!own->answers)
         return zclock_mono() - own->seen_ms >= DOWN_MS;
     return own->conflict || !agent_is_own_validator(agent, own->address) ||
@@ -74,8 +75,7 @@ static struct statement build_own_statement(const struct agent *agent, const jso
     bool is_open = strcmp(program, ready_state_name(READY_NOTHING)) == 0 ||
                    strcmp(program, ready_state_name(READY_FETCHING)) == 0 ||
                    strcmp(program, ready_state_name(READY_TESTING)) == 0;
-    is_hindered |= !in_bool(upgrade, "stands") && !agent_node_or_chain_is_upgrading(agent) &&
-                   is_node_out_of_order(agent);
+    is_hindered |= readiness_is_node_out_of_order(agent, upgrade);
     if (name_check_get_state(upgrade) == REHEARSAL_FAILED)
         statement.missing = STATEMENT_UNFIT | STATEMENT_REHEARSAL_FAILED;
     else if (is_hindered || strcmp(program, ready_state_name(READY_UNFIT)) == 0)

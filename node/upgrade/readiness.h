@@ -24,6 +24,9 @@
 void readiness_write_record(const struct agent *agent, const json_t *upgrade,
                             struct record *record);
 
+/* Returns whether the node would not bring its validator's vote to a height that is ahead. */
+bool readiness_is_node_out_of_order(const struct agent *agent, const json_t *upgrade);
+
 /* Adds the keys readiness and programs to `upgrade`, unless the chain has halted for it. */
 void readiness_add_sums(const struct agent *agent, json_t *upgrade);
 

@@ -60,6 +60,9 @@ static json_t *build_rolling_json(const struct agent *agent)
     snprintf(text, sizeof text, "upgrade %.60s %s %s%s: %s%s", rolling->name, due, when,
              *agent->node.missed ? ", and the others have continued without this node" : "", state,
              needs);
+    const char *turn = ready && !asks ? "requested" : "waits";
+    if (*agent->node.missed)
+        turn = "missed";
     enum ready_state binary = READY_NOTHING;
     if (services_are_pulling_images(agent->node.services))
         binary = READY_FETCHING;
@@ -67,23 +70,26 @@ static json_t *build_rolling_json(const struct agent *agent)
         binary = ready_get_state(agent->upgrade->program.ready);
     return report_merge_json(
         report_build_common_json(rolling->name, json_null(), binary, false, text),
-        json_pack("{s:s, s:s, s:I, s:b, s:o}", "kind", "rolling", "time", when, "left_ms",
-                  (json_int_t)(rolling->time_s * 1000 - agent_now().ms), "asks", asks, "needs",
-                  json_some(needs)));
+        json_pack("{s:s, s:s, s:s, s:I, s:b, s:o}", "kind", "rolling", "turn", turn, "time", when,
+                  "left_ms", (json_int_t)(rolling->time_s * 1000 - agent_now().ms), "asks", asks,
+                  "needs", json_some(needs)));
 }
 
-/* Returns a phrase that says whether the rolling upgrade's turn is pending, has failed or is
- * done. */
-static const char *describe_turn(const struct agent *agent)
+struct turn_state {
+    const char *code, *phrase;
+};
+
+/* Returns whether the rolling upgrade's turn is pending, has failed or is done. */
+static struct turn_state find_turn_state(const struct agent *agent)
 {
     const struct coord_memory *m = &agent->core.memory;
     const struct request *request = next_binary_find_request(agent);
     if (m->errand == ERRAND_REBOOT || m->state == COORD_OFFLINE)
-        return "its turn is requested, or in progress";
+        return (struct turn_state){"requested", "its turn is requested, or in progress"};
     if (request ? request->stage == REQUEST_FAILED : m->failed)
-        return "its turn failed: `stagger explain` shows why, "
-               "and `stagger reboot --to` requests the next one";
-    return "it was installed here in its turn";
+        return (struct turn_state){"failed", "its turn failed: `stagger explain` shows why, "
+                                             "and `stagger reboot --to` requests the next one"};
+    return (struct turn_state){"done", "it was installed here in its turn"};
 }
 
 /* Describes a rolling upgrade with nothing left to request: its turn is requested or over, or
@@ -95,20 +101,23 @@ static json_t *build_settled_json(const struct agent *agent)
     if (!plan || upgrade_mode(agent) == UPGRADE_OFF)
         return NULL;
     turns_time(chain_upgrade_time(plan), when);
-    if (agent->upgrade->program.unneeded && !upgrade_services_have_work(agent, plan))
+    bool has_no_turn = agent->upgrade->program.unneeded && !upgrade_services_have_work(agent, plan);
+    if (has_no_turn)
         snprintf(text, sizeof text,
                  "upgrade %.60s has only %.200s, for %s: the node does not change, and you install "
                  "the rest; or set upgrade.resources, so that the agent does it",
                  plan->name, agent->upgrade->program.services, when);
     else if (strcmp(agent->upgrade->rolling.name, plan->name) == 0)
         snprintf(text, sizeof text, "upgrade %.60s of %s: %s", plan->name, when,
-                 describe_turn(agent));
+                 find_turn_state(agent).phrase);
     else
         return NULL;
     return report_merge_json(
         report_build_common_json(plan->name, json_null(),
                                  ready_get_state(agent->upgrade->program.ready), false, text),
-        json_pack("{s:s, s:s, s:n}", "kind", "rolling", "time", when, "needs"));
+        json_pack("{s:s, s:s, s:s, s:n, s:o}", "kind", "rolling", "turn",
+                  has_no_turn ? "none" : find_turn_state(agent).code, "time", when, "needs",
+                  "services", json_some(agent->upgrade->program.services)));
 }
 
 /* Describes a plan that is being voted on, while a better one can still be proposed. Returns

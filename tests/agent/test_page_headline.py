@@ -9,7 +9,6 @@ from __future__ import annotations
 
 import json
 import os
-import re
 import subprocess
 import unittest
 from pathlib import Path
@@ -73,9 +72,9 @@ class Headline(unittest.TestCase):
         shown = "(document.querySelector('#verdict')?.textContent ?? '')"
         found = self.browser.until(f"{shown}.match({json.dumps(headline)}) && {shown}")
         # only the page names the validator
-        bare = re.sub("^validator-0(?:'s| is) ", "", found).lower()
+        bare = found.removeprefix("validator-0: ").lower()
         poll(
-            lambda: self.status().get("headline", "").lower().endswith(bare),
+            lambda: self.status().get("headline", "").lower() == bare,
             f"status says: {bare}",
             WAIT_S,
         )
@@ -84,14 +83,14 @@ class Headline(unittest.TestCase):
         return found
 
     def test_it_is_so(self) -> None:
-        self.reads("^validator-0 is in the set and signing$", "calm")
+        self.reads("^validator-0: in the set and signing$", "calm")
         poll(self.signs, "it signs", WAIT_S)
         self.net.node("kill", 0)
-        self.reads("^validator-0's node does not answer$", "down")
+        self.reads("^validator-0: its node does not answer$", "down")
         self.assertFalse(self.signs())
         self.assertIn("!", self.browser.evaluate("document.title"))
         self.net.node("start", 0)
-        self.reads("^validator-0 is in the set and signing$", "back")
+        self.reads("^validator-0: in the set and signing$", "back")
         poll(self.signs, "it signs", WAIT_S)
         for node in (2, 3):  # node 1 stays, as a witness of the halt
             self.net.node("kill", node)
@@ -99,7 +98,7 @@ class Headline(unittest.TestCase):
         self.assertEqual(int(said.split()[-1]), self.net.height(1))
         for node in (2, 3):
             self.net.node("start", node)
-        self.reads("^validator-0 is in the set and signing$", "goes-on")
+        self.reads("^validator-0: in the set and signing$", "goes-on")
         self.assertGreater(self.net.height(1), int(said.split()[-1]))
         self.assertEqual(self.browser.complaints, [])
 

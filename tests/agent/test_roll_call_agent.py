@@ -136,7 +136,8 @@ class Night(unittest.TestCase):
         )
         self.assertRegex(
             agent.command("upgrade", "status")[1],
-            r"25 % is not, and 50 % is unknown.*\n  not ready +25 %  validator-1 ",
+            r"network +not known +10 of 40 voting power is ready.*\n +binary or host not ready: "
+            r"validator-1\n +no report from an agent: validator-[23], validator-[23]\n",
         )
         metrics = self.read_metrics()
         self.assertEqual(
@@ -147,7 +148,7 @@ class Night(unittest.TestCase):
             ["10", "10", "20"],
         )
         self.assertEqual(metrics["stagger_upgrade_power"], "40")
-        self.read_page("#steps", r"not ready\s+25 %\s+validator-1", "before")
+        self.read_page("#checklist", r"10 of 40[^]*not ready: validator-1\s", "before")
 
     def test_an_upgrade_from_readiness_to_the_first_block(self) -> None:
         seeds: list[str] = []

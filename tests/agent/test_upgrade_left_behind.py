@@ -7,6 +7,7 @@ operator confirmed late, and if the plan has no resource for the node.
 from __future__ import annotations
 
 import json
+import re
 import shlex
 import time
 
@@ -109,9 +110,9 @@ class Left(alone.Upgraded):
         self.agent.start()
         self.schedule("--instate", ahead_s=40)
         poll(
-            lambda: (
-                "waits      for your confirmation: `stagger upgrade go`"
-                in self.agent.command("upgrade", "status")[1]
+            lambda: re.search(
+                r"confirmation +missing.*\n +to type +stagger upgrade go\n(?s:.*)fallback",
+                self.agent.command("upgrade", "status")[1],
             ),
             "the plan is known",
             PATIENCE_S,

@@ -125,7 +125,7 @@ class Outlook(Network):
         self.assertIn("if proposal 1 takes effect", self.type(self.agent, "upgrade go"))
         self.wait_for_outlook("stops", *["unconfirmed"] * 3)
         self.assertEqual(self.agent.status()["upgrade"]["power"]["ready"], 1)
-        self.assertIn("validator-2: not confirmed", self.type(self.agent, "upgrade status"))
+        self.assertRegex(self.type(self.agent, "upgrade status"), "not confirmed: .*validator-2")
         self.wait_for(lambda _: self.list_levels("few-ready"))
         self.type(self.agents[1], "upgrade go")
         self.wait_for(lambda _: "critical" in self.list_levels("few-ready"))
@@ -180,7 +180,10 @@ class Outlook(Network):
         before = config.read_text()
         config.write_text(set_double_sign_check(before))
         self.wait_for_outlook("stops", "unconfirmed", "unprepared")
-        self.assertNotIn("the node is ready", self.type(self.agents[1], "upgrade status"))
+        self.assertNotIn("the node is ready", self.type(self.agents[1], "status"))
+        self.assertRegex(
+            self.type(self.agents[1], "upgrade status"), "host +not ready +double_sign"
+        )
         config.write_text(before)
         self.wait_for_outlook("continues", "unconfirmed")
 

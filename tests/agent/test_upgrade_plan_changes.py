@@ -264,7 +264,7 @@ class Withdrawn(Hosts):
         self.schedule(FIRST, *self.publish("fixed"))
         self.type("unhold")
         self.expect_nothing_installed()
-        self.assertIn("`stagger upgrade go`", self.agent.command("upgrade", "status")[1])
+        self.assertRegex(self.agent.command("upgrade", "status")[1], "to type +stagger upgrade go")
         self.type("upgrade", "prepare", "--name", FIRST, "--file", str(self.releases / "fixed"))
         self.expect_only("fixed")
 

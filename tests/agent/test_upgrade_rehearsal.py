@@ -83,7 +83,7 @@ class OneHost(Rehearsed):
         status = self.wait_for_parts("failed passed passed")
         self.assertEqual(status["outlook"]["answer"], "stops")
         self.assertFalse(status["upgrade"]["lacks_binary"])
-        self.assertRegex(self.read_fallback(self.agent), "^none; .*nil map")
+        self.assertRegex(self.read_fallback(self.agent), "^none +.*nil map")
 
     def test_a_failed_rehearsal_holds_up_no_halt(self) -> None:
         program = self.home / f"cosmovisor/upgrades/{GOOD}/bin/node"
@@ -121,7 +121,7 @@ class FourHosts(Rehearsed):
         self.schedule("--name", GOOD, "--instate", ahead_s=900)
         self.wait_for(lambda status: "on hosts with 2 voting power" in str(status["upgrade"]))
         self.wait_for_outlook("continues")
-        self.assertRegex(self.read_fallback(self.agent), "^none; .* on hosts with 2 voting power")
+        self.assertRegex(self.read_fallback(self.agent), "^none +.* on hosts with 2 voting power")
         concern = self.wait_for_concern("has no fallback", self.agents[3])
         self.assertEqual(concern["level"], "warning")
         self.schedule("--name", GOOD, "--new-chain-id", "alone-2", ahead_s=900)

@@ -3,6 +3,7 @@ a Chromium this is skipped."""
 
 from __future__ import annotations
 
+import re
 import threading
 import time
 import unittest
@@ -48,6 +49,22 @@ def make_state(**mine: Any) -> dict[str, Any]:
             **mine,
         },
     }
+
+
+def make_row(name: str, state: str, level: str, reason: str, **more: Any) -> dict[str, Any]:
+    return {"name": name, "state": state, "level": level, "reason": reason, **more}
+
+
+PREPARE = "stagger upgrade prepare --name v0.4.14-with-a-rather-long-name --file FILE"
+ROWS = [
+    make_row("binary", "missing", "task", "<b>its plan; it has none", command=PREPARE),
+    make_row("vote", "ok", "ok", "YES"),
+    make_row("network", "not known", "open", "it is early", details=["not confirmed: bert"]),
+]
+ROWS_TEXT = (
+    rf"binary\s+missing\s+<b>its plan; it has none\s+.*: {PREPARE}\s+vote\s+ok\s+YES\s+"
+    r"network\s+not known\s+it is early\s+not confirmed: bert"
+)
 
 
 class Page(unittest.TestCase):
@@ -112,18 +129,49 @@ class Page(unittest.TestCase):
     def test_an_upgrade_says_each_thing_once_and_calls_old_blocks_old(self) -> None:
         news = "the chain has made its first blocks"
         upgrade = {"name": "v2", "stands": True, "text": f"upgrade v2, attempt 1: {news}"}
+        progress = make_row("progress", "on trial", "open", f"upgrade v2, attempt 1: {news}")
         text = self.show(
             make_state()
             | {
                 "self": 0,
                 "upgrade": upgrade,
                 "headline": "v2 is undone",
-                "concerns": [concern("warning", f"v2 is undone: {news}")],
+                "checklist": {"name": "v2", "phase": "running", "rows": [progress]},
+                "concerns": [
+                    concern("warning", f"v2 is undone: {news}")
+                    | {"kind": "verdict", "whose": "upgrade"}
+                ],
             }
         )
         self.assertEqual(text.lower().count(news), 1)
         self.assertIn("last old block 9", text)
         self.assertNotIn("signed", text)
+
+    def test_the_checklist_and_the_concerns_are_shown_as_the_agent_has_them(self) -> None:
+        checklist = {"name": "v2", "kind": "fork", "phase": "ahead", "rows": ROWS}
+        trouble = "it misses blocks: 5 of 20; its node is slow; `stagger reboot` restarts it"
+        first = concern("critical", trouble) | {"whose": "validator", "remedy": "stagger reboot"}
+        text = self.show(
+            make_state()
+            | {"checklist": checklist, "headline": "it misses blocks", "concerns": [first]}
+        )
+        self.assertRegex(text, ROWS_TEXT)
+        self.assertIn("anna: it misses blocks\n", text)
+        self.assertIn(trouble.replace("`", ""), text.lower())
+        self.assertIn("To type: stagger reboot\n", text)
+
+    def test_the_fleet_unfolds_the_first_checklist_that_needs_someone(self) -> None:
+        agents = [
+            answer(name) | {"url": f"http://{name}", "level": "info", "checklist": {"rows": ROWS}}
+            for name in ("anna", "bert")
+        ]
+        text = self.show({"agents": agents})
+        self.assertEqual(len(re.findall(ROWS_TEXT, text)), 1)
+        self.assertRegex(text, r"binary missing\s*vote ok\s*network not known")
+        self.assertIn("2 of 2 nodes need you", text)
+        self.browser.evaluate("document.querySelectorAll('.rows summary')[1].click()")
+        text = self.browser.evaluate("document.body.innerText")
+        self.assertEqual(len(re.findall(ROWS_TEXT, text)), 2)
 
     def test_the_fleet_cuts_nothing_and_has_no_empty_column(self) -> None:
         url, reason = (

@@ -1,5 +1,6 @@
-"""Tests how `stagger upgrade status` presents an agent's answer: what the node lacks, which
-validators are not ready, and whether the agents could roll the network back.
+"""Tests the checklist that `stagger upgrade status` builds from the answer of an agent of 0.5.0:
+what the node lacks, which validators are not ready, and whether the agents could roll the network
+back.
 
     pytest tests/cli/test_upgrade_status.py
 """
@@ -10,10 +11,12 @@ import socket
 import subprocess
 import tempfile
 import threading
+import time
 import unittest
 from typing import Any
 
 STAGGER = os.environ.get("STAGGER", "")
+DUE = time.strftime("%Y-%m-%dT%H:%M:00.000Z", time.gmtime(time.time() + 7800))
 
 
 def make_upgrade_status(agents: int, ready: int, total: int = 7, **more: Any) -> dict[str, Any]:
@@ -30,7 +33,7 @@ def make_upgrade_status(agents: int, ready: int, total: int = 7, **more: Any) ->
         "stands": False,
         "text": "all in one line",
         "state": "READY",
-        "time": "2026-12-24T18:00:00.000Z",
+        "time": DUE,
         "left_ms": 7200000,
         "asks": False,
         "needs": None,
@@ -46,7 +49,7 @@ def make_upgrade_status(agents: int, ready: int, total: int = 7, **more: Any) ->
 class Status(unittest.TestCase):
     def say(self, upgrade: Any, plan: Any = None) -> list[str]:
         """Returns the lines of `upgrade status` for a mock agent that answers with this upgrade and
-        plan."""
+        plan, with single blanks between their columns."""
         with (
             tempfile.TemporaryDirectory(prefix="stagger-status-") as folder,
             socket.socket(socket.AF_UNIX) as door,
@@ -76,16 +79,19 @@ class Status(unittest.TestCase):
             agent.join()
         self.assertEqual(done.returncode, 0, done.stdout)
         self.assertNotIn("\x1b", done.stdout)
-        return done.stdout.splitlines()
+        return [" ".join(line.split()) for line in done.stdout.splitlines()]
 
     def test_who_is_ready(self) -> None:
-        lines = self.say(make_upgrade_status(200, 170, 263), {"voted_yes": True})
-        self.assertEqual(lines[0], "upgrade v2 comes at 2026-12-24T18:00:00.000Z, in about 2 h")
-        self.assertIn("  network    170 of 263 voting power is ready, 176 is needed", lines)
-        self.assertIn("  vote       YES", lines)
-        self.assertIn("  this node  ready", lines)
-        self.assertEqual(sum("not ready" in line for line in lines), 20)
-        self.assertEqual(lines[-1], "  and 73 more")
+        lines = self.say(
+            make_upgrade_status(200, 170, 263), {"voted_yes": True, "upgrade_time": DUE}
+        )
+        self.assertEqual(lines[0], f"upgrade v2, in about 2 h ({DUE[11:16]} UTC)")
+        self.assertIn("network waits 170 of 263 voting power is ready, 176 is needed", lines)
+        self.assertIn("vote ok YES", lines)
+        self.assertIn("binary ok it is in place, and runs here", lines)
+        (names,) = (line for line in lines if line.startswith("not there yet: v170"))
+        self.assertEqual(names.count("?[2J"), 40)
+        self.assertTrue(names.endswith(" and 53 more"), names)
 
     def test_the_way_back(self) -> None:
         for agents, words in {
@@ -104,17 +110,19 @@ class Status(unittest.TestCase):
                 7,
                 6,
                 state="PREPARING",
+                program="absent",
                 needs="no program: do this",
                 sha256=None,
                 asks=True,
                 services="interx, frontend",
             ),
-            {"voted_yes": False},
+            {"voted_yes": False, "upgrade_time": DUE},
         )
         for line in (
-            "  this node  no program: do this",
-            "  yours      interx, frontend",
-            "  waits      for your confirmation: `stagger upgrade go`",
+            "binary missing no program: do this",
+            "services by hand you install these yourself: interx, frontend",
+            "confirmation missing the upgrade does not start here without it",
+            "to type stagger upgrade go",
         ):
             self.assertIn(line, lines)
         self.assertTrue(any("not YES" in line for line in lines), lines)
@@ -147,12 +155,9 @@ class Status(unittest.TestCase):
             )
         )
         for line in (
-            (
-                "  beside     interx v2?, by container x: is installed with the node, "
-                "or in a turn before"
-            ),
-            "             interx v2?, by container x: No such container: x",
-            "             interx v2?, by container x: installed",
+            "interx v2?, by container x: is installed with the node, or in a turn before",
+            "interx v2?, by container x: No such container: x",
+            "interx v2?, by container x: installed",
         ):
             self.assertIn(line, lines)
 
@@ -194,20 +199,23 @@ class Status(unittest.TestCase):
             state="ENROLLED",
             stands=True,
             proof=161,
+            power={"total": 7, "needed": 5, "enrolled": 6},
             waits_ms=1740000,
             waits_until="2026-12-24T18:30:00Z",
         )
         self.assertEqual(
             self.say(trial),
             [
-                "all in one line",
+                "upgrade v2, in progress",
+                "progress on trial all in one line",
+                "network ok 6 of 7 voting power sees new blocks, 5 is needed",
                 (
-                    "  waits      for blocks until 2026-12-24T18:30:00Z (about 29 min); "
+                    "waits for blocks until 2026-12-24T18:30:00Z (about 29 min); "
                     "after that, this attempt can be abandoned"
                 ),
             ],
         )
-        self.assertEqual(len(self.say({**trial, "waits_ms": None, "waits_until": None})), 1)
+        self.assertEqual(len(self.say({**trial, "waits_ms": None, "waits_until": None})), 3)
 
     def test_other_kinds(self) -> None:
         self.assertEqual(self.say(None), ["no upgrade is scheduled"])
@@ -215,18 +223,20 @@ class Status(unittest.TestCase):
             self.say({"name": "v2", "text": "upgrade v2 comes at height 9"}),
             ["upgrade v2 comes at height 9"],
         )
+        final = make_upgrade_status(7, 7, stands=True, state="PROVEN")
+        self.assertEqual(self.say(final), ["upgrade v2", "progress over all in one line"])
         self.assertEqual(
-            self.say({**make_upgrade_status(7, 7), "stands": True}), ["all in one line"]
+            self.say({**final, "transactions": "refused until block 61"})[2:],
+            ["transfers closed refused until block 61"],
         )
+
+    def test_a_cosmos_chain_names_whom_to_call(self) -> None:
+        sums = {"total": 40, "needed": 27, "ready": 10, "not_ready": 20, "text": "25 % is ready"}
+        late = {"not_ready_count": 2, "not_ready_validators": [{"moniker": "bert", "power": 15}]}
+        upgrade = {"name": "v2", "height": 9, "program": "ready", "readiness": sums | late}
         self.assertEqual(
-            self.say(
-                {
-                    **make_upgrade_status(7, 7),
-                    "stands": True,
-                    "transactions": "refused until block 61",
-                }
-            ),
-            ["all in one line", "  transfers  refused until block 61"],
+            self.say(upgrade)[2:],
+            ["network not ready 25 % is ready", "not ready: bert (37.5 %) and 1 more"],
         )
 
     @unittest.skipIf(os.geteuid(), "only root can work in the folder of another")

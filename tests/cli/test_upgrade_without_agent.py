@@ -364,7 +364,7 @@ class Kira(unittest.TestCase):
             )
             self.assertRegex(
                 agent.command("upgrade", "status")[1],
-                "rollback +the plan's rollback_checksum is not that",
+                "fallback .*\n +the plan's rollback_checksum is not that",
             )
             for words in (("upgrade", "status"), ("status",)):
                 self.assertIn("old_chain_id is a-slip-1", agent.command(*words)[1])

@@ -13,6 +13,7 @@
 #include "node/base/json_value.h"
 #include "node/upgrade/steps.h"
 #include "node/upgrade/agreed.h"
+#include "node/upgrade/checklist.h"
 #include "node/upgrade/halt.h"
 #include "node/upgrade/internal.h"
 #include "node/upgrade/loss.h"
@@ -163,6 +164,17 @@ const char *old_version_advise(const struct agent *agent, char text[FAULT_MAX])
     (void)agent;
     *text = '\0';
     return text;
+}
+
+json_t *checklist_describe_unmanaged_plan(const struct agent *a)
+{
+    (void)a;
+    return json_null();
+}
+
+void checklist_add_own_facts(const struct agent *a, struct checklist_facts *facts)
+{
+    (void)a, (void)facts;
 }
 
 json_t *upgrade_json(const struct agent *a)

@@ -1,0 +1,124 @@
+/* Builds the checklist of this agent's upgrade. It adds what the concerns have found to the facts,
+ * so that both give the same advice, and it drops the commands that the agent would refuse. */
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "node/base/json_value.h"
+#include "node/guard/guard.h"
+#include "node/home/halt_settings.h"
+#include "node/status/checklist.h"
+#include "node/status/concern.h"
+#include "node/status/status.h"
+#include "node/upgrade/checklist.h"
+
+/* Returns the worst concern which says that the upgrade does not go as planned, or NULL. */
+static const struct concern *find_trouble(const struct concerns *all, enum checklist_phase phase)
+{
+    for (uint32_t i = 0; i < all->count; i++) {
+        const struct concern *concern = &all->list[i];
+        bool is_note = concern->kind == MESSAGE_CARE || concern->kind == MESSAGE_VOTE ||
+                       (concern->kind == MESSAGE_VERDICT &&
+                        (phase == CHECKLIST_OVER || !shell_has_command(&concern->remedy)));
+        if (concern->whose == CONCERN_UPGRADE && concern->level > MESSAGE_INFO && !is_note)
+            return concern;
+    }
+    return NULL;
+}
+
+static bool is_checklist_command(const struct shell_line *command)
+{
+    return strcmp(shell_word_at(command, 1), "upgrade") == 0 &&
+           strcmp(shell_word_at(command, 2), "status") == 0;
+}
+
+static void add_trouble(const struct concerns *all, struct checklist_facts *facts)
+{
+    const struct concern *trouble =
+        facts->phase >= CHECKLIST_RUNNING ? find_trouble(all, facts->phase) : NULL;
+    facts->is_stuck = trouble != NULL;
+    if (trouble && !is_checklist_command(&trouble->remedy))
+        facts->remedy = trouble->remedy;
+}
+
+static void add_arming_trouble(const struct agent *agent, struct checklist_facts *facts)
+{
+    struct concerns *found = calloc(1, sizeof *found);
+    assert(found);
+    concerns_check_agreed(agent, found);
+    facts->is_arming_late = found->count > 0;
+    facts->arming.command = found->list[0].remedy;
+    free(found);
+}
+
+static void drop_refused_commands(const struct agent *agent, struct checklist_facts *facts)
+{
+    struct shell_line *const commands[] = {&facts->binary.command, &facts->replacement,
+                                           &facts->network.command, &facts->vote_command};
+    for (size_t i = 0; i < sizeof commands / sizeof *commands; i++)
+        if (!advice_is_safe(agent, commands[i]))
+            *commands[i] = (struct shell_line){.count = 0};
+    if (in_bool(facts->upgrade, "asks") && !advice_is_safe(agent, &facts->confirmation))
+        facts->confirmation = (struct shell_line){.count = 0};
+}
+
+json_t *status_build_checklist(const struct agent *agent, const struct concerns *all,
+                               const json_t *status)
+{
+    const json_t *upgrade = json_object_get(status, "upgrade");
+    json_t *known = json_pack(
+        "{s:o, s:O?, s:O?, s:o, s:b}", "upgrade",
+        json_is_object(upgrade) ? json_copy((json_t *)upgrade)
+                                : checklist_describe_unmanaged_plan(agent),
+        "outlook", json_object_get(status, "outlook"), "loss", json_object_get(status, "loss"),
+        "head", json_number(agent_is_ready(agent) ? view_head(agent_view(agent)).n : 0),
+        "validator", !agent_is_follower(agent));
+    struct checklist_facts facts = checklist_read_facts(known);
+    if (facts.phase != CHECKLIST_NONE) {
+        facts.is_ready = concerns_is_node_ready(agent, facts.upgrade);
+        checklist_add_own_facts(agent, &facts);
+        if (facts.vote == CHECKLIST_VOTE_OPEN)
+            facts.vote_command = advice_build_vote_command(facts.proposal);
+        if (json_object_get(facts.upgrade, "agreed"))
+            add_arming_trouble(agent, &facts);
+        add_trouble(all, &facts);
+        drop_refused_commands(agent, &facts);
+    }
+    json_t *checklist = checklist_build(&facts);
+    json_decref(facts.causes);
+    json_decref(known);
+    return checklist;
+}
+
+/* --- versions without a plan --- */
+
+struct prepared_list {
+    const struct agent *agent;
+    json_t *names;
+};
+
+/* Returns whether the agent knows that the node has run this version, as a patch that was
+ * undone. */
+static bool has_version_run(const struct agent *agent, const char *name)
+{
+    const struct requests *requests = &agent->owner.requests;
+    for (const struct request *one = requests->list; one < requests->list + requests->count; one++)
+        if (one->stage >= REQUEST_CARRIED_OUT && one->stage <= REQUEST_FAILED &&
+            strcmp(one->version, name) == 0)
+            return true;
+    return guard_has_version_failed(agent, name);
+}
+
+static void on_unused_version_found(void *owner, const char *name)
+{
+    const struct prepared_list *list = owner;
+    if (!has_version_run(list->agent, name))
+        (void)json_array_append_new(list->names, json_text(name));
+}
+
+json_t *status_list_prepared_versions(const struct agent *agent)
+{
+    struct prepared_list list = {agent, json_array()};
+    halt_settings_list_unused_versions(agent->settings, UINT64_MAX, on_unused_version_found, &list);
+    return list.names;
+}

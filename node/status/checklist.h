@@ -1,0 +1,24 @@
+/* Builds the checklist of this agent's upgrade (node/upgrade/checklist.h). */
+#ifndef STAGGER_NODE_STATUS_CHECKLIST_H
+#define STAGGER_NODE_STATUS_CHECKLIST_H
+
+#include <jansson.h>
+#include <stdbool.h>
+
+struct agent;
+struct concerns;
+
+/* Returns the key checklist as a new value, which is null without an upgrade. `status` has the
+ * keys upgrade, outlook and loss. */
+json_t *status_build_checklist(const struct agent *agent, const struct concerns *all,
+                               const json_t *status);
+
+/* Returns a new array with the versions that wait in cosmovisor's folders for a plan of their
+ * name. */
+json_t *status_list_prepared_versions(const struct agent *agent);
+
+/* Returns whether the upgrade would succeed here if it came now (concern_upgrade.c). `plan` is the
+ * result of upgrade_json(). */
+bool concerns_is_node_ready(const struct agent *agent, const json_t *plan);
+
+#endif

@@ -1,0 +1,412 @@
+/* Builds the checklist's rows about this host, and the whole list (checklist.h). */
+#include <stdarg.h>
+#include <string.h>
+
+#include "node/base/json_value.h"
+#include "node/upgrade/checklist_row.h"
+#include "proto/base/shown.h"
+
+#define REASON_MAX 3200
+
+static const char *const level_names[] = {
+    [ROW_OK] = "ok", [ROW_OPEN] = "open", [ROW_TASK] = "task"};
+
+/* --- rows --- */
+
+__attribute__((format(printf, 1, 0))) static json_t *format_sentence(const char *format,
+                                                                     va_list arguments)
+{
+    char text[REASON_MAX];
+    if (vsnprintf(text, sizeof text, format, arguments) >= (int)sizeof text)
+        text_mark_cut(text, sizeof text);
+    return json_hide_secrets(text);
+}
+
+json_t *row_add(json_t *rows, const char *name, enum row_level level, const char *state,
+                const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    json_t *row = json_pack("{s:s, s:s, s:s, s:o, s:n, s:[]}", "name", name, "state", state,
+                            "level", level_names[level], "reason",
+                            format_sentence(format, arguments), "command", "details");
+    va_end(arguments);
+    (void)json_array_append_new(rows, row);
+    return row;
+}
+
+void row_add_detail(json_t *row, const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    json_t *detail = format_sentence(format, arguments);
+    va_end(arguments);
+    if (json_string_length(detail) > 0)
+        (void)json_array_append(json_object_get(row, "details"), detail);
+    json_decref(detail);
+}
+
+void row_set_command(json_t *row, const struct shell_line *command)
+{
+    char line[SHELL_TEXT_MAX];
+    if (*shell_write_line(command, line))
+        json_set(row, "command", json_text(line));
+}
+
+static const json_t *find_row_with(const json_t *checklist, const char *key, const char *value)
+{
+    const json_t *rows = json_object_get(checklist, "rows");
+    for (size_t i = 0; i < json_array_size(rows); i++)
+        if (strcmp(in_text(json_array_get(rows, i), key), value) == 0)
+            return json_array_get(rows, i);
+    return NULL;
+}
+
+const json_t *checklist_find_task(const json_t *checklist)
+{
+    return find_row_with(checklist, "level", level_names[ROW_TASK]);
+}
+
+const json_t *checklist_find_row(const json_t *checklist, const char *name)
+{
+    return find_row_with(checklist, "name", name);
+}
+
+/* How a value of the status is shown. A table of them ends with the entry for any other value. */
+struct wording {
+    const char *value;
+    enum row_level level;
+    const char *state, *reason;
+};
+
+static const struct wording *find_wording(const struct wording *table, const char *value)
+{
+    while (table->value && strcmp(table->value, value) != 0)
+        table++;
+    return table;
+}
+
+/* --- the binary --- */
+
+static bool is_binary_lacking(const struct checklist_facts *facts)
+{
+    return facts->binary_state == READY_ABSENT || facts->binary_state == READY_UNFIT;
+}
+
+static void add_binary_row(const struct checklist_facts *facts, json_t *rows)
+{
+    static const char *const states[] = {[READY_NOTHING] = "not known",
+                                         [READY_ABSENT] = "missing",
+                                         [READY_FETCHING] = "fetching",
+                                         [READY_TESTING] = "testing",
+                                         [READY_UNFIT] = "unfit",
+                                         [READY_UNTRIED] = "not tried",
+                                         [READY_OK] = "ok"};
+    const json_t *upgrade = facts->upgrade;
+    if (facts->needs_no_binary || (facts->binary_state == READY_NOTHING && *facts->by_hand))
+        return;
+    enum row_level level = facts->binary_state == READY_OK ? ROW_OK : ROW_OPEN;
+    if (is_binary_lacking(facts) || shell_has_command(&facts->binary.command))
+        level = ROW_TASK;
+    json_t *row = row_add(rows, "binary", level, states[facts->binary_state], "%s",
+                          *facts->binary.reason ? facts->binary.reason : "the agent looks for it");
+    row_set_command(row, &facts->binary.command);
+    if (*in_text(upgrade, "sha256"))
+        row_add_detail(row, "sha256 %s", in_text(upgrade, "sha256"));
+    if (*in_text(upgrade, "sha256") && !in_bool(upgrade, "verified"))
+        row_add_detail(row, "no checksum, in the plan or in your settings, confirms it");
+    checklist_add_differing_binaries(upgrade, row);
+}
+
+/* Adds who installs the version, unless that is the agent at the halt. */
+static void add_install_row(const struct checklist_facts *facts, json_t *rows)
+{
+    static const struct wording turns[] = {
+        {"waits", ROW_OPEN, "waits", "the node gets it in a turn, once nothing else is missing"},
+        {"requested", ROW_OPEN, "requested", "its turn is requested, or in progress"},
+        {"missed", ROW_OPEN, "late",
+         "the chain has halted for it, and the others have continued without this node"},
+        {"failed", ROW_TASK, "failed", "its turn failed; a new one needs a version that works"},
+        {"done", ROW_OK, "ok", "it was installed here in its turn"},
+        {"none", ROW_OK, "ok", "the node does not change"},
+        {NULL, ROW_OK, NULL, NULL}};
+    const struct wording *turn = find_wording(turns, in_text(facts->upgrade, "turn"));
+    const struct shell_line explain = SHELL_LINE("stagger", "explain");
+    bool is_unchecked = !facts->is_ready && facts->binary_state == READY_NOTHING &&
+                        in_number(facts->upgrade, "height") > 0;
+    if (*facts->by_hand) {
+        row_add(rows, "install", is_unchecked ? ROW_TASK : ROW_OPEN, "by hand", "%s",
+                facts->by_hand);
+    } else if (turn->value) {
+        json_t *row = row_add(rows, "install", turn->level, turn->state, "%s", turn->reason);
+        if (turn->level == ROW_TASK)
+            row_set_command(row, &explain);
+    }
+}
+
+/* --- the host --- */
+
+/* Adds a row if the host lacks something apart from the binary, or seems to. */
+static void add_host_row(const struct checklist_facts *facts, json_t *rows)
+{
+    const json_t *more = json_object_get(facts->upgrade, "hindrances");
+    const char *warning = in_text(facts->upgrade, "warning");
+    size_t next = 0;
+    const char *first = *facts->obstacle ? facts->obstacle : in_list(more, next++);
+    if (!*first) {
+        if (*warning)
+            row_add(rows, "host", ROW_OPEN, "warning", "%s", warning);
+        return;
+    }
+    json_t *row = row_add(rows, "host", ROW_TASK, "not ready", "%s", first);
+    for (; next < json_array_size(more); next++)
+        row_add_detail(row, "%s", in_list(more, next));
+    row_add_detail(row, "%s", warning);
+}
+
+/* Adds the plan's other services: those that the agent installs, and those that it does not. */
+static void add_services_row(const struct checklist_facts *facts, json_t *rows)
+{
+    const json_t *list = json_object_get(facts->upgrade, "beside");
+    const char *own = in_text(facts->upgrade, "services");
+    if (!*own && json_array_size(list) == 0)
+        return;
+    json_t *row =
+        *own ? row_add(rows, "services", ROW_OPEN, "by hand", "you install these yourself: %s", own)
+             : row_add(rows, "services", ROW_OK, "planned", "the agent installs them");
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *service = json_array_get(list, i);
+        const char *text = in_text(service, "text");
+        if (!*text)
+            text = strcmp(in_text(service, "state"), "installed") == 0
+                       ? "installed"
+                       : "is installed with the node, or in a turn before";
+        row_add_detail(row, "%s %s, by %s: %s", in_text(service, "id"), in_text(service, "version"),
+                       in_text(service, "way"), text);
+    }
+}
+
+static void add_arming_row(const struct checklist_facts *facts, json_t *rows)
+{
+    static const struct wording states[] = {{"armed", ROW_OK, "ok", NULL},
+                                            {"arming", ROW_OPEN, "waits", NULL},
+                                            {"moving", ROW_OPEN, "waits", NULL},
+                                            {"blocked", ROW_TASK, "blocked", NULL},
+                                            {"missed", ROW_TASK, "missed", NULL},
+                                            {"cancelled", ROW_OPEN, "cancelled", NULL},
+                                            {NULL, ROW_OK, NULL, NULL}};
+    const json_t *agreed = json_object_get(facts->upgrade, "agreed");
+    const struct wording *wording = find_wording(states, in_text(agreed, "state"));
+    if (!wording->value)
+        return;
+    json_t *row = row_add(rows, "arming", facts->is_arming_late ? ROW_TASK : wording->level,
+                          wording->state, "%s", facts->arming.reason);
+    row_set_command(row, &facts->arming.command);
+}
+
+/* --- the operator's consent --- */
+
+static void add_confirmation_row(const struct checklist_facts *facts, json_t *rows)
+{
+    if (in_bool(facts->upgrade, "asks"))
+        row_set_command(row_add(rows, "confirmation", ROW_TASK, "missing",
+                                "the upgrade does not start here without it"),
+                        &facts->confirmation);
+    else if (facts->needs_confirmation)
+        row_add(rows, "confirmation", ROW_OK, "ok", "you have confirmed it");
+}
+
+static void add_vote_row(const struct checklist_facts *facts, json_t *rows)
+{
+    if (facts->vote == CHECKLIST_VOTED_YES)
+        row_add(rows, "vote", ROW_OK, "ok", "YES");
+    else if (facts->vote == CHECKLIST_VOTE_OPEN)
+        row_set_command(row_add(rows, "vote", ROW_TASK, "missing",
+                                "without its YES, the chain pauses this validator at the upgrade"),
+                        &facts->vote_command);
+    else if (facts->vote == CHECKLIST_VOTE_MISSED)
+        row_add(rows, "vote", ROW_OPEN, "not YES",
+                "voting has ended, so the chain pauses this validator at the upgrade");
+}
+
+/* --- what was tried --- */
+
+/* Returns the part that stands for the whole rehearsal: one that keeps this host from being ready,
+ * or else the first that has not passed. Returns REHEARSAL_PART_COUNT if all have passed. */
+static enum rehearsal_part find_deciding_part(const struct rehearsal *rehearsal)
+{
+    static const enum rehearsal_state worst_first[] = {REHEARSAL_FAILED, REHEARSAL_RUNNING,
+                                                       REHEARSAL_NOT_TRIED};
+    if (rehearsal_find_blocker(rehearsal) != REHEARSAL_PART_COUNT)
+        return rehearsal_find_blocker(rehearsal);
+    for (size_t i = 0; i < sizeof worst_first / sizeof *worst_first; i++)
+        for (enum rehearsal_part part = 0; part < REHEARSAL_PART_COUNT; part++)
+            if (rehearsal->parts[part].state == worst_first[i])
+                return part;
+    return REHEARSAL_PART_COUNT;
+}
+
+static const char *explain_result(const struct rehearsal_result *result)
+{
+    return result->state == REHEARSAL_RUNNING ? "it has not ended yet" : result->text;
+}
+
+static void add_rehearsal_row(const struct checklist_facts *facts, json_t *rows)
+{
+    const struct rehearsal rehearsal =
+        rehearsal_from_json(json_object_get(facts->upgrade, "rehearsed"));
+    enum rehearsal_part worst = find_deciding_part(&rehearsal);
+    bool blocks = rehearsal_find_blocker(&rehearsal) != REHEARSAL_PART_COUNT;
+    if (worst == REHEARSAL_PART_COUNT) {
+        row_add(rows, "rehearsal", ROW_OK, "passed", "the export, the new version and the return");
+        return;
+    }
+    const struct rehearsal_result *result = &rehearsal.parts[worst];
+    json_t *row = row_add(rows, "rehearsal", blocks ? ROW_TASK : ROW_OPEN,
+                          rehearsal_name_state(result->state), "%s: %s", rehearsal_name_part(worst),
+                          explain_result(result));
+    if (blocks && worst == REHEARSAL_NEW_VERSION)
+        row_set_command(row, &facts->replacement);
+    else if (blocks)
+        row_add_detail(row, "a fork needs the export of the running version, so install a fixed "
+                            "build of that, or cancel the plan");
+    else if (result->obstacle == REHEARSAL_UNACCEPTED)
+        row_add_detail(row, "the agent rehearses it once you have confirmed the upgrade");
+    for (enum rehearsal_part part = 0; part < REHEARSAL_PART_COUNT; part++) {
+        const struct rehearsal_result *other = &rehearsal.parts[part];
+        if (other->state == REHEARSAL_PASSED)
+            row_add_detail(row, "%s: passed", rehearsal_name_part(part));
+        else if (other->state != REHEARSAL_RUNNING &&
+                 (other->state != result->state || strcmp(other->text, result->text) != 0))
+            row_add_detail(row, "%s: %s: %s", rehearsal_name_part(part),
+                           rehearsal_name_state(other->state), other->text);
+    }
+}
+
+/* Adds whether DCL's binary knows the plan's name, which is the rehearsal there. */
+static void add_name_check_row(const struct checklist_facts *facts, json_t *rows)
+{
+    static const enum row_level levels[REHEARSAL_STATE_COUNT] = {[REHEARSAL_NOT_TRIED] = ROW_OPEN,
+                                                                 [REHEARSAL_RUNNING] = ROW_OPEN,
+                                                                 [REHEARSAL_PASSED] = ROW_OK,
+                                                                 [REHEARSAL_FAILED] = ROW_TASK};
+    const struct rehearsal_result result =
+        rehearsal_result_from_json(json_object_get(facts->upgrade, "name_check"));
+    json_t *row = row_add(rows, "rehearsal", levels[result.state],
+                          rehearsal_name_state(result.state), "%s", explain_result(&result));
+    if (result.state != REHEARSAL_FAILED)
+        return;
+    row_add_detail(row, "bring the release of dcld that was made for this name");
+    row_set_command(row, &facts->replacement);
+}
+
+/* --- from the halt on --- */
+
+static const struct wording *name_progress(const struct checklist_facts *facts)
+{
+    static const struct wording stuck = {NULL, ROW_TASK, "stuck", NULL};
+    static const struct wording final = {NULL, ROW_OK, "over", NULL};
+    static const struct wording states[] = {{"ENROLLED", ROW_OPEN, "on trial", NULL},
+                                            {"FAILED", ROW_OPEN, "abandoned", NULL},
+                                            {NULL, ROW_OPEN, "running", NULL}};
+    if (facts->is_stuck || facts->is_left_behind)
+        return &stuck;
+    return facts->phase == CHECKLIST_OVER ? &final
+                                          : find_wording(states, in_text(facts->upgrade, "state"));
+}
+
+static void add_progress_rows(const struct checklist_facts *facts, json_t *rows)
+{
+    const json_t *upgrade = facts->upgrade;
+    const struct wording *progress = name_progress(facts);
+    if (facts->is_stuck && facts->binary_state == READY_ABSENT && facts->waits_for_binary) {
+        add_binary_row(facts, rows);
+        row_add(rows, "progress", ROW_OPEN, "waits",
+                "the node has halted, and cannot continue without the new version");
+        return;
+    }
+    json_t *row =
+        row_add(rows, "progress", progress->level, progress->state, "%s", in_text(upgrade, "text"));
+    row_set_command(row, &facts->remedy);
+    if (*in_text(upgrade, "genesis_sha256"))
+        row_add_detail(row, "the genesis has sha256 %s", in_text(upgrade, "genesis_sha256"));
+    checklist_add_differing_binaries(upgrade, row);
+    if (*in_text(upgrade, "transactions"))
+        row_add(rows, "transfers", ROW_OPEN, "closed", "%s", in_text(upgrade, "transactions"));
+}
+
+/* --- the list --- */
+
+/* Returns whether this node has not begun the upgrade, although the chain might have halted. */
+static bool is_still_preparing(const struct checklist_facts *facts)
+{
+    if (facts->phase == CHECKLIST_RUNNING)
+        return json_object_get(facts->upgrade, "power") && !in_bool(facts->upgrade, "stands") &&
+               !facts->is_left_behind;
+    return facts->phase != CHECKLIST_OVER && !facts->is_left_behind;
+}
+
+static void add_preparation_rows(const struct checklist_facts *facts, json_t *rows)
+{
+    const json_t *upgrade = facts->upgrade;
+    add_binary_row(facts, rows);
+    add_host_row(facts, rows);
+    add_arming_row(facts, rows);
+    add_confirmation_row(facts, rows);
+    add_vote_row(facts, rows);
+    if (json_is_object(json_object_get(upgrade, "rehearsed")))
+        add_rehearsal_row(facts, rows);
+    else if (json_is_object(json_object_get(upgrade, "name_check")))
+        add_name_check_row(facts, rows);
+    else if (facts->phase == CHECKLIST_AHEAD && *in_text(upgrade, "rehearsal"))
+        row_add(rows, "rehearsal", ROW_OPEN, "reported", "%s", in_text(upgrade, "rehearsal"));
+    add_install_row(facts, rows);
+    add_services_row(facts, rows);
+}
+
+/* An agreed height that was missed or cancelled is told by its own row alone. */
+static json_t *build_rows(const struct checklist_facts *facts)
+{
+    const json_t *upgrade = facts->upgrade;
+    const char *agreed = in_text(json_object_get(upgrade, "agreed"), "state");
+    json_t *rows = json_array();
+    if (strcmp(in_text(upgrade, "kind"), "agreed") == 0 && !in_bool(upgrade, "stands") &&
+        (strcmp(agreed, "missed") == 0 || strcmp(agreed, "cancelled") == 0)) {
+        add_arming_row(facts, rows);
+        return rows;
+    }
+    if (is_still_preparing(facts)) {
+        add_preparation_rows(facts, rows);
+    } else {
+        add_progress_rows(facts, rows);
+        add_services_row(facts, rows);
+    }
+    checklist_add_network_rows(facts, rows);
+    if (*in_text(facts->loss, "text"))
+        row_add(rows, "loss", ROW_OPEN, in_bool(facts->loss, "known") ? "at stake" : "not known",
+                "%s", in_text(facts->loss, "text"));
+    if (*in_text(upgrade, "doubt"))
+        row_add(rows, "plan", ROW_OPEN, "doubtful", "%s", in_text(upgrade, "doubt"));
+    else if (*facts->unvoted && facts->phase == CHECKLIST_AHEAD)
+        row_add(rows, "plan", ROW_OPEN, "not voted", "%s", facts->unvoted);
+    return rows;
+}
+
+json_t *checklist_build(const struct checklist_facts *facts)
+{
+    static const char *const phases[] = {[CHECKLIST_PROPOSED] = "proposed",
+                                         [CHECKLIST_AHEAD] = "ahead",
+                                         [CHECKLIST_RUNNING] = "running",
+                                         [CHECKLIST_OVER] = "over"};
+    const json_t *upgrade = facts->upgrade;
+    bool has_height = in_number(upgrade, "height") > 0 && !*in_text(upgrade, "time");
+    bool is_known = !*facts->by_hand || has_height;
+    if (facts->phase == CHECKLIST_NONE)
+        return json_null();
+    return json_pack("{s:o, s:s?, s:s, s:o, s:O?, s:o?, s:o?, s:o}", "name",
+                     json_text(in_text(upgrade, "name")), "kind", facts->kind, "phase",
+                     phases[facts->phase], "time", json_some(in_text(upgrade, "time")), "height",
+                     has_height ? json_object_get(upgrade, "height") : NULL, "blocks_left",
+                     facts->blocks_left > 0 ? json_integer(facts->blocks_left) : NULL, "ready",
+                     is_known ? json_boolean(facts->is_ready) : NULL, "rows", build_rows(facts));
+}

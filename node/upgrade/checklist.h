@@ -1,0 +1,108 @@
+/* Turns what is known about an upgrade into its checklist. `upgrade status`, `status`, the live
+ * page and the fleet show these rows, and add no judgement of their own.
+ *
+ *     the status as JSON --> checklist_read_facts() ---+
+ *     the agent's state ---> checklist_add_own_facts() +--> facts --> checklist_build() --> rows
+ *     the concerns --------> status_build_checklist() -+
+ *
+ * Example:
+ *
+ *     upgrade v0.4.14, a fork, in about 19 min (12:43 UTC)
+ *       binary        missing    the plan has no URL for it
+ *                     to type    stagger upgrade prepare --name v0.4.14 --file FILE
+ *       vote          ok         YES
+ *       fallback      none       agents with 3 more voting power are needed
+ *
+ *   K1 a row's state and command follow from values. A sentence is only passed on, whole.
+ *   K2 a row has at most one command, which the agent would accept now.
+ *   K3 a host that is not ready has a row that is not ok.
+ *   K4 what is over has no row. */
+#ifndef STAGGER_NODE_UPGRADE_CHECKLIST_H
+#define STAGGER_NODE_UPGRADE_CHECKLIST_H
+
+#include <jansson.h>
+
+#include "node/base/shell.h"
+#include "node/binary/ready.h"
+#include "node/upgrade/prospect.h"
+
+#define CHECKLIST_KEY "checklist"
+
+enum checklist_phase {
+    CHECKLIST_NONE, /* there is no upgrade, or the agent does not know its state yet */
+    CHECKLIST_PROPOSED,
+    CHECKLIST_AHEAD,
+    CHECKLIST_RUNNING, /* from the halt until the result is final */
+    CHECKLIST_OVER,    /* it is final or cancelled, and something of it remains */
+};
+
+enum checklist_vote {
+    CHECKLIST_NO_VOTE, /* this node has none, or the votes are not known */
+    CHECKLIST_VOTED_YES,
+    CHECKLIST_VOTE_OPEN,
+    CHECKLIST_VOTE_MISSED,
+};
+
+/* A cause, and the command that removes it. Either can be empty. */
+struct checklist_finding {
+    char reason[PROSPECT_TEXT_MAX];
+    struct shell_line command;
+};
+
+struct checklist_facts {
+    const json_t *upgrade, *outlook, *loss; /* the keys of the status, borrowed */
+    enum checklist_phase phase;
+    const char *kind;    /* as chain_upgrade_kind() has it, or "agreed"; NULL: not known */
+    int64_t blocks_left; /* until the plan's height; 0: it has none, or they are not known */
+    bool is_follower;
+    bool is_left_behind; /* the network has forked without this node */
+    bool is_ready;       /* the upgrade would succeed here if it came now */
+
+    bool needs_no_binary; /* the plan leaves the node as it is, or its driver brings the binary */
+    enum ready_state binary_state;
+    struct checklist_finding binary;
+    struct shell_line replacement; /* brings a different binary */
+    char by_hand[FAULT_MAX];       /* why the agent does not install the version; "": it does */
+    char obstacle[READY_TEXT_MAX]; /* what this host lacks apart from the binary, or "" */
+    char unvoted[FAULT_MAX];       /* who asks for an upgrade that no plan has, or "" */
+    bool needs_confirmation;       /* this kind of plan and upgrade.mode ask for one at all */
+    struct shell_line confirmation;
+    enum checklist_vote vote;
+    const struct query_plan *proposal; /* that the vote is about */
+    struct shell_line vote_command;
+    struct checklist_finding arming; /* of an agreed height */
+    bool is_arming_late;             /* a concern says that it needs the operator */
+
+    bool awaits_rehearsal; /* only that keeps the network's answer from being known */
+    struct checklist_finding network;
+    json_t *causes; /* sentences that name the validators to call; owned, or NULL */
+
+    bool is_stuck;         /* after the halt, a concern says that it does not go as planned */
+    bool waits_for_binary; /* the node has halted at the height, and nothing was tried yet */
+    struct shell_line remedy;
+};
+
+/* --- checklist.c, checklist_network.c --- */
+
+/* Returns the key checklist as a new value (JSON.md), which is null in CHECKLIST_NONE. */
+json_t *checklist_build(const struct checklist_facts *facts);
+
+/* Returns the first row that needs the operator, or the row with this name; or else NULL. */
+const json_t *checklist_find_task(const json_t *checklist);
+const json_t *checklist_find_row(const json_t *checklist, const char *name);
+
+/* --- checklist_facts.c --- */
+
+/* Returns the facts that a status holds, also that of an earlier release. They borrow from it. */
+struct checklist_facts checklist_read_facts(const json_t *status);
+
+/* --- checklist_own.c --- */
+
+/* Adds what only the agent knows. The caller releases facts->causes. */
+void checklist_add_own_facts(const struct agent *agent, struct checklist_facts *facts);
+
+/* Describes KIRA's coming plan as upgrade_json() would, if this agent leaves upgrades to its
+ * operator. Returns JSON null otherwise. */
+json_t *checklist_describe_unmanaged_plan(const struct agent *agent);
+
+#endif

@@ -1,0 +1,230 @@
+/* Collects the checklist's facts that only the agent knows (checklist.h). */
+#include <string.h>
+
+#include "node/base/json_value.h"
+#include "node/feed/turns.h"
+#include "node/upgrade/agreed_internal.h"
+#include "node/upgrade/checklist.h"
+#include "node/upgrade/internal.h"
+#include "node/upgrade/missed_fork.h"
+#include "node/upgrade/readiness.h"
+
+#define TEXT_SET(to, ...) text_fit(to, sizeof(to), __VA_ARGS__)
+
+/* --- a plan that the agent leaves to its operator --- */
+
+/* Returns why the agent takes no part in KIRA's upgrades, or NULL if it does. */
+static const char *explain_unmanaged(const struct agent *agent)
+{
+    if (!agent->upgrade || !agent->upgrade->timed)
+        return NULL;
+    if (upgrade_mode(agent) == UPGRADE_OFF)
+        return "upgrade.mode is off";
+    return runtime_driver(agent->settings)->starts ? NULL : "runtime.driver is none";
+}
+
+json_t *checklist_describe_unmanaged_plan(const struct agent *agent)
+{
+    const struct query_plan *plan =
+        explain_unmanaged(agent) ? plan_find_coming(agent_facts(agent)) : NULL;
+    char text[UPGRADE_TEXT_MAX], when[TURNS_TIME_MAX];
+    if (!plan || plan_is_past(agent, plan))
+        return json_null();
+    bool is_scheduled = agent_facts(agent)->next.present;
+    snprintf(text, sizeof text, "upgrade %s %s %s, and this agent does not install it", plan->name,
+             is_scheduled ? "comes at" : "is proposed for",
+             turns_time(chain_upgrade_time(plan), when));
+    return report_merge_json(
+        report_build_common_json(plan->name, json_null(), READY_NOTHING, false, text),
+        json_pack("{s:s, s:s, s:n, s:o}", "kind",
+                  is_scheduled ? chain_upgrade_kind(plan) : "proposed", "time", when, "needs",
+                  "doubt", json_some(chain_doubt(agent->chain, (char[CHAIN_DOUBT_MAX]){""}))));
+}
+
+/* --- the binary, and the host --- */
+
+static void describe_tracked_binary(const struct agent *agent, struct checklist_facts *facts)
+{
+    const struct next_binary *program = &agent->upgrade->program;
+    const char *version = ready_get_version(program->ready);
+    facts->binary_state = ready_get_state(program->ready);
+    if (ready_get_change(program->ready) == FETCH_REPLACED_DESPITE_CHECKSUM) {
+        facts->binary_state = READY_UNFIT;
+        TEXT_SET(facts->binary.reason, "it was replaced after it had been prepared");
+    } else if (facts->binary_state == READY_ABSENT && *program->trouble) {
+        TEXT_SET(facts->binary.reason, "%s%s",
+                 resource_explain_lack(&program->source, agent->settings),
+                 program->undecided ? "; if one of its resources is the node's, set "
+                                      "upgrade.resources"
+                                    : "");
+    } else if (facts->binary_state == READY_OK && !ready_has_caveat(program->ready)) {
+        TEXT_SET(facts->binary.reason, "it is in place, and runs here%s%s", *version ? ": " : "",
+                 version);
+    } else {
+        TEXT_SET(facts->binary.reason, "%s", ready_get_reason(program->ready));
+    }
+}
+
+static void describe_proposed_binary(const struct agent *agent, const struct query_plan *plan,
+                                     struct checklist_facts *facts)
+{
+    const struct next_binary *program = &agent->upgrade->program;
+    struct resource source;
+    struct fault ignored;
+    facts->needs_no_binary = plan_leaves_node_unchanged(agent, plan);
+    facts->binary_state = READY_NOTHING;
+    if (program->has_tree && ready_is_binary_installed(&program->tree, plan->name)) {
+        facts->binary_state = READY_UNTRIED;
+        TEXT_SET(facts->binary.reason, "it is in place, and is tried once the plan is scheduled");
+    } else if (resource_find_binary(plan, agent->settings, &source, &ignored)) {
+        TEXT_SET(facts->binary.reason, "the agent looks for it once the plan is scheduled");
+    } else {
+        facts->binary_state = READY_ABSENT;
+        TEXT_SET(facts->binary.reason, "%s", resource_explain_lack(&source, agent->settings));
+    }
+}
+
+static void describe_rolling(const struct agent *agent, struct checklist_facts *facts)
+{
+    const struct next_binary *program = &agent->upgrade->program;
+    const char *needs = "";
+    bool is_pending = rolling_is_pending(agent) && agent->runtime;
+    if (is_pending)
+        (void)!rolling_is_ready(agent, &needs);
+    facts->needs_no_binary = !is_pending || !rolling_needs_binary(agent);
+    facts->needs_confirmation = is_pending && upgrade_mode(agent) == UPGRADE_ASK;
+    describe_tracked_binary(agent, facts);
+    if (needs != ready_get_text(program->ready))
+        TEXT_SET(facts->obstacle, "%s", needs);
+    if (*agent->node.missed)
+        facts->kind = NULL; /* it is installed in a turn, but it was a halt */
+}
+
+static void describe_halt(const struct agent *agent, struct checklist_facts *facts)
+{
+    const struct halt *halt = &agent->upgrade->halt;
+    facts->kind = halt->core.memory.plan.kind >= LADDER_FORK ? "fork" : "switch";
+    facts->needs_confirmation = upgrade_mode(agent) == UPGRADE_ASK;
+    facts->is_left_behind = halt_has_network_left(agent);
+    if (agent->follow.halted && facts->phase == CHECKLIST_AHEAD)
+        facts->phase = CHECKLIST_RUNNING;
+    describe_tracked_binary(agent, facts);
+    TEXT_SET(facts->obstacle, "%s", halt_describe_hindrance(halt));
+}
+
+static void describe_at_height(const struct agent *agent, struct checklist_facts *facts)
+{
+    const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
+    const struct next_binary *program = &agent->upgrade->program;
+    const char *text;
+    struct fault why = {""};
+    enum ready_state state = versions_get_readiness(agent, &text);
+    if (!facts->kind)
+        facts->kind = "height";
+    if (life_awaits_upgrade(&agent->owner.life) &&
+        life_is_about(&agent->owner.life, &at_height->plan))
+        facts->phase = CHECKLIST_RUNNING;
+    if (text == ready_get_text(program->ready)) {
+        describe_tracked_binary(agent, facts);
+    } else {
+        const struct upgrade_image *image =
+            program->images ? image_watch_get(program->images) : NULL;
+        facts->binary_state = state;
+        TEXT_SET(facts->binary.reason, "%s", image && text == image->text ? image->reason : text);
+    }
+    facts->waits_for_binary = at_height->manages && !at_height->early &&
+                              !at_height_has_failed(at_height) &&
+                              !life_awaits_upgrade(&agent->owner.life);
+    TEXT_SET(facts->obstacle, "%s", at_height->hindrance.text);
+    if (!*facts->obstacle && !facts->is_follower && agent_is_ready(agent) &&
+        readiness_is_node_out_of_order(agent, facts->upgrade)) {
+        TEXT_SET(facts->obstacle, "its node does not work, so its vote would be missing");
+        facts->is_ready = false;
+    }
+    if (!at_height->manages && !versions_are_switched(agent->settings, &why))
+        TEXT_SET(facts->by_hand,
+                 "this agent does not install it (%.150s): do it by hand, or let cosmovisor do it",
+                 why.text);
+    if (at_height->facts.by_hand)
+        TEXT_SET(facts->unvoted, "HOME/data/upgrade-info.json asks for it, and no plan of the "
+                                 "chain; remove that file to keep the present version");
+}
+
+/* --- votes, and the network --- */
+
+static void describe_vote(const struct agent *agent, const struct query_plan *plan,
+                          struct checklist_facts *facts)
+{
+    const struct chain_ballot *ballot = plan_find_ballot(agent_facts(agent), plan);
+    if (!plan || !ballot || facts->is_follower || facts->phase > CHECKLIST_AHEAD ||
+        !chain_may_vote(ballot, agent->self.account))
+        return;
+    if (!chain_vote_missing(ballot, agent->self.account))
+        facts->vote = CHECKLIST_VOTED_YES;
+    else if (ballot->scheduled || ballot->plan.vote_over)
+        facts->vote = CHECKLIST_VOTE_MISSED;
+    else
+        facts->vote = CHECKLIST_VOTE_OPEN;
+    facts->proposal = &ballot->plan;
+}
+
+static void describe_network(const struct agent *agent, struct checklist_facts *facts)
+{
+    struct prospect prospect = prospect_collect(agent, facts->upgrade);
+    if (prospect.name) {
+        prospect_explain_answer(&prospect, facts->network.reason);
+        if (strcmp(in_text(facts->outlook, "answer"), "stops") == 0)
+            facts->network.command = prospect_advise_on_plan(&prospect);
+        facts->awaits_rehearsal = prospect_awaits_rehearsal(&prospect);
+        facts->causes = prospect_list_causes(&prospect);
+    }
+    prospect_free(&prospect);
+}
+
+/* Returns KIRA's scheduled or proposed plan with this name, or NULL. */
+static const struct query_plan *find_named_plan(const struct agent *agent, const char *name)
+{
+    const struct chain_facts *facts = agent_facts(agent);
+    if (!agent->upgrade->timed)
+        return NULL;
+    if (facts->next.present && strcmp(facts->next.name, name) == 0)
+        return &facts->next;
+    for (uint32_t i = 0; i < facts->ballot_count; i++)
+        if (strcmp(facts->ballots[i].plan.name, name) == 0)
+            return &facts->ballots[i].plan;
+    return NULL;
+}
+
+void checklist_add_own_facts(const struct agent *agent, struct checklist_facts *facts)
+{
+    const json_t *upgrade = facts->upgrade;
+    const char *name = in_text(upgrade, "name");
+    const struct query_plan *plan = find_named_plan(agent, name);
+    *facts->obstacle = '\0';
+    if (plan && facts->phase == CHECKLIST_PROPOSED)
+        facts->kind = chain_upgrade_kind(plan);
+    if (in_number(upgrade, "height") > 0 && !*in_text(upgrade, "time"))
+        describe_at_height(agent, facts);
+    else if (explain_unmanaged(agent))
+        TEXT_SET(facts->by_hand, "this agent does not install it, since %s",
+                 explain_unmanaged(agent));
+    else if (json_object_get(upgrade, "power"))
+        describe_halt(agent, facts);
+    else if (json_object_get(upgrade, "turn"))
+        describe_rolling(agent, facts);
+    else if (plan && facts->phase == CHECKLIST_PROPOSED)
+        describe_proposed_binary(agent, plan, facts);
+
+    /* A binary that is untried for lack of a confirmation, or of a plan, needs nothing else. */
+    bool is_unaccepted = facts->binary_state == READY_UNTRIED && !agent->upgrade->timed;
+    bool is_lacking = (facts->binary_state == READY_ABSENT || facts->binary_state == READY_UNFIT) &&
+                      (agent->upgrade->timed || at_height_lacks_version(agent));
+    if (runtime_driver(agent->settings)->starts)
+        facts->replacement = versions_advise(agent, name);
+    if (is_lacking || is_unaccepted)
+        facts->binary.command = facts->replacement;
+    if (strcmp(in_text(upgrade, "kind"), "agreed") == 0)
+        agreed_report_explain_arming(agent, facts->arming.reason, sizeof facts->arming.reason);
+    describe_vote(agent, plan, facts);
+    describe_network(agent, facts);
+}

@@ -1,0 +1,215 @@
+"""Takes an agent through the states of an upgrade on each kind of chain. In each, `upgrade status`,
+`status`, the live page and the fleet have to agree, and the rows' commands are typed as printed.
+
+    python3 -m tests.support.on_clock /usr/bin/python3 -m pytest tests/agent/test_checklist.py
+"""
+
+from __future__ import annotations
+
+import shlex
+import time
+from pathlib import Path
+
+from tests.agent import test_idle_chain as idle
+from tests.agent import test_trial_evidence as evidence
+from tests.agent import test_upgrade_agreed as agreed
+from tests.agent import test_upgrade_outlook as outlook
+from tests.agent.test_upgrade_single_validator import BAD, GOOD
+from tests.support.agent_case import Agent
+from tests.support.net import poll
+from tests.support.views import Views, expect_rows, read_page_state
+from tests.support.wire import Account, trustee, upgrade
+
+WEB = "127.0.0.1:26690"
+LONG_NAME = "v2 " + "é" * 55 + "'s"
+
+pytestmark = outlook.pytestmark
+setUpModule = outlook.setUpModule
+
+
+def type_command(agent: Agent, views: Views, row: str, file: Path | None = None) -> None:
+    words = shlex.split(views.get_row(row)["command"])[1:]
+    status, said = agent.command(*(str(file) if word == "FILE" else word for word in words))
+    assert status == 0, said
+
+
+class Kira(outlook.Network):
+    count = 4
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.agent.write(web__listen=WEB)
+
+    def test_a_fork_from_its_proposal_to_its_end(self) -> None:
+        self.start_agents("ask")
+        when = str(int(time.time()) + 150)
+        plan = ("--name", "next", "--new-chain-id", "alone-2")
+        self.tx(self.agent, "submit-upgrade", "--upgrade-time", when, *plan)
+        for agent in self.agents[1:]:
+            self.tx(agent, "vote", "--proposal", "1", "--option", "yes")
+        views = expect_rows(self.agent, "proposed", binary="missing", vote="missing")
+        type_command(self.agent, views, "vote")
+
+        views = expect_rows(
+            self.agent,
+            "ahead",
+            binary="missing",
+            confirmation="missing",
+            vote="ok",
+            network="not ready",
+            fallback="possible",
+        )
+        self.assertIn("a fork, in about", views.upgrade_status)
+        type_command(self.agent, views, "binary", self.write_binary(self.agent, GOOD))
+        views = expect_rows(self.agent, "ahead", binary="ok", confirmation="missing")
+        type_command(self.agent, views, "confirmation")
+        for agent in self.agents[1:]:
+            self.prepare(agent, "next", GOOD)
+        self.type(self.agents[1], "upgrade go")
+        self.type(self.agents[2], "upgrade go")
+        views = expect_rows(self.agent, "ahead", rehearsal="passed", network="ok")
+        self.assertEqual({row["level"] for row in views.checklist["rows"]}, {"ok"})
+        self.assertEqual(views.get_row("network")["details"], ["not confirmed: validator-3"])
+
+        expect_rows(self.agent, "running", progress="on trial", binary=None, fallback=None)
+        self.type(self.agents[3], "upgrade go")
+        self.wait_for_verdict(1)
+        self.assertIsNone(self.agent.status()["checklist"])
+        self.assertIsNone(read_page_state(f"http://{WEB}").get("checklist"))
+
+    def test_a_halt_that_waits_for_confirmations(self) -> None:
+        self.start_agents("ask")
+        self.schedule("--name", GOOD, "--instate", ahead_s=60)
+        views = expect_rows(self.agent, "running", confirmation="missing", network="waits")
+        type_command(self.agent, views, "confirmation")
+        views = expect_rows(self.agent, "running", progress="stuck", network="waits")
+        self.assertIn("validator-1, validator-2, validator-3", views.upgrade_status)
+
+    def test_a_version_that_fails_its_rehearsal(self) -> None:
+        self.start_agents()
+        self.schedule("--name", BAD, "--new-chain-id", "alone-2", ahead_s=900)
+        views = expect_rows(self.agent, "ahead", rehearsal="failed", network="not ready")
+        self.assertIn("cancel-upgrade", views.get_row("network")["command"])
+        type_command(self.agent, views, "rehearsal", self.write_binary(self.agent, GOOD))
+        expect_rows(self.agent, "ahead", rehearsal="passed")
+
+    def test_a_plan_without_a_halt(self) -> None:
+        self.start_agents("ask")
+        self.type(self.agent, "hold")
+        self.schedule("--name", GOOD, "--instate", "--skip-handler", ahead_s=900)
+        views = expect_rows(self.agent, "ahead", confirmation="missing", install="waits")
+        type_command(self.agent, views, "confirmation")
+        expect_rows(self.agent, "ahead", install="requested", fallback=None)
+        self.type(self.agent, "unhold")
+        expect_rows(self.agent, "ahead", install="ok")
+
+    def test_an_agent_that_leaves_upgrades_to_its_operator(self) -> None:
+        self.start_agents("off")
+        self.schedule("--name", GOOD, "--instate", ahead_s=900)
+        views = expect_rows(self.agent, "ahead", install="by hand", vote="ok", binary=None)
+        self.assertIn("not known to be ready", views.fleet_text)
+
+    def test_both_commands_count_the_same_agents_for_a_return(self) -> None:
+        """The fourth host lacks the binary, so it would not take part in a return."""
+        self.start_agents()
+        for agent in self.agents[:3]:
+            self.prepare(agent, "next", GOOD)
+        self.schedule("--name", "next", "--instate", ahead_s=900)
+        views = expect_rows(self.agent, "ahead", rehearsal="passed", network="ok")
+        self.assertIn("only if every agent is running", views.get_row("fallback")["reason"])
+        self.assertIn("only if all of them are running", self.agent.status()["upgrade"]["text"])
+
+
+class Alone(outlook.Network):
+    def test_a_long_name_stays_whole_in_commands_and_is_cut_between_characters(self) -> None:
+        self.start_agents("ask")
+        self.schedule("--name", LONG_NAME, "--instate", ahead_s=900)
+        self.wait_for_concern("not ready for upgrade")
+        shown = self.type(self.agent, "status") + self.type(self.agent, "upgrade status")
+        self.assertNotRegex(shown + str(self.agent.status()), "é[?\ufffd]")
+        status = self.agent.status()
+        commands = [status["checklist"]["rows"][0]["command"], *shown.split("`")[1::2]]
+        for command in (command for command in commands if "--name" in command):
+            self.assertIn(LONG_NAME, shlex.split(command))
+
+    def test_what_is_over_is_not_shown(self) -> None:
+        self.agent.write(web__listen=WEB)
+        self.start_agents()
+        patch = self.write_binary(self.agent, GOOD)
+        self.type(self.agent, f"reboot --to v2 --file {patch} --reason leak --force --wait")
+        self.type(self.agent, "rollback --force --wait")
+        self.prepare(self.agent, "v3", GOOD)
+        self.assertEqual({"v2", "v3"} & set(self.agent.status()["prepared"]), {"v3"})
+        self.assertNotIn("reason", read_page_state(f"http://{WEB}")["mine"])
+
+
+class Dcl(idle.Resting):
+    def test_a_pool_upgrade(self) -> None:
+        agent = self.start_agent({"web.listen": WEB})
+        program = self.place_version("download", evidence.NEW)
+        height = self.schedule_upgrade(6)
+        views = expect_rows(agent, "ahead", binary="missing", network="not known", vote=None)
+        type_command(agent, views, "binary", program)
+        views = expect_rows(agent, "ahead", binary="ok", rehearsal="passed", fallback=None)
+        self.assertIn(f"at height {height}, in 2 blocks", views.upgrade_status)
+        proposer = Account(self.net, 1)
+        proposer.run(trustee(proposer, "Propose", Account(self.net, 3)))
+        expect_rows(agent, "running", progress="running", binary=None)
+        self.stop_others()
+        self.start_others(program)
+        poll(lambda: agent.status()["checklist"] is None, "the upgrade is over", 200, 1)
+
+    def test_a_halt_without_the_binary(self) -> None:
+        agent = self.start_agent({"web.listen": WEB})
+        self.schedule_upgrade(6)
+        expect_rows(agent, "ahead", binary="missing")
+        proposer = Account(self.net, 1)
+        proposer.run(trustee(proposer, "Propose", Account(self.net, 3)))
+        views = expect_rows(agent, "running", binary="missing", progress="waits")
+        type_command(agent, views, "binary", self.place_version("download", evidence.NEW))
+        expect_rows(agent, "running", progress="running")
+
+
+class Cosmos(evidence.Case):
+    def test_a_voted_plan(self) -> None:
+        self.start_network("cosmos")
+        agent = self.start_agent({"web.listen": WEB})
+        program = self.place_version("download", evidence.NEW)
+        poll(lambda: self.net.height(1) > 12, "the chain has a pace")
+        height = self.net.height(1) + 150
+        for number, what in ((1, "submit"), (2, "approve")):
+            account = Account(self.net, number)
+            done = account.run(upgrade(account, what, evidence.PLAN, height), node=1)
+            self.assertEqual(done["tx_result"]["code"], 0)
+        views = expect_rows(agent, "ahead", binary="missing", vote=None, rehearsal=None)
+        type_command(agent, views, "binary", program)
+        expect_rows(agent, "ahead", binary="ok", fallback=None)
+        expect_rows(agent, "running", progress="running")
+        self.stop_others()
+        self.start_others(program)
+        poll(lambda: agent.status()["checklist"] is None, "the upgrade is over", 600, 2)
+
+
+class AgreedHeight(agreed.Case):
+    def setUp(self) -> None:
+        self.begin()
+        self.world.change(web__listen=WEB)
+        self.agent.runs()
+
+    def test_from_arming_to_the_new_version(self) -> None:
+        self.assertEqual(self.type("hold").returncode, 0)
+        height = self.world.head() + 300
+        self.prepare(height)
+        expect_rows(self.agent, "ahead", binary="ok", arming="waits")
+        self.assertEqual(self.type("unhold").returncode, 0)
+        views = expect_rows(self.agent, "ahead", arming="ok")
+        self.assertIn(f"at the agreed height {height}", views.upgrade_status)
+        expect_rows(self.agent, "running", progress="running")
+
+    def test_a_cancelled_height_that_is_still_armed(self) -> None:
+        self.prepare(agreed.FAR)
+        self.wait_turn_after_arming()
+        for line in ("hold", "upgrade cancel"):
+            self.assertEqual(self.type(line).returncode, 0)
+        views = expect_rows(self.agent, "over", arming="cancelled", binary=None)
+        self.assertIn("still armed", views.upgrade_status)

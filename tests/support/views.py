@@ -1,0 +1,105 @@
+"""Reads the four views of an agent's upgrade, and compares them: `upgrade status`, `status`, the
+state of the live page, and the agent's row in the fleet."""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+import subprocess
+import urllib.request
+from dataclasses import dataclass
+from typing import Any
+
+from tests.support.agent_case import Agent
+from tests.support.net import STAGGER, poll
+
+Row = dict[str, Any]
+PATIENCE_S = 400
+
+
+def read_page_state(url: str) -> dict[str, Any]:
+    """Returns the first event of the page's stream, which has its whole state."""
+    with urllib.request.urlopen(f"{url}/events", timeout=60) as stream:
+        line = next(line for line in stream if line.startswith(b"data: "))
+    return dict(json.loads(line.removeprefix(b"data: ")))
+
+
+def run_fleet(url: str, form: str) -> str:
+    words = [STAGGER, "watch", form, "--agent", url]
+    return subprocess.run(words, capture_output=True, text=True, check=False).stdout
+
+
+def list_verdicts(checklist: dict[str, Any] | None) -> list[tuple[str, ...]]:
+    """Returns what each row has decided. Reasons can have heights and times, which move."""
+    rows = (checklist or {}).get("rows", [])
+    return [(row["name"], row["state"], row["level"], row.get("command") or "") for row in rows]
+
+
+@dataclass
+class Views:
+    checklist: dict[str, Any]
+    upgrade_status: str
+    status: str
+    page: dict[str, Any]
+    fleet: dict[str, Any]
+    fleet_text: str
+
+    def get_row(self, name: str) -> Row:
+        return next(row for row in self.checklist["rows"] if row["name"] == name)
+
+    def check(self) -> None:
+        """Asserts that all views show the checklist of the JSON status."""
+        name, verdicts = self.checklist["name"], list_verdicts(self.checklist)
+        assert list_verdicts(self.page.get("checklist")) == verdicts, self.page
+        assert list_verdicts(self.fleet.get("checklist")) == verdicts, self.fleet
+        assert self.fleet["upgrade"]["name"] == name, self.fleet
+        assert self.fleet["upgrade"].get("ready") == self.checklist["ready"], self.fleet
+        assert self.upgrade_status.startswith(f"upgrade {name}"), self.upgrade_status
+        assert name in self.status, self.status
+        for text in (self.upgrade_status, self.fleet_text):
+            for row, state, _, command in verdicts:
+                assert re.search(rf"(?m)^ +{row} +{state}  +\S", text), (row, text)
+                assert command in text, (command, text)
+        tasks = [verdict for verdict in verdicts if verdict[2] == "task"]
+        if tasks and tasks[0][0] != "progress":
+            assert f"to do      {tasks[0][0]} {tasks[0][1]}" in self.status, self.status
+        assert tasks[0][3] in self.status if tasks else "to do " not in self.status, self.status
+        if self.checklist["ready"] is False:
+            assert any(verdict[2] != "ok" for verdict in verdicts), verdicts
+
+
+def expect_rows(agent: Agent, phase: str, **states: str | None) -> Views:
+    """Waits until the checklist has this phase and these states, where None stands for no row.
+    Checks that the four views agree, and returns them.
+
+    With $SHOW_VIEWS it prints them, and the states from which a browser can draw the pages.
+    """
+    url = f"http://{agent.settings['web.listen']}"
+
+    def read_if_steady() -> Views | None:
+        before = agent.status()["checklist"] or {}
+        found = {row["name"]: row["state"] for row in before.get("rows", [])}
+        if before.get("phase") != phase or any(found.get(key) != states[key] for key in states):
+            return None
+        views = Views(
+            before,
+            agent.command("upgrade", "status")[1],
+            agent.command("status")[1],
+            read_page_state(url),
+            json.loads(run_fleet(url, "--json"))["agents"][0],
+            run_fleet(url, "--text"),
+        )
+        return (
+            views if list_verdicts(agent.status()["checklist"]) == list_verdicts(before) else None
+        )
+
+    try:
+        views: Views = poll(read_if_steady, f"{phase}: {states}", PATIENCE_S, 0.5)
+    except AssertionError as error:
+        raise AssertionError(f"{error}\n{agent.command('upgrade', 'status')[1]}") from None
+    if os.environ.get("SHOW_VIEWS"):
+        print(views.upgrade_status, views.status, views.fleet_text, sep="\n")
+        print("STATES", json.dumps({"page": views.page, "fleet": {"agents": [views.fleet]}}))
+    views.check()
+    return views
