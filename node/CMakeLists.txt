@@ -127,6 +127,7 @@ add_library(stagger_node STATIC
     base/lean.c
     base/lock.c
     base/marked.c
+    base/name_text.c
     base/named.c
     base/node_options.c
     base/packages.c

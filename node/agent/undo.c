@@ -75,7 +75,7 @@ static json_t *refuse_rollback(const struct agent *agent, enum life_undo answer,
     if (answer == UNDO_NOT_TO_OTHER_FILES)
         return json_refusal(COMMAND_REFUSED, "target",
                             "the files of %.100s are no longer those that have run here: "
-                            "`stagger reboot --to %.100s` installs them as they are%s",
+                            "`stagger reboot --to %s` installs them as they are%s",
                             way->previous, shell_quote_word(way->previous, quoted),
                             can_restore
                                 ? "; `stagger rollback --restore` brings back the earlier ones, "

@@ -14,6 +14,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "node/base/name_text.h"
 #include "node/binary/fingerprint.h"
 #include "node/binary/internal.h"
 #include "node/home/binary_check.h"
@@ -494,9 +495,9 @@ static bool check_version_name(struct fetch_draft *draft, struct fault *fault)
                                 ": propose it again with a different name");
     return !is_there || !cosmovisor_is_current(fetch->tree, fetch->name) ||
            fault_set(fault,
-                     "the plan %.60s has the name of the version that is running, but a "
+                     "the plan %s has the name of the version that is running, but a "
                      "different binary: propose it again with a different name",
-                     fetch->name);
+                     name_shorten(fetch->name).text);
 }
 
 bool fetch_stage_version(const struct fetch *fetch, struct fetch_draft *draft,

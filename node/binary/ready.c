@@ -9,6 +9,7 @@
 
 #include "node/base/argv.h"
 #include "node/base/disk.h"
+#include "node/base/name_text.h"
 #include "node/base/phrase.h"
 #include "node/base/quote.h"
 #include "node/driver/binary_command.h"
@@ -346,8 +347,8 @@ static void on_download_ended(void *owner, bool ok, const char *text)
     ready->is_list_unread = false;
     if (!ok)
         set_state(ready, READY_ABSENT,
-                  "the program of %.60s could not be fetched, and is tried again: %.250s",
-                  ready->name, *ready->line ? ready->line : text);
+                  "the program of %s could not be fetched, and is tried again: %.250s",
+                  name_shorten(ready->name).text, *ready->line ? ready->line : text);
 }
 
 static void start_download(struct ready *ready, const struct fetch_source *source)
@@ -355,7 +356,8 @@ static void start_download(struct ready *ready, const struct fetch_source *sourc
     struct fault fault;
     ready->fetch_at_ms = INT64_MAX;
     if (start_prepare_command(ready, source, on_download_ended, &fault))
-        set_state(ready, READY_FETCHING, "the program of %.60s is being fetched", ready->name);
+        set_state(ready, READY_FETCHING, "the program of %s is being fetched",
+                  name_shorten(ready->name).text);
     else
         set_state(ready, READY_ABSENT, "%s", fault.text);
 }
@@ -488,7 +490,8 @@ static void fetch_image(struct ready *ready, const struct fetch_source *source)
     if (!runtime_driver(settings)->takes_image)
         return;
     if (source->version && start_prepare_command(ready, source, on_image_fetched, &ignored))
-        set_state(ready, READY_FETCHING, "the image of %.60s is being built", ready->name);
+        set_state(ready, READY_FETCHING, "the image of %s is being built",
+                  name_shorten(ready->name).text);
     else if (binary_command_pull_image(&beside, settings, ready->name, source->url, &ignored) &&
              run_driver_command(ready, &beside, FETCH_MS, on_image_fetched, &ignored))
         set_state(ready, READY_FETCHING, "%.200s is being fetched", beside.name);

@@ -11,6 +11,7 @@
 #include "proto/base/shown.h"
 #include "proto/base/text.h"
 /* --- the use of each resource --- */
+#include "node/base/name_text.h"
 #include "node/base/shell.h"
 
 static const char *const uses[] = {
@@ -297,13 +298,14 @@ static bool accept_resource(const struct query_resource *from, const struct sett
 bool resource_find_binary(const struct query_plan *plan, const struct settings *settings,
                           struct resource *found, struct fault *fault)
 {
-    char unknown[FAULT_MAX], bring[160], name[SHELL_TEXT_MAX];
+    char unknown[FAULT_MAX], bring[FAULT_MAX], name[SHELL_TEXT_MAX];
     bool named = false;
-    snprintf(bring, sizeof bring,
-             runtime_driver(settings)->starts ? "`stagger upgrade prepare --name %.100s %s`"
-                                              : "install %.60s by hand",
-             shell_quote_word(plan->name, name),
-             runtime_driver(settings)->takes_image ? "--image IMAGE" : "--file FILE");
+    if (runtime_driver(settings)->starts)
+        text_fit(bring, sizeof bring, "`stagger upgrade prepare --name %s %s`",
+                 shell_quote_word(plan->name, name),
+                 runtime_driver(settings)->takes_image ? "--image IMAGE" : "--file FILE");
+    else
+        text_fit(bring, sizeof bring, "install %s by hand", name_shorten(plan->name).text);
     *found = (struct resource){.form = RESOURCE_NOWHERE};
     for (uint32_t i = 0; i < plan->resource_count; i++) {
         struct resource other;

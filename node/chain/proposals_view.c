@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "node/base/json_value.h"
+#include "node/base/name_text.h"
 #include "node/chain/proposals.h"
 
 #define LAST_MS INT64_C(253402300799000) /* the end of the year 9999 */
@@ -83,9 +84,9 @@ static void describe_obstacle(const struct chain_facts *facts,
     else if (next->present &&
              (next->height != proposal->height || strcmp(next->name, proposal->name) != 0))
         snprintf(text, size,
-                 "; upgrade %.60s is scheduled for height %" PRId64
+                 "; upgrade %s is scheduled for height %" PRId64
                  ", and counts unless this one is accepted",
-                 next->name, next->height);
+                 name_shorten(next->name).text, next->height);
     else if (comes_too_early(proposals, proposal))
         snprintf(text, size, "; at this pace the height comes before the vote ends");
 }

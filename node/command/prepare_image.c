@@ -171,11 +171,10 @@ static bool find_plan_image(struct prepare_wishes *args, const struct settings *
         return resource_find_binary(&args->plan, settings, &args->resource, fault);
     if (!plan_image_find(args->info ? args->info : args->plan.info, plan_info_get_platform(),
                          image))
-        return fault_set(
-            fault,
-            "no image is known for this upgrade: `stagger upgrade prepare --name %.90s "
-            "--image IMAGE` uses yours",
-            shell_quote_word(name, quoted));
+        return fault_set(fault,
+                         "no image is known for this upgrade: `stagger upgrade prepare --name %s "
+                         "--image IMAGE` uses yours",
+                         shell_quote_word(name, quoted));
     snprintf(args->resource.url, sizeof args->resource.url, "%s", image);
     return true;
 }

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "node/base/json_value.h"
+#include "node/base/name_text.h"
 #include "node/binary/resource.h"
 #include "node/chain/session.h"
 #include "node/command/tx.h"
@@ -128,14 +129,14 @@ static void note_surprises(const struct tx_wish *wish, const json_t *list,
     const char *name = in_text(previous->plan, "name"), *fix = in_text(previous->entry, "fix");
     if (!wish->plan.name && ends_with_rollback(list))
         stderr_say(wish->command,
-                   "note: the latest upgrade was a rollback, so this returns to %.60s; for an "
+                   "note: the latest upgrade was a rollback, so this returns to %s; for an "
                    "earlier version, pass --name and --resource",
-                   name);
+                   name_shorten(name).text);
     if (wish->resource_count == 0 && *fix)
         stderr_say(wish->command,
-                   "note: the plan of %.60s names a binary that had to be replaced by %.60s; pass "
+                   "note: the plan of %s names a binary that had to be replaced by %.60s; pass "
                    "that one with --resource, for the hosts that no longer have it",
-                   name, fix);
+                   name_shorten(name).text, fix);
 }
 
 /* Builds the plan that undoes the list's last upgrade. Returns NULL with a fault if it cannot
@@ -154,9 +155,9 @@ static json_t *build_plan(const struct tx_wish *wish, const struct settings *set
                                                          wish->plan.name, &since));
     if (!json_is_object(previous.plan) && !(wish->plan.name && wish->resource_count > 0)) {
         fault_set(fault,
-                  "--back: no plan shows which version ran before %.60s; pass it with --name, and "
+                  "--back: no plan shows which version ran before %s; pass it with --name, and "
                   "its binary with --resource",
-                  name);
+                  name_shorten(name).text);
         return NULL;
     }
     if (!rolls && wish->plan.instate) {
@@ -165,7 +166,7 @@ static json_t *build_plan(const struct tx_wish *wish, const struct settings *set
         return NULL;
     }
     note_surprises(wish, list, &previous);
-    snprintf(title, sizeof title, "Rollback from %.60s", name);
+    snprintf(title, sizeof title, "Rollback from %s", name_shorten(name).text);
     json_t *plan = json_pack("{s:b, s:b, s:o}", "instate", rolls, "skip_handler", rolls, "title",
                              json_text(title));
     (void)json_object_update(plan, previous.plan);

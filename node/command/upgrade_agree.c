@@ -11,6 +11,7 @@
 
 #include "node/base/disk.h"
 #include "node/base/file.h"
+#include "node/base/name_text.h"
 #include "node/chain/session.h"
 #include "node/command/control.h"
 #include "node/command/patch.h"
@@ -156,8 +157,8 @@ static int record_without_agent(struct command_call *call, const struct upgrade_
                             plan.height, head);
     if (!is_known && (record.stage == AGREED_HALTED || record.stage == AGREED_INSTALLED))
         return command_fail(call, COMMAND_NO_NETWORK,
-                            "upgrade %.60s is in progress, and no agent is running: start it first",
-                            record.plan.name);
+                            "upgrade %s is in progress, and no agent is running: start it first",
+                            name_shorten(record.plan.name).text);
     *call->fault.text = '\0';
     if (only_checks)
         return COMMAND_DONE;

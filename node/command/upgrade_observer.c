@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "coord/upgrade.h"
+#include "node/base/name_text.h"
 #include "node/command/chain.h"
 #include "node/command/plan_risks.h"
 #include "node/command/plan_view.h"
@@ -132,16 +133,16 @@ static void format_upgrade_sentence(const struct query_plan *plan, const char *c
     char when[UTC_TEXT_MAX];
     if (halted)
         snprintf(text, size,
-                 "upgrade %.60s: the chain %s has halted at block %" PRId64
+                 "upgrade %s: the chain %s has halted at block %" PRId64
                  " for it; %s%s when more than two thirds have the new version%s",
-                 plan->name, chain, head, renamed ? plan->new_chain_id : "it",
+                 name_shorten(plan->name).text, chain, head, renamed ? plan->new_chain_id : "it",
                  renamed ? " begins" : " continues",
                  plan->instate || by_height ? "" : " and the same genesis");
     else if (by_height)
-        snprintf(text, size, "upgrade %.60s comes at height %" PRId64 ", in %" PRId64 " blocks",
-                 plan->name, plan->height, plan->height - head);
+        snprintf(text, size, "upgrade %s comes at height %" PRId64 ", in %" PRId64 " blocks",
+                 name_shorten(plan->name).text, plan->height, plan->height - head);
     else
-        snprintf(text, size, "upgrade %.60s comes at %s", plan->name,
+        snprintf(text, size, "upgrade %s comes at %s", name_shorten(plan->name).text,
                  plan_view_format_time(plan->upgrade_time_s, when));
 }
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "node/base/json_value.h"
+#include "node/base/name_text.h"
 #include "node/group/internal.h"
 #include "node/guard/guard.h"
 #include "node/guard/witness.h"
@@ -88,8 +89,8 @@ static void store_status(struct agent_group *group, uint32_t index,
     *known = *status;
     if (*status->moniker) {
         char *name = group->facts[index].name;
-        text_fit(name, sizeof group->facts[index].name, "%.30s (%s)", status->moniker,
-                 group->list.urls[index].shown);
+        text_fit(name, sizeof group->facts[index].name, "%s (%s)",
+                 name_cut(status->moniker, 30).text, group->list.urls[index].shown);
         stranger_disarm_text(name);
     }
     witness_note_own_node(group->agent, status->node_id);

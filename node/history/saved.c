@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "node/base/name_text.h"
 #include "node/history/internal.h"
 #include "proto/base/input.h"
 #include "proto/base/text.h"
@@ -29,7 +30,7 @@ static bool load_answers(struct history_import *import, FILE *file, const char *
         if (c == EOF)
             return true;
         (void)ungetc(c, file);
-        (void)snprintf(where, sizeof where, "%.60s: answer %" PRIu64, name, number);
+        (void)snprintf(where, sizeof where, "%s: answer %" PRIu64, name_shorten(name).text, number);
         json_t *value = json_loadf(file, JSON_DISABLE_EOF_CHECK, &error);
         if (!value)
             return fault_set(fault, "%s is cut off or no JSON (%.80s); save it again", where,
@@ -76,7 +77,7 @@ static bool check_starts_as_json(struct history_import *import, const char *name
         return true;
     if (!import->first_error[0])
         (void)snprintf(import->first_error, sizeof import->first_error,
-                       "%.60s holds no answer of a node", name);
+                       "%s holds no answer of a node", name_shorten(name).text);
     return false;
 }
 

@@ -1,6 +1,7 @@
 /* Advises on what the validator's account lacks: coins for a turn, or a vote for an upgrade. */
 #include <inttypes.h>
 
+#include "node/base/name_text.h"
 #include "node/feed/turns.h"
 #include "node/status/status.h"
 #include "proto/base/bech32.h"
@@ -78,18 +79,18 @@ bool advise_vote(const struct agent *agent, struct advice *advice)
     advice->remedy = is_over ? (struct shell_line){.count = 0} : advice_build_vote_command(plan);
     if (is_over)
         snprintf(text, size,
-                 "upgrade %.60s comes at %s, and voting has ended without this validator's YES: %s",
-                 plan->name, time,
+                 "upgrade %s comes at %s, and voting has ended without this validator's YES: %s",
+                 name_shorten(plan->name).text, time,
                  agent->core.own.status == COORD_IS_PAUSED
                      ? "it is paused, and the agent has to return it before: start its node"
                      : "it takes no turn before the upgrade, and the chain pauses it then until "
                        "the upgrade is installed");
     else
-        snprintf(
-            text, size,
-            "upgrade %.60s comes at %s, and this validator has not voted YES: `stagger tx vote "
-            "--proposal %" PRIu64 " --option yes`; otherwise it takes no turn before the upgrade, "
-            "and the chain pauses it then",
-            plan->name, time, plan->proposal);
+        snprintf(text, size,
+                 "upgrade %s comes at %s, and this validator has not voted YES: `stagger tx vote "
+                 "--proposal %" PRIu64
+                 " --option yes`; otherwise it takes no turn before the upgrade, "
+                 "and the chain pauses it then",
+                 name_shorten(plan->name).text, time, plan->proposal);
     return true;
 }

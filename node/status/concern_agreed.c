@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "node/base/name_text.h"
 #include "node/base/phrase.h"
 #include "node/guard/guard.h"
 #include "node/state/pace.h"
@@ -34,8 +35,8 @@ static void report_arming_trouble(const struct agreed_summary *summary, struct c
     bool is_urgent = record->stage == AGREED_PLANNED || summary->restart_by > 0;
     char about[MESSAGE_ABOUT_MAX], subject[200] = "an upgrade at an agreed height is lost";
     if (record->stage != AGREED_NONE)
-        snprintf(subject, sizeof subject, "upgrade %.60s at height %" PRIu64 " needs you",
-                 record->plan.name, record->plan.height);
+        snprintf(subject, sizeof subject, "upgrade %s at height %" PRIu64 " needs you",
+                 name_shorten(record->plan.name).text, record->plan.height);
     concern_add(
         all, MESSAGE_UNREADY, is_urgent ? MESSAGE_CRITICAL : MESSAGE_ERROR,
         name_case(record, is_urgent, about), 0, "%s: %s%s", subject, summary->trouble,
@@ -88,8 +89,8 @@ static void report_missed_height(const struct agent *agent, const struct agreed_
     concern_set_remedy(
         agent,
         concern_add(all, MESSAGE_UNREADY, MESSAGE_CRITICAL, name_case(summary->record, true, about),
-                    0, "its node did not halt at height %" PRIu64 " for upgrade %.60s%s: %s",
-                    plan->height, plan->name,
+                    0, "its node did not halt at height %" PRIu64 " for upgrade %s%s: %s",
+                    plan->height, name_shorten(plan->name).text,
                     summary->is_installed_late ? "" : ", and still runs the old version",
                     next.text),
         next.remedy);
@@ -204,12 +205,12 @@ static void check_arming_turn(const struct agent *agent, const struct agreed_sum
     struct concern *concern = concern_add(
         all, MESSAGE_UNREADY, is_urgent ? MESSAGE_CRITICAL : MESSAGE_WARNING,
         name_case(record, is_urgent, about), 0,
-        "no turn %s before height %" PRIu64
-        ", and without one its node %s there for upgrade %.60s: "
+        "no turn %s before height %" PRIu64 ", and without one its node %s there for upgrade %s: "
         "%" PRId64 " blocks are left, about %s; %s; %s",
         outlook == TURN_TOO_LATE ? "can come" : "is in sight", height,
         height == agreed_find_wanted_height(record) ? "does not halt" : "still halts",
-        record->plan.name, blocks, concern_format_duration(left_ms > 0 ? left_ms : 0, left),
+        name_shorten(record->plan.name).text, blocks,
+        concern_format_duration(left_ms > 0 ? left_ms : 0, left),
         *summary->refusal ? summary->refusal : why.text, by_force.text);
     concern_set_remedy(agent, concern, why.remedy);
     concern_set_remedy(agent, concern, by_force.remedy);

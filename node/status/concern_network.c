@@ -2,6 +2,7 @@
  * have to wait. */
 #include <inttypes.h>
 
+#include "node/base/name_text.h"
 #include "node/feed/observer.h"
 #include "node/driver/remedy.h"
 #include "node/rollcall/rollcall.h"
@@ -66,8 +67,8 @@ static const char *list_down_validators(const struct agent *agent, char text[DOW
         if (v == agent->core.self || !view_in_set(view, v, next) || view_live(view, v) ||
             count++ >= CALLED_MAX)
             continue;
-        used += (size_t)snprintf(text + used, DOWN_MAX - used, "%s%.40s",
-                                 used ? ", " : "; down: ", get_validator_name(agent, v, name));
+        used += (size_t)snprintf(text + used, DOWN_MAX - used, "%s%s", used ? ", " : "; down: ",
+                                 name_cut(get_validator_name(agent, v, name), 40).text);
     }
     if (count > CALLED_MAX)
         snprintf(text + used, DOWN_MAX - used, " and %zu more", count - CALLED_MAX);
@@ -225,8 +226,9 @@ static void report_overdue_validator(const struct agent *agent, const struct dra
         const struct instant since = status_get_validator(agent, v).pause_ms;
         concern_add(
             all, MESSAGE_NETWORK, MESSAGE_INFO, "overdue", since.ms,
-            "%.60s is overdue from its turn%s: its operator has to fix that, and turns continue",
-            get_validator_name(agent, v, name), draw->overdue > 1 ? ", and others are too" : "");
+            "%s is overdue from its turn%s: its operator has to fix that, and turns continue",
+            name_shorten(get_validator_name(agent, v, name)).text,
+            draw->overdue > 1 ? ", and others are too" : "");
         return;
     }
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "node/base/name_text.h"
 #include "node/base/phrase.h"
 #include "node/guard/guard.h"
 #include "node/guard/stopped.h"
@@ -83,8 +84,8 @@ static void report_missed_upgrade(const struct agent *agent, const char *name, b
         concern_set_remedy(
             agent,
             concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "down", 0,
-                        "its node has halted for upgrade %.60s, and the others have continued: %s",
-                        name, install.text),
+                        "its node has halted for upgrade %s, and the others have continued: %s",
+                        name_shorten(name).text, install.text),
             install.remedy);
 }
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "node/base/json_value.h"
+#include "node/base/name_text.h"
 #include "node/upgrade/loss.h"
 #include "node/upgrade/prospect.h"
 #include "node/upgrade/versions.h"
@@ -56,9 +57,9 @@ static void check_passed_proposal(const struct agent *agent, const json_t *upgra
     if (strcmp(in_text(upgrade, "kind"), "proposed") == 0 && in_bool(upgrade, "asks"))
         concern_set_remedy(agent,
                            concern_add(all, MESSAGE_UNREADY, MESSAGE_WARNING, name, 0,
-                                       "upgrade %.60s has passed its vote, and needs your "
+                                       "upgrade %s has passed its vote, and needs your "
                                        "confirmation: `stagger upgrade go`",
-                                       name),
+                                       name_shorten(name).text),
                            SHELL_LINE("stagger", "upgrade", "go"));
 }
 
@@ -72,11 +73,11 @@ static void check_fallback(const json_t *upgrade, struct concerns *all)
         rehearsal_find_blocker(&rehearsal) == REHEARSAL_EXPORT)
         return;
     snprintf(about, sizeof about, "fallback of %.100s", in_text(upgrade, "name"));
-    struct concern *concern =
-        concern_add(all, MESSAGE_CARE, MESSAGE_WARNING, about, 0,
-                    "upgrade %.60s has no fallback if it fails: %s; a fixed build of the running "
-                    "version provides one",
-                    in_text(upgrade, "name"), rehearsal_qualify_fallback(&rehearsal).text);
+    struct concern *concern = concern_add(
+        all, MESSAGE_CARE, MESSAGE_WARNING, about, 0,
+        "upgrade %s has no fallback if it fails: %s; a fixed build of the running "
+        "version provides one",
+        name_shorten(in_text(upgrade, "name")).text, rehearsal_qualify_fallback(&rehearsal).text);
     if (concern) {
         concern->whose = CONCERN_UPGRADE;
         concern->once = true;
@@ -107,9 +108,9 @@ void concerns_check_loss(const struct agent *agent, struct concerns *all)
     if (json_array_size(json_object_get(loss, "modules")) > 0 && loss_is_halt_ahead(agent) &&
         !loss_awaits_export(agent)) {
         snprintf(about, sizeof about, "loss in %.100s", in_text(loss, "name"));
-        struct concern *concern = concern_add(all, MESSAGE_CARE, MESSAGE_WARNING, about, 0,
-                                              "upgrade %.60s can lose state: %s",
-                                              in_text(loss, "name"), in_text(loss, "text"));
+        struct concern *concern = concern_add(
+            all, MESSAGE_CARE, MESSAGE_WARNING, about, 0, "upgrade %s can lose state: %s",
+            name_shorten(in_text(loss, "name")).text, in_text(loss, "text"));
         if (concern) {
             concern->whose = CONCERN_UPGRADE;
             concern->once = true;
@@ -130,10 +131,10 @@ bool concerns_check_held_return(const struct agent *agent, const json_t *upgrade
     snprintf(about, sizeof about, "%.100s!", name);
     struct concern *concern = concern_add(
         all, MESSAGE_HALTED, MESSAGE_CRITICAL, about, 0,
-        "upgrade %.60s keeps exiting, and a return would lose state: provide a fixed binary%s%s%s "
+        "upgrade %s keeps exiting, and a return would lose state: provide a fixed binary%s%s%s "
         "and run `stagger upgrade retry`, or accept the loss with `stagger upgrade give-up`; "
         "otherwise this agent gives up at %s; at stake: %s; %.200s",
-        name, has_command ? " with `" : "", line, has_command ? "`" : "",
+        name_shorten(name).text, has_command ? " with `" : "", line, has_command ? "`" : "",
         in_text(upgrade, "waits_until"), unexported_list(loss_find_at_stake(agent), records),
         agent->node.failure);
     if (concern_set_remedy(agent, concern, fix))

@@ -5,6 +5,7 @@
 #include <strings.h>
 
 #include "node/base/json_value.h"
+#include "node/base/name_text.h"
 #include "node/driver/remedy.h"
 #include "node/guard/witness.h"
 #include "node/rollcall/rollcall.h"
@@ -71,9 +72,9 @@ static void check_upgrade_votes(const struct agent *agent, struct concerns *all)
     } else if ((cancel = chain_undecided(agent->chain, agent->self.account))) {
         snprintf(about, sizeof about, "proposal %" PRIu64, cancel->plan.proposal);
         snprintf(text, sizeof text,
-                 "%s would cancel the upgrade %.60s, and this validator has not voted on it: "
+                 "%s would cancel the upgrade %s, and this validator has not voted on it: "
                  "`stagger tx vote --proposal %" PRIu64 " --option yes`, or no",
-                 about, cancel->plan.name, cancel->plan.proposal);
+                 about, name_shorten(cancel->plan.name).text, cancel->plan.proposal);
         concern_set_remedy(agent, add_vote_concern(all, about, &cancel->plan, text),
                            advice_build_vote_command(&cancel->plan));
     }
@@ -216,13 +217,13 @@ static void report_node_unready(const struct agent *agent, const json_t *plan, i
         snprintf(when, sizeof when, in_ms > 0 ? "comes in %s" : "was due %s ago", left);
     if (is_something_missing(plan))
         concern = concern_add(all, MESSAGE_UNREADY, level, about, 0,
-                              "our node is not ready for upgrade %.60s, which %s: %s",
-                              in_text(plan, "name"), when, get_needs_text(plan));
+                              "our node is not ready for upgrade %s, which %s: %s",
+                              name_shorten(in_text(plan, "name")).text, when, get_needs_text(plan));
     else if (asks)
         concern = concern_add(all, MESSAGE_UNREADY, level, about, 0,
-                              "upgrade %.60s %s, and will not start here until you confirm it%s: "
+                              "upgrade %s %s, and will not start here until you confirm it%s: "
                               "`stagger upgrade go`",
-                              in_text(plan, "name"), when,
+                              name_shorten(in_text(plan, "name")).text, when,
                               agent_is_in_maintenance(agent) ? " for the node in maintenance" : "");
     concern_set_remedy(agent, concern, find_plan_remedy(agent, plan));
     if (concern && blocks > 0) /* a plan that is gone before then counts as cancelled */
@@ -275,16 +276,16 @@ static void report_node_stuck_in_upgrade(const struct agent *agent, const json_t
             agent,
             concern_add(
                 all, MESSAGE_UNREADY, MESSAGE_CRITICAL, about, 0,
-                "the chain has halted for upgrade %.60s, and this node is ready and needs your "
+                "the chain has halted for upgrade %s, and this node is ready and needs your "
                 "confirmation: `stagger upgrade go`",
-                in_text(plan, "name")),
+                name_shorten(in_text(plan, "name")).text),
             SHELL_LINE("stagger", "upgrade", "go"));
     else
         concern_set_remedy(agent,
                            concern_add(all, MESSAGE_UNREADY, MESSAGE_CRITICAL, about, 0,
-                                       "its node is stuck in upgrade %.60s: %s%s%s",
-                                       in_text(plan, "name"), needs, has_remedy ? "" : "; ",
-                                       has_remedy ? "" : log.text),
+                                       "its node is stuck in upgrade %s: %s%s%s",
+                                       name_shorten(in_text(plan, "name")).text, needs,
+                                       has_remedy ? "" : "; ", has_remedy ? "" : log.text),
                            has_remedy ? remedy : log.remedy);
 }
 
@@ -296,12 +297,13 @@ static void report_attempt_failing_here(const struct agent *agent,
     char about[MESSAGE_ABOUT_MAX], mend[FAULT_MAX];
     const char *why = summary->failure;
     snprintf(about, sizeof about, "%.100s!!", summary->name);
-    struct concern *concern = concern_add(
-        all, MESSAGE_UNREADY, MESSAGE_CRITICAL, about, 0,
-        "upgrade %.60s fails on this host, where %s: %s%sthe agent keeps trying; %s%s",
-        summary->name, builds ? "its data cannot be built" : "its node keeps exiting", why,
-        *why ? "; " : "", builds ? "`stagger explain` shows what was tried" : log.text,
-        old_version_advise(agent, mend));
+    struct concern *concern =
+        concern_add(all, MESSAGE_UNREADY, MESSAGE_CRITICAL, about, 0,
+                    "upgrade %s fails on this host, where %s: %s%sthe agent keeps trying; %s%s",
+                    name_shorten(summary->name).text,
+                    builds ? "its data cannot be built" : "its node keeps exiting", why,
+                    *why ? "; " : "", builds ? "`stagger explain` shows what was tried" : log.text,
+                    old_version_advise(agent, mend));
     if (concern_set_remedy(agent, concern, builds ? SHELL_LINE("stagger", "explain") : log.remedy))
         concern->settle_ms = RETRY_MS;
 }
@@ -321,7 +323,7 @@ static void list_awaited_validators(const struct agent *agent, const json_t *pla
         if (strcasecmp(address, own) == 0 || count++ >= CALLED_MAX || used >= size)
             continue;
         used += (size_t)snprintf(text + used, size - used, "%s%.*s", used ? ", " : "",
-                                 *name ? 40 : 8, *name ? name : address);
+                                 *name ? 40 : 8, *name ? name_cut(name, 40).text : address);
     }
     if (count > CALLED_MAX && used < size)
         snprintf(text + used, size - used, " and %zu more", count - CALLED_MAX);
@@ -352,13 +354,14 @@ static bool report_too_few_continuing(const struct agent *agent, const json_t *p
              late ? CONCERN_AFTER_OUTLOOK : "");
     concern_set_remedy(
         agent,
-        concern_add(
-            all, MESSAGE_FEW_READY, late ? MESSAGE_CRITICAL : MESSAGE_WARNING, about, 0,
-            "the chain has halted for upgrade %.60s as planned, but only "
-            "%" PRId64 " of %" PRId64 " voting power is continuing: it needs %" PRId64 "; call "
-            "%s; `stagger upgrade status` shows how far each is%s%s",
-            in_text(plan, "name"), go, in_number(power, "total"), in_number(power, "needed"),
-            *who ? who : "the other operators", *failure ? "; on this host, " : "", failure),
+        concern_add(all, MESSAGE_FEW_READY, late ? MESSAGE_CRITICAL : MESSAGE_WARNING, about, 0,
+                    "the chain has halted for upgrade %s as planned, but only "
+                    "%" PRId64 " of %" PRId64 " voting power is continuing: it needs %" PRId64
+                    "; call "
+                    "%s; `stagger upgrade status` shows how far each is%s%s",
+                    name_shorten(in_text(plan, "name")).text, go, in_number(power, "total"),
+                    in_number(power, "needed"), *who ? who : "the other operators",
+                    *failure ? "; on this host, " : "", failure),
         SHELL_LINE("stagger", "upgrade", "status"));
     return true;
 }
@@ -410,12 +413,12 @@ static void report_halt_progress(const struct agent *agent, const json_t *plan,
     }
     if (!stops && *rollcall_summarize(rollcall_get(agent->rollcall), who))
         advice = "; ";
-    struct concern *concern = concern_add(all, MESSAGE_HALTED, level, about,
-                                          stood_ms > 0 && !stops ? agent_now().ms - stood_ms : 0,
-                                          "upgrade %.60s %s%s: %.700s%s%s", in_text(plan, "name"),
-                                          trouble ? trouble : "goes as planned",
-                                          is_long ? concern_format_duration(stood_ms, stood) : "",
-                                          skip_to_after_colon(in_text(plan, "text")), advice, who);
+    struct concern *concern = concern_add(
+        all, MESSAGE_HALTED, level, about, stood_ms > 0 && !stops ? agent_now().ms - stood_ms : 0,
+        "upgrade %s %s%s: %.700s%s%s", name_shorten(in_text(plan, "name")).text,
+        trouble ? trouble : "goes as planned",
+        is_long ? concern_format_duration(stood_ms, stood) : "",
+        skip_to_after_colon(in_text(plan, "text")), advice, who);
     concern_set_remedy(agent, concern, summary->remedy);
     if (is_long || stops)
         concern_set_remedy(agent, concern, SHELL_LINE("stagger", "upgrade", "status"));
@@ -487,11 +490,11 @@ static void check_genesis_agreement(const struct agent *agent, const struct halt
             concern_add(
                 all, MESSAGE_DIGEST, MESSAGE_CRITICAL, summary->name, 0,
                 "%" PRId64 " of %" PRId64 " voting power has a different genesis for upgrade "
-                "%.60s, and %" PRId64
+                "%s, and %" PRId64
                 " has this node's: compare the exports, then run `stagger upgrade retry`, or "
                 "`stagger upgrade trust` if this node's is right. The node starts when more than "
                 "two thirds agree",
-                rival, summary->roll->total, summary->name, with),
+                rival, summary->roll->total, name_shorten(summary->name).text, with),
             SHELL_LINE("stagger", "upgrade", "retry"));
 }
 

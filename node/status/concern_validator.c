@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "node/base/name_text.h"
 #include "node/feed/turns.h"
 #include "node/driver/remedy.h"
 #include "node/guard/evidence.h"
@@ -298,11 +299,10 @@ static struct advice explain_out_of_set(const struct agent *agent)
     struct advice why = {.remedy = status.why.remedy};
     if (*missed && asks && !status_is_node_worked_on(agent)) {
         why.remedy = SHELL_LINE("stagger", "upgrade", "go");
-        snprintf(
-            why.text, sizeof why.text,
-            "its node has halted for upgrade %.60s, and the others continue without it: `stagger "
-            "upgrade go` installs it",
-            missed);
+        snprintf(why.text, sizeof why.text,
+                 "its node has halted for upgrade %s, and the others continue without it: `stagger "
+                 "upgrade go` installs it",
+                 name_shorten(missed).text);
     } else if (agent->core.own.by_trustees && agent->core.told != REASON_TRUSTEES) {
         why = advise_on_core_reason(agent, REASON_TRUSTEES);
     } else if (agent->core.own.status == COORD_JAILED) { /* whatever else holds the turn up */

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "node/base/json_value.h"
+#include "node/base/name_text.h"
 #include "node/guard/guard.h"
 #include "node/home/halt_settings.h"
 #include "node/home/places.h"
@@ -89,8 +90,8 @@ static void follow_node(struct agent *agent, bool ours, bool is_starting)
     const struct agreed_sight sight = agreed_node_get_sight(agent, ours, is_starting);
     const char *reason = find_reason_to_drop(agent, &next, &sight);
     if (reason) {
-        agent_say(agent, LEVEL_UNUSUAL, "upgrade %.60s at height %" PRIu64 " is dropped: %s",
-                  next.plan.name, next.plan.height, reason);
+        agent_say(agent, LEVEL_UNUSUAL, "upgrade %s at height %" PRIu64 " is dropped: %s",
+                  name_shorten(next.plan.name).text, next.plan.height, reason);
         if (next.stage == AGREED_INSTALLED && life_is_about(&agent->owner.life, &next.plan))
             at_height_note(agent, LIFE_UPGRADE_IS_OVER, &next.plan);
         agreed_cancel_plan(&next);
@@ -160,8 +161,8 @@ static bool write_wanted_height(struct agent *agent, struct fault *fault)
     if (needs_edit && next.written == wanted && agreed->is_file_set)
         agent_say(agent, LEVEL_UNUSUAL,
                   "halt-height in the node's app.toml was changed to %" PRIu64 ": setting it to "
-                  "%" PRIu64 " again, for upgrade %.60s",
-                  found, wanted, next.plan.name);
+                  "%" PRIu64 " again, for upgrade %s",
+                  found, wanted, name_shorten(next.plan.name).text);
     agreed_note_edit(&next, wanted, agreed_node_get_pid(agent));
     if (!agreed_commit(agent, &next) && wanted > 0)
         return fault_set(fault, "%s", agreed->trouble.text);
@@ -197,7 +198,8 @@ static void keep_setting(struct agent *agent)
     else if (!*trouble.text && agreed_might_have_halted(agent))
         explain_unseen_halt(agent, &trouble);
     if (*trouble.text && strcmp(trouble.text, agreed->trouble.text) != 0)
-        agent_say(agent, LEVEL_UNUSUAL, "upgrade %.60s: %s", record->plan.name, trouble.text);
+        agent_say(agent, LEVEL_UNUSUAL, "upgrade %s: %s", name_shorten(record->plan.name).text,
+                  trouble.text);
     if (!agreed->is_unsaved)
         agreed->trouble = trouble;
 }
@@ -303,9 +305,9 @@ static void finish_if_over(struct agent *agent)
     forget_restore(agent);
     if (agreed_is_unit_unattended(agent))
         agent_say(agent, LEVEL_UNUSUAL,
-                  "upgrade %.60s is over, and nothing restarts the node after a panic: undo "
+                  "upgrade %s is over, and nothing restarts the node after a panic: undo "
                   "Restart=%s in its unit",
-                  record->plan.name, keeper_get_facts(agreed->keeper)->policy);
+                  name_shorten(record->plan.name).text, keeper_get_facts(agreed->keeper)->policy);
     agreed->trouble.text[0] = agreed->refusal.text[0] = '\0';
     (void)agreed_commit(agent, &(struct agreed_record){.stage = AGREED_NONE});
 }
@@ -390,9 +392,9 @@ void agreed_take_start_answer(struct agent *agent, enum start_answer answer, str
     agreed->is_starting = false;
     if (answer == START_NOT_AT_HALT_HEIGHT && next.stage == AGREED_HALTED)
         (void)fault_set(why,
-                        "the node has halted at height %" PRIu64 " for upgrade %.60s, and starts "
+                        "the node has halted at height %" PRIu64 " for upgrade %s, and starts "
                         "again with that version",
-                        next.plan.height, next.plan.name);
+                        next.plan.height, name_shorten(next.plan.name).text);
     else if (answer == START_NOT_AT_HALT_HEIGHT && agreed_might_pass_height(agent))
         explain_unseen_halt(agent, why);
     if (!is_starting || !start_is_allowed(answer) || next.stage == AGREED_NONE)

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "node/base/json_value.h"
+#include "node/base/name_text.h"
 #include "node/upgrade/agreed_internal.h"
 #include "node/upgrade/history.h"
 #include "node/upgrade/internal.h"
@@ -55,9 +56,8 @@ static void report_change(struct agent *agent, const struct agreed_record *befor
         is_armed && (!agreed_is_armed(before) || record->loaded != before->loaded);
     char text[UPGRADE_TEXT_MAX];
     if (record->stage == AGREED_NONE && before->stage == AGREED_CANCELLED)
-        agent_say(agent, LEVEL_INFO,
-                  "upgrade %.60s is cancelled, and the node will not halt for it",
-                  before->plan.name);
+        agent_say(agent, LEVEL_INFO, "upgrade %s is cancelled, and the node will not halt for it",
+                  name_shorten(before->plan.name).text);
     if (record->stage == AGREED_NONE || (!is_new && !is_newly_armed))
         return;
     agreed_report_describe(agent, text, sizeof text);

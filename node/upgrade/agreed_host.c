@@ -45,7 +45,7 @@ static bool refuse_restarts(const struct agent *agent, const struct agreed_recor
         return fault_set(
             fault,
             "%s%s, and its unit has Restart=%s: set Restart=on-abnormal under [Service] "
-            "with `sudo systemctl edit %.60s` until the upgrade is over; the agent "
+            "with `sudo systemctl edit %s` until the upgrade is over; the agent "
             "restarts it in that time",
             ONE_MORE, doubt, keeper->policy,
             shell_quote_word(settings_text(agent->settings, SETTING_SYSTEMD_UNIT), unit));

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "node/base/json_value.h"
+#include "node/base/name_text.h"
 #include "node/upgrade/agreed_internal.h"
 #include "node/upgrade/internal.h"
 #include "node/upgrade/versions.h"
@@ -70,26 +71,29 @@ void agreed_report_describe(const struct agent *agent, char *text, size_t size)
     if (record->stage == AGREED_NONE)
         snprintf(text, size, "the upgrade is cancelled, and the node will not halt for it");
     else if (record->stage == AGREED_PLANNED)
-        snprintf(text, size, "upgrade %.60s comes at the agreed height %" PRIu64 ": %s%s", name,
-                 height, arming, agreed_is_halt_unlogged(agent) ? UNLOGGED_ADVICE : "");
+        snprintf(text, size, "upgrade %s comes at the agreed height %" PRIu64 ": %s%s",
+                 name_shorten(name).text, height, arming,
+                 agreed_is_halt_unlogged(agent) ? UNLOGGED_ADVICE : "");
     else if (record->stage == AGREED_MISSED)
         snprintf(text, size,
-                 "the node did not halt at the agreed height %" PRIu64 " of upgrade %.60s, and %s",
-                 height, name,
+                 "the node did not halt at the agreed height %" PRIu64 " of upgrade %s, and %s",
+                 height, name_shorten(name).text,
                  versions_is_current(agent, &record->plan) ? "its version is on trial now"
                                                            : "still runs the old version");
     else if (record->stage == AGREED_CANCELLED && record->is_stuck)
-        snprintf(text, size, "upgrade %.60s is cancelled, and the halted node is started again",
-                 name);
+        snprintf(text, size, "upgrade %s is cancelled, and the halted node is started again",
+                 name_shorten(name).text);
     else if (record->stage == AGREED_CANCELLED && agent->node.agreed.restart_by > 0)
         snprintf(text, size,
-                 "upgrade %.60s is cancelled, and the node %s armed for height %" PRIu64
+                 "upgrade %s is cancelled, and the node %s armed for height %" PRIu64
                  " until it has restarted in its turn",
-                 name, record->loaded > 0 ? "is still" : "might be", agent->node.agreed.restart_by);
+                 name_shorten(name).text, record->loaded > 0 ? "is still" : "might be",
+                 agent->node.agreed.restart_by);
     else if (record->stage == AGREED_CANCELLED)
-        snprintf(text, size, "upgrade %.60s is cancelled", name);
+        snprintf(text, size, "upgrade %s is cancelled", name_shorten(name).text);
     else
-        snprintf(text, size, "upgrade %.60s at the agreed height %" PRIu64 " is %s", name, height,
+        snprintf(text, size, "upgrade %s at the agreed height %" PRIu64 " is %s",
+                 name_shorten(name).text, height,
                  record->stage == AGREED_HALTED ? "due: the node has halted" : "installed");
 }
 

@@ -5,6 +5,7 @@
 #include <strings.h>
 
 #include "node/base/json_value.h"
+#include "node/base/name_text.h"
 #include "node/base/node_options.h"
 #include "node/home/halt_settings.h"
 #include "node/home/places.h"
@@ -72,18 +73,18 @@ static json_t *refuse_if_colliding(const struct agent *agent, const struct heigh
     if (voted &&
         ((uint64_t)voted->height == plan->height || strcasecmp(voted->name, plan->name) == 0))
         return json_refusal(COMMAND_REFUSED, "scheduled",
-                            "the chain has scheduled upgrade %.60s for height %" PRId64
+                            "the chain has scheduled upgrade %s for height %" PRId64
                             ", and halts the node for it by itself: leave out --height, or give "
                             "your upgrade a different name and height",
-                            voted->name, voted->height);
+                            name_shorten(voted->name).text, voted->height);
     if (record->stage == AGREED_INSTALLED || (is_switching(agent) && !agreed_is_plan(record, plan)))
         return json_refusal(COMMAND_REFUSED, "busy",
-                            "upgrade %.60s is not complete yet: see `stagger upgrade status`",
-                            record->plan.name);
+                            "upgrade %s is not complete yet: see `stagger upgrade status`",
+                            name_shorten(record->plan.name).text);
     if (versions_is_current(agent, plan))
         return json_refusal(COMMAND_REFUSED, "target",
-                            "%.60s is the version that runs now: give the new one a different name",
-                            plan->name);
+                            "%s is the version that runs now: give the new one a different name",
+                            name_shorten(plan->name).text);
     if (target_is_obsolete(agent, plan->name, text, sizeof text))
         return json_refusal(COMMAND_REFUSED, "past", "%s", text);
     (void)!halt_settings_read_file(place_home(agent->settings), &found, NULL);
@@ -177,9 +178,10 @@ json_t *agreed_refuse_cancel(const struct agent *agent)
                             "the chain is cancelled by a vote");
     if (agreed->record.stage == AGREED_INSTALLED || is_switching(agent))
         return json_refusal(COMMAND_REFUSED, "too-late",
-                            "upgrade %.60s %s installed, and nothing returns to the old version "
+                            "upgrade %s %s installed, and nothing returns to the old version "
                             "after its height; `stagger backup list` shows the data from before",
-                            agreed->record.plan.name, is_switching(agent) ? "is being" : "is");
+                            name_shorten(agreed->record.plan.name).text,
+                            is_switching(agent) ? "is being" : "is");
     return NULL;
 }
 

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "node/base/durable.h"
+#include "node/base/name_text.h"
 #include "node/base/node_options.h"
 #include "node/base/phrase.h"
 #include "node/guard/guard.h"
@@ -140,13 +141,13 @@ static void log_end_of_upgrade(struct agent *agent, bool is_skipped)
              guard_judge_chain(agent) == VERDICT_CHAIN_IDLES)
         proof = "the new version has executed the chain's latest block";
     if (is_skipped)
-        agent_say(
-            agent, LEVEL_UNUSUAL,
-            "upgrade %.60s is installed, and the node is set to skip it: `stagger reboot --to` "
-            "can install the previous version",
-            name);
+        agent_say(agent, LEVEL_UNUSUAL,
+                  "upgrade %s is installed, and the node is set to skip it: `stagger reboot --to` "
+                  "can install the previous version",
+                  name_shorten(name).text);
     else
-        agent_say(agent, LEVEL_INFO, "upgrade %.60s has succeeded: %s", name, proof);
+        agent_say(agent, LEVEL_INFO, "upgrade %s has succeeded: %s", name_shorten(name).text,
+                  proof);
 }
 
 /* Ends the stage LIFE_FINAL once its version works. Until then it keeps at_height->failure current,
@@ -315,9 +316,8 @@ static void check_halt_settings(struct agent *agent, bool ours)
             agent, LEVEL_INFO,
             "the node has stopped, and no halt-height keeps it down any more: starting it again");
     else if (!at_height->is_stuck && hangs)
-        agent_say(agent, LEVEL_INFO,
-                  "upgrade %.60s: its binary hangs, and the node is started again",
-                  agent->owner.life.upgrade.name);
+        agent_say(agent, LEVEL_INFO, "upgrade %s: its binary hangs, and the node is started again",
+                  name_shorten(agent->owner.life.upgrade.name).text);
     at_height->is_stuck = at_height->manages && (is_freed || hangs);
 }
 
@@ -344,8 +344,8 @@ static void find_upgrade_in_log(struct agent *agent)
         (agent->upgrade->timed && fetch_is_from_plan(tree, plan.name)))
         return;
     at_height_note(agent, LIFE_UPGRADE_IS_NEEDED, &plan);
-    agent_say(agent, LEVEL_INFO, "the node's data are of after upgrade %.60s, and need its program",
-              plan.name);
+    agent_say(agent, LEVEL_INFO, "the node's data are of after upgrade %s, and need its program",
+              name_shorten(plan.name).text);
 }
 
 /* Returns the upgrade that comes next: of the chain, of a file written by hand, or an agreed
@@ -453,8 +453,8 @@ static void check_upgrade_readiness(struct agent *agent)
         versions_check_image_matters(agent, &now))
         (void)fault_set(&now, "%s", agent->upgrade->room.text);
     if (*now.text && strcmp(now.text, at_height->hindrance.text) != 0)
-        agent_say(agent, LEVEL_UNUSUAL, "upgrade %.60s at height %" PRIu64 ": %.280s", plan->name,
-                  plan->height, now.text);
+        agent_say(agent, LEVEL_UNUSUAL, "upgrade %s at height %" PRIu64 ": %.280s",
+                  name_shorten(plan->name).text, plan->height, now.text);
     at_height->hindrance = now;
 }
 
@@ -470,13 +470,13 @@ static void note_needed_upgrade(struct agent *agent)
     at_height_note(agent, LIFE_UPGRADE_IS_NEEDED, &facts->planned);
     if (facts->elsewhere)
         agent_say(agent, LEVEL_INFO,
-                  "upgrade %.60s is noted, since the node keeps no data in process.home",
-                  facts->planned.name);
+                  "upgrade %s is noted, since the node keeps no data in process.home",
+                  name_shorten(facts->planned.name).text);
     else
         agent_say(agent, LEVEL_UNUSUAL,
                   "the node has halted at height %" PRIu64 " and has written no upgrade-info.json: "
-                  "the agent goes by the chain's plan %.60s",
-                  facts->planned.height, facts->planned.name);
+                  "the agent goes by the chain's plan %s",
+                  facts->planned.height, name_shorten(facts->planned.name).text);
 }
 
 /* Makes sure that upgrade-info.json names the plan, and is synced: the new version and cosmovisor
@@ -506,8 +506,8 @@ static void record_passed_upgrade(struct agent *agent)
     if (!is_in_tree)
         return;
     if (upgrade_info_mark_handled(&agent->upgrade->program.tree, &fault))
-        agent_say(agent, LEVEL_INFO, "the node is beyond height %" PRIu64 " without upgrade %.60s",
-                  asked->height, asked->name);
+        agent_say(agent, LEVEL_INFO, "the node is beyond height %" PRIu64 " without upgrade %s",
+                  asked->height, name_shorten(asked->name).text);
     else
         agent_say(agent, LEVEL_UNUSUAL, "%s", fault.text);
 }
@@ -517,17 +517,18 @@ static void log_stop_reason(struct agent *agent)
     const struct life *life = &agent->owner.life;
     const struct height_plan *plan = &agent->upgrade->at_height.plan;
     if (life_owes_install(life) && *life->version)
-        agent_say(agent, LEVEL_INFO, "upgrade %.60s: stopping the node, to install %s for it",
-                  plan->name, life->version);
+        agent_say(agent, LEVEL_INFO, "upgrade %s: stopping the node, to install %s for it",
+                  name_shorten(plan->name).text, life->version);
     else if (life_awaits_upgrade(life) && life_is_about(life, plan))
-        agent_say(agent, LEVEL_INFO, "upgrade %.60s: %s, and the node is started again", plan->name,
+        agent_say(agent, LEVEL_INFO, "upgrade %s: %s, and the node is started again",
+                  name_shorten(plan->name).text,
                   versions_read_asked_ns(agent) > life->past_ns ? "the node has halted for it again"
                                                                 : "its binary was replaced");
     else
         agent_say(agent, LEVEL_INFO,
-                  "height %" PRIu64 " has come, and upgrade %.60s with it: stopping the node, "
+                  "height %" PRIu64 " has come, and upgrade %s with it: stopping the node, "
                   "backing up its data, and continuing with the new version",
-                  plan->height, plan->name);
+                  plan->height, name_shorten(plan->name).text);
 }
 
 bool at_height_prepare_step(struct agent *agent, struct node_step *step, struct fault *fault)
@@ -634,12 +635,14 @@ void at_height_end_change(struct agent *agent, bool ok, const char *text)
     if (!ok) {
         (void)fault_set(&at_height->failure, "%s", text);
         input_duration_text(instant_since(at_height->machine.again, now), pause);
-        agent_say(agent, LEVEL_UNUSUAL, "upgrade %.60s is tried again in %s", name, pause);
+        agent_say(agent, LEVEL_UNUSUAL, "upgrade %s is tried again in %s", name_shorten(name).text,
+                  pause);
     } else {
         at_height->failure.text[0] = '\0';
         agent_say(agent, LEVEL_INFO,
-                  "upgrade %.60s: the new version is installed; it counts as good when %s with it",
-                  name, agent_is_follower(agent) ? "the node is in sync" : "this validator signs");
+                  "upgrade %s: the new version is installed; it counts as good when %s with it",
+                  name_shorten(name).text,
+                  agent_is_follower(agent) ? "the node is in sync" : "this validator signs");
     }
     publish_state(agent);
 }

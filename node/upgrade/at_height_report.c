@@ -3,6 +3,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "node/base/name_text.h"
 #include "node/guard/guard.h"
 #include "node/home/places.h"
 #include "node/upgrade/agreed_internal.h"
@@ -153,19 +154,19 @@ static void describe_reminder(const struct agent *agent, char *text, size_t size
     (void)versions_are_switched(agent->settings, &why);
     if (runtime_driver(agent->settings)->takes_image &&
         versions_get_readiness(agent, &readiness) != READY_NOTHING)
-        snprintf(text, size, "upgrade %.60s at height %" PRIu64 ": %s", plan->name, plan->height,
-                 readiness);
+        snprintf(text, size, "upgrade %s at height %" PRIu64 ": %s", name_shorten(plan->name).text,
+                 plan->height, readiness);
     else if (at_height_has_halted(agent))
         snprintf(text, size,
-                 "the chain has halted at height %" PRIu64 " for upgrade %.60s, and this agent "
+                 "the chain has halted at height %" PRIu64 " for upgrade %s, and this agent "
                  "does not install the new version (%.150s): install it and start the node, unless "
                  "cosmovisor does",
-                 plan->height, plan->name, why.text);
+                 plan->height, name_shorten(plan->name).text, why.text);
     else
         snprintf(text, size,
-                 "upgrade %.60s comes at height %" PRIu64 ", and this agent does not install it "
+                 "upgrade %s comes at height %" PRIu64 ", and this agent does not install it "
                  "then (%.150s): do it by hand, or let cosmovisor do it",
-                 plan->name, plan->height, why.text);
+                 name_shorten(plan->name).text, plan->height, why.text);
 }
 
 static const char *describe_current_step(const struct agent *agent)
@@ -188,20 +189,21 @@ static void describe_failure(const struct agent *agent, char *text, size_t size)
     int used = 0;
     if (versions_advise_earlier(agent, at_height->failure.text).count > 0)
         snprintf(text, size,
-                 "upgrade %.60s at height %" PRIu64 " has come too early for the node's data: "
+                 "upgrade %s at height %" PRIu64 " has come too early for the node's data: "
                  "`%s`" VERSIONS_EARLIER_EFFECT,
-                 plan->name, plan->height, shell_write_line(&bring, line));
+                 name_shorten(plan->name).text, plan->height, shell_write_line(&bring, line));
     else if (is_on_trial(agent) && !at_height_is_switching(agent))
         snprintf(text, size,
-                 "upgrade %.60s at height %" PRIu64 " does not work here: %.200s; bring a binary "
+                 "upgrade %s at height %" PRIu64 " does not work here: %.200s; bring a binary "
                  "that works, and it is used at once: `%s` (the previous one cannot follow this "
                  "chain any more)",
-                 plan->name, plan->height, at_height->failure.text, shell_write_line(&bring, line));
+                 name_shorten(plan->name).text, plan->height, at_height->failure.text,
+                 shell_write_line(&bring, line));
     else
         used = snprintf(text, size,
-                        "the node has halted at height %" PRIu64 " for upgrade %.60s: the last try "
+                        "the node has halted at height %" PRIu64 " for upgrade %s: the last try "
                         "failed, and the next one follows: %.200s",
-                        plan->height, plan->name, at_height->failure.text);
+                        plan->height, name_shorten(plan->name).text, at_height->failure.text);
     if (used > 0 && (size_t)used < size && versions_are_unseen(agent) &&
         at_height_lacks_version(agent))
         snprintf(text + used, size - (size_t)used,
@@ -220,15 +222,14 @@ static void describe_halt(const struct agent *agent, const char *readiness, char
     const char *unused;
     if (!works && versions_get_readiness(agent, &unused) == READY_ABSENT)
         snprintf(text, size,
-                 "the node has halted at height %" PRIu64 " for upgrade %.60s: it cannot continue "
+                 "the node has halted at height %" PRIu64 " for upgrade %s: it cannot continue "
                  "without the new version: `%s` brings it (%.*s)",
-                 plan->height, plan->name, shell_write_line(&bring, line),
+                 plan->height, name_shorten(plan->name).text, shell_write_line(&bring, line),
                  (int)strcspn(readiness, ";"), readiness);
     else
-        snprintf(text, size,
-                 "the node has halted at height %" PRIu64 " for upgrade %.60s: %s%s%.200s",
-                 plan->height, plan->name, describe_current_step(agent), works ? "" : ": ",
-                 works ? "" : readiness);
+        snprintf(text, size, "the node has halted at height %" PRIu64 " for upgrade %s: %s%s%s",
+                 plan->height, name_shorten(plan->name).text, describe_current_step(agent),
+                 works ? "" : ": ", works ? "" : readiness);
 }
 
 static void describe_early_version(const struct agent *agent, char *text, size_t size)
@@ -237,9 +238,9 @@ static void describe_early_version(const struct agent *agent, char *text, size_t
     const struct shell_line back = versions_advise(agent, plan->name);
     char line[SHELL_TEXT_MAX];
     snprintf(text, size,
-             "the version of upgrade %.60s is installed, and cannot run before height %" PRIu64
+             "the version of upgrade %s is installed, and cannot run before height %" PRIu64
              ": `%s` brings the previous one back",
-             plan->name, plan->height, shell_write_line(&back, line));
+             name_shorten(plan->name).text, plan->height, shell_write_line(&back, line));
 }
 
 bool at_height_describe(const struct agent *agent, char *text, size_t size)
@@ -258,18 +259,18 @@ bool at_height_describe(const struct agent *agent, char *text, size_t size)
         describe_failure(agent, text, size);
     else if (at_height_risks_jail(agent))
         snprintf(text, size,
-                 "upgrade %.60s at height %" PRIu64 ": its version has not opened its RPC, and "
+                 "upgrade %s at height %" PRIu64 ": its version has not opened its RPC, and "
                  "might still be converting the data; without chain.others the agent cannot tell "
                  "whether the chain continues, and this validator would be jailed then",
-                 plan->name, plan->height);
+                 name_shorten(plan->name).text, plan->height);
     else if (is_on_trial(agent) && !at_height_is_switching(agent))
-        snprintf(text, size, "upgrade %.60s at height %" PRIu64 ": %s", plan->name, plan->height,
-                 readiness);
+        snprintf(text, size, "upgrade %s at height %" PRIu64 ": %s", name_shorten(plan->name).text,
+                 plan->height, readiness);
     else if (at_height_has_halted(agent))
         describe_halt(agent, readiness, text, size);
     else
-        snprintf(text, size, "upgrade %.60s comes at height %" PRIu64 "%s: %.400s", plan->name,
-                 plan->height,
+        snprintf(text, size, "upgrade %s comes at height %" PRIu64 "%s: %s",
+                 name_shorten(plan->name).text, plan->height,
                  at_height->facts.by_hand
                      ? ", as HOME/data/upgrade-info.json says and no plan of the "
                        "chain (remove that file to keep the present program)"

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "node/base/json_value.h"
+#include "node/base/name_text.h"
 #include "node/base/record_file.h"
 #include "node/upgrade/internal.h"
 #include "proto/base/encoding.h"
@@ -67,9 +68,9 @@ void confirmed_check_plan(struct agent *agent)
     }
     rolling_withdraw_confirmation(agent);
     agent_say(agent, LEVEL_UNUSUAL,
-              "upgrade %.60s was replaced by a plan with other resources, and needs your "
+              "upgrade %s was replaced by a plan with other resources, and needs your "
               "confirmation again: `stagger upgrade go`",
-              plan->name);
+              name_shorten(plan->name).text);
 }
 
 /* --- before the plan is scheduled --- */

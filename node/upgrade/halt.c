@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "node/backup/version_copy.h"
+#include "node/base/name_text.h"
 #include "node/base/node_options.h"
 #include "node/home/places.h"
 #include "node/upgrade/hindrance.h"
@@ -29,8 +30,8 @@ static void log_ladder_message(struct halt *halt, const struct ladder_say *what)
                                               [LADDER_UNUSUAL] = LEVEL_UNUSUAL,
                                               [LADDER_BROKEN] = LEVEL_BROKEN};
     char text[300];
-    agent_say(halt->agent, levels[ladder_level(what)], "upgrade %.60s: %s", halt->kept.name,
-              ladder_sentence(what, text, sizeof text));
+    agent_say(halt->agent, levels[ladder_level(what)], "upgrade %s: %s",
+              name_shorten(halt->kept.name).text, ladder_sentence(what, text, sizeof text));
 }
 
 /* Makes the validators' present STALLED reports (no block for too long) irrevocable, here and in
@@ -249,9 +250,9 @@ void halt_restore_from_journal(struct halt *halt)
         start_state_machine(halt);
     else
         agent_wait_for(agent,
-                       "the journal no longer shows who takes part in upgrade %.60s: start the "
+                       "the journal no longer shows who takes part in upgrade %s: start the "
                        "node as the others do, and move the journal away",
-                       halt->kept.name);
+                       name_shorten(halt->kept.name).text);
 }
 
 /* Starts the state machine and gossip from the journal alone, if the upgrade is due, the old binary
@@ -273,8 +274,8 @@ static void start_without_chain(struct halt *halt)
         zclock_mono() - agent->follow.unheard_ms < ALONE_MS)
         return;
     agent_say(agent, LEVEL_UNUSUAL,
-              "upgrade %.60s is due, and no node of the chain answers: asking the other agents",
-              halt->kept.name);
+              "upgrade %s is due, and no node of the chain answers: asking the other agents",
+              name_shorten(halt->kept.name).text);
     agent->charter.id = halt->kept.charter;
     start_state_machine(halt);
     if (!agent->callbacks.talk(agent, &fault))
@@ -382,7 +383,8 @@ static void check_node_home(struct halt *halt)
         fits = runtime_beside(agent->runtime, runtime_version(agent->runtime), &old, &fault) &&
                check_binary_is_in_image(agent->settings, agent->runtime, &fault);
     if (!fits && strcmp(fault.text, halt->hindrance) != 0)
-        agent_say(agent, LEVEL_UNUSUAL, "upgrade %.60s: %.280s", halt->kept.name, fault.text);
+        agent_say(agent, LEVEL_UNUSUAL, "upgrade %s: %.280s", name_shorten(halt->kept.name).text,
+                  fault.text);
     text_fit(halt->hindrance, sizeof halt->hindrance, "%s", fits ? "" : fault.text);
 }
 

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "node/base/json_value.h"
+#include "node/base/name_text.h"
 #include "node/upgrade/internal.h"
 #include "node/rpc/reply.h"
 #include "node/rpc/reply_consensus.h"
@@ -54,10 +55,9 @@ static void report_first_height(struct halt *halt, uint32_t endpoint, uint64_t f
     event.shown.missed = node_height_bound_missed_blocks(halt->agent, before.plan.time);
     halt->event(halt, event);
     if (halt->core.memory.left > before.left)
-        agent_say(
-            halt->agent, LEVEL_UNUSUAL,
-            "upgrade %.60s: %s shows that the validators have returned to the previous version",
-            halt->kept.name, rpc_endpoint_url(halt->agent->rpc, endpoint));
+        agent_say(halt->agent, LEVEL_UNUSUAL,
+                  "upgrade %s: %s shows that the validators have returned to the previous version",
+                  name_shorten(halt->kept.name).text, rpc_endpoint_url(halt->agent->rpc, endpoint));
 }
 
 static void on_round_answered(void *owner, const struct rpc_answer *answer)

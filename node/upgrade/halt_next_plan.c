@@ -5,6 +5,7 @@
  * up to its time, so that halt counts as the proving block (coord/UPGRADE.md, "The verdict"). */
 #include <string.h>
 
+#include "node/base/name_text.h"
 #include "node/rpc/reply.h"
 #include "node/upgrade/internal.h"
 
@@ -49,9 +50,9 @@ static void end_trial_early(struct halt *halt)
     event.block.attempt = halt->core.memory.attempt;
     event.block.height = height_after(halt_get_attempt(halt).first, halt->policy.trial);
     agent_say(halt->agent, LEVEL_INFO,
-              "upgrade %.60s: the chain has halted for a further plan, which counts as the last "
+              "upgrade %s: the chain has halted for a further plan, which counts as the last "
               "block of this upgrade's trial",
-              halt->kept.name);
+              name_shorten(halt->kept.name).text);
     halt->event(halt, event);
 }
 

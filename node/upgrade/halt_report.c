@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "node/base/json_value.h"
+#include "node/base/name_text.h"
 #include "node/feed/turns.h"
 #include "node/genesis/rollback.h"
 #include "node/guard/guard.h"
@@ -477,7 +478,7 @@ static void describe_attempt(const struct halt *halt, const struct ladder_wait *
     const char *state = describe_ladder_state(m->state);
     bool has_failed = *halt_describe_failure(halt, failure) != '\0';
     if (is_waiting_for_blocks(wait)) {
-        snprintf(text, size, "upgrade %.60s: %s%s%s", halt->kept.name, failure,
+        snprintf(text, size, "upgrade %s: %s%s%s", name_shorten(halt->kept.name).text, failure,
                  has_failed ? "; " : "", waiting);
         return;
     }
@@ -494,9 +495,9 @@ static void describe_attempt(const struct halt *halt, const struct ladder_wait *
     } else {
         linger_describe(halt, more, sizeof more);
     }
-    snprintf(text, size, "upgrade %.60s, attempt %" PRIu32 ": %s%s%s%s%s%s", halt->kept.name,
-             m->attempt, state, has_failed ? ": " : "", failure, more, *waiting ? "; " : "",
-             waiting);
+    snprintf(text, size, "upgrade %s, attempt %" PRIu32 ": %s%s%s%s%s%s",
+             name_shorten(halt->kept.name).text, m->attempt, state, has_failed ? ": " : "", failure,
+             more, *waiting ? "; " : "", waiting);
 }
 
 void halt_describe(const struct halt *halt, char *text, size_t size)
@@ -510,9 +511,8 @@ void halt_describe(const struct halt *halt, char *text, size_t size)
     bool is_ready = get_own_record(halt).word == ROLL_READY && !halt->is_host_unfit &&
                     rehearse_find_blocker(halt) == REHEARSAL_PART_COUNT;
     if (halt_has_network_left(halt->agent)) {
-        snprintf(text, size,
-                 "upgrade %.60s was due at %s: the network has forked without this node",
-                 halt->kept.name, turns_time(m->plan.time, when));
+        snprintf(text, size, "upgrade %s was due at %s: the network has forked without this node",
+                 name_shorten(halt->kept.name).text, turns_time(m->plan.time, when));
         return;
     }
     if (find_wait(halt, &wait))
@@ -524,13 +524,13 @@ void halt_describe(const struct halt *halt, char *text, size_t size)
                  "; of %" PRId64 " voting power %" PRId64 " is ready, %" PRId64 " is needed",
                  count.total, count.ready, count.needed);
     if (halt_is_planned(halt))
-        snprintf(text, size, "upgrade %.60s %s at %s: %s%s%s%s%s%s%s", halt->kept.name,
-                 m->plan.time.ms + LATE_MS < agent_now().ms ? "was due" : "comes",
-                 turns_time(m->plan.time, when),
-                 describe_ladder_state(is_ready ? LADDER_READY : LADDER_PREPARING),
-                 *why ? ": " : "", why, network,
-                 halt->asks ? "; it needs your confirmation: `stagger upgrade go`" : "",
-                 *waiting ? "; " : "", waiting);
+        snprintf(
+            text, size, "upgrade %s %s at %s: %s%s%s%s%s%s%s", name_shorten(halt->kept.name).text,
+            m->plan.time.ms + LATE_MS < agent_now().ms ? "was due" : "comes",
+            turns_time(m->plan.time, when),
+            describe_ladder_state(is_ready ? LADDER_READY : LADDER_PREPARING), *why ? ": " : "",
+            why, network, halt->asks ? "; it needs your confirmation: `stagger upgrade go`" : "",
+            *waiting ? "; " : "", waiting);
     else
         describe_attempt(halt, &wait, waiting, text, size);
 }
@@ -568,8 +568,8 @@ static json_t *build_starting_json(const struct halt *halt)
     const struct ladder_memory *m = &halt->kept.memory;
     char text[UPGRADE_TEXT_MAX], when[TURNS_TIME_MAX];
     snprintf(text, sizeof text,
-             "upgrade %.60s of %s: this agent has just started, and is asking where the chain is",
-             halt->kept.name, turns_time(m->plan.time, when));
+             "upgrade %s of %s: this agent has just started, and is asking where the chain is",
+             name_shorten(halt->kept.name).text, turns_time(m->plan.time, when));
     return build_state_json(halt, m, READY_NOTHING, text);
 }
 

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "node/base/argv.h"
+#include "node/base/name_text.h"
 #include "node/guard/guard.h"
 #include "node/home/launch_settings.h"
 #include "node/upgrade/internal.h"
@@ -129,7 +130,8 @@ static void end_data_step(void *owner, bool ok, const char *text)
 {
     struct halt *halt = owner;
     if (!ok && !is_step_outdated(halt))
-        agent_say(halt->agent, LEVEL_BROKEN, "upgrade %.60s: %.250s", halt->kept.name, text);
+        agent_say(halt->agent, LEVEL_BROKEN, "upgrade %s: %.250s",
+                  name_shorten(halt->kept.name).text, text);
     halt->agent->callbacks.ended(halt->agent, ok, text);
 }
 
@@ -306,11 +308,12 @@ static void adapt_settings_to_genesis(const struct halt *halt)
     char changes[FAULT_MAX];
     struct fault fault;
     if (!launch_settings_adapt(halt->home, get_chain_id(halt, &halt->work.served), changes, &fault))
-        agent_say(halt->agent, LEVEL_UNUSUAL, "upgrade %.60s: %s", halt->kept.name, fault.text);
+        agent_say(halt->agent, LEVEL_UNUSUAL, "upgrade %s: %s", name_shorten(halt->kept.name).text,
+                  fault.text);
     if (*changes)
         agent_say(halt->agent, LEVEL_INFO,
-                  "upgrade %.60s: the node starts from a genesis, so it now has %s",
-                  halt->kept.name, changes);
+                  "upgrade %s: the node starts from a genesis, so it now has %s",
+                  name_shorten(halt->kept.name).text, changes);
 }
 
 bool halt_steps_prepare(struct halt *halt, struct node_step *step, struct fault *fault)
@@ -360,8 +363,8 @@ static void report_fix(struct halt *halt)
     if (strcmp(before, halt->fix) == 0)
         return;
     agent_say(halt->agent, LEVEL_INFO,
-              "upgrade %.60s: the genesis now has the version of the fixed binary, %s",
-              halt->kept.name, halt->fix);
+              "upgrade %s: the genesis now has the version of the fixed binary, %s",
+              name_shorten(halt->kept.name).text, halt->fix);
     halt->agent->callbacks.announce(halt->agent);
 }
 

@@ -2,6 +2,7 @@
  * proof for agents that lag, and it follows the new chain only once it has stopped waiting. */
 #include <string.h>
 
+#include "node/base/name_text.h"
 #include "node/upgrade/internal.h"
 #include "proto/base/encoding.h"
 
@@ -38,8 +39,8 @@ static void append_voter_name(const struct halt *halt, uint32_t who, char *list,
     size_t used = strlen(list);
     hex_encode(voter->validator, ADDRESS_SIZE, address);
     address[8] = '\0';
-    snprintf(list + used, size - used, "%s%.40s", used > 0 ? ", " : "",
-             record && *record->moniker ? record->moniker : address);
+    snprintf(list + used, size - used, "%s%s", used > 0 ? ", " : "",
+             name_cut(record && *record->moniker ? record->moniker : address, 40).text);
 }
 
 void linger_describe(const struct halt *halt, char *text, size_t size)

@@ -6,6 +6,7 @@
 
 #include "node/base/argv.h"
 #include "node/base/json_value.h"
+#include "node/base/name_text.h"
 #include "node/upgrade/internal.h"
 #include "node/upgrade/loss.h"
 #include "proto/base/encoding.h"
@@ -99,11 +100,11 @@ void name_check_add_to_report(const struct agent *agent, json_t *upgrade)
         return;
     if (result.state == REHEARSAL_FAILED) {
         text_fit(text, sizeof text,
-                 "upgrade %.60s comes at height %" PRId64 ": this host is not ready, since its "
+                 "upgrade %s comes at height %" PRId64 ": this host is not ready, since its "
                  "binary has failed on a throwaway chain: %s; bring the release of dcld that was "
                  "made for this name: `%s`",
-                 find_plan_name(agent), in_number(upgrade, "height"), result.text,
-                 shell_write_line(&bring, line));
+                 name_shorten(find_plan_name(agent)).text, in_number(upgrade, "height"),
+                 result.text, shell_write_line(&bring, line));
         json_set(upgrade, "program", json_string(ready_state_name(READY_UNFIT)));
         json_set(upgrade, "lacks_binary", json_true());
     } else if (result.state == REHEARSAL_RUNNING) {
@@ -164,9 +165,9 @@ static void on_check_ended(void *owner, bool ok, const char *text)
                          NULL);
     if (result.state != earlier.state || result.obstacle != earlier.obstacle)
         agent_say(agent, result.state == REHEARSAL_FAILED ? LEVEL_UNUSUAL : LEVEL_INFO,
-                  "upgrade %.60s: the check of its binary: %s; %.250s",
-                  agent->upgrade->at_height.plan.name, rehearsal_name_state(result.state),
-                  result.text);
+                  "upgrade %s: the check of its binary: %s; %.250s",
+                  name_shorten(agent->upgrade->at_height.plan.name).text,
+                  rehearsal_name_state(result.state), result.text);
     agent->callbacks.announce(agent);
     agent_changed(agent);
 }

@@ -3,6 +3,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "node/base/name_text.h"
 #include "node/binary/unchanged.h"
 #include "node/driver/binary_command.h"
 #include "node/home/places.h"
@@ -14,8 +15,8 @@
 static void on_readiness_changed(void *owner, bool well, const char *text)
 {
     struct agent *agent = owner;
-    agent_say(agent, well ? LEVEL_INFO : LEVEL_UNUSUAL, "upgrade %.60s: %s",
-              agent->upgrade->program.name, text);
+    agent_say(agent, well ? LEVEL_INFO : LEVEL_UNUSUAL, "upgrade %s: %s",
+              name_shorten(agent->upgrade->program.name).text, text);
     if (agent->upgrade->at_height.is_supervised) /* the switch might wait for this */
         wake_set(agent->upgrade->at_height.soon, 0);
 }

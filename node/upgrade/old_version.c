@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "node/base/json_value.h"
+#include "node/base/name_text.h"
 #include "node/upgrade/internal.h"
 #include "proto/base/encoding.h"
 
@@ -40,8 +41,8 @@ bool old_version_replace(struct agent *agent, const char *version, struct fault 
         plan_notes_put(&agent->upgrade->notes, "previous", NULL, NULL); /* it was refused */
         return false;
     }
-    agent_say(agent, LEVEL_INFO, "upgrade %.60s: %.100s takes the place of the old version",
-              halt->kept.name, version);
+    agent_say(agent, LEVEL_INFO, "upgrade %s: %.100s takes the place of the old version",
+              name_shorten(halt->kept.name).text, version);
     if (halt->kept.placed == halt->core.memory.attempt + 1)
         halt->kept.placed = 0; /* a return installs the old version before it exports */
     halt->event(halt, (struct ladder_event){.kind = LADDER_OPERATOR, .command = LADDER_RETRY});
@@ -54,14 +55,14 @@ const char *old_version_advise(const struct agent *agent, char text[FAULT_MAX])
     *text = '\0';
     if (!old_version_can_be_replaced(agent, ""))
         return text;
-    snprintf(name, sizeof name, "before-%.60s", agent->upgrade->halt.kept.name);
+    snprintf(name, sizeof name, "before-%s", name_shorten(agent->upgrade->halt.kept.name).text);
     struct shell_line command = SHELL_LINE("stagger", "reboot", "--to", "VERSION");
     if (runtime_traits(agent->runtime)->takes_image)
         command = SHELL_LINE("stagger", "reboot", "--to", "IMAGE");
     else if (agent->upgrade->program.has_tree)
         command = SHELL_LINE("stagger", "reboot", "--to", name, "--file", "FILE");
     snprintf(text, FAULT_MAX,
-             "; if the old version cannot export its state, bring a fixed build of it: `%.250s`",
+             "; if the old version cannot export its state, bring a fixed build of it: `%s`",
              shell_write_line(&command, line));
     return text;
 }

@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "node/base/json_value.h"
+#include "node/base/name_text.h"
 #include "node/upgrade/loss.h"
 #include "node/upgrade/prospect.h"
 
@@ -145,11 +146,11 @@ static void write_answer(FILE *out, const struct prospect *prospect)
         [OUTLOOK_NOT_KNOWN] = "it is not known whether the network gets through upgrade",
         [OUTLOOK_WILL_CONTINUE] = "the network will continue after upgrade",
         [OUTLOOK_WILL_NOT] = "the network will not continue after upgrade"};
-    fprintf(out, "%s %.60s: ",
+    fprintf(out, "%s %s: ",
             prospect_awaits_rehearsal(prospect)
                 ? "it is not known yet whether the network gets through upgrade"
                 : answers[get_shown_answer(prospect)],
-            prospect->name);
+            name_shorten(prospect->name).text);
     write_grounds(out, prospect);
 }
 
@@ -164,7 +165,7 @@ static void write_cause(FILE *out, const struct prospect *prospect, const struct
         const json_t *who = json_array_get(list, i);
         fputs(i > 0 ? ", " : "", out);
         if (*in_text(who, "moniker"))
-            fprintf(out, "%.30s", in_text(who, "moniker"));
+            fprintf(out, "%s", name_cut(in_text(who, "moniker"), 30).text);
         else
             fprintf(out, "%.8s", in_text(who, "address"));
     }

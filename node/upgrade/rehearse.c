@@ -5,6 +5,7 @@
 
 #include "node/base/argv.h"
 #include "node/base/json_value.h"
+#include "node/base/name_text.h"
 #include "node/binary/unchanged.h"
 #include "node/upgrade/internal.h"
 #include "node/upgrade/loss.h"
@@ -167,7 +168,7 @@ static void note_result(struct halt *halt, enum rehearsal_part part,
         plan_notes_put(notes, OLDER_NOTE, NULL, NULL);
     halt->rehearsal.has_reported[part] = true;
     agent_say(halt->agent, result->state == REHEARSAL_PASSED ? LEVEL_INFO : LEVEL_UNUSUAL,
-              "upgrade %.60s: rehearsal, %s: %s: %.250s", halt->kept.name,
+              "upgrade %s: rehearsal, %s: %s: %.250s", name_shorten(halt->kept.name).text,
               rehearsal_name_part(part), rehearsal_name_state(result->state), result->text);
     halt->agent->callbacks.announce(halt->agent);
     agent_changed(halt->agent);

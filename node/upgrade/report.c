@@ -3,6 +3,7 @@
 
 #include "node/base/exit_status.h"
 #include "node/base/json_value.h"
+#include "node/base/name_text.h"
 #include "node/feed/turns.h"
 #include "node/upgrade/agreed_internal.h"
 #include "node/upgrade/hindrance.h"
@@ -22,8 +23,8 @@ json_t *report_refuse_turn(const struct agent *agent)
     if (!held && !ours)
         return NULL;
     if (!held && together && halt_is_ready(&upgrade->halt))
-        snprintf(text, sizeof text, "upgrade %.60s needs your confirmation: `stagger upgrade go`",
-                 upgrade->halt.kept.name);
+        snprintf(text, sizeof text, "upgrade %s needs your confirmation: `stagger upgrade go`",
+                 name_shorten(upgrade->halt.kept.name).text);
     else if (halt_is_active(&upgrade->halt))
         halt_describe(&upgrade->halt, text, sizeof text);
     else if (agent_is_in_maintenance(agent))
@@ -57,9 +58,9 @@ static json_t *build_rolling_json(const struct agent *agent)
     if (*agent->node.missed) /* the time of a plan that the agent has never seen is not known */
         due = agent->upgrade->missed.proposal ? "halted the chain at" : "halted the chain before";
     turns_time((struct instant){rolling->time_s * 1000}, when);
-    snprintf(text, sizeof text, "upgrade %.60s %s %s%s: %s%s", rolling->name, due, when,
-             *agent->node.missed ? ", and the others have continued without this node" : "", state,
-             needs);
+    snprintf(text, sizeof text, "upgrade %s %s %s%s: %s%s", name_shorten(rolling->name).text, due,
+             when, *agent->node.missed ? ", and the others have continued without this node" : "",
+             state, needs);
     const char *turn = ready && !asks ? "requested" : "waits";
     if (*agent->node.missed)
         turn = "missed";
@@ -104,11 +105,11 @@ static json_t *build_settled_json(const struct agent *agent)
     bool has_no_turn = agent->upgrade->program.unneeded && !upgrade_services_have_work(agent, plan);
     if (has_no_turn)
         snprintf(text, sizeof text,
-                 "upgrade %.60s has only %.200s, for %s: the node does not change, and you install "
+                 "upgrade %s has only %.200s, for %s: the node does not change, and you install "
                  "the rest; or set upgrade.resources, so that the agent does it",
-                 plan->name, agent->upgrade->program.services, when);
+                 name_shorten(plan->name).text, agent->upgrade->program.services, when);
     else if (strcmp(agent->upgrade->rolling.name, plan->name) == 0)
-        snprintf(text, sizeof text, "upgrade %.60s of %s: %s", plan->name, when,
+        snprintf(text, sizeof text, "upgrade %s of %s: %s", name_shorten(plan->name).text, when,
                  find_turn_state(agent).phrase);
     else
         return NULL;
@@ -128,7 +129,7 @@ static json_t *build_proposed_json(const struct agent *agent)
     const struct query_plan *plan = NULL;
     struct resource program;
     struct fault fault = {""};
-    char text[2 * FAULT_MAX], when[TURNS_TIME_MAX];
+    char text[UPGRADE_TEXT_MAX], when[TURNS_TIME_MAX];
     for (uint32_t i = 0; i < facts->ballot_count && !plan; i++)
         if (!facts->ballots[i].scheduled && facts->ballots[i].plan.upgrade_time_s > 0)
             plan = &facts->ballots[i].plan;
@@ -140,7 +141,7 @@ static json_t *build_proposed_json(const struct agent *agent)
                 !confirmed_has_proposal(&agent->upgrade->notes, plan);
     json_t *beside = upgrade_services_json(agent, plan);
     turns_time(chain_upgrade_time(plan), when);
-    snprintf(text, sizeof text, "upgrade %.60s %s, for %s: %s%.400s", plan->name,
+    snprintf(text, sizeof text, "upgrade %s %s, for %s: %s%.400s", name_shorten(plan->name).text,
              plan->vote_over ? "has passed its vote" : "is being voted on", when,
              good ? "its binary will be downloaded from " : "",
              good ? plan_info_redact_url(program.url).text : fault.text);

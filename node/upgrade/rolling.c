@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "node/backup/backup.h"
+#include "node/base/name_text.h"
 #include "node/upgrade/internal.h"
 #include "proto/base/text.h"
 
@@ -140,7 +141,7 @@ void rolling_check_plan(struct agent *agent)
     if (request_plans_include(&agent->upgrade->standing.plans, fingerprint))
         return;
     if (agent_chain_time(agent).ms < rolling->time_s * 1000)
-        agent_say(agent, LEVEL_INFO, "upgrade %.60s was %s", rolling->name,
+        agent_say(agent, LEVEL_INFO, "upgrade %s was %s", name_shorten(rolling->name).text,
                   agent_facts(agent)->next.present ? "replaced by another plan" : "cancelled");
     /* the binary in place might be of a still earlier plan */
     if (rolling->stage == ROLLING_CHANGED)
@@ -217,14 +218,14 @@ static void follow_rolling_plan(struct agent *agent)
     rolling->again_ms = 0;
     agent_say(agent, *agent->node.missed ? LEVEL_UNUSUAL : LEVEL_INFO,
               *agent->node.missed
-                  ? "the others continued after the halt for upgrade %.60s without this node"
-                  : "upgrade %.60s is planned, and the chain does not halt for it",
-              plan->name);
+                  ? "the others continued after the halt for upgrade %s without this node"
+                  : "upgrade %s is planned, and the chain does not halt for it",
+              name_shorten(plan->name).text);
     if (rolling->stage == ROLLING_CHANGED)
         agent_say(agent, LEVEL_UNUSUAL,
-                  "upgrade %.60s has other resources than the earlier plan of this name: check a "
+                  "upgrade %s has other resources than the earlier plan of this name: check a "
                   "binary that you have provided for that one",
-                  plan->name);
+                  name_shorten(plan->name).text);
     save_rolling_state(agent);
 }
 
@@ -363,8 +364,8 @@ static void request_upgrade_turn(struct agent *agent)
     rolling->again_ms = zclock_mono() + AGAIN_MS;
     if (!agent->callbacks.turn(agent, REQUEST_OF_PLAN, compute_fingerprint(rolling),
                                next_binary_get_target(agent), &fault))
-        agent_say(agent, LEVEL_UNUSUAL, "upgrade %.60s: no turn is requested, trying again: %.250s",
-                  rolling->name, fault.text);
+        agent_say(agent, LEVEL_UNUSUAL, "upgrade %s: no turn is requested, trying again: %.250s",
+                  name_shorten(rolling->name).text, fault.text);
 }
 
 void rolling_repeat_request(struct agent *agent, uint64_t plan)

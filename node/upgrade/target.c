@@ -5,6 +5,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "node/base/name_text.h"
 #include "node/home/upgrade_info.h"
 #include "node/home/places.h"
 #include "node/upgrade/agreed.h"
@@ -56,9 +57,8 @@ static bool is_blocked_by_failed_upgrade(const struct agent *agent, const char *
         return false;
     const struct shell_line prepare =
         SHELL_LINE("stagger", "upgrade", "prepare", "--name", failing, "--file", file);
-    snprintf(text, size,
-             "upgrade %.60s has to be finished first; if this is the binary for it: `%.300s`",
-             failing, shell_write_line(&prepare, line));
+    snprintf(text, size, "upgrade %s has to be finished first; if this is the binary for it: `%s`",
+             name_shorten(failing).text, shell_write_line(&prepare, line));
     return true;
 }
 
@@ -98,9 +98,9 @@ static bool is_reserved_for_agreed_height(const struct agent *agent, const char 
         return false;
     snprintf(
         text, size,
-        "upgrade %.60s is installed at the agreed height %" PRIu64
+        "upgrade %s is installed at the agreed height %" PRIu64
         ", and you need to do nothing; to install it before, run `stagger upgrade cancel` first",
-        record->plan.name, record->plan.height);
+        name_shorten(record->plan.name).text, record->plan.height);
     return true;
 }
 
@@ -115,17 +115,17 @@ bool target_is_early(const struct agent *agent, const char *target, bool is_forc
         return true;
     if (is_reserved_for_halt(agent, target)) {
         snprintf(text, size,
-                 "the chain halts for upgrade %.60s, and all nodes install it then: `stagger "
+                 "the chain halts for upgrade %s, and all nodes install it then: `stagger "
                  "upgrade go` confirms it for this node",
-                 facts->next.name);
+                 name_shorten(facts->next.name).text);
         return true;
     }
     const char *voted = is_forced ? NULL : find_vote(agent, target);
     if (voted) {
         snprintf(text, size,
-                 "upgrade %.60s is being voted on, and its version must not run before the chain "
+                 "upgrade %s is being voted on, and its version must not run before the chain "
                  "halts for it: wait for the end of the vote, or pass --force if it can",
-                 voted);
+                 name_shorten(voted).text);
         return true;
     }
     /* what is missing for it is said by the upgrade */
@@ -133,9 +133,9 @@ bool target_is_early(const struct agent *agent, const char *target, bool is_forc
         !is_version_of_plan(agent, facts->next.name, target) || agent->follow.halted)
         return false;
     snprintf(text, size,
-             "upgrade %.60s is scheduled for height %" PRId64 ", and its version refuses to run "
+             "upgrade %s is scheduled for height %" PRId64 ", and its version refuses to run "
              "before: you need to do nothing, it is installed then without a turn",
-             facts->next.name, facts->next.height);
+             name_shorten(facts->next.name).text, facts->next.height);
     return true;
 }
 
@@ -153,10 +153,10 @@ bool target_is_obsolete(const struct agent *agent, const char *target, char *tex
         halt_settings_skip_height(agent->settings, since.height))
         return false;
     snprintf(text, size,
-             "%.60s is from before upgrade %.60s, and the chain cannot run with it any more: "
+             "%s is from before upgrade %s, and the chain cannot run with it any more: "
              "`stagger reboot` restarts the present version, and `stagger reboot --to` "
              "installs a newer one; " OVERRULE,
-             target, since.name);
+             name_shorten(target).text, name_shorten(since.name).text);
     return true;
 }
 

@@ -7,6 +7,7 @@
 
 #include "node/base/exit_status.h"
 #include "node/base/json_value.h"
+#include "node/base/name_text.h"
 #include "node/binary/unchanged.h"
 #include "node/upgrade/agreed_internal.h"
 #include "node/upgrade/internal.h"
@@ -124,8 +125,8 @@ static bool confirm_upgrade(struct agent *agent, struct fault *fault)
         return false;
     if (ready_get_state(upgrade->program.ready) == READY_UNTRIED)
         prepare_next_binary(agent);
-    agent_say(agent, LEVEL_INFO, "upgrade %.60s: the operator confirms it",
-              rolls ? upgrade->rolling.name : upgrade->halt.kept.name);
+    agent_say(agent, LEVEL_INFO, "upgrade %s: the operator confirms it",
+              name_shorten(rolls ? upgrade->rolling.name : upgrade->halt.kept.name).text);
     if (!rolls)
         halt_on_gossip(&agent->upgrade->halt, false);
     agent->callbacks.announce(agent);
@@ -158,9 +159,8 @@ static json_t *confirm_proposal(struct agent *agent, const struct query_plan *pl
     if (!confirmed_save_proposal(&agent->upgrade->notes, plan, &fault))
         return json_refusal(COMMAND_FAILED, "store", "%s", fault.text);
     snprintf(text, sizeof text,
-             "upgrade %.60s is confirmed: this host installs it if proposal %" PRIu64
-             " takes effect",
-             plan->name, plan->proposal);
+             "upgrade %s is confirmed: this host installs it if proposal %" PRIu64 " takes effect",
+             name_shorten(plan->name).text, plan->proposal);
     agent_say(agent, LEVEL_INFO, "%s", text);
     json_t *answer = add_loss(agent, json_pack("{s:b, s:o}", "ok", 1, "text", json_text(text)));
     json_set(answer, "asking", json_boolean(agent->upgrade->loss.is_asking));
