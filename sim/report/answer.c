@@ -189,6 +189,8 @@ static bool say_failure(struct answer *answer, const struct summary *s)
         answer_say(answer, "The restarts do not finish in %s, %s %s.",
                    answer_write_runs(runs, s->runs - s->finished, s->runs),
                    s->reasons.count > 1 ? "mostly since" : "since", s->reasons.list[0].text);
+    else if (!has_median(s) && !s->long_halts) /* no validator has an agent */
+        answer_say(answer, "The chain halts in %s.", answer_write_runs(runs, s->halts, s->runs));
     else if (!has_median(s) || (!s->upgrade && !summary_is_long_halt_rare(s)))
         answer_say(answer, "The chain halts for %s in %s.", answer_write_long(length, s),
                    answer_write_runs(runs, s->long_halts, s->runs));
@@ -303,6 +305,11 @@ static void say_remedy(struct answer *answer, const struct summary *s)
     if (s->finished < s->runs && s->missing[most] > 0 && most != WHY_ABSENT_WITHOUT_YES)
         answer_say(answer, "Most of the missing validators are those %s. To do: %s.",
                    report_reasons[most].why, report_reasons[most].remedy);
+    struct assumption bad;
+    if (s->upgrade && s->is_kira && s->halts > s->stops &&
+        basis_find_assumption(s->basis, "bad-version", &bad) && bad.origin == ORIGIN_GIVEN)
+        answer_say(answer, "To find a broken version before the halt, run `stagger upgrade "
+                           "rehearse`.");
 }
 
 /* Says what would make a long halt rare, and which max_enrolment_duration is enough. */

@@ -32,9 +32,9 @@ bool basis_get_assumption(const struct basis *basis, uint32_t i, struct assumpti
     char *const *cells = basis->assumed.cells + (size_t)i * CELL_COUNT;
     *assumption = (struct assumption){cells[CELL_KEY], cells[CELL_VALUE], ORIGIN_GIVEN,
                                       cells[CELL_REMARK], cells[CELL_ABOUT]};
-    while (assumption->origin + 1 < ORIGIN_COUNT &&
-           strcmp(origin_names[assumption->origin], cells[CELL_ORIGIN]) != 0)
-        assumption->origin++;
+    for (int origin = 0; origin < ORIGIN_COUNT; origin++)
+        if (strcmp(origin_names[origin], cells[CELL_ORIGIN]) == 0)
+            assumption->origin = (enum origin)origin;
     return true;
 }
 
