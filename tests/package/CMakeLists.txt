@@ -14,6 +14,9 @@ endif()
 
 stagger_pytest(test_compared unit 60 test_compared.py)
 stagger_pytest(test_removal command 60 test_removal.py)
+stagger_pytest(test_first_build command 60 test_first_build.py ONLY test_few_lines_come_before_the_story
+    test_a_step_that_fails_shows_its_error test_a_terminal_gets_one_line_of_progress)
+stagger_pytest(package_first_build real 900 test_first_build.py ONLY test_the_real_build_works)
 
 # These build the package with its static libraries, and some also a release, systems or images.
 foreach(name IN ITEMS hardened update_in_turn minimal_debian image reproducible)
