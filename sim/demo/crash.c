@@ -19,15 +19,15 @@
 #define STORY_BLOCKS 100
 #define PATIENCE_MS 60000
 
-static uint32_t get_victim(const struct demo *demo)
+uint32_t demo_crash_get_victim(const struct demo *demo)
 {
     return demo->count - 1;
 }
 
 void demo_crash_begin(struct demo *demo)
 {
-    struct demo_node *node = &demo->nodes[get_victim(demo)];
-    judge_excuse_crash(demo->judge, get_victim(demo));
+    struct demo_node *node = &demo->nodes[demo_crash_get_victim(demo)];
+    judge_excuse_crash(demo->judge, demo_crash_get_victim(demo));
     (void)kill(node->agent.pid, SIGKILL); /* first, or it would restart its node at once */
     if (node->pid > 0)
         (void)kill(node->pid, SIGKILL);
@@ -36,16 +36,24 @@ void demo_crash_begin(struct demo *demo)
     node->has_crashed = true;
     demo->limit_ms =
         zclock_mono() + PATIENCE_MS + STORY_BLOCKS * (int64_t)demo->options.number[DEMO_BLOCK_TIME];
-    demo->phase = DEMO_CRASHED;
+    demo->phase = DEMO_CRASHING;
 }
 
-/* Keeps the reason in the latest status, if that is the network's minimum. */
+void demo_crash_await_miss(struct demo *demo)
+{
+    if (!judge_all_live(demo->judge))
+        demo->phase = DEMO_CRASHED;
+}
+
+/* Keeps the reason in the latest status, if that is a draw without any room. */
 static void read_refusal(struct demo *demo)
 {
     json_t *status = json_load_file(demo->crash.status.log, 0, NULL);
-    const char *why =
-        json_string_value(json_object_get(json_object_get(status, "why"), "sentence"));
-    if (why && strstr(why, "min_validators")) {
+    const char *code, *why;
+    json_int_t budget;
+    if (json_unpack(status, "{s:{s:s, s:s}, s:{s:I}}", "why", "code", &code, "sentence", &why,
+                    "draw", "budget", &budget) == 0 &&
+        strcmp(code, view_reason_code(VIEW_BEYOND_BUDGET)) == 0 && budget == 0) {
         (void)snprintf(demo->crash.refusal, sizeof demo->crash.refusal, "%s", why);
         demo->crash.refused_at = judge_head(demo->judge);
     }
@@ -74,19 +82,19 @@ static void ask_for_refusal(struct demo *demo)
 void demo_crash_await_refusal(struct demo *demo)
 {
     static const char *const patch[] = {"reboot", "--to", DEMO_VERSION_NEW, NULL};
-    if (judge_all_live(demo->judge) || !demo_order(demo, NEXT, patch))
+    if (!demo_order(demo, NEXT, patch))
         return;
     if (demo->crash.refused_at == 0)
         ask_for_refusal(demo);
     else if (judge_head(demo->judge) >= demo->crash.refused_at + REFUSED_BLOCKS &&
-             demo_start_agent(demo, get_victim(demo)))
+             demo_start_agent(demo, demo_crash_get_victim(demo)))
         demo->phase = DEMO_RECOVERING;
 }
 
 void demo_crash_await_turn(struct demo *demo)
 {
     if (judge_get_recovery(demo->judge).n > 0)
-        demo->nodes[get_victim(demo)].has_crashed = false;
+        demo->nodes[demo_crash_get_victim(demo)].has_crashed = false;
     if (judge_turn(demo->judge, NEXT).paused.n > 0)
         demo->phase = DEMO_ASKING;
 }
@@ -94,11 +102,13 @@ void demo_crash_await_turn(struct demo *demo)
 const char *demo_crash_describe_node(const struct demo *demo, uint32_t validator)
 {
     bool is_back = judge_get_recovery(demo->judge).n > 0;
+    if (demo->phase == DEMO_CRASHING)
+        return "";
     if (demo->phase != DEMO_CRASHED && demo->phase != DEMO_RECOVERING)
         return NULL;
-    if (validator == get_victim(demo) && is_back)
+    if (validator == demo_crash_get_victim(demo) && is_back)
         return "is back from its crash, and signs";
-    if (validator == get_victim(demo))
+    if (validator == demo_crash_get_victim(demo))
         return demo->phase == DEMO_CRASHED ? "has crashed" : "is starting again";
     if (validator == NEXT && demo->crash.refused_at > 0 && !is_back)
         return "refuses to go down: too few would stay live";
@@ -117,11 +127,11 @@ void demo_crash_print_finding(const struct demo *demo)
         demo_finding(true, "refusal",
                      "validator %d waited for the crashed validator %u, which signed block %" PRIu64
                      ", and paused in %" PRIu64,
-                     NEXT, get_victim(demo), judge_get_recovery(demo->judge).n,
+                     NEXT, demo_crash_get_victim(demo), judge_get_recovery(demo->judge).n,
                      judge_turn(demo->judge, NEXT).paused.n);
     else
         demo_finding(
             false, "refusal",
             "validator %d was not seen to refuse, and to pause after validator %u was back", NEXT,
-            get_victim(demo));
+            demo_crash_get_victim(demo));
 }

@@ -21,8 +21,7 @@
 #define TURN_BLOCKS 40        /* of one turn, with what it waits for, at the very most */
 #define STATUS_UNTRUE 3
 #define ORDER_WORDS 24
-#define PROPOSE_MS 1000     /* that a block waits for a proposer that is down, at least */
-#define PROPOSAL_TIME "15s" /* in which all vote on an upgrade */
+#define PROPOSE_MS 1000 /* that a block waits for a proposer that is down, at least */
 
 bool demo_fail(struct demo *demo)
 {
@@ -37,6 +36,7 @@ static bool network_start(struct demo *demo)
     const struct demo_options *options = &demo->options;
     char net[DEVNET_PATH_MAX], log[DEVNET_PATH_MAX], count[16], floor[24], port[16];
     char block[INPUT_DURATION_MAX], empty[INPUT_DURATION_MAX], propose[INPUT_DURATION_MAX];
+    char vote[INPUT_DURATION_MAX];
     bool dcl = options->number[DEMO_CHAIN] == CHAIN_DCL;
     int64_t block_ms = (int64_t)options->number[DEMO_BLOCK_TIME];
     char *words[] = {"stagger",
@@ -61,7 +61,7 @@ static bool network_start(struct demo *demo)
                      "--timeout-propose",
                      propose,
                      demo->options.given[DEMO_UPGRADE] ? "--proposal-time" : NULL,
-                     PROPOSAL_TIME,
+                     vote,
                      NULL};
     (void)snprintf(net, sizeof net, "%.800s/net", demo->dir);
     (void)snprintf(log, sizeof log, "%.800s/net.log", demo->dir);
@@ -69,6 +69,7 @@ static bool network_start(struct demo *demo)
     (void)snprintf(floor, sizeof floor, "%" PRIu64, demo->charter.min_validators);
     (void)snprintf(port, sizeof port, "%u", demo->base_port);
     input_duration_text(block_ms, block);
+    input_duration_text(demo_upgrade_get_vote_s(demo) * 1000, vote);
     input_duration_text(block_ms > PROPOSE_MS ? block_ms : PROPOSE_MS, propose);
     bool idles = dcl && !options->given[DEMO_EMERGENCY];
     input_duration_text(idles ? 3 * block_ms : block_ms, empty); /* DCL's ten minutes are long */
@@ -201,6 +202,14 @@ bool demo_order(struct demo *demo, uint32_t validator, const char *const *words)
     return node->asked;
 }
 
+void demo_forget_orders(struct demo *demo)
+{
+    for (uint32_t i = 0; i < demo->count; i++) {
+        demo->nodes[i].asked = false;
+        demo->nodes[i].ask = (struct demo_child){.pid = 0};
+    }
+}
+
 static void asking_step(struct demo *demo)
 {
     if (ask_all_to_patch(demo))
@@ -219,6 +228,7 @@ static void phase_step(struct demo *demo)
                                                    [DEMO_AGENTS] = agents_step,
                                                    [DEMO_ASKING] = asking_step,
                                                    [DEMO_TURNS] = turns_step,
+                                                   [DEMO_CRASHING] = demo_crash_await_miss,
                                                    [DEMO_CRASHED] = demo_crash_await_refusal,
                                                    [DEMO_RECOVERING] = demo_crash_await_turn,
                                                    [DEMO_AGREEING] = demo_emergency_agree,

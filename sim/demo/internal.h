@@ -85,7 +85,8 @@ enum demo_phase {
     DEMO_AGENTS,     /* agents start their nodes; until everybody signs */
     DEMO_ASKING,     /* each agent is told to reboot its node */
     DEMO_TURNS,      /* they go, and come back */
-    DEMO_CRASHED,    /* with --crash, before the turns: a host is down, and the next refuses */
+    DEMO_CRASHING,   /* with --crash, before the turns: a host is down, which no block shows yet */
+    DEMO_CRASHED,    /* the blocks show that, and the next refuses */
     DEMO_RECOVERING, /* that host boots, and the next takes its turn */
     DEMO_AGREEING,   /* with --emergency: each agent arms its node in a turn */
     DEMO_CALLING,    /* the chain has halted, and the missing operators are called */
@@ -188,12 +189,17 @@ bool demo_fail(struct demo *demo); /* with demo->fault; returns false */
  * The words end with NULL. */
 bool demo_order(struct demo *demo, uint32_t validator, const char *const *words);
 
+/* Lets each agent take a new order. The result of one that is still running is ignored. */
+void demo_forget_orders(struct demo *demo);
+
 /* Starts this validator's agent. Returns false if the demo has failed by that. */
 bool demo_start_agent(struct demo *demo, uint32_t validator);
 
 /* --- crash.c --- */
 
-void demo_crash_begin(struct demo *demo);         /* into DEMO_CRASHED */
+uint32_t demo_crash_get_victim(const struct demo *demo);
+void demo_crash_begin(struct demo *demo);         /* into DEMO_CRASHING */
+void demo_crash_await_miss(struct demo *demo);    /* into DEMO_CRASHED */
 void demo_crash_await_refusal(struct demo *demo); /* into DEMO_RECOVERING */
 void demo_crash_await_turn(struct demo *demo);    /* into DEMO_ASKING */
 /* Returns the validator's part in the crash and the refusal, or NULL if it has none now. */
@@ -204,6 +210,8 @@ void demo_crash_print_finding(const struct demo *demo);
 
 /* --- upgrade.c --- */
 
+/* Returns for how many seconds the vote on a plan is open. */
+int64_t demo_upgrade_get_vote_s(const struct demo *demo);
 bool demo_upgrade_begin(struct demo *demo); /* the next one: into DEMO_VOTING */
 void demo_upgrade_vote(struct demo *demo);
 void demo_upgrade_cross(struct demo *demo); /* into DEMO_OVER behind the last one */

@@ -21,7 +21,8 @@ static const char *phase_words(const struct demo *demo)
         [DEMO_AGENTS] = "the agents are starting their nodes",
         [DEMO_ASKING] = "every agent is asked to install " DEMO_VERSION_NEW,
         [DEMO_TURNS] = "the validators take turns",
-        [DEMO_CRASHED] = "a host is down, and validator 0 is to restart",
+        [DEMO_CRASHING] = "all validators are signing",
+        [DEMO_CRASHED] = "a host is down, and validator 0 is asked to restart",
         [DEMO_RECOVERING] = "the crashed host boots",
         [DEMO_AGREEING] = "all agree on a height for " DEMO_VERSION_NEW ", without a vote",
         [DEMO_CALLING] = "the chain has halted at the agreed height",
@@ -78,13 +79,21 @@ static bool is_news(const char *doing, const char *said)
     return strcmp(doing, said) != 0 && !waits_on;
 }
 
-static void turns_put(struct demo *demo)
+/* Returns whether the validator is in the set again, after its turn or its crash. */
+static bool has_returned(const struct demo *demo, uint32_t validator)
+{
+    return judge_turn(demo->judge, validator).entered.n > 0 ||
+           (judge_get_recovery(demo->judge).n > 0 && validator == demo_crash_get_victim(demo));
+}
+
+/* Prints the news of those validators that have returned, or of all others. */
+static void print_turns(struct demo *demo, bool of_returned)
 {
     char doing[DEMO_DOING_MAX];
     for (uint32_t i = 0; demo->judge && i < demo->count; i++) {
         struct demo_node *node = &demo->nodes[i];
         demo_doing(demo, i, doing);
-        if (!is_news(doing, node->said))
+        if (has_returned(demo, i) != of_returned || !is_news(doing, node->said))
             continue;
         memcpy(node->said, doing, sizeof node->said);
         if (doing[0])
@@ -121,17 +130,27 @@ static void print_wait(struct demo *demo)
     }
 }
 
+/* Prints what is new, causes first: a phase brings its events about, and a validator's return makes
+ * room for the next one's turn. A vote, the end, and what comes after a crash follow from the
+ * events before them. */
 static void lines_put(struct demo *demo)
 {
     char page[DEMO_WEB_MAX];
-    if (demo->chain_count == 0)
-        turns_put(demo);
+    bool is_new_phase = demo->phase != demo->phase_said;
+    bool follows_events = demo->phase == DEMO_VOTING || demo->phase == DEMO_OVER ||
+                          demo->phase_said == DEMO_RECOVERING;
+    if (is_new_phase && !follows_events)
+        line(demo, "%s", phase_words(demo));
+    if (is_new_phase && demo->phase == DEMO_AGENTS)
+        line(demo, "live in a browser: http://%s/", demo_web(demo, page));
+    if (demo->chain_count == 0) {
+        print_turns(demo, true);
+        print_turns(demo, false);
+    }
     if (demo->chain_count > 0 || demo->emergency.height > 0)
         upgrade_put(demo);
-    if (demo->phase != demo->phase_said)
+    if (is_new_phase && follows_events)
         line(demo, "%s", phase_words(demo));
-    if (demo->phase != demo->phase_said && demo->phase == DEMO_AGENTS)
-        line(demo, "live in a browser: http://%s/", demo_web(demo, page));
     if (*demo->crash.refusal && !demo->crash.is_refusal_printed) {
         line(demo, "its agent says: %s", demo->crash.refusal);
         demo->crash.is_refusal_printed = true;
@@ -169,7 +188,7 @@ static void upgrade_head_put(struct demo *demo)
     char elapsed[WORDS_MAX], head[DEMO_DOING_MAX], news[DEMO_DOING_MAX];
     demo_upgrade_head(demo, head);
     demo_upgrade_news(demo, news);
-    if (!news[0])
+    if (!news[0] || demo->upgrades[demo->upgrade].stage.halted == 0)
         demo_upgrade_describe_wait(demo, news);
     row(demo, "stagger demo  %s  %s  %s", elapsed_text(demo, elapsed), head, phase_words(demo));
     row(demo, "%s", news);

@@ -12,8 +12,10 @@
 #include "sim/demo/internal.h"
 #include "sim/report/words.h"
 
-#define TRIAL 60   /* blocks that prove an attempt, coord/UPGRADE.md */
-#define AHEAD_S 50 /* until a plan's time: enough to vote and for all agents to see it */
+#define TRIAL 60       /* blocks that prove an attempt, coord/UPGRADE.md */
+#define VOTE_S 8       /* for which a vote is open, at least */
+#define VOTE_BLOCKS 16 /* likewise */
+#define ENACTMENT_S 3  /* from the end of the vote until the devnet has scheduled the plan */
 #define SHOWN_BLOCKS 4
 #define PATIENCE_S 90 /* from the plan's time until the upgrade is final, apart from its blocks */
 #define STAGE_MS 250  /* between two points of the chart */
@@ -72,7 +74,7 @@ static bool is_block_applied(const struct demo_chain *chain, int64_t height)
  * stored but not executed. */
 static void refresh_chain(struct demo_chain *chain)
 {
-    if (!chain->store || !store_refresh(chain->store))
+    if (!chain->store || (!store_refresh(chain->store) && chain->head > 0))
         return;
     chain->first = store_first(chain->store);
     chain->head = store_head(chain->store);
@@ -220,6 +222,12 @@ static void refresh_progress(struct demo *demo)
 
 /* --- the phases of the demo --- */
 
+int64_t demo_upgrade_get_vote_s(const struct demo *demo)
+{
+    int64_t blocks_s = VOTE_BLOCKS * (int64_t)demo->options.number[DEMO_BLOCK_TIME] / 1000;
+    return blocks_s > VOTE_S ? blocks_s : VOTE_S;
+}
+
 /* Begins the current upgrade: sets the plan's time and the time limit, and enters the voting phase.
  * Fails the demo if the chain's files cannot be read. */
 bool demo_upgrade_begin(struct demo *demo)
@@ -236,14 +244,16 @@ bool demo_upgrade_begin(struct demo *demo)
     *upgrade = (struct demo_upgrade){.begun_ms = zclock_mono(),
                                      .from = (uint32_t)(on - demo->chains),
                                      .to = (uint32_t)(on - demo->chains)};
-    /* The second halt must come after the first upgrade's trial, however slow the blocks are. */
+    /* After the vote, the agents get as long again to see the plan. The second halt must also come
+     * after the first upgrade's trial, however slow the blocks are. */
     int64_t trial_s = TRIAL * (int64_t)demo->options.number[DEMO_BLOCK_TIME] / 1000;
-    int64_t ahead_s = AHEAD_S;
+    int64_t ahead_s = 2 * demo_upgrade_get_vote_s(demo) + ENACTMENT_S;
     if (demo->upgrade > 0 && trial_s * 5 / 3 > ahead_s)
         ahead_s = trial_s * 5 / 3;
     upgrade->due_s = time(NULL) + ahead_s;
     for (uint32_t i = 0; i < demo->count; i++)
-        demo->nodes[i].asked = demo->nodes[i].has_failed = false;
+        demo->nodes[i].has_failed = false;
+    demo_forget_orders(demo);
     refresh_progress(demo);
     demo->limit_ms = upgrade->begun_ms + (ahead_s + PATIENCE_S + 2 * trial_s) * INT64_C(1000);
     demo->phase = DEMO_VOTING;
@@ -290,8 +300,24 @@ void demo_upgrade_vote(struct demo *demo)
     }
     for (uint32_t i = 0; i < demo->count && !demo->failed; i++)
         all = vote_for_plan(demo, i) && all;
-    if (all)
-        demo->phase = DEMO_CROSSING;
+    if (!all)
+        return;
+    demo_forget_orders(demo);
+    demo->phase = DEMO_CROSSING;
+}
+
+/* Has each operator confirm the first plan, once the vote is over. That makes the agent read the
+ * plan now, which it otherwise does twice a minute. It reads the second after the first's trial. */
+static void confirm_first_plan(struct demo *demo)
+{
+    static const char *const words[] = {"upgrade", "go", NULL};
+    const struct demo_upgrade *upgrade = get_current_upgrade(demo);
+    int64_t enacted_s = demo_upgrade_get_vote_s(demo) + ENACTMENT_S;
+    if (demo->upgrade > 0 || upgrade->stage.halted > 0 ||
+        zclock_mono() - upgrade->begun_ms < enacted_s * 1000)
+        return;
+    for (uint32_t i = 0; i < demo->count && !demo->failed; i++)
+        (void)demo_order(demo, i, words);
 }
 
 /* Returns whether the chain is far enough past its trial for the agents to have seen that, and for
@@ -306,6 +332,7 @@ static bool has_run_past_trial(const struct demo_chain *on)
 void demo_upgrade_cross(struct demo *demo)
 {
     refresh_progress(demo);
+    confirm_first_plan(demo);
     const struct report_stage *stage = &get_current_upgrade(demo)->stage;
     if (stage->enrolled < demo->count)
         return;
@@ -339,7 +366,8 @@ void demo_upgrade_head(const struct demo *demo, char text[DEMO_DOING_MAX])
                    on->head);
 }
 
-/* Writes a line about the current upgrade's progress to `text`, which is empty before the halt. */
+/* Writes a line about the current upgrade's progress to `text`, which is empty before the first
+ * halt. Until the second, it tells how the first upgrade ends. */
 void demo_upgrade_news(const struct demo *demo, char text[DEMO_DOING_MAX])
 {
     const struct report_stage *stage = &demo->upgrades[demo->upgrade].stage;
@@ -359,6 +387,10 @@ void demo_upgrade_news(const struct demo *demo, char text[DEMO_DOING_MAX])
     else if (stage->halted > 0)
         (void)snprintf(text, DEMO_DOING_MAX, "%u have stopped, %u are running again, %u see blocks",
                        stage->halted, stage->launched, stage->enrolled);
+    else if (demo->upgrade > 0)
+        (void)snprintf(text, DEMO_DOING_MAX, "all %u nodes see blocks, and %s is %s", demo->count,
+                       demo_plans[demo->upgrade - 1].version,
+                       demo->upgrades[demo->upgrade - 1].stage.proven ? "final" : "on trial");
 }
 
 void demo_upgrade_describe_wait(const struct demo *demo, char text[DEMO_DOING_MAX])

@@ -106,7 +106,7 @@ static void doing_away(const struct demo_node *node, const struct judge_turn *tu
                        node->version);
     else
         (void)snprintf(text, DEMO_DOING_MAX,
-                       "out of the set since block %" PRIu64 ", stopping its node", turn->left.n);
+                       "out of the set from block %" PRIu64 ", stopping its node", turn->left.n);
 }
 
 void demo_doing(const struct demo *demo, uint32_t validator, char text[DEMO_DOING_MAX])
@@ -123,7 +123,7 @@ void demo_doing(const struct demo *demo, uint32_t validator, char text[DEMO_DOIN
     else if (turn.out)
         doing_away(node, &turn, text);
     else if (turn.entered.n > 0)
-        (void)snprintf(text, DEMO_DOING_MAX, "back in the set, signing since block %" PRIu64,
+        (void)snprintf(text, DEMO_DOING_MAX, "back in the set, and signs from block %" PRIu64,
                        turn.entered.n);
     else if (turn.paused.n > 0)
         (void)snprintf(text, DEMO_DOING_MAX, "paused in block %" PRIu64 ", leaving the set",

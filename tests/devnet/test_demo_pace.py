@@ -39,23 +39,41 @@ def find_time(lines: list[tuple[int, str]], words: str) -> int:
     return next(time for time, text in lines if words in text)
 
 
+def find_place(lines: list[tuple[int, str]], words: str) -> int:
+    return next(place for place, (_, text) in enumerate(lines) if words in text)
+
+
+def assert_returns_precede_turns(lines: list[tuple[int, str]]) -> None:
+    """Asserts that no permit is told just before the return, in the same block, that allows it."""
+    for (_, first), (_, second) in pairwise(lines):
+        if "its turn" in first and second.endswith(("done", "and signs")):
+            assert first.split()[:2] != second.split()[:2]
+
+
 def test_the_first_turn_comes_soon(tmp_path: Path) -> None:
     lines = run_demo(tmp_path)
     assert (
         find_time(lines, "paused in block") - find_time(lines, "the agents are starting") <= LIMIT_S
     )
+    assert find_place(lines, "every agent is asked") < find_place(lines, "validator 0: ")
+    assert_returns_precede_turns(lines)
 
 
 def test_a_validator_refuses_until_the_crashed_one_is_back(tmp_path: Path) -> None:
     lines = run_demo(tmp_path, "--crash")
     story = (
         "validator 4: has crashed",
-        "min_validators is 4; fewer active ones are KIP_54's",
+        "its agent says: 4 of 5 validators are live, and the network needs 4: that is min_",
+        "the crashed host boots",
+        "validator 4: is starting again",
         "validator 4: is back",
+        "validator 0: its turn",
         "validator 0: paused in block",
     )
-    times = [find_time(lines, words) for words in story]
-    assert times == sorted(times)
+    places = [find_place(lines, words) for words in story]
+    assert places == sorted(places)
+    assert "live 4/5" in lines[places[0]][1]
+    assert_returns_precede_turns(lines)
     assert sum("stopping its node" in text for _, text in lines) <= 5
 
 
@@ -71,6 +89,8 @@ def test_an_upgrade_says_when_its_version_fails(tmp_path: Path) -> None:
     assert find_time(lines, "fails to start on 4 of 4 nodes") < find_time(
         lines, "back on the previous version"
     )
+    assert find_place(lines, "v0.4.14 is on trial") < find_place(lines, "v0.4.14 is final")
+    assert find_time(lines, "on trial") - find_time(lines, "the council votes") <= 3 * LIMIT_S
 
 
 def test_an_emergency_is_not_silent(tmp_path: Path) -> None:
