@@ -489,7 +489,7 @@ static int prepare_file(struct command_call *call)
             call, COMMAND_USAGE,
             "--file: process.home is not set, so the binary has no place; pass the agent's --config, or put it where your commands find it");
     if (!patch_check_file(wishes->file, &call->fault))
-        return COMMAND_FAILED;
+        return COMMAND_USAGE;
     int status = patch_run_in_child(call, check_patch);
     return status == COMMAND_DONE ? patch_stage(call, stage_patch) : status;
 }

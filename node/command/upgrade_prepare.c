@@ -13,6 +13,7 @@
 #include "node/command/upgrade.h"
 #include "node/genesis/program.h"
 #include "node/base/disk.h"
+#include "node/base/named.h"
 #include "node/binary/fetch.h"
 #include "node/binary/ready.h"
 #include "node/binary/resource.h"
@@ -268,6 +269,20 @@ static bool is_image_wanted(const struct command_call *call)
            (runtime_driver(call->settings)->takes_image && !find_containers_tree(call, &tree));
 }
 
+/* Checks that the value of --file is a file or a URL that can be fetched. Anything else is a
+ * mistake in the command line, and no failed request. */
+static bool check_own_file(const char *file, struct fault *fault)
+{
+    struct plan_info_source source;
+    struct stat about;
+    if (strstr(file, "://"))
+        return plan_info_parse_address(file, &source, fault);
+    int OPENED fd = named_open_file(file);
+    if (fd < 0 || fstat(fd, &about) != 0)
+        return fault_set(fault, "--file: %.200s: %s", file, strerror(errno));
+    return S_ISREG(about.st_mode) || fault_set(fault, "--file: %.200s: is not a file", file);
+}
+
 /* Downloads, verifies, installs and tests the upgrade's binary, or prepares its container image.
  * Returns the exit status. */
 static int put_version_in_place(struct command_call *call)
@@ -297,6 +312,8 @@ static int put_version_in_place(struct command_call *call)
     fetch.name = find_upgrade_name(call, &tree, &status);
     if (!fetch.name)
         return status;
+    if (args->file && !args->recheck && !check_own_file(args->file, fault))
+        return COMMAND_USAGE;
     if (!choose_download_source(args, settings, &fetch, fault))
         return prepare_advise_own_file(call, fetch.name);
     fetch.takes_broken = args->force;

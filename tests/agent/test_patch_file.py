@@ -138,6 +138,10 @@ class Patch(unittest.TestCase):
         for line, status in (
             (f"reboot --to v2 --file {page}", 4),
             (f"reboot --to v2 --file {binary} --checksum {'0' * 64}", 4),
+            (f"reboot --to v2 --file {binary}-mistyped", 1),
+            (f"reboot --to v2 --file {net.home}", 1),
+            ("reboot --to v2 --file ftp://127.0.0.1/noded", 1),
+            (f"upgrade prepare --name v2 --file {binary}-mistyped", 1),
             ("reboot --to v2", 2),
             (f"reboot --checksum {digest}", 1),
             ("pause", 1),
@@ -147,7 +151,9 @@ class Patch(unittest.TestCase):
             self.assertEqual(
                 (dry.returncode, real.returncode, dry.stderr), (status, status, real.stderr), line
             )
-            self.assertTrue(real.stderr.startswith(f"stagger {line.split()[0]}: "), real.stderr)
+            self.assertTrue(
+                real.stderr.startswith(f"stagger {line.split(' --')[0]}: "), real.stderr
+            )
 
         said = world.run(0, f"stagger {patch} --dry-run").stdout
         self.assertRegex(

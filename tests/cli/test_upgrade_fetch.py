@@ -454,7 +454,7 @@ class Fetch(unittest.TestCase):
             "gone": "No such file",
         }.items():
             status, said = self.bring("--file", file)
-            self.assertEqual((status, self.program.read_bytes()), (4, other), said)
+            self.assertEqual((status, self.program.read_bytes()), (1, other), said)
             self.assertIn(f"{file}: {word}", said)
         ours.write_text("#!/bin/sh\necho no such library >&2\nexit 1\n")
         status, said = self.bring("--file", str(ours))
