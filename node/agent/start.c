@@ -279,7 +279,7 @@ static void on_chain_facts_fetched(void *owner, const struct fault *trouble)
         return;
     }
     if (trouble && status_is_node_starting(agent))
-        agent_wait_for(agent, "%s", advise_on_starting_node(agent).text);
+        agent_report_progress(agent, "%s", advise_on_starting_node(agent).text);
     else
         agent_wait_for(agent, "%s",
                        trouble ? obstacle_explain_trouble(agent->chain, trouble->text)

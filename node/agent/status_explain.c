@@ -129,18 +129,20 @@ static void look_at_draw(const struct agent *agent, json_t *reasons)
     bool spent = view_validator(agent_view(agent), agent->core.self)->pause.n > d->boundary.n;
     if (reason == VIEW_PERMIT && !spent)
         agent_add_core(agent, reasons, coord_may_pause(&agent->core, agent_view(agent), d, rank));
-    else if (reason != VIEW_PERMIT && !asks_for_nothing(reason))
+    else if (reason == VIEW_BEYOND_BUDGET)
         agent_add_reason(reasons,
-                         permit_name_minimum(agent, d, status_explain_no_permit(d, reason, rank)));
+                         permit_name_shortage(agent, d, status_explain_no_permit(d, reason, rank)));
+    else if (reason != VIEW_PERMIT && !asks_for_nothing(reason))
+        agent_add_reason(reasons, status_explain_no_permit(d, reason, rank));
     else if (!d->complete)
         agent_add_core(agent, reasons, REASON_HISTORY);
     else if (!has_room(agent, d))
-        agent_add_reason(
-            reasons, permit_name_minimum(agent, d,
-                                         reason_format("no-room", true,
-                                                       "epoch %" PRIu64 ": the budget is %" PRId64
-                                                       " and %u hold a permit",
-                                                       d->epoch.n, d->budget, d->permits)));
+        agent_add_reason(reasons, permit_name_shortage(
+                                      agent, d,
+                                      reason_format("no-room", true,
+                                                    "no further validator can go down now: the "
+                                                    "budget is %" PRId64 " and %u hold a permit",
+                                                    d->budget, d->permits)));
 }
 
 /* In the middle of a turn the answer is the turn's own. */

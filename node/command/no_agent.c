@@ -254,11 +254,15 @@ static void explain_connect_error(const struct settings *settings, const char *c
             "%s, and the service %s is running: `%ssystemctl restart %s` makes it read its "
             "configuration again",
             fact.text, service.name, rights_find_caller() == 0 ? "" : "sudo ", service.name);
+    else if (is_unconfigured(settings, file))
+        (void)fault_set(fault,
+                        "%s, and no configuration is known: on a new host, begin with `stagger "
+                        "setup`; otherwise pass --dir, --control or --config to say where it is",
+                        fact.text);
     else
         (void)fault_set(
-            fault, "%s: start it with `%s`%s%s", fact.text, run,
-            why == ECONNREFUSED ? "" : ", or pass --dir, --control or --config to say where it is",
-            is_unconfigured(settings, file) ? ". On a new host, begin with `stagger setup`" : "");
+            fault, "%s: start it with `%s`%s", fact.text, run,
+            why == ECONNREFUSED ? "" : ", or pass --dir, --control or --config to say where it is");
 }
 
 void no_agent_explain_error(const struct settings *settings, const char *command, int why,

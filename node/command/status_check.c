@@ -172,14 +172,13 @@ static void warn_of_start(json_t *list, const json_t *status)
 json_t *status_check_list_concerns(const json_t *status)
 {
     const json_t *told = json_object_get(status, "concerns");
-    json_t *list = json_is_array(told) ? json_deep_copy(told) : derive_concerns(status);
-    warn_of_start(list, status);
-    return list;
+    return json_is_array(told) ? json_deep_copy(told) : derive_concerns(status);
 }
 
 enum check_level status_check(FILE *out, const json_t *status)
 {
     json_t *list = status_check_list_concerns(status);
+    warn_of_start(list, status);
     enum check_level worst = print_check_line(out, status, list);
     json_decref(list);
     return worst;

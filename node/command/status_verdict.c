@@ -55,6 +55,19 @@ static const char *describe_working_node(const json_t *status)
                                                              : NULL;
 }
 
+/* Returns the reason for which a request waits, if that is that the network cannot spare this
+ * validator. Returns NULL otherwise, as for an ordinary wait in the queue. */
+static const char *find_refusal(const json_t *status)
+{
+    const json_t *why = json_object_get(status, "why");
+    const char *code = in_text(why, "code");
+    bool has_no_room = strcmp(code, "beyond-budget") == 0 &&
+                       in_number(json_object_get(status, "draw"), "permit_count") == 0;
+    return has_no_room || strcmp(code, "others-away") == 0 || strcmp(code, "too-few") == 0
+               ? in_text(why, "sentence")
+               : NULL;
+}
+
 /* Writes the verdict for a status without a problem. */
 static void write_calm_state(const json_t *status, char *text, size_t size)
 {
@@ -62,7 +75,12 @@ static void write_calm_state(const json_t *status, char *text, size_t size)
     const char *headline = in_text(status, "headline");
     bool is_halted = in_bool(json_object_get(status, "upgrade"), "stands");
     bool is_on_trial = json_is_object(json_object_get(status, "trial"));
-    if (work && !is_halted && !in_bool(status, "still"))
+    bool is_work_the_news = work && !is_halted && !in_bool(status, "still");
+    const char *refusal = find_refusal(status);
+    if (is_work_the_news && refusal)
+        text_fit(text, size, "OK: the node stays up: %.*s",
+                 (int)message_measure_first_clause(refusal), refusal);
+    else if (is_work_the_news)
         text_fit(text, size, "OK: %s", work);
     else if (node)
         text_fit(text, size, "OK: %s%s", node, is_on_trial ? "; its new version is on trial" : "");

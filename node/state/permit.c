@@ -5,6 +5,7 @@
 #include "node/state/role.h"
 #include "node/state/pace.h"
 #include "proto/base/input.h"
+#include "proto/base/shown.h"
 
 #define MUTE_MS 10000
 #define LOOK_MS 50
@@ -61,6 +62,8 @@ static struct agent_reason explain_draw_refusal(const struct boundary *latest,
             "block %" PRIu64 ": number %" PRIu32 " of %" PRIu32 " in the queue, and "
             "%" PRIu32 " could go",
             latest->at->height.n, place, latest->draw->listed, latest->draw->permits);
+    if (answer.reason == OPEN_OTHERS_AWAY || answer.reason == OPEN_TOO_FEW)
+        return reason_format(code, lasts, "%s", open_reason_sentence(answer.reason));
     return reason_format(code, lasts, "block %" PRIu64 ": %s", latest->at->height.n,
                          open_reason_sentence(answer.reason));
 }
@@ -159,18 +162,43 @@ int64_t permit_get_requested_ms(const struct agent *agent)
                                     : settings_ms(agent->settings, SETTING_AGENT_EXPECTED);
 }
 
-struct agent_reason permit_name_minimum(const struct agent *agent, const struct draw *draw,
-                                        struct agent_reason why)
+/* Writes how many are live and how many the network needs, if no further validator can be spared.
+ * Returns false if one can. */
+static bool describe_shortage(const struct agent *agent, const struct draw *draw,
+                              char text[FAULT_MAX])
 {
     uint64_t least = view_charter(agent_view(agent))->min_validators;
     bool is_chains_rule = agent_facts(agent)->properties.min_validators == least;
-    if (draw->live_count == 0 || draw->live_count > least)
-        return why;
-    return reason_format(
-        why.code, why.lasts,
-        "%.150s: a pause would leave %u validators live, and min_validators is %" PRIu64 "%s",
-        why.sentence, draw->live_count - 1, least,
-        is_chains_rule ? "; fewer active ones are KIP_54's low-validator state" : "");
+    bool is_at_minimum = draw->live_count <= least;
+    int64_t needed = draw->floor + draw->reserve;
+    const char *rule = draw->reserve > 0 ? "its floor, and a reserve for sudden failures"
+                                         : "its floor, which keeps over two thirds live";
+    if (draw->live_count == 0 || (!is_at_minimum && draw->live > needed))
+        return false;
+    if (is_at_minimum && (draw->by_power || needed <= (int64_t)least)) {
+        needed = (int64_t)least;
+        rule = is_chains_rule ? "min_validators, below which KIP_54's low-validator state begins"
+                              : "min_validators";
+    }
+    if (draw->by_power && !is_at_minimum)
+        text_fit(text, FAULT_MAX,
+                 "%.1f %% of the voting power is live, and the network needs %.1f %%: that is %s",
+                 100 * (double)draw->live / (double)draw->reference,
+                 100 * (double)needed / (double)draw->reference, rule);
+    else
+        text_fit(text, FAULT_MAX,
+                 "%u of %u validators are live, and the network needs %" PRId64 ": that is %s",
+                 draw->live_count, draw->reference_count, needed, rule);
+    return true;
+}
+
+struct agent_reason permit_name_shortage(const struct agent *agent, const struct draw *draw,
+                                         struct agent_reason why)
+{
+    char shortage[FAULT_MAX];
+    return describe_shortage(agent, draw, shortage)
+               ? reason_format(why.code, why.lasts, "%s", shortage)
+               : why;
 }
 
 bool permit_has_no_recent_misses(const struct agent *agent)

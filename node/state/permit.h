@@ -36,9 +36,9 @@ struct agent_reason permit_check_duration(const struct agent *agent, int64_t exp
  * that window is longer than any turn may take. */
 bool permit_has_no_recent_misses(const struct agent *agent);
 
-/* Returns `why`, a reason for which the draw has no room, and adds min_validators to it if a
- * further pause would leave fewer than those. */
-struct agent_reason permit_name_minimum(const struct agent *agent, const struct draw *draw,
-                                        struct agent_reason why);
+/* Returns `why`, a reason for which the draw has no room. If the network cannot spare a further
+ * validator, the sentence says instead how many are live and how many it needs. */
+struct agent_reason permit_name_shortage(const struct agent *agent, const struct draw *draw,
+                                         struct agent_reason why);
 
 #endif

@@ -205,10 +205,16 @@ struct agent_reason status_explain_no_permit(const struct draw *d, enum view_rea
 {
     const char *code = view_reason_code(reason);
     bool lasts = lasting_draw_reasons >> reason & 1;
+    if (reason == VIEW_BEYOND_BUDGET && d->permits == 0)
+        return reason_format(code, lasts,
+                             "this validator cannot be spared now: it is number %u of %u in the "
+                             "queue, and `stagger turns` shows what limits the draw",
+                             rank + 1, d->candidates);
     if (reason == VIEW_BEYOND_BUDGET)
         return reason_format(code, lasts,
-                             "epoch %" PRIu64 ": number %u of %u in the queue, budget %" PRId64,
-                             d->epoch.n, rank + 1, d->candidates, d->budget);
+                             "others are ahead: it is number %u of %u in the queue, and %u can go "
+                             "down now",
+                             rank + 1, d->candidates, d->permits);
     return reason_format(code, lasts, "epoch %" PRIu64 ": %s", d->epoch.n,
                          view_reason_sentence(reason));
 }
@@ -245,7 +251,8 @@ static struct agent_reason explain_wait_in_queue(const struct agent *agent)
     if (not_yet_drawn_reasons >> reason & 1)
         return reason_format("next-draw", false,
                              "the next draw is the first that counts this join");
-    return permit_name_minimum(agent, d, status_explain_no_permit(d, reason, rank));
+    const struct agent_reason why = status_explain_no_permit(d, reason, rank);
+    return reason == VIEW_BEYOND_BUDGET ? permit_name_shortage(agent, d, why) : why;
 }
 
 /* --- out of the set, and returning --- */

@@ -126,9 +126,9 @@ static struct status_estimate estimate_turn_from_queue(const struct agent *agent
     add_occupied_places(agent, &places);
     if (places.count == 0)
         return make_estimate(
-            "turn", -1,
-            "no permits are available, and no turn in progress would free one: more "
-            "validators must be live first");
+            "turn", -1, "more validators must be live first%s",
+            status->place ? "; the turn then comes by itself, unless you run `stagger cancel`"
+                          : "");
     for (uint32_t i = 0; i < end; i++) {
         int64_t work_ms = get_announced_ms(agent, d->order[i]);
         before += work_ms > 0;

@@ -308,7 +308,8 @@ class Service(Installation):
         self.bus.tell("load not-found")
         self.expect(
             "inactive dead success",
-            "no agent is running at ./stagger/control: start it with `stagger run`",
+            "no agent is running at ./stagger/control, and no configuration is known: on a new "
+            "host, begin with `stagger setup`",
         )
 
 

@@ -6,6 +6,8 @@
 
 #include <cmocka.h>
 
+#include "node/command/status_check.h"
+#include "node/command/status_verdict.h"
 #include "tests/node/desk_world.h"
 
 /* --- status --- */
@@ -231,6 +233,42 @@ static void no_room(void **state)
     expect_stop(false, "no-room");
 }
 
+/* With three of ten down, a request is refused in a user's words, from the first line on. */
+static void a_refusal_leads_with_its_reason(void **state)
+{
+    (void)state;
+    char verdict[300];
+    for (uint32_t v = 4; v <= 6; v++)
+        desk_world.silent[v] = true;
+    desk_blocks(6);
+    json_decref(desk_ask("{\"command\":\"pause\",\"reason\":\"disk\"}\n"));
+    desk_until(COORD_WAITING);
+    desk_blocks(6);
+    json_t *s = desk_ask("{\"command\":\"status\"}\n");
+    assert_string_equal(json_string_value(desk_at(s, "why", "code")), "beyond-budget");
+    assert_non_null(strstr(json_string_value(desk_at(s, "estimate", "from")), "stagger cancel"));
+    json_array_clear(json_object_get(s, "concerns")); /* the network's shortage can be one */
+    status_verdict_write(s, verdict, sizeof verdict);
+    assert_string_equal(
+        verdict, "OK: the node stays up: 7 of 10 validators are live, and the network needs 7");
+    json_decref(s);
+}
+
+/* An agent that has just started needs nobody, but scripts must still wait for it. */
+static void a_start_is_no_alarm(void **state)
+{
+    (void)state;
+    char verdict[300], line[300];
+    json_t *s = json_pack("{s:n, s:s, s:[]}", "validator", "state_sentence",
+                          "starting: asking the chain", "concerns");
+    status_verdict_write(s, verdict, sizeof verdict);
+    assert_string_equal(verdict, "NO ALARM: starting: asking the chain");
+    FILE *out = fmemopen(line, sizeof line, "w");
+    assert_int_equal(status_check(out, s), CHECK_WARNING);
+    fclose(out);
+    json_decref(s);
+}
+
 static void within_a_turn(void **state)
 {
     (void)state;
@@ -398,6 +436,8 @@ int main(void)
         TEST(a_chain_that_stands_for_an_upgrade),
         TEST(the_pace_after_an_outage),
         TEST(no_room),
+        TEST(a_refusal_leads_with_its_reason),
+        TEST(a_start_is_no_alarm),
         TEST(within_a_turn),
         TEST(not_in_the_set),
         TEST(the_line),
