@@ -1,10 +1,11 @@
-#include "node/chain/submit_internal.h"
+#include "node/chain/submit.h"
 
 #include <assert.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "node/chain/submit_internal.h"
 #include "proto/base/shown.h"
 
 #define GIVE_UP_MS 600000
@@ -287,6 +288,8 @@ void submit_shown(struct submit *submit)
     enum chain_meaning meaning = refusal_advice(submit)->meaning;
     bool renewable = !submit->resumed && !submit->order.sequence_given &&
                      !(submit->order.alone && submit->order.unwatched);
+    if (!submit->has && submit->refusal.code != 0)
+        submit->refused_ms = zclock_mono();
     if (!submit->loose && meaning == CHAIN_MEANS_SEQUENCE && renewable)
         wrong_sequence(submit);
     else if (!submit->loose && submit->sent.attempt < ATTEMPTS_MAX && submit_learns(submit))
@@ -511,6 +514,14 @@ uint64_t chain_resume(struct chain *chain, const struct chain_sent *sent,
         submit->loose = false;
     }
     return submit->job.ticket;
+}
+
+int64_t submit_get_refused_ms(const struct chain *chain, uint64_t ticket)
+{
+    for (const struct job *job = ticket != 0 ? chain->jobs : NULL; job; job = job->next)
+        if (job->ticket == ticket)
+            return ((const struct submit *)job)->refused_ms;
+    return 0;
 }
 
 void chain_submit_cancel(struct chain *chain, uint64_t ticket)

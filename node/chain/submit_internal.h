@@ -57,6 +57,7 @@ struct submit {
     bool loose;
     int64_t shown_head, shown_ms;
     struct reply_broadcast refusal; /* the one with the most hope in it; code 0: none */
+    int64_t refused_ms;             /* when one last came, and no node had taken it; 0: never */
     int64_t refused_head;           /* first head at which code 4 came, 0: did not */
     /* looking */
     int64_t head, unused,

@@ -1,5 +1,6 @@
 /* Answers the questions about the agent's state that several of its parts have. */
 #include "node/chain/proposals.h"
+#include "node/chain/submit.h"
 #include "node/state/state.h"
 
 #include <stdlib.h>
@@ -245,8 +246,10 @@ static int64_t longest_normal_gap_ms(const struct agent *agent)
     bool might_be_refused = agent->rpc &&
                             agent->queries.node_started_ms > agent->follow.block_seen_ms &&
                             rpc_endpoint_count(agent->rpc) == 1;
+    int64_t refused_ms = submit_get_refused_ms(agent->chain, agent->send.ticket);
+    int64_t pending_since_ms = refused_ms > 0 ? refused_ms : agent->send.sent_ms;
     if (agent->send.ticket != 0 && !might_be_refused &&
-        zclock_mono() - agent->send.sent_ms > TX_BLOCK_MS)
+        zclock_mono() - pending_since_ms > TX_BLOCK_MS)
         return TX_BLOCK_MS; /* the agent's pending transaction should cause a block */
     const struct view *view = agent_view(agent);
     bool has_empty_blocks =
