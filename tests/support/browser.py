@@ -7,10 +7,7 @@ library alone.
         browser.evaluate("document.body.scrollWidth")
         browser.picture(Path("page.png"), width=390, dark=True)
 
-`complaints` collects the page's script exceptions and policy violations. Run as a script, it takes
-a screenshot of one part of a page, as for the README after sim/replay.sh:
-
-    python3 -m tests.support.browser build/replay.html section sim/replay.png
+`complaints` collects the page's script exceptions and policy violations.
 """
 
 from __future__ import annotations
@@ -22,7 +19,6 @@ import os
 import select
 import shutil
 import signal
-import sys
 import tempfile
 import time
 from pathlib import Path
@@ -203,11 +199,3 @@ class Browser:
             clip = {"clip": {**place, "scale": 2}}
         shot = self.call("Page.captureScreenshot", captureBeyondViewport=True, **clip)
         path.write_bytes(base64.b64decode(shot["data"]))
-
-
-if __name__ == "__main__":
-    page, wanted, to = sys.argv[1:]
-    with Browser() as browser:
-        browser.open(Path(page).resolve().as_uri())
-        browser.until(f"!!document.querySelector({json.dumps(wanted)})")
-        browser.picture(Path(to), 860, part=wanted)
