@@ -3,6 +3,8 @@
 
 #include "proto/gossip/internal.h"
 
+#define RENEW "move gossip.key out of agent.dir and restart the agent, which signs a new binding"
+
 /* The fields as they are compared: without what every version changes, or every block. */
 static size_t plain_bytes(const struct gossip *g, const struct record *fields, bool head,
                           uint8_t bytes[RECORD_MAX], struct fault *fault)
@@ -57,10 +59,9 @@ static bool may_speak(const struct gossip *g, struct fault *fault)
         return fault_set(
             fault,
             "gossip: two agents sign with this agent's identity key, so others ignore both; stop "
-            "one and sign a new binding");
+            "one, and on the other " RENEW);
     if (g->own_sequence >= RECORD_SEQUENCE_MAX)
-        return fault_set(fault,
-                         "gossip: this agent's sequence numbers are used up; sign a new binding");
+        return fault_set(fault, "gossip: this agent's sequence numbers are used up; " RENEW);
     return true;
 }
 
@@ -77,9 +78,8 @@ static bool put_own(struct gossip *g, const struct record *r, struct fault *faul
     case MERGE_NEW:
         return true;
     case MERGE_STRANGER:
-        return fault_set(
-            fault,
-            "gossip: the account in the binding does not own this validator; sign a new binding");
+        return fault_set(fault,
+                         "gossip: the account in the binding does not own this validator; " RENEW);
     default:
         return fault_set(fault, "gossip: out of memory");
     }
