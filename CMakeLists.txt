@@ -149,6 +149,8 @@ if(STAGGER_PRECOMPILE)
     target_precompile_headers(stagger_proto PRIVATE ${usual_headers})
     target_precompile_headers(stagger_sim PRIVATE ${usual_headers} <math.h> <unistd.h>)
     target_precompile_headers(stagger_node PRIVATE ${usual_headers} <czmq.h>)
+    # Its <linux/tcp.h> clashes with the <netinet/tcp.h> of czmq.h.
+    set_source_files_properties(node/gossip/line_watch.c DIRECTORY node PROPERTIES SKIP_PRECOMPILE_HEADERS ON)
 endif()
 if(STAGGER_TESTS)
     enable_testing()

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Installs missing packages, and builds the program alone as build/demo/stagger, for demo.sh and
-# replay.sh. The output goes to build/demo/build.log, whose end is shown if a step fails.
+# replay.sh. The output goes to build/demo/build.log; only the error of a failed step is shown.
 set -eu
 
 source=$(cd -- "$(dirname -- "$0")/.." && pwd)
@@ -23,7 +23,7 @@ log_and_count() {
     done 3>>"$log"
 }
 
-# Runs a step, given as its name and a command. Exits with the end of the log if it fails.
+# Runs a step, given as its name and a command. Exits with its error if it fails.
 run_step() {
     name=$1
     shift
@@ -31,7 +31,8 @@ run_step() {
     { "$@" 2>&1 || : >"$failed"; } | log_and_count "$name"
     show_progress ""
     [ -e "$failed" ] || return 0
-    tail -n 40 "$log" >&2
+    # Ninja's first error is the cause, and others can follow it.
+    grep -m 1 -A 40 '^FAILED: ' "$log" >&2 || tail -n 40 "$log" >&2
     echo "$name has failed. The whole output is in $log" >&2
     exit 1
 }
