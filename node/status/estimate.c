@@ -3,6 +3,7 @@
 #include <stdarg.h>
 #include <string.h>
 
+#include "node/chain/submit.h"
 #include "node/state/pace.h"
 #include "node/status/follower.h"
 #include "node/status/status.h"
@@ -160,7 +161,8 @@ static bool awaits_empty_block(const struct agent *agent)
     if (core->memory.flight.refused || core->retry.ms != INSTANT_NEVER.ms)
         return true;
     if (agent->send.ticket != 0)
-        return sent_ms > seen_ms && zclock_mono() - sent_ms >= TAKEN_MS;
+        return submit_get_refused_ms(agent->chain, agent->send.ticket) > seen_ms ||
+               (sent_ms > seen_ms && zclock_mono() - sent_ms >= TAKEN_MS);
     if (core->memory.state != COORD_WAITING)
         return coord_between_turns(core->memory.state) && core->memory.flight.kind == TX_OTHER &&
                coord_may_join(core, agent_view(agent)) != REASON_NONE;

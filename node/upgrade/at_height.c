@@ -616,12 +616,12 @@ void at_height_poll(void *owner)
     int64_t again_ms = instant_since(at_height->machine.again, at_height->facts.now);
     if (again_ms > 0)
         wake_set(at_height->soon, again_ms);
-    name_check_poll(agent);
-    if (at_height_is_switching(agent))
-        return; /* nothing else is to be run beside the switch */
-    if (!agent->upgrade->timed || at_height->plan.height > 0)
-        check_upgrade_readiness(agent);
-    prepare_near_height(agent, ours);
+    if (!at_height_is_switching(agent)) { /* nothing else is to be run beside the switch */
+        if (!agent->upgrade->timed || at_height->plan.height > 0)
+            check_upgrade_readiness(agent);
+        prepare_near_height(agent, ours);
+    }
+    name_check_poll(agent); /* last, or a new plan would be tried with the previous one's binary */
 }
 
 void at_height_end_change(struct agent *agent, bool ok, const char *text)

@@ -63,6 +63,27 @@ class Turns(Case):
             estimate = agent.status()["estimate"]
             self.assertFalse(estimate["known"] and estimate["in_ms"] < 100_000, estimate)
 
+    def test_a_join_that_all_nodes_refuse_shows_no_halt(self) -> None:
+        """They have restarted, as after a power cut. The request waits for the empty block."""
+        agent = self.start_agent(self.pager)
+        self.make_blocks()
+        self.make_blocks()
+        self.stop_others()
+        self.start_others(self.home / "cosmovisor/genesis/bin/node")
+        agent.command("reboot", "--now", "--wait")
+        time.sleep(10)
+        height, pid = self.net.height(1), get_node_pid(agent)
+        agent.command("reboot")
+        for seconds in (2, *[20] * 12):
+            time.sleep(seconds)
+            status = agent.status()
+            self.assertEqual((status["state"], status["concerns"]), ("JOINING", []))
+            self.assertGreater(status["estimate"]["in_ms"], 100_000)
+        self.assertEqual((self.net.height(1), get_node_pid(agent)), (height, pid))
+        idle.wait_long(lambda: agent.status()["state"] == "DONE", "its turn comes")
+        self.assertEqual(self.count_transactions(b"MsgEnableValidator"), 1)
+        self.assertNotIn("critical", self.sent.read_text())
+
     def test_a_restart_waits_before_a_height_that_was_just_scheduled(self) -> None:
         agent = self.start_agent()
         height = self.schedule_upgrade(VOTE_BLOCKS + 8)
@@ -183,6 +204,19 @@ class Readiness(idle.Connected):
         agent.until(lambda status: (status["upgrade"] or {}).get("program") == "unfit", "kept")
         self.send_as(1, "propose-upgrade", "--name", "x", "--height", "99999")
         agent.says(f"height {height} has come")
+
+    def test_the_same_binary_is_tried_at_once_for_a_plan_that_replaces_another(self) -> None:
+        agent = self.start_agent()
+        self.schedule_upgrade(1000)
+        self.prepare(agent, NEW)
+        agent.says("the check of its binary: passed")
+        self.send_as(1, "propose-upgrade", "--name", "later", "--height", "2000")
+        self.send_as(2, "approve-upgrade", "--name", "later")
+        agent.says("upgrade later", "there is no such file")
+        time.sleep(5)
+        program = self.net.home / f"dcld-{NEW}"
+        agent.command("upgrade", "prepare", "--name", "later", "--file", str(program))
+        agent.until(lambda status: status["upgrade"]["program"] == "unfit", "it lacks that name")
 
     def test_the_answer_needs_hosts_that_work(self) -> None:
         first, *others = agents = self.start_connected_agents(3)
