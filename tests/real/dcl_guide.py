@@ -1,8 +1,8 @@
 """Follows DCL.md from top to bottom on four real dcld validators whose agents gossip. The commands
 are read from that page. The nodes keep DCL's own timing: five seconds after a block, and 600
-between two empty ones. The test waits for one of those, and takes about half an hour.
+between two empty ones. The test waits for one of those, and takes about 40 minutes.
 
-    STAGGER=build/dev/stagger STAGGER_DCLD=FOLDER python3 -m tests.real.dcl_guide
+    STAGGER=build/dev/stagger STAGGER_DCLD=FOLDER python3 -m tests.real.dcl_guide [STAGE...]
 
 It needs FOLDER/v1.5.2/dcld and FOLDER/v1.6.0/dcld, and is skipped without them. Only the examples'
 files, addresses and heights are replaced. The four hosts share one machine without systemd, so
@@ -40,6 +40,10 @@ REST_S, PATIENCE_S = 600, 240
 TURNS, TURN_BEGINS_S, NAME_CHECK_S = 6, 30, 120
 VOTE_BLOCKS, CLOSE_BLOCKS = 6, 8
 BEFORE_PAUSE = ("IDLE", "JOINING", "WAITING", "DONE")
+POWER = 10  # of each validator
+# A transaction that fails in its block. Its sender has the account number 0, the only one that a
+# node accepts between its start and its next block.
+NO_CHANGE = (0, "dclupgrade", "approve-upgrade", "--name", "none")
 
 
 def report(text: str) -> None:
@@ -78,8 +82,7 @@ class RestingNet(DclNet):
         return int(wait_until(find_last_block, "the chain rests"))
 
     def send_by_dcld(self, number: int, *words: str) -> None:
-        """Sends a transaction from a validator's account, and waits for its two blocks."""
-        height = self.height()
+        """Sends a transaction from a validator's account, through the first node."""
         said = self.run_program(
             *("tx", *words, "--from", "own", "--chain-id", self.settings.chain_id, *TEST_KEYS),
             *("--node", self.urls[0].replace("http", "tcp"), "--yes", "--output", "json"),
@@ -87,13 +90,15 @@ class RestingNet(DclNet):
         )
         sent = json.loads(said)
         assert sent["code"] == 0, sent
-        wait_until(lambda: self.height() >= height + 2, "it is in a block")
+
+    def send_and_rest(self, number: int, *words: str) -> None:
+        height = self.height()
+        self.send_by_dcld(number, *words)
+        wait_until(lambda: self.height() >= height + 2, "its two blocks come")
         self.rest()
 
     def make_two_blocks(self) -> None:
-        """Approves a plan that no one has proposed, which fails in its block. The sender has the
-        account number 0, the only one that a node accepts before its first block after a start."""
-        self.send_by_dcld(0, "dclupgrade", "approve-upgrade", "--name", "none")
+        self.send_and_rest(*NO_CHANGE)
 
     def count_members(self) -> int:
         return int(self.call(0, "validators")["total"])
@@ -167,9 +172,22 @@ class GuidedHost(SimHost):
         report(f"after {time.monotonic() - began:.0f} s: {text}")
         return text
 
-    def prepare(self, name: str, version: str = NEW) -> None:
+    def wait_for_ready_hosts(self, count: int) -> None:
+        self.wait_for(
+            lambda status: status["upgrade"]["readiness"]["ready"] == POWER * count,
+            f"counts {count} ready hosts",
+        )
+
+    def wait_for_name_check(self, state: str) -> None:
+        self.wait_for(
+            lambda status: (status["upgrade"] or {}).get("name_check", {}).get("state") == state,
+            f"the check of the plan's name has {state}",
+            NAME_CHECK_S,
+        )
+
+    def prepare(self, name: str) -> None:
         line = list_commands("A pool upgrade")[2]
-        self.follow(line, {NEW: name, "./dcld": str(PROGRAMS / version / "dcld")})
+        self.follow(line, {NEW: name, "./dcld": str(PROGRAMS / NEW / "dcld")})
 
 
 class GuidedFleet(Fleet):
@@ -217,22 +235,22 @@ def disable_without_agent(fleet: GuidedFleet) -> None:
     net, host = fleet.net, fleet.hosts[3]
     section = read_section(PAGE, "## If the validator was disabled without the agent")
     unpause, enable = re.findall(r"`(?:sudo )?(stagger unpause[^`]*|dcld tx [^`]*)`", section)
-    net.send_by_dcld(3, "validator", "disable-node")
+    net.send_and_rest(3, "validator", "disable-node")
     host.wait_for(lambda status: (status["why"] or {}).get("code") == "by-hand", "stays disabled")
     host.follow(unpause)
-    assert net.count_members() == 4 or host.status()["in_set"]
+    assert host.status()["in_set"]
 
     keys = ("keys", "show", "own", "-a", "--bech", "val", *TEST_KEYS)
     address = net.run_program(*keys, home=3).strip()
     for number, verb in enumerate(("propose", "approve", "approve")):
-        net.send_by_dcld(number, "validator", f"{verb}-disable-node", "--address", address)
+        net.send_and_rest(number, "validator", f"{verb}-disable-node", "--address", address)
     height = net.height()
     host.wait_for(lambda status: not status["in_set"], "it is out of the set")
     refused = host.type(unpause)
     assert refused.returncode != 0
     assert "trustees" in refused.stdout
     assert net.height() == height
-    net.send_by_dcld(3, *enable.split()[2:4])
+    net.send_and_rest(3, *enable.split()[2:4])
     host.wait_for(lambda status: status["in_set"] and status["state"] in BEFORE_PAUSE, "is back")
 
 
@@ -248,7 +266,8 @@ def wait_for_empty_block(fleet: GuidedFleet) -> None:
         wait_until(lambda host=host, pid=pid: host.node_pid() not in (0, pid), "the node restarts")
         wait_until(host.version, "the node answers")
     waiting.follow("stagger reboot")
-    time.sleep(TURN_BEGINS_S)  # in which the nodes have refused its join
+    waiting.wait_for(lambda status: status["state"] == "JOINING", "sends its join")
+    time.sleep(5)  # in which the nodes have refused it
     waiting.type("stagger status")
     while (statuses := [host.status() for host in fleet.hosts]) and net.height() == height:
         estimate = statuses[waiting.number]["estimate"]
@@ -271,12 +290,10 @@ def try_unknown_name(fleet: GuidedFleet) -> None:
     for host in (first, second):
         began = time.monotonic()
         host.prepare(UNKNOWN_NAME)
-        host.wait_for(
-            lambda status: (status["upgrade"] or {}).get("program") == "unfit",
-            "is not ready",
-            NAME_CHECK_S,
-        )
-        report(f"host {host.number} is not ready after {time.monotonic() - began:.0f} s")
+        host.wait_for_name_check("failed")
+        took_s = time.monotonic() - began
+        report(f"host {host.number} is not ready after {took_s:.0f} s")
+        assert took_s < NAME_CHECK_S and host.status()["upgrade"]["program"] == "unfit"
     assert "does not know" in first.status()["upgrade"]["text"]
     assert "release" in first.wait_for_answer("stops")
     first.type("stagger upgrade status")
@@ -301,58 +318,77 @@ def lose_two_hosts(fleet: GuidedFleet) -> None:
     first.wait_for_answer("continues")
 
 
-def upgrade_pool(fleet: GuidedFleet) -> None:
-    net, first, third = fleet.net, fleet.hosts[0], fleet.hosts[2]
-    height = fleet.schedule(NEW, CLOSE_BLOCKS)
-    for host in fleet.hosts[:2]:
-        host.prepare(NEW)
-    first.wait_for(
-        lambda status: (status["upgrade"] or {}).get("readiness", {}).get("ready") == 20,
-        "two hosts are ready",
-    )
-    first.wait_for_answer("stops")
-    third.prepare(NEW)
-    first.wait_for_answer("continues")
-
-    before = net.height()
-    assert f"upgrade at height {height}" in third.follow("stagger reboot")
-    time.sleep(TURN_BEGINS_S)  # in which its turn would have begun
-    assert "turns start again after" in third.type("stagger status").stdout
-    assert net.height() <= before + 1  # an empty block can have been due
-    assert "the chain halts there" in third.follow("stagger pause --force --reason x --dry-run")
-
-    fleet.hosts[3].prepare(NEW)
-    first.wait_for(lambda status: status["upgrade"]["readiness"]["ready"] == 40, "all are ready")
-    lose_two_hosts(fleet)
-    assert "the network will continue" in first.follow(list_commands("A pool upgrade")[3])
+def reach_height(net: RestingNet, height: int, hosts: list[GuidedHost]) -> None:
+    """Makes the blocks up to the height, and waits until these hosts have continued the chain."""
     while net.rest() < height - 2:
         net.make_two_blocks()
-    first.follow(list_commands("A pool upgrade")[0], {NEW: "next", "4500000": "9999", "--wait": ""})
-    for host in fleet.hosts:
+    net.send_by_dcld(*NO_CHANGE)
+    for host in hosts:
         wait_until(lambda host=host: host.version() == NEW[1:], f"node {host.number} runs {NEW}")
     wait_until(lambda: net.height() > height, "the chain continues")
-    third.wait_for(lambda status: status["errand"] == "none", "its restart is over")
-    third.wait_for(lambda status: status["state"] in BEFORE_PAUSE, "its turn is over")
-    first.follow("stagger upgrade history")
+    report(f"the chain has continued after height {height}")
 
 
-STAGES = {
-    "turns": take_turns,
-    "draws": compare_draws,
-    "disabled": disable_without_agent,
-    "rest": wait_for_empty_block,
-    "name": try_unknown_name,
-    "upgrade": upgrade_pool,
-}
+def upgrade_pool(fleet: GuidedFleet) -> None:
+    first = fleet.hosts[0]
+    height = fleet.schedule(NEW, CLOSE_BLOCKS)
+    for count, host in enumerate(fleet.hosts, 1):
+        host.prepare(NEW)
+        host.wait_for_name_check("passed")
+        first.wait_for_ready_hosts(count)
+        first.wait_for_answer("continues" if count > 2 else "stops")
+    lose_two_hosts(fleet)
+    assert "will continue" in first.follow(list_commands("A pool upgrade")[3])
+    reach_height(fleet.net, height, fleet.hosts)
+    for host in fleet.hosts:
+        host.wait_for(lambda status: not status["upgrade"] and status["signing"], "has upgraded")
+        history = json.loads(host.follow("stagger upgrade history --json"))["upgrades"]
+        assert [one["verdict"] for one in history if one["name"] == NEW] == ["pass"]
 
 
-def main() -> None:
-    """Arguments can select stages by name."""
-    need_stagger()
-    if not all((PROGRAMS / version / "dcld").exists() for version in (OLD, NEW)):
-        print(f"skipped: STAGGER_DCLD names no folder with {OLD} and {NEW}")
-        sys.exit(SKIP)
-    own_world()
+def restart_before_height(fleet: GuidedFleet) -> None:
+    """One host stays unprepared, so the chain needs the validator whose restart is typed."""
+    net, (*ready, unprepared) = fleet.net, fleet.hosts
+    host, height = ready[-1], fleet.schedule(NEW, CLOSE_BLOCKS)
+    for one in ready:
+        one.prepare(NEW)
+    host.wait_for_answer("continues")
+
+    assert net.height() == height - CLOSE_BLOCKS
+    assert f"upgrade at height {height}" in host.follow("stagger reboot")
+    time.sleep(TURN_BEGINS_S)  # in which its turn would have begun
+    assert host.status()["why"]["code"] == "window"
+    assert net.height() == height - CLOSE_BLOCKS
+    assert "the chain halts there" in host.follow("stagger pause --force --reason x --dry-run")
+
+    reach_height(net, height, ready)
+    pid = host.node_pid()
+    time.sleep(2 * TURN_BEGINS_S)
+    host.type("stagger status")
+    assert (host.node_pid(), net.count_members()) == (pid, len(fleet.hosts))
+    unprepared.prepare(NEW)
+    wait_until(lambda: net.height(unprepared.number) == net.height(), "the last node catches up")
+    net.make_two_blocks()
+    host.wait_for(lambda status: status["state"] == "DONE", "has had its turn")
+    assert host.node_pid() not in (0, pid)
+
+
+Stages = dict[str, Callable[[GuidedFleet], None]]
+# Two releases allow only one upgrade, so the last stage needs a network of its own.
+NETWORKS: tuple[Stages, ...] = (
+    {
+        "turns": take_turns,
+        "draws": compare_draws,
+        "disabled": disable_without_agent,
+        "rest": wait_for_empty_block,
+        "name": try_unknown_name,
+        "upgrade": upgrade_pool,
+    },
+    {"late": restart_before_height},
+)
+
+
+def play_stages(stages: Stages) -> None:
     with (
         Place(4, cables=False) as place,
         GuidedFleet(place, "5s", [], patience_s=PATIENCE_S) as fleet,
@@ -360,10 +396,25 @@ def main() -> None:
         for host in fleet.hosts:
             host.wait_for(lambda status: status["gossip"].get("heard", 0) >= 3, "hears the others")
         fleet.net.make_two_blocks()  # all nodes have just restarted
-        for name in sys.argv[1:] or STAGES:
+        for name, play in stages.items():
             report(f"--- {name}")
-            STAGES[name](fleet)
+            play(fleet)
         fleet.replay()
+
+
+def main() -> None:
+    names = [name for stages in NETWORKS for name in stages]
+    chosen = sys.argv[1:] or names
+    if not set(chosen) <= set(names):
+        sys.exit(f"the stages are {', '.join(names)}")
+    need_stagger()
+    if not all((PROGRAMS / version / "dcld").exists() for version in (OLD, NEW)):
+        print(f"skipped: STAGGER_DCLD names no folder with {OLD} and {NEW}")
+        sys.exit(SKIP)
+    own_world()
+    for stages in NETWORKS:
+        if selected := {name: play for name, play in stages.items() if name in chosen}:
+            play_stages(selected)
 
 
 if __name__ == "__main__":
