@@ -26,6 +26,7 @@
 #define STILL_MIN_MS 5000
 #define RESTING_MS 660000 /* where blocks without transactions are rare */
 #define KEEP_MS 300000    /* between two writes of the day */
+#define NEWS_BLOCKS 600   /* for which the result of an upgrade is shown */
 #define NAMED_MAX 50      /* validators with a missing YES that are named */
 
 /* Returns a JSON string, or NULL for an empty text. json_pack() leaves out a NULL for "o*". */
@@ -163,13 +164,16 @@ static void trim_upgrade(json_t *state)
 }
 
 /* Returns how an upgrade has ended: with the new version, or back on the old one. Returns NULL
- * until that is final. */
+ * until that is final, and once it is no news any more. */
 static json_t *make_upgrade_outcome_json(const struct agent *agent)
 {
     const struct halt_summary summary = halt_summarize(agent);
     char text[200];
     if (!summary.ladder || summary.ladder->memory.state != LADDER_PROVEN ||
         agent->instance.suspended)
+        return NULL;
+    uint64_t final = summary.attempt.first.n + summary.ladder->policy->trial;
+    if (agent_is_ready(agent) && view_head(agent_view(agent)).n > final + NEWS_BLOCKS)
         return NULL;
     snprintf(text, sizeof text,
              summary.attempt.new_program ? "The new version is final: %" PRIu32

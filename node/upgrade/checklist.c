@@ -262,8 +262,10 @@ static void add_rehearsal_row(const struct checklist_facts *facts, json_t *rows)
         return;
     }
     const struct rehearsal_result *result = &rehearsal.parts[worst];
+    bool is_whole = worst == REHEARSAL_EXPORT && result->state != REHEARSAL_FAILED;
     json_t *row = row_add(rows, "rehearsal", blocks ? ROW_TASK : ROW_OPEN,
-                          rehearsal_name_state(result->state), "%s: %s", rehearsal_name_part(worst),
+                          rehearsal_name_state(result->state), "%s%s%s",
+                          is_whole ? "" : rehearsal_name_part(worst), is_whole ? "" : ": ",
                           explain_result(result));
     if (blocks && worst == REHEARSAL_NEW_VERSION)
         row_set_command(row, &facts->replacement);

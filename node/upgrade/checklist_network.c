@@ -200,7 +200,7 @@ static void add_fallback_row(const struct checklist_facts *facts, json_t *rows)
         row = spare < 0 ? add_missing_fallback(power, rows)
                         : add_possible_fallback(upgrade, spare, rows);
     }
-    if (row && *in_text(checksums, "named"))
+    if (row && *in_text(checksums, "named") && !in_bool(checksums, "agrees"))
         row_add_detail(row, "%s", in_text(checksums, "text"));
 }
 

@@ -9,6 +9,7 @@ from __future__ import annotations
 import shlex
 import time
 from pathlib import Path
+from unittest import mock
 
 from tests.agent import test_idle_chain as idle
 from tests.agent import test_trial_evidence as evidence
@@ -17,7 +18,7 @@ from tests.agent import test_upgrade_outlook as outlook
 from tests.agent.test_upgrade_single_validator import BAD, GOOD
 from tests.support.agent_case import Agent
 from tests.support.net import poll
-from tests.support.views import Views, expect_rows, read_page_state
+from tests.support.views import Views, expect_no_checklist, expect_rows, read_page_state
 from tests.support.wire import Account, trustee, upgrade
 
 WEB = "127.0.0.1:26690"
@@ -40,16 +41,9 @@ class Kira(outlook.Network):
         super().setUp()
         self.agent.write(web__listen=WEB)
 
-    def test_a_fork_from_its_proposal_to_its_end(self) -> None:
+    def test_a_fork_from_its_plan_to_its_end(self) -> None:
         self.start_agents("ask")
-        when = str(int(time.time()) + 150)
-        plan = ("--name", "next", "--new-chain-id", "alone-2")
-        self.tx(self.agent, "submit-upgrade", "--upgrade-time", when, *plan)
-        for agent in self.agents[1:]:
-            self.tx(agent, "vote", "--proposal", "1", "--option", "yes")
-        views = expect_rows(self.agent, "proposed", binary="missing", vote="missing")
-        type_command(self.agent, views, "vote")
-
+        self.schedule("--name", "next", "--new-chain-id", "alone-2", ahead_s=150)
         views = expect_rows(
             self.agent,
             "ahead",
@@ -74,8 +68,7 @@ class Kira(outlook.Network):
         expect_rows(self.agent, "running", progress="on trial", binary=None, fallback=None)
         self.type(self.agents[3], "upgrade go")
         self.wait_for_verdict(1)
-        self.assertIsNone(self.agent.status()["checklist"])
-        self.assertIsNone(read_page_state(f"http://{WEB}").get("checklist"))
+        expect_no_checklist(self.agent)
 
     def test_a_halt_that_waits_for_confirmations(self) -> None:
         self.start_agents("ask")
@@ -120,6 +113,23 @@ class Kira(outlook.Network):
         self.assertIn("only if all of them are running", self.agent.status()["upgrade"]["text"])
 
 
+class Proposal(outlook.Network):
+    def setUp(self) -> None:
+        """An agent looks for proposals every 30 s, so the vote has to take longer."""
+        with mock.patch.object(outlook, "VOTE_S", 120):
+            super().setUp()
+
+    def test_the_vote_is_a_task_until_it_is_given(self) -> None:
+        self.agent.write(web__listen=WEB)
+        self.start_agents("ask")
+        when = str(int(time.time()) + 900)
+        self.tx(self.agent, "submit-upgrade", "--upgrade-time", when, "--name", "next")
+        views = expect_rows(self.agent, "proposed", binary="missing", vote="missing")
+        type_command(self.agent, views, "vote")
+        type_command(self.agent, views, "binary", self.write_binary(self.agent, GOOD))
+        expect_rows(self.agent, "proposed", binary="not tried", vote="ok")
+
+
 class Alone(outlook.Network):
     def test_a_long_name_stays_whole_in_commands_and_is_cut_between_characters(self) -> None:
         self.start_agents("ask")
@@ -157,7 +167,7 @@ class Dcl(idle.Resting):
         expect_rows(agent, "running", progress="running", binary=None)
         self.stop_others()
         self.start_others(program)
-        poll(lambda: agent.status()["checklist"] is None, "the upgrade is over", 200, 1)
+        expect_no_checklist(agent)
 
     def test_a_halt_without_the_binary(self) -> None:
         agent = self.start_agent({"web.listen": WEB})
@@ -187,7 +197,7 @@ class Cosmos(evidence.Case):
         expect_rows(agent, "running", progress="running")
         self.stop_others()
         self.start_others(program)
-        poll(lambda: agent.status()["checklist"] is None, "the upgrade is over", 600, 2)
+        expect_no_checklist(agent)
 
 
 class AgreedHeight(agreed.Case):

@@ -15,7 +15,7 @@ from tests.support.agent_case import Agent
 from tests.support.net import STAGGER, poll
 
 Row = dict[str, Any]
-PATIENCE_S = 400
+PATIENCE_S = 360
 
 
 def read_page_state(url: str) -> dict[str, Any]:
@@ -95,7 +95,7 @@ def expect_rows(agent: Agent, phase: str, **states: str | None) -> Views:
         )
 
     try:
-        views: Views = poll(read_if_steady, f"{phase}: {states}", PATIENCE_S, 0.5)
+        views: Views = poll(read_if_steady, f"{phase}: {states}", PATIENCE_S, 1)
     except AssertionError as error:
         raise AssertionError(f"{error}\n{agent.command('upgrade', 'status')[1]}") from None
     if os.environ.get("SHOW_VIEWS"):
@@ -103,3 +103,15 @@ def expect_rows(agent: Agent, phase: str, **states: str | None) -> Views:
         print("STATES", json.dumps({"page": views.page, "fleet": {"agents": [views.fleet]}}))
     views.check()
     return views
+
+
+def expect_no_checklist(agent: Agent) -> None:
+    """Waits until the upgrade is over, and checks that no view shows it any more."""
+    url = f"http://{agent.settings['web.listen']}"
+    poll(lambda: agent.status()["checklist"] is None, "the upgrade is over", 2 * PATIENCE_S, 2)
+    page, fleet = read_page_state(url), json.loads(run_fleet(url, "--json"))["agents"][0]
+    if os.environ.get("SHOW_VIEWS"):
+        print("STATES", json.dumps({"page": page, "fleet": {"agents": [fleet]}}))
+    assert not page.get("checklist"), page
+    assert not {"upgrade", "checklist"} & set(fleet), fleet
+    assert agent.command("upgrade", "status")[1].startswith("no upgrade is scheduled")
