@@ -15,7 +15,7 @@ FAULTS = {"export crashes": HALTING_KINDS, "missing handler": ("switch",)}
 VALIDATORS = 4
 AHEAD_S = 300  # after the vote
 REPORTED_S = 15  # after a run has ended, by when the agent has its result
-SAYS_UNTRIED = re.compile(r"was not tried|rehearsal has failed")
+SAYS_UNTRIED = re.compile(r"was not tried|rehearsal has failed|this host's binary has failed")
 
 
 def draw_rehearsal_story(seed: int) -> Story:
@@ -68,8 +68,9 @@ def judge_status(host: HostRecord, upgrade: Upgrade, status: Status) -> Violatio
     ):
         yield Violation(status.at, "will continue, with a version that was not tried", detail)
     needed = ("new version",) if upgrade.kind == "switch" else ("new version", "export")
+    is_unready = own.get("program") == "unfit" if upgrade.is_of_pool else own.get("needs")
     for part in needed:
-        if keeps_crashing(host, upgrade, part, status.at) and not own.get("needs"):
+        if keeps_crashing(host, upgrade, part, status.at) and not is_unready:
             yield Violation(status.at, f"ready, though the {part} keeps crashing", detail)
 
 
