@@ -261,10 +261,7 @@ def wait_for_empty_block(fleet: GuidedFleet) -> None:
     net.make_two_blocks()
     height, began = net.rest(), time.monotonic()
     for host in fleet.hosts[:2]:
-        pid = host.node_pid()
-        host.follow("stagger reboot --now")
-        wait_until(lambda host=host, pid=pid: host.node_pid() not in (0, pid), "the node restarts")
-        wait_until(host.version, "the node answers")
+        host.follow("stagger reboot --now --wait")
     waiting.follow("stagger reboot")
     waiting.wait_for(lambda status: status["state"] == "JOINING", "sends its join")
     time.sleep(5)  # in which the nodes have refused it
