@@ -81,17 +81,20 @@ static void report_running_node(const struct agent *agent, struct concerns *all)
 }
 
 /* Reports a node that works on files which are gone. It writes into whatever has replaced them, so
- * that has to be replaced again once the node has exited. */
+ * that has to be replaced again once the node has exited. The advised pause is forced, since a turn
+ * can take longer than such a node lasts. It is still refused if the chain would stop. */
 static void report_lost_data(const struct agent *agent, struct concerns *all)
 {
     bool is_stopping = agent->turn.started && agent->core.memory.errand == ERRAND_MAINTENANCE;
     struct advice stop = {.text = "wait until `stagger status` shows that it is stopped"};
     if (!runtime_driver(agent->settings)->starts)
-        stop = remedy_advise(SHELL_LINE("stagger", "pause", "--reason", "data", "--wait"),
-                             " waits until you can stop it");
+        stop =
+            remedy_advise(SHELL_LINE("stagger", "pause", "--force", "--reason", "data", "--wait"),
+                          " waits until you can stop it");
     else if (!is_stopping)
-        stop = remedy_advise(SHELL_LINE("stagger", "pause", "--stop", "--reason", "data", "--wait"),
-                             " stops it");
+        stop = remedy_advise(
+            SHELL_LINE("stagger", "pause", "--force", "--stop", "--reason", "data", "--wait"),
+            " stops it");
     struct concern *concern = concern_add(
         all, MESSAGE_NODE, MESSAGE_CRITICAL, "data", 0,
         "its data were removed or replaced while the node runs, so it can fail at any moment: %s. "

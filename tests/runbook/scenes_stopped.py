@@ -30,10 +30,7 @@ def pruning_in_maintenance(world: World) -> Acts:
     return {"let it finish": start_tool(world).kill}
 
 
-# the node still signs, so it waits for a turn, and a new Cosmos chain draws the first at block 512
-@scene(
-    "report_lost_data", "its data were removed or replaced", limit_s=400, chains=("cosmos", "kira")
-)
+@scene("report_lost_data", "its data were removed or replaced", chains=("cosmos", "kira"))
 def snapshot_under_running_node(world: World) -> Acts:
     """A pasted recipe replaces the databases, although its `systemctl stop` was refused."""
     world.devnet()
