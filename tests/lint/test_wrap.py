@@ -16,6 +16,10 @@ def test_prose_and_items_are_filled() -> None:
     assert fill_page(filled) == filled
 
 
+def test_a_quotation_keeps_its_marks() -> None:
+    assert fill_page(f"> {LONG}\n> more\n>\n> b") == f"> {LONG[:94]}\n> {LONG[95:]} more\n>\n> b"
+
+
 def test_what_is_not_prose_stays() -> None:
     page = f"# {LONG}\n\n|{LONG}|\n\n    {LONG}\n    b\n\n```\n{LONG}\nb\n```\n<!-- {LONG} -->\n"
     assert (fill_page(page), find_wide_lines(page)) == (page, [])

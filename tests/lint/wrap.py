@@ -14,7 +14,7 @@ from pathlib import Path
 COLUMNS = 100
 GENERATED = ("OPTIONS.md", "SETTINGS.md")
 ITEM = re.compile(r" *(?:[-*]|\d+\.) +")
-VERBATIM = re.compile(r" *(?:[#|<>]|!\[|$)")
+VERBATIM = re.compile(r" *(?:[#|<]|!\[|>?$)")
 WORD = re.compile(r"(?:`[^`]*`|\[[^\]]*\]\([^)]*\)|\S)+")
 BEGINS_BLOCK = re.compile(r"(?:[-*+=]+|\d+[.)])$|[#|<>]|!\[")  # if it began a line
 
@@ -25,9 +25,10 @@ def list_pages(root: Path) -> list[Path]:
 
 
 def measure_indent(line: str) -> int:
-    """Returns the column at which a line's text begins, after the mark of a list's item."""
+    """Returns the column at which a line's text begins, after the mark of an item or a
+    quotation."""
     item = ITEM.match(line)
-    return item.end() if item else len(line) - len(line.lstrip())
+    return item.end() if item else len(line) - len(line.lstrip("> "))
 
 
 def find_paragraphs(lines: list[str]) -> list[range]:
@@ -49,8 +50,9 @@ def find_paragraphs(lines: list[str]) -> list[range]:
 
 def fill_paragraph(lines: list[str]) -> list[str]:
     indent = measure_indent(lines[0])
+    margin = re.sub(r"[^>]", " ", lines[0][:indent])
     words: list[str] = []
-    for word in WORD.findall(" ".join([lines[0][indent:], *map(str.strip, lines[1:])])):
+    for word in WORD.findall(" ".join(line[measure_indent(line) :] for line in lines)):
         if words and BEGINS_BLOCK.match(word):
             words[-1] += " " + word
         else:
@@ -60,7 +62,7 @@ def fill_paragraph(lines: list[str]) -> list[str]:
         if len(filled[-1]) + 1 + len(word) <= COLUMNS:
             filled[-1] += " " + word
         else:
-            filled.append(" " * indent + word)
+            filled.append(margin + word)
     return filled
 
 
