@@ -202,7 +202,8 @@ static void write_upgrade_metrics(struct metrics *metrics, const struct agent *a
     json_t *upgrade = upgrade_json(agent);
     const struct chain_facts *facts = agent_facts(agent);
     const struct query_plan *plan = facts->ballot_count > 0 ? &facts->ballots->plan : NULL;
-    bool lacks = json_is_string(json_object_get(upgrade, "needs")) || in_bool(upgrade, "asks");
+    bool lacks = json_is_string(json_object_get(upgrade, "needs")) || in_bool(upgrade, "asks") ||
+                 in_bool(upgrade, "lacks_binary");
     metrics_write_gauge(metrics, "stagger_vote_missing",
                         "1: an upgrade comes, and this validator has not voted YES.",
                         agent->turn.started && advise_vote(agent, &vote));

@@ -13,7 +13,8 @@ from typing import Any
 from tests.agent import test_idle_chain as idle
 from tests.agent.test_trial_evidence import NEW, OLD, PLAN
 from tests.support.agent_case import Agent
-from tests.support.net import ask, poll
+from tests.support.gossip_net import free_ports
+from tests.support.net import ask, fetch, poll
 from tests.support.wire import Account, trustee
 
 VOTE_BLOCKS = 4
@@ -206,10 +207,12 @@ class Readiness(idle.Connected):
         agent.says(f"height {height} has come")
 
     def test_the_same_binary_is_tried_at_once_for_a_plan_that_replaces_another(self) -> None:
-        agent = self.start_agent()
+        address = f"127.0.0.1:{free_ports(1)[0]}"
+        agent = self.start_agent({"web.listen": address})
         self.schedule_upgrade(1000)
         self.prepare(agent, NEW)
         agent.says("the check of its binary: passed")
+        self.assertIn("\nstagger_upgrade_needs_operator 0", fetch(f"http://{address}/metrics")[1])
         self.send_as(1, "propose-upgrade", "--name", "later", "--height", "2000")
         self.send_as(2, "approve-upgrade", "--name", "later")
         agent.says("upgrade later", "there is no such file")
@@ -217,6 +220,7 @@ class Readiness(idle.Connected):
         program = self.net.home / f"dcld-{NEW}"
         agent.command("upgrade", "prepare", "--name", "later", "--file", str(program))
         agent.until(lambda status: status["upgrade"]["program"] == "unfit", "it lacks that name")
+        self.assertIn("\nstagger_upgrade_needs_operator 1", fetch(f"http://{address}/metrics")[1])
 
     def test_the_answer_needs_hosts_that_work(self) -> None:
         first, *others = agents = self.start_connected_agents(3)
