@@ -367,7 +367,7 @@ static void print_task(FILE *out, const json_t *status_json, const json_t *task)
  * what happens without one. */
 static void print_checklist(FILE *out, const json_t *status_json, const json_t *checklist)
 {
-    static const char *const names[] = {"host", "arming", "install", "network"};
+    static const char *const names[] = {"host", "arming", "vote", "install", "network"};
     const json_t *task = checklist_find_task(checklist);
     bool is_ready = in_bool(checklist, "ready") && strcmp(in_text(checklist, "phase"), "over") != 0;
     char title[CHECKLIST_TITLE_MAX];

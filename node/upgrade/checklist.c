@@ -221,12 +221,13 @@ static void add_vote_row(const struct checklist_facts *facts, json_t *rows)
     if (facts->vote == CHECKLIST_VOTED_YES)
         row_add(rows, "vote", ROW_OK, "ok", "YES");
     else if (facts->vote == CHECKLIST_VOTE_OPEN)
-        row_set_command(row_add(rows, "vote", ROW_TASK, "missing",
-                                "without its YES, the chain pauses this validator at the upgrade"),
-                        &facts->vote_command);
+        row_set_command(
+            row_add(rows, "vote", ROW_TASK, "missing",
+                    "this validator has NOT voted YES, so the chain would pause it at the upgrade"),
+            &facts->vote_command);
     else if (facts->vote == CHECKLIST_VOTE_MISSED)
         row_add(rows, "vote", ROW_OPEN, "not YES",
-                "voting has ended, so the chain pauses this validator at the upgrade");
+                "this validator has NOT voted YES in time, so the chain pauses it at the upgrade");
 }
 
 /* --- what was tried --- */

@@ -22,7 +22,7 @@ from tests.support.views import Views, expect_no_checklist, expect_rows, read_pa
 from tests.support.wire import Account, trustee, upgrade
 
 WEB = "127.0.0.1:26690"
-LONG_NAME = "v2 " + "é" * 55 + "'s"
+LONG_NAME = "v2 " + "é" * 30 + "x" * 40 + "'s"
 
 pytestmark = outlook.pytestmark
 setUpModule = outlook.setUpModule
@@ -107,7 +107,7 @@ class Kira(outlook.Network):
         self.start_agents()
         for agent in self.agents[:3]:
             self.prepare(agent, "next", GOOD)
-        self.schedule("--name", "next", "--instate", ahead_s=900)
+        self.schedule("--name", "next", "--new-chain-id", "alone-2", ahead_s=900)
         views = expect_rows(self.agent, "ahead", rehearsal="passed", network="ok")
         self.assertIn("only if every agent is running", views.get_row("fallback")["reason"])
         self.assertIn("only if all of them are running", self.agent.status()["upgrade"]["text"])
@@ -123,7 +123,7 @@ class Proposal(outlook.Network):
         self.agent.write(web__listen=WEB)
         self.start_agents("ask")
         when = str(int(time.time()) + 900)
-        self.tx(self.agent, "submit-upgrade", "--upgrade-time", when, "--name", "next")
+        self.tx(self.agent, "submit-upgrade", "--upgrade-time", when, "--name", "next", "--instate")
         views = expect_rows(self.agent, "proposed", binary="missing", vote="missing")
         type_command(self.agent, views, "vote")
         type_command(self.agent, views, "binary", self.write_binary(self.agent, GOOD))
@@ -141,15 +141,20 @@ class Alone(outlook.Network):
         commands = [status["checklist"]["rows"][0]["command"], *shown.split("`")[1::2]]
         for command in (command for command in commands if "--name" in command):
             self.assertIn(LONG_NAME, shlex.split(command))
+        self.type(self.agent, commands[0].replace("FILE", str(self.write_binary(self.agent, GOOD))))
 
     def test_what_is_over_is_not_shown(self) -> None:
         self.agent.write(web__listen=WEB)
         self.start_agents()
         patch = self.write_binary(self.agent, GOOD)
-        self.type(self.agent, f"reboot --to v2 --file {patch} --reason leak --force --wait")
+        self.type(self.agent, f"reboot --to v2 --file {patch} --force --wait")
         self.type(self.agent, "rollback --force --wait")
         self.prepare(self.agent, "v3", GOOD)
         self.assertEqual({"v2", "v3"} & set(self.agent.status()["prepared"]), {"v3"})
+        self.type(self.agent, "hold")
+        self.type(self.agent, "pause --reason leak")
+        self.assertEqual(read_page_state(f"http://{WEB}")["mine"]["reason"], "leak")
+        self.type(self.agent, "cancel")
         self.assertNotIn("reason", read_page_state(f"http://{WEB}")["mine"])
 
 
