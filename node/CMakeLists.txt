@@ -244,6 +244,7 @@ add_library(stagger_node STATIC
     command/status.c
     command/status_check.c
     command/status_page.c
+    command/status_page_fit.c
     command/status_verdict.c
     command/takeover_chain.c
     command/takeover_facts.c
