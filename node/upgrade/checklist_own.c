@@ -156,7 +156,12 @@ static void describe_vote(const struct agent *agent, const struct query_plan *pl
                           struct checklist_facts *facts)
 {
     const struct chain_ballot *ballot = plan_find_ballot(agent_facts(agent), plan);
-    if (!plan || !ballot || facts->is_follower || facts->phase > CHECKLIST_AHEAD ||
+    /* That function takes a proposal without any vote for one whose votes are not known. */
+    const struct chain_ballot *unvoted =
+        plan ? chain_unvoted(agent->chain, agent->self.account) : NULL;
+    if (!ballot && unvoted && &unvoted->plan == plan)
+        ballot = unvoted;
+    if (!ballot || facts->is_follower || facts->phase > CHECKLIST_AHEAD ||
         !chain_may_vote(ballot, agent->self.account))
         return;
     if (!chain_vote_missing(ballot, agent->self.account))

@@ -112,6 +112,19 @@ class Kira(outlook.Network):
         self.assertIn("only if every agent is running", views.get_row("fallback")["reason"])
         self.assertIn("only if all of them are running", self.agent.status()["upgrade"]["text"])
 
+    def test_what_is_over_is_not_shown(self) -> None:
+        self.start_agents()
+        patch = self.write_binary(self.agent, GOOD)
+        self.type(self.agent, f"reboot --to v2 --file {patch} --wait")
+        self.type(self.agent, "rollback --wait")
+        self.prepare(self.agent, "v3", GOOD)
+        self.assertEqual({"v2", "v3"} & set(self.agent.status()["prepared"]), {"v3"})
+        self.type(self.agent, "hold")
+        self.type(self.agent, "pause --reason leak")
+        self.assertEqual(read_page_state(f"http://{WEB}")["mine"]["reason"], "leak")
+        self.type(self.agent, "cancel")
+        self.assertNotIn("reason", read_page_state(f"http://{WEB}")["mine"])
+
 
 class Proposal(outlook.Network):
     def setUp(self) -> None:
@@ -142,20 +155,6 @@ class Alone(outlook.Network):
         for command in (command for command in commands if "--name" in command):
             self.assertIn(LONG_NAME, shlex.split(command))
         self.type(self.agent, commands[0].replace("FILE", str(self.write_binary(self.agent, GOOD))))
-
-    def test_what_is_over_is_not_shown(self) -> None:
-        self.agent.write(web__listen=WEB)
-        self.start_agents()
-        patch = self.write_binary(self.agent, GOOD)
-        self.type(self.agent, f"reboot --to v2 --file {patch} --force --wait")
-        self.type(self.agent, "rollback --force --wait")
-        self.prepare(self.agent, "v3", GOOD)
-        self.assertEqual({"v2", "v3"} & set(self.agent.status()["prepared"]), {"v3"})
-        self.type(self.agent, "hold")
-        self.type(self.agent, "pause --reason leak")
-        self.assertEqual(read_page_state(f"http://{WEB}")["mine"]["reason"], "leak")
-        self.type(self.agent, "cancel")
-        self.assertNotIn("reason", read_page_state(f"http://{WEB}")["mine"])
 
 
 class Dcl(idle.Resting):
