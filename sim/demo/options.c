@@ -4,8 +4,7 @@
 #include "sim/demo/internal.h"
 
 #define CRASH_VALIDATORS 5   /* they go one at a time */
-#define UPGRADE_BLOCK_MS 250 /* the demo waits twice for the sixty blocks that prove a chain */
-#define EMERGENCY_BLOCK_MS 500
+#define UPGRADE_BLOCK_MS 500 /* sixty blocks prove a chain */
 
 static const char *const chains[] = {[CHAIN_KIRA] = "kira", [CHAIN_DCL] = "dcl", NULL};
 
@@ -24,11 +23,11 @@ static const struct flag_row rows[DEMO_OPTION_COUNT] = {
     [DEMO_UPGRADE] =
         {"upgrade", NULL, VALUE_BOOL, 0, 0, NULL,
          "the chain halts for a new version, and again for one that does\nnot start; KIRA only, "
-         "two minutes, blocks every 250ms"},
+         "two minutes, blocks every 500ms"},
     [DEMO_EMERGENCY] =
         {"emergency", NULL, VALUE_BOOL, 0, 0, NULL,
          "the chain halts at an agreed height until the roll call\npasses two thirds; DCL only, "
-         "three minutes, blocks every 500ms"},
+         "two minutes, blocks every 500ms"},
     [DEMO_DIR] =
         {"dir", "DIR", VALUE_PLAIN_PATH, 0, 0, NULL,
          "a new or empty folder for everything, which is kept;\ndefault: a temporary one, removed "
@@ -58,7 +57,7 @@ static bool settle_emergency_options(struct demo_options *options, struct fault 
         return fault_set(fault, "--emergency: it has only the live page; leave out --html");
     options->number[DEMO_CHAIN] = CHAIN_DCL;
     if (!options->given[DEMO_BLOCK_TIME])
-        options->number[DEMO_BLOCK_TIME] = EMERGENCY_BLOCK_MS;
+        options->number[DEMO_BLOCK_TIME] = UPGRADE_BLOCK_MS;
     return true;
 }
 
