@@ -367,7 +367,7 @@ class Commands(unittest.TestCase):
         check = self.expect(CRITICAL, "status", "--check")
         self.assertRegex(check.out, f"its node (does not answer|is down): .*`{self.place.file('runtime')}`", "with the line to type")
         with open(self.place.file("news"), "a+") as news:
-            until(lambda: news.seek(0) or re.search("critical away .*its node (does not answer|is down): .*`", news.read()), "people are told", 60)
+            until(lambda: news.seek(0) or re.search("critical (away|node) .*its node (does not answer|is down): .*`", news.read()), "people are told", 60)
         self.place.end(signal.SIGKILL)
         self.place.start(idle=False)
         until(lambda: starts() > 14 or self.place.on_chain()["in_set"], "it was started again and again", 600)
