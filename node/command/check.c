@@ -232,20 +232,24 @@ static void check_chain_can_be_followed(struct host_check *check, const struct s
         add_finding(check, TOPIC_NODE, RESULT_FAILED, "%s", obstacle);
 }
 
-/* A node that the agent has taken down must not be started by hand. */
+/* Reports a node that does not answer, and adds its port if that is not the agent's. The agent can
+ * have reported the silence first. A node that it has taken down must not be started by hand. */
 static void report_silent_node(struct host_check *check, const struct settings *settings,
                                const json_t *agent, const char *why)
 {
-    uint16_t port = check_find_other_rpc_port(settings);
-    char hint[FAULT_MAX] = "";
-    if (port != 0)
-        text_fit(hint, sizeof hint, "; its config.toml has port %u, so check chain.node", port);
-    if (strcmp(in_text(agent, "errand"), "maintenance") == 0)
+    if (strcmp(in_text(agent, "errand"), "maintenance") == 0) {
         add_finding(check, TOPIC_NODE, RESULT_WARNING,
                     "it is down for maintenance: `stagger unpause` ends that");
-    else
-        add_finding(check, TOPIC_NODE, RESULT_FAILED, "it does not answer: %s%s; %s", why, hint,
-                    agent ? "`stagger status` shows why" : remedy_advise_log(settings).text);
+        return;
+    }
+    add_finding(check, TOPIC_NODE, RESULT_FAILED, "it does not answer: %s; %s", why,
+                agent ? "`stagger status` shows why" : remedy_advise_log(settings).text);
+    struct finding *finding = &check->findings[TOPIC_NODE];
+    size_t length = strlen(finding->text);
+    uint16_t port = check_find_other_rpc_port(settings);
+    if (port != 0)
+        snprintf(finding->text + length, sizeof finding->text - length,
+                 "; its config.toml has port %u, so check chain.node", port);
 }
 
 static void check_node(struct host_check *check, struct settings *settings, const json_t *agent)
