@@ -8,9 +8,10 @@
 
 #define RISING_BLOCKS 3 /* a signing state counts as rising for so long, or for RISING_MS */
 #define RISING_MS 5000
-#define LAST_VOTES 2  /* that a node can cast beyond the latest block that the agent has seen */
-#define LOOKS 2       /* the kernel's list of locks can skip one while it changes */
-#define FRESH_MS 3000 /* for so long, an answer shows that the node runs */
+#define LAST_VOTES 2   /* that a node can cast beyond the latest block that the agent has seen */
+#define LOOKS 2        /* the kernel's list of locks can skip one while it changes */
+#define FRESH_MS 3000  /* for so long, an answer shows that the node runs */
+#define PACE_BLOCKS 10 /* fewer show no pace */
 #define NS_PER_MS 1000000
 
 /* --- whether it has exited --- */
@@ -53,6 +54,18 @@ static int64_t find_last_signature_ms(const struct agent *agent)
     return zclock_mono() - (age_ms > 0 ? age_ms : 0);
 }
 
+/* Measures the time between two blocks by a signing state that has just risen to `height`. */
+static void measure_signing_pace(struct guard_silence *silence, uint64_t height)
+{
+    if (silence->first_ms == 0 || height < silence->first_height) {
+        silence->first_ms = silence->rose_ms;
+        silence->first_height = height;
+    } else if (height - silence->first_height >= PACE_BLOCKS) {
+        silence->pace_ms =
+            (silence->rose_ms - silence->first_ms) / (int64_t)(height - silence->first_height);
+    }
+}
+
 void guard_follow_signing_state(struct agent *agent)
 {
     struct guard_silence *silence = &agent->guard.silence;
@@ -69,6 +82,7 @@ void guard_follow_signing_state(struct agent *agent)
         uint64_t from = (silence->height > counted ? silence->height : counted) + between + 1;
         silence->skipped += height > from && counted > 0 ? height - from : 0;
         silence->rose_ms = signing->read_ms;
+        measure_signing_pace(silence, height);
     }
     silence->height = height;
     silence->counted = counted;

@@ -127,6 +127,9 @@ struct guard_silence {
     int64_t rose_ms;  /* when that height last rose */
     uint64_t counted; /* the trial's latest counted block at that reading */
     uint64_t skipped; /* heights beyond that block, which the signing state has left out */
+    /* The chain's pace, by how that height has risen since its first rise; 0: not known yet. */
+    uint64_t first_height;
+    int64_t first_ms, pace_ms;
 };
 
 /* What has shown that the node's key signs on a different host. */

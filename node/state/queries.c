@@ -203,7 +203,8 @@ int64_t agent_block_ms(const struct agent *agent)
 
 int64_t agent_pace_ms(const struct agent *agent)
 {
-    int64_t ms = agent_block_ms(agent);
+    /* An agent that has restarted and can read no blocks still has to count the missed ones. */
+    int64_t ms = agent->follow.blind ? agent->guard.silence.pace_ms : agent_block_ms(agent);
     return ms > 0 ? ms : settings_ms(agent->settings, SETTING_CHARTER_BLOCK_TIME);
 }
 

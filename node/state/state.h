@@ -501,8 +501,8 @@ void agent_wake_at(const struct agent *agent, struct wake *wake, struct instant 
 struct instant agent_chain_time(const struct agent *agent);
 /* Returns the median time between the latest blocks, or 0 if it is not known. */
 int64_t agent_block_ms(const struct agent *agent);
-/* Returns the time between two blocks: the measured median, or the setting charter.block_time
- * before two blocks are known. */
+/* Returns the time between two blocks: the measured median, or what the signing state shows while
+ * no blocks can be read. Before either is known, it is the setting charter.block_time. */
 int64_t agent_pace_ms(const struct agent *agent);
 /* Returns the first block of the app version that the validators have signalled, or 0. */
 uint64_t agent_find_signalled_height(const struct agent *agent);

@@ -104,6 +104,10 @@ class MovedPort(test_trial_evidence.Case):
         config = self.home / "config/config.toml"
         config.write_text(config.read_text().replace(f":{self.port}", f":{self.new_port}"))
 
+    def let_blocks_pass(self, count: int) -> None:
+        height = self.net.height(1) + count
+        poll(lambda: self.net.height(1) >= height, f"{count} further blocks", 3 * count, 1)
+
     def get_installed(self) -> str:
         return str(self.agent.status()["runtime"]["installed"])
 
@@ -126,10 +130,10 @@ class MovedPort(test_trial_evidence.Case):
         self.move_port()
         self.agent.command("pause", "--force", "--reason", "patch", "--wait")
         self.agent.command("reboot", "--to", "v2", "--end-maintenance")
-        self.net.next_blocks(80, 1)
+        self.let_blocks_pass(80)
         self.agent.kill()
         self.agent.start()
-        self.net.next_blocks(80, 1)
+        self.let_blocks_pass(80)
         self.assertEqual(self.get_installed(), "v2")
         self.assertIn(f"has port {self.new_port}", " ".join(self.agent.command("check")[1].split()))
         os.kill(self.net.pid(0), signal.SIGSTOP)
