@@ -347,6 +347,24 @@ class Remedies(Case):
             )
             self.assertEqual(self.rows(url)[0]["concerns"][0]["remedy"], remedy)
 
+    def test_a_checklist_is_a_strangers_too(self):
+        rows = [
+            {"name": "binary", "state": "missing\033[2J", "level": "task", "command": "rm -r data"},
+            {"name": "confirmation", "state": "missing", "command": "stagger upgrade go"},
+            *[{"name": "n" * 900, "reason": "r" * 900, "details": [1, None], "more": 1}] * 20,
+        ]
+        url = self.mocks.add(answer("anna") | {"checklist": {"rows": rows}})
+        copied = self.rows(url)[0]["checklist"]["rows"]
+        self.assertEqual(len(copied), 16)
+        self.assertEqual([row.get("command") for row in copied[:2]], [None, "stagger upgrade go"])
+        self.assertNotIn("more", copied[2])
+        text = self.watch("--text", *PATIENT, "--agent", url).stdout
+        self.assertRegex(text, r"confirmation +missing +\n +stagger upgrade go\n")
+        self.assertNotRegex(text, "rm -r|\033")
+        screen = Screen(self, 80, 12, *PATIENT, "--agent", url).shows("confirmation missing")
+        self.assertLessEqual(len(screen), 12)
+        self.assertLessEqual(max(map(len, screen)), 80)
+
     def test_a_plain_call_of_stagger_is_quoted(self):
         url = self.mocks.add(
             answer("anna", concern("critical", "it is down", remedy="stagger unpause --force"))
