@@ -173,7 +173,7 @@ int prepare_advise_own_file(struct command_call *call, const char *name)
     char quoted[SHELL_TEXT_MAX];
     if (!((const struct prepare_wishes *)call->wishes)->file && !strchr(why.text, '`'))
         (void)fault_set(&call->fault,
-                        "%.250s; `stagger upgrade prepare --name %.70s --file FILE` uses yours",
+                        "%.250s; `stagger upgrade prepare --name %s --file FILE` uses yours",
                         why.text, shell_quote_word(name, quoted));
     return COMMAND_FAILED;
 }
