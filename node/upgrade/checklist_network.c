@@ -96,29 +96,31 @@ struct stage {
     const char *state, *key, *phrase;
 };
 
-static const struct stage *find_next_stage(const json_t *upgrade)
+/* Once the chain has halted, "ready" also counts hosts that still wait for their confirmation. */
+static const struct stage *find_next_stage(const json_t *upgrade, enum checklist_phase phase)
 {
-    static const struct stage stages[] = {{"PREPARING", "ready", "is ready"},
-                                          {"READY", "ready", "is ready"},
-                                          {"AGREEING", "genesis", "has this node's genesis"},
+    static const struct stage before_halt = {NULL, "ready", "is ready"};
+    static const struct stage stages[] = {{"AGREEING", "genesis", "has this node's genesis"},
                                           {"BARRED", "launched", "has started its node"},
                                           {"LAUNCHED", "launched", "has started its node"},
                                           {"ENROLLED", "enrolled", "sees new blocks"},
                                           {"FAILED", NULL, NULL},
                                           {"PROVEN", NULL, NULL},
-                                          {NULL, "halted", "has seen the halt"}};
+                                          {NULL, "halted", "has begun the upgrade"}};
     const struct stage *stage = stages;
+    if (phase == CHECKLIST_AHEAD)
+        return &before_halt;
     while (stage->state && strcmp(stage->state, in_text(upgrade, "state")) != 0)
         stage++;
     return stage;
 }
 
 /* Adds how far the other agents are, once there is no answer any more. */
-static void add_stage_row(const json_t *upgrade, json_t *rows)
+static void add_stage_row(const json_t *upgrade, enum checklist_phase phase, json_t *rows)
 {
     const json_t *power = json_object_get(upgrade, "power");
     const json_t *missing = json_object_get(upgrade, "missing");
-    const struct stage *stage = find_next_stage(upgrade);
+    const struct stage *stage = find_next_stage(upgrade, phase);
     char names[NAMES_BYTES];
     json_t *row = NULL;
     list_names(missing, (int64_t)json_array_size(missing), 0, names);
@@ -213,7 +215,7 @@ void checklist_add_network_rows(const struct checklist_facts *facts, json_t *row
     else if (json_is_object(json_object_get(upgrade, "readiness")))
         add_readiness_row(json_object_get(upgrade, "readiness"), rows);
     else if (has_power && !facts->is_follower)
-        add_stage_row(upgrade, rows);
+        add_stage_row(upgrade, facts->phase, rows);
     if (has_power && !in_bool(upgrade, "stands"))
         add_fallback_row(facts, rows);
 }
