@@ -90,6 +90,7 @@ class Turns(Case):
         height = self.schedule_upgrade(VOTE_BLOCKS + 8)
         self.assertEqual(agent.command("reboot")[0], 0)
         agent.until(lambda status: get_reason(status) == "window", "it says why it waits")
+        agent.until(lambda status: status["head"] == height - 8, "it has read the vote's blocks")
         self.assertIn(f"upgrade at height {height}, 8 blocks ahead", agent.command("status")[1])
         time.sleep(120)
         self.assertEqual(self.net.height(1), height - 8)
