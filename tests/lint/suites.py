@@ -23,6 +23,7 @@ from tests.lint import csource
 NOT_TESTS = (
     "tests/bench/",
     "tests/data/",
+    "tests/manual/readme_picture.py",
     "tests/support/",
     "tests/tools/",
     "tests/real/forecast.py",
@@ -89,7 +90,8 @@ def select_tests(entry: Entry, node_ids: list[str]) -> set[str]:
     """Returns the tests that pytest runs for this entry."""
     if "pytest" not in entry.command:
         return set()
-    wanted = tuple(word + "::" for word in entry.command if word.startswith("tests/"))
+    names = [word for word in entry.command if word.startswith("tests/")]
+    wanted = tuple(name + end for name in names for end in ("::", "["))  # or with any parameters
     unwanted = tuple(
         word.removeprefix("--deselect=") for word in entry.command if word.startswith("--deselect=")
     )
