@@ -27,7 +27,7 @@ static const struct flag_row rows[DEMO_OPTION_COUNT] = {
     [DEMO_EMERGENCY] =
         {"emergency", NULL, VALUE_BOOL, 0, 0, NULL,
          "the chain halts at an agreed height until the roll call\npasses two thirds; DCL only, "
-         "two minutes, blocks every 500ms"},
+         "three minutes, blocks every 500ms"},
     [DEMO_DIR] =
         {"dir", "DIR", VALUE_PLAIN_PATH, 0, 0, NULL,
          "a new or empty folder for everything, which is kept;\ndefault: a temporary one, removed "
