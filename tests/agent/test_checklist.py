@@ -76,7 +76,7 @@ class Kira(outlook.Network):
         views = expect_rows(self.agent, "running", confirmation="missing", network="waits")
         type_command(self.agent, views, "confirmation")
         views = expect_rows(self.agent, "running", progress="stuck", network="waits")
-        self.assertIn("validator-1, validator-2, validator-3", views.upgrade_status)
+        self.assertRegex(views.upgrade_status, r"not there yet: (validator-[123](, |\n)){3}")
 
     def test_a_version_that_fails_its_rehearsal(self) -> None:
         self.start_agents()
