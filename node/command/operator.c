@@ -120,7 +120,7 @@ static const struct command_option options[] = {
      offsetof(struct wishes, force), .only = UNPAUSE},
     {"force", NULL,
      "install a version that seems to belong to the other side of an upgrade, or to change nothing, or a --file that fails its try; "
-     "stop a node that `check` says cannot start again",
+     "stop a node that `check` says cannot start again; on DCL, take a turn shortly before an upgrade",
      offsetof(struct wishes, force), .only = REBOOT},
     {"for", "WHAT",
      "out: its turn has come, and the node can be down; back: the turn is over, and the "

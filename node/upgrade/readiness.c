@@ -255,10 +255,13 @@ static json_t *describe_sums(json_int_t ready, const struct share *not_ready,
         unknown->validators);
 }
 
+/* Returns whether the chain has yet to reach the upgrade's height. This node need not get there: it
+ * can be stopped. From then on the others' words say nothing about their readiness. */
 static bool is_height_ahead(const struct agent *agent, const json_t *upgrade)
 {
     return is_upgrade_at_height(agent, upgrade) && !in_bool(upgrade, "stands") &&
-           agent_is_ready(agent);
+           agent_is_ready(agent) &&
+           view_head(agent_view(agent)).n < (uint64_t)in_number(upgrade, "height");
 }
 
 /* Returns a new object with the keys readiness and programs, or NULL if no height is ahead. */

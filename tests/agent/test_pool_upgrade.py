@@ -243,6 +243,17 @@ class Readiness(idle.Connected):
         time.sleep(95)
         self.assertEqual(first.status()["outlook"]["answer"], "unknown")
 
+    def test_a_stopped_host_gives_no_answer_once_the_height_has_come(self) -> None:
+        (agent,) = self.start_connected_agents(1)
+        height = self.schedule_upgrade(VOTE_BLOCKS + 4, node=3)
+        self.wait_for_answer(agent, "unknown")
+        status, said = agent.command("pause", "--force", "--stop", "--reason", "work", "--wait")
+        self.assertEqual(status, 0, said)
+        self.send_as(1, "propose-upgrade", "--name", "x", "--height", "99999")
+        agent.until(lambda status: status["head"] >= height, "it sees the height")
+        self.assertIsNone(agent.status()["outlook"])
+        self.assertNotIn("is ready", agent.command("upgrade", "status")[1])
+
     def test_a_binary_that_cannot_be_tried_is_said_to_be_so(self) -> None:
         agents = self.start_connected_agents(3)
         self.schedule_upgrade(1000, node=3)
