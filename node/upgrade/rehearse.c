@@ -109,14 +109,19 @@ static struct rehearsal_result read_noted_result(const struct halt *halt, enum r
                                          : (struct rehearsal_result){.state = REHEARSAL_NOT_TRIED};
 }
 
-/* Returns why no rehearsal can begin now, or a result that is running if one can. */
+/* Returns why no rehearsal can begin, or a result that is running if one can. That includes the
+ * moments in which a new binary gets its first try. */
 static struct rehearsal_result check_beginning(const struct halt *halt,
                                                const struct rehearsal_subject *subject)
 {
+    static const struct rehearsal_result awaited = {.state = REHEARSAL_RUNNING,
+                                                    .text = "it has not ended yet"};
     const struct runtime_driver *driver = runtime_driver(halt->agent->settings);
     bool has_binary = ready_get_state(halt->program->ready) == READY_OK;
     if (!driver->uses_tree && !driver->takes_image)
         return rehearsal_skip(REHEARSAL_NO_DRIVER, "the driver %s cannot rehearse", driver->name);
+    if (!has_binary && ready_get_state(halt->program->ready) == READY_TESTING)
+        return awaited;
     if (!has_binary)
         return rehearsal_skip(REHEARSAL_NO_BINARY, "there is no binary yet");
     if (*halt->hindrance)
@@ -125,7 +130,7 @@ static struct rehearsal_result check_beginning(const struct halt *halt,
         return rehearsal_skip(REHEARSAL_NO_DRIVER, "the binary is not in cosmovisor's folders");
     if (!halt->rehearsal.errand && get_time_left_ms(halt) < LAST_MS)
         return rehearsal_skip(REHEARSAL_TOO_LATE, "the halt is too near");
-    return (struct rehearsal_result){.state = REHEARSAL_RUNNING, .text = "it has not ended yet"};
+    return awaited;
 }
 
 struct rehearsal rehearse_get_results(const struct halt *halt)
@@ -277,6 +282,7 @@ void rehearse_if_due(struct halt *halt)
     if (is_new)
         interrupt_rehearsal(rehearsal);
     if (!rehearsal->errand && !halt->agent->upgrade->loss.errand && *subject.after &&
+        ready_get_state(halt->program->ready) == READY_OK &&
         (is_new || zclock_mono() >= rehearsal->again_ms) &&
         check_beginning(halt, &subject).state == REHEARSAL_RUNNING)
         start_rehearsal(halt, &subject);

@@ -75,6 +75,17 @@ class OneHost(Rehearsed):
         self.wait_for_parts("passed passed passed")
         self.wait_for_outlook("continues")
 
+    def test_a_replaced_binary_is_not_vouched_for_during_its_first_try(self) -> None:
+        self.start_agents()
+        self.schedule("--name", GOOD, "--instate", ahead_s=900)
+        self.wait_for_parts("passed passed passed")
+        program = self.home / f"cosmovisor/upgrades/{GOOD}/bin/node"
+        slow = '[ "$1" = version ] && sleep 5'
+        program.write_text(program.read_text().replace("\nexec ", f"\n{slow}\nexec "))
+        status = self.wait_for(lambda status: "'testing'" in str(status["checklist"]) and status)
+        self.assertEqual(status["outlook"]["answer"], "unknown")
+        self.wait_for_parts("passed passed passed")
+
     def test_an_export_that_breaks_later_is_noticed(self) -> None:
         self.start_agents()
         self.schedule("--name", GOOD, "--new-chain-id", "alone-2", ahead_s=650)
