@@ -252,6 +252,14 @@ static const char *explain_result(const struct rehearsal_result *result)
     return result->state == REHEARSAL_RUNNING ? "it has not ended yet" : result->text;
 }
 
+static void advise_rehearsing_again(const struct checklist_facts *facts, json_t *row)
+{
+    const struct shell_line again =
+        SHELL_LINE("stagger", "upgrade", "rehearse", "--name", in_text(facts->upgrade, "name"));
+    row_add_detail(row, "make room, and then try it again");
+    row_set_command(row, &again);
+}
+
 static void add_rehearsal_row(const struct checklist_facts *facts, json_t *rows)
 {
     const struct rehearsal rehearsal =
@@ -275,6 +283,8 @@ static void add_rehearsal_row(const struct checklist_facts *facts, json_t *rows)
                             "build of that, or cancel the plan");
     else if (result->obstacle == REHEARSAL_UNACCEPTED)
         row_add_detail(row, "the agent rehearses it once you have confirmed the upgrade");
+    else if (result->obstacle == REHEARSAL_NO_ROOM)
+        advise_rehearsing_again(facts, row);
     for (enum rehearsal_part part = 0; part < REHEARSAL_PART_COUNT; part++) {
         const struct rehearsal_result *other = &rehearsal.parts[part];
         if (other->state == REHEARSAL_PASSED)
@@ -331,11 +341,14 @@ static void add_progress_rows(const struct checklist_facts *facts, json_t *rows)
     json_t *row =
         row_add(rows, "progress", progress->level, progress->state, "%s", in_text(upgrade, "text"));
     row_set_command(row, &facts->remedy);
+    if (facts->is_return)
+        row_add_detail(row, "the new version was given up: this is the return to the old one");
     if (*in_text(upgrade, "genesis_sha256"))
         row_add_detail(row, "the genesis has sha256 %s", in_text(upgrade, "genesis_sha256"));
     checklist_add_differing_binaries(upgrade, row);
     if (*in_text(upgrade, "transactions"))
-        row_add(rows, "transfers", ROW_OPEN, "closed", "%s", in_text(upgrade, "transactions"));
+        row_add(rows, "transfers", ROW_OPEN, facts->takes_transfers ? "accepted" : "closed", "%s",
+                in_text(upgrade, "transactions"));
 }
 
 /* --- the list --- */

@@ -79,6 +79,8 @@ struct checklist_facts {
 
     bool is_stuck;         /* after the halt, a concern says that it does not go as planned */
     bool waits_for_binary; /* the node has halted at the height, and nothing was tried yet */
+    bool is_return;        /* the present attempt is with the old version */
+    bool takes_transfers;  /* although the upgrade is not final */
     struct shell_line remedy;
 };
 

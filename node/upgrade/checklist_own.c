@@ -106,6 +106,8 @@ static void describe_halt(const struct agent *agent, struct checklist_facts *fac
     facts->kind = halt->core.memory.plan.kind >= LADDER_FORK ? "fork" : "switch";
     facts->needs_confirmation = upgrade_mode(agent) == UPGRADE_ASK;
     facts->is_left_behind = halt_has_network_left(agent);
+    facts->is_return = halt->core.memory.attempt > 0 && !halt_get_attempt(halt).new_program;
+    facts->takes_transfers = agent->send.opens.n == 0;
     if (agent->follow.halted && facts->phase == CHECKLIST_AHEAD)
         facts->phase = CHECKLIST_RUNNING;
     describe_tracked_binary(agent, facts);

@@ -144,6 +144,14 @@ class Proposal(outlook.Network):
 
 
 class Alone(outlook.Network):
+    def test_a_return_is_called_so(self) -> None:
+        self.agent.write(web__listen=WEB)
+        self.start_agents()
+        self.schedule("--name", BAD, "--instate", ahead_s=60)
+        self.wait_for(lambda status: (status["upgrade"] or {}).get("attempt", 0) > 0)
+        views = expect_rows(self.agent, "running", progress="on trial")
+        self.assertIn("this is the return to the old one", views.upgrade_status)
+
     def test_a_long_name_stays_whole_in_commands_and_is_cut_between_characters(self) -> None:
         self.start_agents("ask")
         self.schedule("--name", LONG_NAME, "--instate", ahead_s=900)
