@@ -366,6 +366,7 @@ static bool report_begin_if_due(struct message_queue *queue, const struct concer
         *reported = (struct reported_concern){.kind = concern->kind};
     }
     reported->once = concern->once;
+    reported->relapse_ms = concern->relapse_ms; /* the concern can be gone at the next look */
     reported->is_outage |= concern->is_outage;
     if (concern->level > reported->level)
         reported->level = concern->level;

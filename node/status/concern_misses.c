@@ -44,8 +44,8 @@ struct advice advise_on_missing_signatures(const struct agent *agent, bool at_al
         text_fit(why.text, sizeof why.text, "it runs a new version; %s", cure.text);
     else
         text_fit(why.text, sizeof why.text,
-                 "its log shows whether it was restarted: %s; if not, check its signer (key file "
-                 "or remote signer)",
+                 "its log shows whether it stalls or was restarted: %s; if not, check its signer "
+                 "(key file or remote signer)",
                  log.text);
     return why;
 }
