@@ -130,6 +130,7 @@ class Block:
     height: int
     in_set: bool
     signed: bool
+    has_late_vote: bool = False  # it came after the block, but in time for the final commit
 
     @property
     def missed(self) -> bool:

@@ -285,6 +285,9 @@ class Network:
             if self.chain.has_sentry
             else height in self.signed_heights
         )
+        blocks = self.recorder.history.blocks
+        if blocks and blocks[-1].missed and blocks[-1].height in self.signed_heights:
+            blocks[-1] = replace(blocks[-1], has_late_vote=True)
         self.append_block(Block(now(), height, power == self.full_power, signed))
         if height == self.upgrade_height:
             self.processes.start_task(self.upgrade_nodes())

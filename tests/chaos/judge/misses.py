@@ -49,7 +49,7 @@ def list_unpaged_misses(history: History) -> Violations:
     ]
     for end in range(MOST_BLOCKS, len(counted) + 1):
         window = counted[max(0, end - NOTICED_BLOCKS) : end]
-        missed = [block for block in window if block.missed]
+        missed = [block for block in window if block.missed and not block.has_late_vote]
         due_at = window[-1].at + PAGE_S + BLIND_S * (not history.has_other_rpcs)
         if len(missed) < MOST_BLOCKS or not window[-1].missed or due_at > history.blocks[-1].at:
             continue

@@ -13,7 +13,9 @@ from .troubles import TroubledHost
 
 UP_S = 9
 LASTS_S = 240
-END_S = 170  # in which the alert ends: a window of 20 blocks, and the time for a relapse
+# The alert ends within this time: the pause before a node's next start, a window of 20 blocks, and
+# the time for a relapse.
+END_S = 210
 
 
 def list_recurring_cells() -> list[tuple[str, dict[str, str]]]:
