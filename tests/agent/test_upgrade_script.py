@@ -8,7 +8,6 @@ The chain makes a block for each transaction alone, so every height comes when t
 """
 
 import os
-import shutil
 import signal
 import subprocess
 import time
@@ -152,46 +151,24 @@ class Script(Host):  # type: ignore[misc]
         )
         return str(status["upgrade"]["text"])
 
-    def way_back(self) -> str:
-        """Returns the commands that `setup` prints for returning this host to its old unit."""
-        shutil.copytree(self.dcl, self.root / str(self.dcl)[1:], symlinks=True)
-        self.put(
-            "etc/systemd/system.conf.d/cosmovisor.conf",
-            "[Manager]\nDefaultEnvironment="
-            + " ".join(f"{name}={value}" for name, value in self.variables.items())
-            + "\n",
-        )
-        self.unit("cosmovisor.service", f"[Service]\nExecStart={self.tree}/start.sh\n")
-        key = self.net.dir / self.net.public["validators"][0]["key_file"]
-        said = self.succeeds(self.words("--yes", "--import", str(key))).out
-        lines = said.partition("To return to the old unit")[2].splitlines()
-        return "\n".join(lines[2 : lines.index("", 2)])
-
     def go_back(self) -> None:
-        """Runs those commands with a mock systemctl that knows only the agent and the old unit."""
-        hands = self.root / "hands"
+        """Stops the agent and its node, and runs the old unit's script with a mock cosmovisor.
+        tests/real/test_handover.py lets `setup --give-back` do that under systemd."""
+        hands, pid_file = self.root / "hands", self.dcl / "stagger.pid"
         write_executable(
             hands / "cosmovisor",
             f'#!/bin/sh\nshift\nexec {self.tree}/current/bin/dcld "$@" --home {self.dcl}\n',
         )
-        write_executable(
-            hands / "systemctl",
-            f"""#!/bin/sh
-case "$*" in
-"disable --now stagger") kill {self.agent.process.pid}; while kill -0 {self.agent.process.pid} 2>&-; do sleep 0.1; done ;;
-"enable --now cosmovisor.service") setsid {self.tree}/start.sh >{hands}/log 2>&1 & echo $! >{hands}/pid ;;
-*) echo "$*"; exit 9 ;;
-esac
-""",
-        )
-        typed = subprocess.Popen(
-            ["bash", "-ec", self.way_back()],
+        self.agent.stop()
+        os.kill(int(pid_file.read_text().split()[1]), signal.SIGTERM)
+        subprocess.run(["flock", pid_file, "true"], check=True)  # waits until the node has exited
+        script = subprocess.Popen(
+            [self.tree / "start.sh"],
             env={**os.environ, **self.variables, "PATH": f"{hands}:{os.environ['PATH']}"},
+            start_new_session=True,
         )
-        self.assertEqual(self.agent.process.wait(), 0)
-        self.agent.process = None
-        self.assertEqual(typed.wait(), 0)
-        self.addCleanup(lambda: os.killpg(int((hands / "pid").read_text()), signal.SIGKILL))
+        self.addCleanup(script.wait)
+        self.addCleanup(os.killpg, script.pid, signal.SIGKILL)
 
     def test_dcls_hosts(self) -> None:
         (self.tree / "before.sh").rename(self.tree / "moved.sh")
