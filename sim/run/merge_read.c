@@ -73,9 +73,11 @@ static bool take_seconds(struct reader *r, const char *key, double *seconds)
     *seconds = -1;
     if (v && YAJL_IS_NULL(v))
         return true;
-    if (!v || !YAJL_IS_NUMBER(v) || !input_number(YAJL_GET_NUMBER(v), seconds))
-        return wrong(r, "no seconds", key);
-    return true;
+    if (v && YAJL_IS_NUMBER(v) && input_number(YAJL_GET_NUMBER(v), seconds))
+        return true;
+    /* A tool that has saved the row again can write a short time as 9e-05. */
+    *seconds = v && YAJL_IS_DOUBLE(v) ? YAJL_GET_DOUBLE(v) : -1;
+    return *seconds >= 0 || wrong(r, "no seconds", key);
 }
 
 static bool take_strategy(struct reader *r, enum strategy *strategy)

@@ -139,6 +139,7 @@ class Votes(unittest.TestCase):
             words = f"{KIRA} {more} --seeds 1..6"
             for part in (1, 2):
                 rows = simulate(f"{words} --shard {part}/2", 5 if more else 0)[0]
+                rows[0]["wall_s"] = 0.00009  # which Python writes with an exponent
                 Path(f"{part}.json").write_text("".join(json.dumps(row) + "\n" for row in rows))
             merged = simulate("--merge 1.json 2.json", 5 if more else 0)[1]
             whole = simulate(f"{KIRA} {more} --runs 6")[1]
