@@ -126,7 +126,7 @@ def test_dry_run_refuses_the_same_file_for_the_same_cause(host, cause):
 
 
 def test_dry_run_agrees_about_downloads_and_places(host):
-    assert host.compare("--file", host.place)[0] == 4
+    assert host.compare("--file", host.place)[0] == 1
     with Server({"/noded": PROGRAM}) as server:
         for path, checksum, status in (
             ("/gone", SUM, 4),
