@@ -117,12 +117,15 @@ def test_a_key_that_a_wrapper_brings(world):
     vault = key.rename(world.net.home / "vault")
     expect(agent, 2, "is missing: .*priv_validator_key.json", "reboot")
     wrap_binary(world, f'[ "$1" != start ] || cp {vault} {key}')
-    expect(agent, 0, "warning: .*is missing.*unless a wrapper", "reboot --wait")
+    expect(agent, 0, "warning: .*is missing.*unless a wrapper", "reboot")
+    expect(agent, 0, "", "reboot --now --wait")  # the chain is too young for turns
     key.unlink()
     file = world.program_of(0, "new")
     checksum = hashlib.sha256(file.read_bytes()).hexdigest()
     prepare = f"upgrade prepare --name v2 --height 90000 --file {file} --checksum sha256:{checksum}"
     expect(agent, 0, "", prepare)
+    agent.says("no turn is in sight", "`stagger reboot --now`")
+    expect(agent, 0, "", "reboot --now --wait")
     agent.until(lambda status: status["upgrade"]["armed"], "it is armed")
 
 
