@@ -157,6 +157,24 @@ STAND_IN(const char *, ready_get_text, const struct ready *ready)
     return night.ready_text;
 }
 
+STAND_IN(const char *, ready_get_reason, const struct ready *ready)
+{
+    (void)ready;
+    return night.ready_text;
+}
+
+STAND_IN(const char *, ready_get_version, const struct ready *ready)
+{
+    (void)ready;
+    return "";
+}
+
+STAND_IN(bool, ready_has_caveat, const struct ready *ready)
+{
+    (void)ready;
+    return false;
+}
+
 STAND_IN(const uint8_t *, ready_get_digest, const struct ready *ready)
 {
     (void)ready;
