@@ -128,13 +128,13 @@ if(NOT CMAKE_INTERPROCEDURAL_OPTIMIZATION) # the clock is set forward by wrappin
         target_link_options(test_agreed_agent PRIVATE "-Wl,--wrap=${name}")
     endforeach()
     # An agent in a world of its own: what is not made there is the product's.
-    stagger_test(test_incidents SOURCES test_incidents.c incidents_validator.c incidents_network.c incidents_upgrade.c incident_world.c ../coord/member_world.c ../coord/member_chain.c
+    stagger_test(test_incidents SOURCES test_incidents.c incidents_validator.c incidents_network.c incidents_upgrade.c incident_world.c incident_binary.c ../coord/member_world.c ../coord/member_chain.c
         LIBS stagger_node)
-    stagger_test(test_alarm_facts SOURCES test_alarm_facts.c incident_world.c ../coord/member_world.c ../coord/member_chain.c LIBS stagger_node)
+    stagger_test(test_alarm_facts SOURCES test_alarm_facts.c incident_world.c incident_binary.c ../coord/member_world.c ../coord/member_chain.c LIBS stagger_node)
     target_link_options(test_alarm_facts PRIVATE "-Wl,--wrap=runtime_pid,--wrap=runtime_step,--wrap=node_progress_is_active")
-    stagger_test(test_planned SOURCES test_planned.c incident_world.c ../coord/member_world.c ../coord/member_chain.c LIBS stagger_node)
+    stagger_test(test_planned SOURCES test_planned.c incident_world.c incident_binary.c ../coord/member_world.c ../coord/member_chain.c LIBS stagger_node)
     target_link_options(test_planned PRIVATE "-Wl,--wrap=runtime_pid")
-    stagger_test(test_outage_alerts SOURCES test_outage_alerts.c incident_world.c ../coord/member_world.c ../coord/member_chain.c LIBS stagger_node)
+    stagger_test(test_outage_alerts SOURCES test_outage_alerts.c incident_world.c incident_binary.c ../coord/member_world.c ../coord/member_chain.c LIBS stagger_node)
     target_link_options(test_outage_alerts PRIVATE "-Wl,--wrap=runtime_pid")
     foreach(name IN ITEMS backup_is_full sender_create sender_destroy sender_close_if_idle sender_start_delivery sender_wait_until_idle feed_head feed_own
             feed_validator feed_view gossip_count gossip_double gossip_entry gossip_find gossip_record gossip_stats journal_has_gap

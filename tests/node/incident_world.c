@@ -137,50 +137,6 @@ STAND_IN(const char *, services_find_obstacle, const struct services *services)
     return "";
 }
 
-/* --- the binary of an upgrade --- */
-
-STAND_IN(enum ready_state, ready_get_state, const struct ready *ready)
-{
-    (void)ready;
-    return night.ready;
-}
-
-STAND_IN(enum fetch_change, ready_get_change, const struct ready *ready)
-{
-    (void)ready;
-    return FETCH_AS_PREPARED;
-}
-
-STAND_IN(const char *, ready_get_text, const struct ready *ready)
-{
-    (void)ready;
-    return night.ready_text;
-}
-
-STAND_IN(const char *, ready_get_reason, const struct ready *ready)
-{
-    (void)ready;
-    return night.ready_text;
-}
-
-STAND_IN(const char *, ready_get_version, const struct ready *ready)
-{
-    (void)ready;
-    return "";
-}
-
-STAND_IN(bool, ready_has_caveat, const struct ready *ready)
-{
-    (void)ready;
-    return false;
-}
-
-STAND_IN(const uint8_t *, ready_get_digest, const struct ready *ready)
-{
-    (void)ready;
-    return NULL;
-}
-
 /* --- the disk and gossip --- */
 
 STAND_IN(const char *, journal_trouble, const struct journal *journal)
