@@ -409,7 +409,9 @@ class Urls(Home):
                     status, said = self.ask(
                         "upgrade", "prepare", *self.words, "--name", "v2", *words
                     )
-                    self.assertEqual((status, "marker" in said), (4, False), said)
+                    # a --file that is no valid URL is a mistake in the command line
+                    self.assertIn(status, (1, 4) if words[0] == "--file" else (4,), said)
+                    self.assertNotIn("marker", said)
         for node in (
             login,
             f"{self.server.url}/?x=marker",
