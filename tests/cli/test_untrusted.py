@@ -410,8 +410,11 @@ class Urls(Home):
                         "upgrade", "prepare", *self.words, "--name", "v2", *words
                     )
                     # a --file that is no valid URL is a mistake in the command line
-                    self.assertIn(status, (1, 4) if words[0] == "--file" else (4,), said)
-                    self.assertNotIn("marker", said)
+                    is_invalid = " " in url or url.startswith("ftp")
+                    is_mistyped = words[0] == "--file" and is_invalid
+                    self.assertEqual(
+                        (status, "marker" in said), (1 if is_mistyped else 4, False), said
+                    )
         for node in (
             login,
             f"{self.server.url}/?x=marker",
