@@ -232,7 +232,7 @@ static void add_vote_row(const struct checklist_facts *facts, json_t *rows)
 
 /* --- what was tried --- */
 
-/* Returns the part that stands for the whole rehearsal: one that keeps this host from being ready,
+/* Returns the part that decides the rehearsal's state: one that keeps this host from being ready,
  * or else the first that has not passed. Returns REHEARSAL_PART_COUNT if all have passed. */
 static enum rehearsal_part find_deciding_part(const struct rehearsal *rehearsal)
 {

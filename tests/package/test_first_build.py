@@ -1,4 +1,4 @@
-"""The build behind sim/demo.sh and sim/replay.sh is quiet, and shows its error if it fails."""
+"""The build of sim/demo.sh and sim/replay.sh is quiet, and shows its error if it fails."""
 
 import os
 import pty
@@ -11,7 +11,7 @@ import pytest
 
 from tests import SOURCE
 
-# These stand in for apt, CMake and the program. The step that $FAILS names fails.
+# These replace apt, CMake and the program. The step that $FAILS names fails.
 SETUP = 'seq 1000; [ "$FAILS" != apt ] || { echo "E: no such package" >&2; exit 100; }\n'
 CMAKE = """#!/bin/sh
 [ "$1" = --build ] || exit 0
