@@ -161,7 +161,7 @@ def test_the_old_unit_starts_no_node_until_the_way_back(host):
     assert (host.show_unit("SubState"), host.show_unit("NRestarts")) == ("running", "0")
 
 
-def test_a_host_of_the_last_release_names_its_old_unit(host):
+def test_a_host_of_0_4_0_names_its_old_unit(host):
     host.install(build_release(Path(STAGGER).parent, RELEASE_0_4_0))
     host.follow(host.shell(SETUP), "Next:")
     host.install(STAGGER)
