@@ -113,3 +113,10 @@ def test_an_interrupted_test_lets_no_further_one_start():
     interrupted.set_exception(KeyboardInterrupt())
     with pytest.raises(KeyboardInterrupt):
         wait_for_room({Future(): 1, interrupted: 1}, 9)
+
+
+@pytest.mark.parametrize("words", [["-R", "typo"], ["--preset", "typo"]])
+def test_a_choice_of_no_test_is_explained(folder, words):
+    suite = Suite(["ctest", "--test-dir", str(folder), *words], folder / "results.jsonl", "", 1)
+    with pytest.raises(SystemExit, match="typo` finds no test"):
+        suite.run()

@@ -40,6 +40,8 @@ def invariants():
 def caught(catcher, pattern):
     """invariant -> the broken variants that violate it before these checks, and how many were tried."""
     program = SOURCE / "build" / "dev" / "tests" / f"broken_{catcher}"
+    if not program.exists():
+        sys.exit(f"there is no {program}; run `cmake --build --preset dev` first")
     out = subprocess.run([sys.executable, "-B", "-m", "tests.mutations.catch", catcher, program], cwd=SOURCE, capture_output=True, text=True,
                          check=True).stdout
     found = collections.defaultdict(list)

@@ -18,6 +18,7 @@ import hashlib
 import json
 import os
 import re
+import shlex
 import subprocess
 import sys
 import time
@@ -92,11 +93,12 @@ class Suite:
     def list_stages(self) -> tuple[Weights, Weights, Weights]:
         """Returns the tests that others need, those that can run next to each other, and those that
         run alone."""
-        listing = json.loads(
-            subprocess.run(
-                [*self.ctest, "--show-only=json-v1"], stdout=subprocess.PIPE, check=True
-            ).stdout
+        shown = subprocess.run(
+            [*self.ctest, "--show-only=json-v1"], stdout=subprocess.PIPE, text=True, check=False
         )
+        listing = json.loads(shown.stdout) if shown.returncode == 0 else {}
+        if not listing.get("tests"):
+            sys.exit(f"`{shlex.join(self.ctest)}` finds no test: check its words, and build first")
         stages: tuple[Weights, Weights, Weights] = ({}, {}, {})
         tests = {
             test["name"]: {
@@ -207,4 +209,4 @@ def main(preset: str, *choice: str) -> int:
 
 
 if __name__ == "__main__":
-    sys.exit(main(*sys.argv[1:]) if sys.argv[1:] else __doc__)
+    sys.exit(main(*sys.argv[1:]) if sys.argv[1:] and sys.argv[1][:1] != "-" else __doc__)
