@@ -89,7 +89,8 @@ json_t *concerns_summarize_upgrade(const struct agent *agent);
 /* --- for the files that find and remember concerns --- */
 
 /* Adds to `all` what is wrong with the node or the agent: down, stuck, lagging, a wrong key, a full
- * disk. Call it first: it delays the notification of everything in the list by 30 seconds. */
+ * disk. Call it early: it delays the notification of each concern about the node that is in the
+ * list by 30 seconds. */
 void concerns_check_node(const struct agent *agent, struct concerns *all);
 /* Adds to `all` that the node's key signs elsewhere. It needs guard_signs_elsewhere(). */
 void concerns_report_key_elsewhere(const struct agent *agent, struct concerns *all);
