@@ -132,7 +132,7 @@ def run_subtest(_case, *words, **parameters):
     try:
         yield
     except unittest.SkipTest as why:
-        print(f"skipped: subtest {words} {parameters}: {why}")
+        print(f"\nskipped: subtest {words} {parameters}: {why}")
     except Exception as error:
         error.add_note(f"in subtest {words} {parameters}")
         raise

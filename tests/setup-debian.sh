@@ -5,7 +5,7 @@
 #     sh tests/setup-debian.sh --build    only what the program is built with
 #     sh tests/setup-debian.sh --package  also what the packages are made with, for both architectures
 #     sh tests/setup-debian.sh --apart    only what makes a Debian 12 of its own for that
-#     sh tests/setup-debian.sh --lints    also what the lints run, and what this machine's packages are made with
+#     sh tests/setup-debian.sh --lints    also what the lints and the networks of agents run, and what this machine's packages are made with
 #     sh tests/setup-debian.sh --all      also what the lints, every preset and sweeps over MPI use
 #     sh tests/setup-debian.sh --real     also what every preset uses, and what the tests with real programs run in: containers, networks, a browser
 #
@@ -19,7 +19,7 @@ libsystemd-dev"
 packages="$building libcmocka-dev python3-pytest python3-zmq git spin dbus-daemon dpkg-dev file bubblewrap"
 making="autoconf automake ca-certificates g++ gperf libtool make meson python3-jinja2"
 foreign="g++-aarch64-linux-gnu qemu-user-static"
-lints="$making ccache clang-format clang-tidy python3-venv lintian"
+lints="$making ccache clang-format clang-tidy iproute2 iptables python3-venv lintian"
 presets="$making $foreign clang libclang-rt-dev gcovr"
 extras="$lints $presets libopenmpi-dev openmpi-bin"
 real="$presets ansible-core arch-test chromium docker.io docker-compose faketime gpg gpg-agent iproute2 iptables libinih-dev mmdebstrap

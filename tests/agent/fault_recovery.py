@@ -329,7 +329,7 @@ def main():
     failures = []
     with docker_for(case.call for case in cases) as missing:
         for call, why in missing.items():
-            print(f"not tried: {call}: {why}")
+            print(f"skipped: {call}: {why}")
         cases = [case for case in cases if case.call not in missing]
         for chain in sorted({case.chain for case in cases}):
             run_cases_on_chain(chain, [case for case in cases if case.chain == chain], failures)

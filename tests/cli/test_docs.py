@@ -264,6 +264,8 @@ class Unit(Case):
             self.assertEqual(
                 [line for line in done.stdout.splitlines() if "stagger.service" in line], []
             )
+        else:
+            print("\nskipped: systemd-analyze is not installed")
 
 
 class MockAgent(socketserver.ThreadingUnixStreamServer):

@@ -183,6 +183,8 @@ def check_captured(folder, replies):
         if path.exists():
             compare(name, dict(json.loads(path.read_text()), id=own["id"]), own)
             count += 1
+    if count == 0:
+        print(f"skipped: there are no captured replies of {folder}")
     return count
 
 

@@ -40,7 +40,7 @@ def own_world(tools=("unshare", "nsenter", "ip", "iptables")):
             os.environ[INSIDE] = "yes"
             sys.stdout.flush()
             os.execvp(words[0], [*words, *FIRST, sys.executable, "-B", *sys.argv])
-    print("no namespaces of one's own here: loopback, and links are not cut", flush=True)
+    print("skipped: without namespaces, ip and iptables, links are not cut", flush=True)
 
 
 def may_try(tools):

@@ -103,10 +103,14 @@ def main() -> None:
     def text_of(path: str) -> str | None:
         return csource.read(root, path) if os.path.isfile(os.path.join(root, path)) else None
 
+    def document_of(name: str) -> str | None:
+        text = text_of(os.path.join(SEEDS, "seeds", name))
+        if text is None:
+            print(f"skipped: there is no {name} to compare with")
+        return text
+
     pieces = read(text_of(LIST) or "")
-    complaints = list(
-        check(pieces, text_of, lambda name: text_of(os.path.join(SEEDS, "seeds", name)))
-    )
+    complaints = list(check(pieces, text_of, document_of))
     print(
         *complaints,
         f"{sum(map(len, pieces.values()))} pieces, {len(complaints)} complaints",

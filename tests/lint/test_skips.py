@@ -15,18 +15,21 @@ import pytest
 def test_passes(): print("x" * 400000)
 @pytest.mark.skipif(True, reason="there is no /dev/odd [1]")
 def test_skips(): pass
+@pytest.mark.xfail(run=False)
+def test_is_known_to_fail(): pass
 """
 TESTS = f"""
 add_test(good echo "0 skipped: all is well")
 add_test(whole sh -c "echo 'skipped: there is no dockerd'; exit 77")
 add_test(mute sh -c "exit 77")
-add_test(one_case {sys.executable} -B -m pytest -c {SOURCE}/pytest.ini test_cases.py)
-add_test(cmocka sh -c "echo '[  SKIPPED ] test_captured'; echo '[  SKIPPED ] 1 test(s), listed:'")
+add_test(one_case {sys.executable} -B -m pytest -c {SOURCE}/pytest.ini --rootdir . test_cases.py)
+add_test(cmocka sh -c "echo '[  SKIPPED ] a big file'; echo '[  SKIPPED ] 1 test(s), listed:'")
 set_tests_properties(whole mute PROPERTIES SKIP_RETURN_CODE 77)
 """
 LINES = [
-    "cmocka  test_captured",
+    "cmocka  a big file",
     "mute  it gives no reason",
+    "one_case  XFAIL test_cases.py::test_is_known_to_fail - reason: [NOTRUN]",
     "one_case  there is no /dev/odd [1]",
     "whole  there is no dockerd",
 ]

@@ -169,6 +169,8 @@ class Completion(unittest.TestCase):
             )
         if shutil.which("zsh"):
             subprocess.run(["zsh", "-n", MANUAL / "zsh" / "_stagger"], check=True)
+        else:
+            print("\nskipped: there is no zsh")
 
 
 def setUpModule():

@@ -477,7 +477,7 @@ def main():
     compare_random(seed, int(sys.argv[2]) if len(sys.argv) > 2 else 400)
     fixtures = SHARED / "fixtures"
     if not fixtures.is_dir():
-        print(f"no {fixtures}: captured blocks are left out")
+        print(f"skipped: there are no captured blocks in {fixtures}")
         return
     for name in ("sekai-0.4.13", "cometbft-0.37.4"):
         compare_replies(fixtures / name)

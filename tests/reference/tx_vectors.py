@@ -406,6 +406,7 @@ def check_history(tool):
     beside = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "shared")
     folder = os.path.join(os.environ.get("STAGGER_SHARED", beside), "fixtures", "sekai-0.4.13")
     if not os.path.exists(os.path.join(folder, "history.jsonl.gz")):
+        print(f"skipped: there is no recorded history in {folder}")
         return 0
     says, count = history_says(folder), 0
     with gzip.open(os.path.join(folder, "history.jsonl.gz"), "rt", encoding="utf-8") as file:

@@ -129,6 +129,8 @@ def networks():
         path = SHARED / "data" / f"{name}-genesis.json"
         if path.exists():
             yield f"genesis of {name}", ["--genesis", str(path), "--seed", "7", *more]  # a scenario may have its name
+        else:
+            print(f"skipped: there is no genesis of {name}")
 
 
 def cases(wanted, quick):
@@ -183,6 +185,8 @@ def check_versions():
 
 
 def main(wanted, quick=False):
+    if not CHECK_TRACE.exists():
+        print(f"skipped: there is no {CHECK_TRACE}")
     failures = check_versions() if not wanted else []
     if not wanted and not quick:
         failures += check_gossip_decides_nothing() + check_gossip_is_heard()

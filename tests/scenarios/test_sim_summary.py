@@ -512,6 +512,8 @@ class Summary(unittest.TestCase):
             for text in texts:
                 plain = text.replace("`", '"').replace("block-time", "block time").replace("=", " ")
                 self.assertIn("".join(plain.split()), "".join(page.split()))
+        else:
+            print("\nskipped: there is no Node.js")
 
     def test_the_advised_share_makes_a_long_halt_rare(self) -> None:
         """Among equal validators, a further simulation can give an agent to just that share."""

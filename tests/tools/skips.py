@@ -16,9 +16,10 @@ from xml.etree import ElementTree as ET
 from tests import SOURCE
 
 LIST = "tests/skips.txt"
-# A test's own line, which can follow pytest's progress; pytest's summary; and cmocka's line.
 SKIP_LINE = re.compile(
-    r"^(?:\S+\.py )?[\WsxFE]*skipped: (.+)|^SKIPPED \[\d+\] \S+: (.+)|^\[  SKIPPED \] (\w+)$",
+    r"^(?:\S+\.py )?[\WsxFE]*skipped: (.+)"  # a test's own line, which can follow pytest's progress
+    r"|^SKIPPED \[\d+\] \S+: (.+)|^(XFAIL .+)"  # pytest's summary
+    r"|^\[  SKIPPED \] (?!\d+ test\(s\))(.+)",  # a case of cmocka
     re.MULTILINE,
 )
 # What pytest reports of a file or a script that has exited with status 77.
