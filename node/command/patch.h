@@ -55,7 +55,8 @@ enum placing_answer patch_await_acceptance(void);
 /* Tells the command that the file is where it stays, so that only tidying up is left. */
 void patch_report_settled(void);
 
-/* Checks that the value of --file is a URL or can be read. */
+/* Checks that the value of --file is a URL or can be read. It opens nothing, since the command can
+ * still be root. */
 MUST_CHECK bool patch_check_file(const char *file, struct fault *fault);
 
 #endif
