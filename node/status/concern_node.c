@@ -427,6 +427,17 @@ static const char *find_agent_trouble(const struct agent *agent)
     return agent_measure_trouble_ms(agent) > CONCERN_DOWN_SETTLE_MS ? log->trouble : "";
 }
 
+/* Returns the words that say what the agent's trouble means, or "" if it says that itself. That of
+ * a request begins with an address, which is no headline. */
+static const char *introduce_agent_trouble(const struct agent *agent)
+{
+    if (*find_obstacle(agent) || !agent->self.known)
+        return "";
+    if (!status_node_answers(agent))
+        return "its node does not answer: ";
+    return agent->follow.stage == AGENT_READING ? "its agent cannot read the blocks: " : "";
+}
+
 /* Reports a journal that cannot be written, or a full disk below agent.dir. */
 static void check_agent_disk(const struct agent *agent, struct concerns *all)
 {
@@ -517,8 +528,8 @@ void concerns_check_node(const struct agent *agent, struct concerns *all)
     else if (ours && *waits && !status_is_outside_at_start(agent))
         concern_set_remedy(agent,
                            concern_add(all, MESSAGE_NODE,
-                                       is_away ? MESSAGE_CRITICAL : MESSAGE_ERROR, "agent", 0, "%s",
-                                       waits),
+                                       is_away ? MESSAGE_CRITICAL : MESSAGE_ERROR, "agent", 0,
+                                       "%s%s", introduce_agent_trouble(agent), waits),
                            choose_trouble_remedy(agent));
     if (agent->turn.started && agent->feed && agent->follow.ready)
         check_node_blocks(agent, all);

@@ -64,3 +64,11 @@ class Extension(test_trial_evidence.Case):
         self.assert_expects_s(30)
         time.sleep(10)
         self.assertEqual(test_trial_evidence.await_concern(self.agent, OVERDUE), "critical")
+
+    def test_an_agent_without_a_source_says_what_is_wrong(self) -> None:
+        self.agent.kill()
+        self.agent.write(chain__others=None)
+        self.agent.start()
+        self.sleep_until(120)
+        test_trial_evidence.await_concern(self.agent, OVERDUE)
+        self.assertEqual(self.agent.status()["headline"], "its node does not answer")

@@ -331,7 +331,7 @@ def disk_almost_full(world: World) -> Acts:
     return {"make room": filler.unlink}
 
 
-@scene("concerns_check_node", '"%s", waits', "has no validator on chain")
+@scene("concerns_check_node", "introduce_agent_trouble", "has no validator on chain")
 def wrong_key(world: World) -> Acts:
     """The settings name a key that never was a validator's."""
     net = world.devnet()
@@ -342,7 +342,7 @@ def wrong_key(world: World) -> Acts:
     return {r"set account.key \(or key_file": lambda: world.change(account__key_file=right)}
 
 
-@scene("concerns_check_node", '"%s", waits', "round_blocks")
+@scene("concerns_check_node", "introduce_agent_trouble", "round_blocks")
 def wrong_charter(world: World) -> Acts:
     """Two [charter] settings contradict each other."""
     world.devnet()
@@ -352,7 +352,7 @@ def wrong_charter(world: World) -> Acts:
 
 @scene(
     "concerns_check_node",
-    '"%s", waits',
+    "introduce_agent_trouble",
     "until it has reported which validator it is",
     chains=("cosmos",),
 )
@@ -733,7 +733,12 @@ def agent_dead(world: World) -> None:
     agent.kill()
 
 
-@scene("concerns_check_node", '"%s", waits', "another agent runs for this validator", limit_s=420)
+@scene(
+    "concerns_check_node",
+    "introduce_agent_trouble",
+    "another agent runs for this validator",
+    limit_s=420,
+)
 def rivals(world: World) -> Acts:
     """A second agent for the same validator, on another host."""
     world.devnet()
