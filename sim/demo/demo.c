@@ -372,6 +372,7 @@ static void close_all(struct demo *demo)
     demo_children_end(demo);
     if (demo->net_open) {
         (void)unlink(demo->net.socket);
+        demo_upgrade_set_hurry(demo, false);
         devnet_dir_close(&demo->net);
     }
     demo_place_remove(demo);

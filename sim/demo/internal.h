@@ -215,6 +215,7 @@ int64_t demo_upgrade_get_vote_s(const struct demo *demo);
 bool demo_upgrade_begin(struct demo *demo); /* the next one: into DEMO_VOTING */
 void demo_upgrade_vote(struct demo *demo);
 void demo_upgrade_cross(struct demo *demo); /* into DEMO_OVER behind the last one */
+void demo_upgrade_set_hurry(struct demo *demo, bool hurries);
 void demo_upgrade_clear(struct demo *demo);
 
 /* "kira-demo-2 block 45", and how far everybody is: "7 have stopped, 5 run again, 5 see blocks"; "" while the chain runs. */

@@ -23,7 +23,7 @@ static const struct flag_row rows[DEMO_OPTION_COUNT] = {
     [DEMO_UPGRADE] =
         {"upgrade", NULL, VALUE_BOOL, 0, 0, NULL,
          "the chain halts for a new version, and again for one that does\nnot start; KIRA only, "
-         "two minutes, blocks every 500ms"},
+         "90 seconds, blocks every 500ms and\nfaster in trials"},
     [DEMO_EMERGENCY] =
         {"emergency", NULL, VALUE_BOOL, 0, 0, NULL,
          "the chain halts at an agreed height until the roll call\npasses two thirds; DCL only, "

@@ -208,16 +208,12 @@ static void measure_upgrade(struct demo *demo, struct demo_upgrade *upgrade)
     upgrade->stage = stage;
 }
 
-/* Refreshes the chains and measures the current upgrade. It measures the previous one too until
- * that is final, because the next plan is voted on during its trial. */
+/* Refreshes the chains, and measures the current upgrade. */
 static void refresh_progress(struct demo *demo)
 {
-    struct demo_upgrade *upgrade = get_current_upgrade(demo);
     for (uint32_t i = 0; i < demo->chain_count; i++)
         refresh_chain(&demo->chains[i]);
-    if (demo->upgrade > 0 && !upgrade[-1].stage.proven && !demo->chains[upgrade->from].halted)
-        measure_upgrade(demo, upgrade - 1);
-    measure_upgrade(demo, upgrade);
+    measure_upgrade(demo, get_current_upgrade(demo));
 }
 
 /* --- the phases of the demo --- */
@@ -244,12 +240,9 @@ bool demo_upgrade_begin(struct demo *demo)
     *upgrade = (struct demo_upgrade){.begun_ms = zclock_mono(),
                                      .from = (uint32_t)(on - demo->chains),
                                      .to = (uint32_t)(on - demo->chains)};
-    /* After the vote, the agents get as long again to see the plan. The second halt must also come
-     * after the first upgrade's trial, however slow the blocks are. */
+    /* After the vote, the agents get as long again to see the plan. */
     int64_t trial_s = TRIAL * (int64_t)demo->options.number[DEMO_BLOCK_TIME] / 1000;
     int64_t ahead_s = 2 * demo_upgrade_get_vote_s(demo) + ENACTMENT_S;
-    if (demo->upgrade > 0 && trial_s * 5 / 3 > ahead_s)
-        ahead_s = trial_s * 5 / 3;
     upgrade->due_s = time(NULL) + ahead_s;
     for (uint32_t i = 0; i < demo->count; i++)
         demo->nodes[i].has_failed = false;
@@ -306,15 +299,14 @@ void demo_upgrade_vote(struct demo *demo)
     demo->phase = DEMO_CROSSING;
 }
 
-/* Has each operator confirm the first plan, once the vote is over. That makes the agent read the
- * plan now, which it otherwise does twice a minute. It reads the second after the first's trial. */
-static void confirm_first_plan(struct demo *demo)
+/* Has each operator confirm the plan, once the vote is over. That makes the agent read the plan
+ * now, which it otherwise does twice a minute. */
+static void confirm_plan(struct demo *demo)
 {
     static const char *const words[] = {"upgrade", "go", NULL};
     const struct demo_upgrade *upgrade = get_current_upgrade(demo);
     int64_t enacted_s = demo_upgrade_get_vote_s(demo) + ENACTMENT_S;
-    if (demo->upgrade > 0 || upgrade->stage.halted > 0 ||
-        zclock_mono() - upgrade->begun_ms < enacted_s * 1000)
+    if (upgrade->stage.halted > 0 || zclock_mono() - upgrade->begun_ms < enacted_s * 1000)
         return;
     for (uint32_t i = 0; i < demo->count && !demo->failed; i++)
         (void)demo_order(demo, i, words);
@@ -327,21 +319,41 @@ static bool has_run_past_trial(const struct demo_chain *on)
     return on->head >= on->first + TRIAL + SHOWN_BLOCKS;
 }
 
-/* Advances the phase of the halt by one step. Once all nodes see new blocks it begins the next
- * upgrade, or ends the demo when the last one is final. */
+/* Returns whether the blocks of a trial come faster. They keep a time that the user has chosen. */
+static bool hurries_in_trials(const struct demo *demo)
+{
+    return !demo->options.given[DEMO_BLOCK_TIME];
+}
+
+/* Tells the devnet whether to hurry. Nothing happens in a trial that a viewer should wait for. */
+void demo_upgrade_set_hurry(struct demo *demo, bool hurries)
+{
+    char path[DEVNET_PATH_MAX];
+    devnet_dir_file(&demo->net, DEVNET_HURRY_FILE, path);
+    if (!hurries)
+        (void)unlink(path);
+    else if (!devnet_exists(path) && !devnet_write(path, 0644, "", &demo->fault))
+        (void)demo_fail(demo);
+}
+
+/* Advances the phase of the halt by one step. Once the upgrade is final it begins the next one, or
+ * ends the demo. */
 void demo_upgrade_cross(struct demo *demo)
 {
+    const struct demo_upgrade *upgrade = get_current_upgrade(demo);
     refresh_progress(demo);
-    confirm_first_plan(demo);
-    const struct report_stage *stage = &get_current_upgrade(demo)->stage;
-    if (stage->enrolled < demo->count)
+    confirm_plan(demo);
+    if (upgrade->stage.enrolled < demo->count)
         return;
-    if (demo->upgrade + 1 < DEMO_UPGRADES) {
-        demo->upgrade++;
-        (void)demo_upgrade_begin(demo);
-    } else if (stage->proven && has_run_past_trial(&demo->chains[get_current_upgrade(demo)->to])) {
+    demo_upgrade_set_hurry(demo, hurries_in_trials(demo) && !upgrade->stage.proven);
+    if (!upgrade->stage.proven || !has_run_past_trial(&demo->chains[upgrade->to]))
+        return;
+    if (demo->upgrade + 1 == DEMO_UPGRADES) {
         demo->phase = DEMO_OVER;
+        return;
     }
+    demo->upgrade++;
+    (void)demo_upgrade_begin(demo);
 }
 
 /* Frees the upgrades' charts and closes the chains. */
@@ -366,20 +378,32 @@ void demo_upgrade_head(const struct demo *demo, char text[DEMO_DOING_MAX])
                    on->head);
 }
 
-/* Writes a line about the current upgrade's progress to `text`, which is empty before the first
- * halt. Until the second, it tells how the first upgrade ends. */
+/* Returns whether each agent has accepted the order that it was given last. */
+static bool have_all_accepted(const struct demo *demo)
+{
+    bool all = true;
+    for (uint32_t i = 0; i < demo->count; i++)
+        all = all && demo->nodes[i].asked;
+    return all;
+}
+
+/* Writes a line about the current upgrade's progress to `text`, which is empty until the plan is
+ * confirmed. */
 void demo_upgrade_news(const struct demo *demo, char text[DEMO_DOING_MAX])
 {
     const struct report_stage *stage = &demo->upgrades[demo->upgrade].stage;
+    const char *version = demo_plans[demo->upgrade].version;
+    const char *result = stage->attempt == 0 ? version : "the return to the old version";
     uint32_t failed = count_failed_nodes(demo);
     text[0] = '\0';
     if (stage->proven)
-        (void)snprintf(text, DEMO_DOING_MAX, "%s",
-                       stage->attempt == 0 ? "the new version is final"
-                                           : "the return to the old version is final");
+        (void)snprintf(text, DEMO_DOING_MAX, "%s is final", result);
+    else if (stage->enrolled == demo->count)
+        (void)snprintf(text, DEMO_DOING_MAX, "all see blocks, and %s is on trial%s", result,
+                       hurries_in_trials(demo) ? ", in fast motion" : "");
     else if (failed > 0 && stage->launched == 0)
-        (void)snprintf(text, DEMO_DOING_MAX, "%s fails to start on %u of %u nodes",
-                       demo_plans[demo->upgrade].version, failed, demo->count);
+        (void)snprintf(text, DEMO_DOING_MAX, "%s fails to start on %u of %u nodes", version, failed,
+                       demo->count);
     else if (failed > 0)
         (void)snprintf(text, DEMO_DOING_MAX,
                        "back on the previous version: %u are running again, %u see blocks",
@@ -387,10 +411,9 @@ void demo_upgrade_news(const struct demo *demo, char text[DEMO_DOING_MAX])
     else if (stage->halted > 0)
         (void)snprintf(text, DEMO_DOING_MAX, "%u have stopped, %u are running again, %u see blocks",
                        stage->halted, stage->launched, stage->enrolled);
-    else if (demo->upgrade > 0)
-        (void)snprintf(text, DEMO_DOING_MAX, "all %u nodes see blocks, and %s is %s", demo->count,
-                       demo_plans[demo->upgrade - 1].version,
-                       demo->upgrades[demo->upgrade - 1].stage.proven ? "final" : "on trial");
+    else if (demo->phase == DEMO_CROSSING && have_all_accepted(demo))
+        (void)snprintf(text, DEMO_DOING_MAX, "all %u operators have confirmed %s", demo->count,
+                       version);
 }
 
 void demo_upgrade_describe_wait(const struct demo *demo, char text[DEMO_DOING_MAX])

@@ -35,6 +35,7 @@
 #include "proto/chain/chain.h"
 #include "sim/devnet/app/app.h"
 
+#define DEVNET_HURRY_FILE "chain/hurry" /* while it is there, blocks come faster */
 #define DEVNET_PATH_MAX PATH_MAX
 #define DEVNET_DIR_MAX 800    /* bytes of DIR: a line of the agents' settings holds a name in it */
 #define DEVNET_SOCKET_MAX 100 /* with "ipc://" and what ZeroMQ adds; the kernel takes 108 */

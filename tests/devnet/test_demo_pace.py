@@ -91,6 +91,13 @@ def test_an_upgrade_says_when_its_version_fails(tmp_path: Path) -> None:
     )
     assert find_place(lines, "v0.4.14 is on trial") < find_place(lines, "v0.4.14 is final")
     assert find_time(lines, "on trial") - find_time(lines, "the council votes") <= 3 * LIMIT_S
+    assert find_time(lines, "v0.4.14 is final") - find_time(lines, "on trial") <= LIMIT_S
+    assert sum(re.search(r"halts for|more blocks", text) is not None for _, text in lines) <= 8
+
+
+def test_an_upgrade_keeps_a_block_time_that_was_chosen(tmp_path: Path) -> None:
+    lines = run_demo(tmp_path, "--upgrade", "--validators", "4", "--block-time", "250ms")
+    assert find_time(lines, "v0.4.14 is final") - find_time(lines, "on trial") >= 14
 
 
 def test_an_emergency_is_not_silent(tmp_path: Path) -> None:

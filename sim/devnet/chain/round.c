@@ -5,12 +5,22 @@
 #include "proto/base/encoding.h"
 #include "sim/devnet/chain/internal.h"
 #include "sim/devnet/chain/mark.h"
+#include "sim/devnet/file.h"
 #include "sim/devnet/past.h"
 
 #define LATE_BLOCKS                                                                                \
     2 /* block times that a vote is waited for: a busy machine is no network's fault */
+#define HURRY_FACTOR 5
 
 /* --- when --- */
+
+/* Returns the time between two blocks, which is shorter while the devnet is told to hurry. */
+static int64_t find_block_time_ms(const struct chain *c)
+{
+    char path[DEVNET_PATH_MAX];
+    devnet_dir_file(c->process->dir, DEVNET_HURRY_FILE, path);
+    return c->dir->block_time_ms / (devnet_exists(path) ? HURRY_FACTOR : 1);
+}
 
 /* The time after which the next block is wanted. */
 static int64_t rest_until(const struct chain *c)
@@ -23,10 +33,10 @@ static int64_t rest_until(const struct chain *c)
     /* CometBFT makes a block after each one that has changed the application's state. */
     bool has_changed = c->state.last_tx_count > 0 || app_upgraded(c->state.app);
     bool wanted = c->pool->count > 0 || first || second || has_changed;
-    int64_t pause = wanted || dir->empty_blocks_ms < dir->block_time_ms ? dir->block_time_ms
-                                                                        : dir->empty_blocks_ms;
-    int64_t due = c->proposed_ms + pause;
-    int64_t late_votes = c->committed_ms + dir->block_time_ms / 4;
+    int64_t block_ms = find_block_time_ms(c);
+    bool idles = !wanted && dir->empty_blocks_ms > dir->block_time_ms;
+    int64_t due = c->proposed_ms + (idles ? dir->empty_blocks_ms : block_ms);
+    int64_t late_votes = c->committed_ms + block_ms / 4;
     return due > late_votes ? due : late_votes;
 }
 
