@@ -314,10 +314,8 @@ class Sentries(Case):
         self.expect(agent, 0, "", "reboot")
         agent.says("giving this turn back")
         status = agent.until(lambda status: status["state"] == "WAITING", "the request waits again")
-        self.assertEqual(
-            (self.net.pid(4), status["gave_up"], marks.read_text()),
-            (pid, False, "drained\nserves\n"),
-        )
+        agent.asked(lambda: marks.read_text() == "drained\nserves\n", "the drain is undone")
+        self.assertEqual((self.net.pid(4), status["gave_up"]), (pid, False))
         self.net.node("start", 5)
         self.await_done(agent)
         self.assertNotEqual(self.net.pid(4), pid)
