@@ -14,6 +14,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import json
+import re
 import resource
 import threading
 import time
@@ -58,8 +59,9 @@ def answer(
     moniker: str, *concerns: Json, coming: Json | None = None, earlier: bool = False
 ) -> Json:
     """Returns an answer to /concerns; with `earlier` as version 0.2.0 gives it."""
+    text = concerns[0]["text"] if concerns else "in the set and signing"
     told = {
-        "headline": concerns[0]["text"] if concerns else "in the set and signing",
+        "headline": re.split("[:;.] ", text)[0],  # an agent takes the first clause
         "concerns": list(concerns),
         "past": [],
         "time": format_time(),
