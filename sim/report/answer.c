@@ -197,6 +197,25 @@ static bool say_failure(struct answer *answer, const struct summary *s)
     return answer->headline[0] != '\0';
 }
 
+static bool is_bad_version_given(const struct summary *s)
+{
+    struct assumption bad;
+    return basis_find_assumption(s->basis, "bad-version", &bad) && bad.origin == ORIGIN_GIVEN;
+}
+
+/* Answers with the validators that a bad version keeps away from a chain that continues, if there
+ * are any. Returns whether it has. */
+static bool say_bad_hosts(struct answer *answer, const struct summary *s)
+{
+    char runs[ANSWER_TEXT_MAX];
+    bool has_bad_hosts = s->missing[WHY_START] > 0 || s->missing[WHY_BLOCKS] > 0;
+    if (!s->upgrade || !has_bad_hosts || !is_bad_version_given(s) || s->finished == s->runs)
+        return false;
+    answer_say(answer, "The chain continues, but some validators do not come back, in %s.",
+               answer_write_runs(runs, s->runs - s->finished, s->runs));
+    return true;
+}
+
 /* Says how long the halt or the restarts take: in the middle of all runs, and in the bad case. */
 static void say_duration(struct answer *answer, const struct summary *s)
 {
@@ -305,9 +324,7 @@ static void say_remedy(struct answer *answer, const struct summary *s)
     if (s->finished < s->runs && s->missing[most] > 0 && most != WHY_ABSENT_WITHOUT_YES)
         answer_say(answer, "Most of the missing validators are those %s. To do: %s.",
                    report_reasons[most].why, report_reasons[most].remedy);
-    struct assumption bad;
-    if (s->upgrade && s->is_kira && s->halts > s->stops &&
-        basis_find_assumption(s->basis, "bad-version", &bad) && bad.origin == ORIGIN_GIVEN)
+    if (s->upgrade && s->is_kira && s->halts > s->stops && is_bad_version_given(s))
         answer_say(answer, "To find a broken version before the halt, run `stagger upgrade "
                            "rehearse`.");
 }
@@ -333,7 +350,7 @@ static void say_all(struct answer *answer, const struct summary *s)
     if (s->violations)
         answer_say(answer, "These runs have %s violation%s of invariants.",
                    words_number(count, s->violations), words_plural(s->violations));
-    answer->leads_with_failure = say_failure(answer, s);
+    answer->leads_with_failure = say_failure(answer, s) || say_bad_hosts(answer, s);
     say_duration(answer, s);
     if (condition_write(condition, s->basis))
         answer_say(answer, "%s", condition);

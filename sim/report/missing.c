@@ -7,6 +7,9 @@
 #include "sim/report/report.h"
 #include "sim/report/words.h"
 
+#define NEW_VERSION_REMEDY                                                                         \
+    "a version that works, by `stagger upgrade prepare`; on KIRA, then `stagger upgrade retry`"
+
 const struct report_reason report_reasons[WHY_COUNT] = {
     [WHY_LOST] = {"whose host is lost", "start the validator on a different one"},
     [WHY_ASLEEP] = {"without an agent, and no one has done anything by hand",
@@ -20,10 +23,8 @@ const struct report_reason report_reasons[WHY_COUNT] = {
     [WHY_DISK] = {"whose disk is full", "free space for a copy of the data and the export"},
     [WHY_GENESIS] = {"that created a different genesis and were not started",
                      "compare the exports, then `stagger upgrade retry`"},
-    [WHY_START] = {"on which the new version exits",
-                   "a version that works, then `stagger upgrade retry`"},
-    [WHY_BLOCKS] = {"on which the new version runs and does not sign",
-                    "a version that works, then `stagger upgrade retry`"},
+    [WHY_START] = {"on which the new version exits", NEW_VERSION_REMEDY},
+    [WHY_BLOCKS] = {"on which the new version runs and does not sign", NEW_VERSION_REMEDY},
     [WHY_SPLIT] = {"that compute a different state than the others",
                    "the others' binary, and a copy of their data"},
     [WHY_BARRED] = {"that have signed these heights before",

@@ -167,7 +167,7 @@ static void update_progress_bar(const struct network *net)
 void network_on_progress_timer(struct network *net, const struct happening *happening)
 {
     (void)happening;
-    if (net->proven >= 0 && !net->steady && !network_is_cosmos_chain(net)) {
+    if (net->proven >= 0 && !net->steady && !network_only_switches(net)) {
         confirm_waiting_genesis(net);
         report_plan_done(net);
     }
@@ -200,7 +200,7 @@ static enum report_why find_host_trouble(const struct network *net, uint32_t hos
 static bool is_late_anyway(const struct network *net, const struct network_host *host)
 {
     bool wakes = host->trouble_until_ms[TROUBLE_ASLEEP] != NEVER_MS;
-    if (network_is_cosmos_chain(net))
+    if (network_only_switches(net))
         return wakes || host->wants_agent;
     return wakes && net->config->late.numbers[0];
 }
@@ -298,7 +298,7 @@ static bool is_cut_short(struct network *net, bool makes_blocks)
         return false;
     return !makes_blocks || r->upgrade.missing[WHY_BY_HAND] > 0 ||
            r->upgrade.missing[WHY_UNDER_WAY] > 0 || r->done + r->failed < r->agents ||
-           (net->proven < 0 && !network_is_cosmos_chain(net));
+           (net->proven < 0 && !network_only_switches(net));
 }
 
 static double ms_to_seconds(int64_t ms)
@@ -351,7 +351,7 @@ void network_finish_result(struct network *net)
     r->lower_bound_s = ms_to_seconds(network_shortest_halt_ms(net));
     r->upgrade.refused_s =
         good && net->open_ms > 0 ? ms_to_seconds(net->open_ms - chain->first_ms) : 0;
-    bool proves = !network_is_cosmos_chain(net); /* a Cosmos chain has no trial to wait for */
+    bool proves = !network_only_switches(net); /* a Cosmos chain has no trial to wait for */
     int64_t finished_ms =
         proves && net->finished_ms < net->proven_ms ? net->proven_ms : net->finished_ms;
     r->makespan_s = good && finished_ms >= halt_ms ? ms_to_seconds(finished_ms - halt_ms) : -1;

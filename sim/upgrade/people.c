@@ -24,7 +24,7 @@ static bool reacts_immediately(const struct network *net, const struct network_h
     if (!host->wants_agent)
         return false;
     bool changes = net->config->strategy == STRATEGY_COSMOVISOR ||
-                   (net->config->strategy == STRATEGY_DRAW && network_is_cosmos_chain(net));
+                   (net->config->strategy == STRATEGY_DRAW && network_only_switches(net));
     return net->config->strategy == STRATEGY_OMNISCIENT ||
            (changes && is_switch && net->call.number == 1);
 }
@@ -125,7 +125,7 @@ static uint32_t find_agents_attempt(const struct network *net)
 void network_follow_agents(struct network *net)
 {
     if (net->config->strategy != STRATEGY_DRAW || !net->halted || net->steady ||
-        network_is_cosmos_chain(net))
+        network_only_switches(net))
         return;
     uint32_t attempt = find_agents_attempt(net);
     if (attempt > net->call.attempt)

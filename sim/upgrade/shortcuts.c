@@ -17,7 +17,7 @@ static bool is_undisturbed(const struct network *net)
 void network_choose_shortcuts(struct network *net)
 {
     net->takes_shortcuts = !net->liars && !net->trace && !net->history;
-    net->steady = net->takes_shortcuts && is_undisturbed(net) && network_is_cosmos_chain(net);
+    net->steady = net->takes_shortcuts && is_undisturbed(net) && network_only_switches(net);
 }
 
 /* --- blocks --- */

@@ -57,7 +57,7 @@ static void assign_roles(struct network *net, uint32_t *order)
             host->wants_agent = i >= liars && !config_lists(c, LIST_NO_AGENT, host->validator);
         bool lies = i < liars && 3 * (lying + host->power) < total;
         bool agent =
-            host->wants_agent && c->strategy == STRATEGY_DRAW && !network_is_cosmos_chain(net);
+            host->wants_agent && c->strategy == STRATEGY_DRAW && !network_only_switches(net);
         lying += lies ? host->power : 0;
         if (lies)
             host->role = HOST_LIAR;
@@ -109,7 +109,7 @@ static void make_plan(struct network *net)
     uint32_t kind = LADDER_SWITCH;
     if (c->kind != UPGRADE_ANY)
         kind = (uint32_t)c->kind - UPGRADE_SWITCH;
-    else if (!network_is_cosmos_chain(net))
+    else if (!network_only_switches(net))
         kind = (uint32_t)random_below(&random, LADDER_KIND_COUNT);
     net->last = height_at(net->genesis->initial_height +
                           (uint64_t)(c->halt_ms / net->config->block_time_ms));

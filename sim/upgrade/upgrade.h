@@ -293,11 +293,14 @@ static inline uint32_t network_power_for_report(const struct network *net, int64
     return net->power == (int64_t)net->members ? (uint32_t)power : report_share(power, net->power);
 }
 
-/* Returns whether this is a plain Cosmos chain. Such a chain halts for the upgrade and continues
- * with its state. Its agents switch the binary at the height and need to agree on nothing. */
-static inline bool network_is_cosmos_chain(const struct network *net)
+/* Returns whether the agents only switch the binary at the height, and never return to the old one,
+ * as on a Cosmos chain. So do DCL's, whose other simulations keep KIRA's attempts for the sake of
+ * saved results and scenarios. */
+static inline bool network_only_switches(const struct network *net)
 {
-    return net->config->chain == CHAIN_OPEN;
+    const struct sim_config *config = net->config;
+    return config->chain == CHAIN_OPEN ||
+           (config->chain == CHAIN_DCL && config_has_bad_upgrade(config));
 }
 
 /* Returns the probability that a message is lost at the present time. */

@@ -288,10 +288,12 @@ class BadVersion(unittest.TestCase):
                 self.assertEqual(sum(one["validators"] for one in row["missing"]), 3, words)
                 self.assertLess(row["standstill_s"], 600)
             self.assertIn("To do: a version that works", said)
+            self.assertIn("The chain continues, but some validators do not come back", said)
 
-    def test_a_cosmos_chain_stays_halted(self) -> None:
-        row = simulate(f"{COSMOS} --bad-version 100% --until 3h", 5)[0][0]
-        self.assertEqual((row["came"], row["done"]), (0, 0))
+    def test_only_kira_returns(self) -> None:
+        for words in (COSMOS, "--validators 12 --upgrade switch --chain dcl"):
+            row = simulate(f"{words} --bad-version 100% --until 3h", 5)[0][0]
+            self.assertEqual((row["came"], row["done"]), (0, 0), words)
 
     def test_with_restarts_afterwards_it_is_about_those(self) -> None:
         words = "--validators 4 --upgrade fork --then-reboot --reboot 10s --bad-version 100%"
