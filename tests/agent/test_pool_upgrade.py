@@ -168,7 +168,9 @@ class Trustees(Case):
 class Mute(Case):
     def test_two_blocks_without_its_vote_page_and_a_restart_needs_no_turn(self) -> None:
         agent = self.start_agent(self.pager)
-        self.make_blocks()
+        for _ in range(2):  # the first blocks can come before its node votes
+            self.make_blocks()
+        agent.until(lambda status: status["head"] == self.net.height(1), "it has read them")
         program = self.home / "cosmovisor/genesis/bin/node"
         working = program.read_text()
         program.write_text(working.replace(f" {OLD} ", f" {OLD}-no-blocks "))

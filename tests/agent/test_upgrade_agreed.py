@@ -483,7 +483,7 @@ class Refusing(Case):
         self.assert_refused(f"upgrade prepare --height {FAR}", "needs --name", 1)
         self.assert_refused("upgrade cancel", "has no plan")
         self.assert_refused(
-            f"upgrade prepare --name v2 --height {FAR} --file /nowhere", "nowhere", 4
+            f"upgrade prepare --name v2 --height {FAR} --file /nowhere", "nowhere", 1
         )
         (self.home / "config/app.toml").write_text("halt-height = 77777\n")
         self.assert_refused(

@@ -179,10 +179,8 @@ class Scripted(unittest.TestCase):
         return find_remedy(self.agent.until(find_remedy, f"status advises `{start}`"))
 
     def assert_upgraded(self):
-        self.agent.asked(
-            lambda: f"upgrade {NEW} has succeeded: this validator signs" in self.agent.log(),
-            "the validator signs",
-        )
+        self.agent.says(f"upgrade {NEW} has succeeded")
+        self.agent.until(lambda status: status["signing"], "the validator signs")
         self.assertEqual(self.read_version(), NEW)
         self.assertEqual(len(list(self.home.glob("data-backup-*Z"))), 1)
 
