@@ -89,6 +89,8 @@ void concerns_add_from_before_restart(const struct agent *agent, struct concerns
                         "%s; that was before the agent restarted, "
                         "and it has seen no sign yet that this is over",
                         known->gist);
+        if (concern && known->kind == MESSAGE_NODE)
+            concern->settle_ms = CONCERN_DOWN_SETTLE_MS;
         if (concern)
             concern_raise(all, concern)->is_earlier = true;
     }
