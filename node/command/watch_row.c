@@ -23,13 +23,26 @@
 
 /* --- reading --- */
 
+/* Copies at most `size` bytes of the text. A cut within a command leaves all of that out, since a
+ * part of one must not be typed. Returns `cut`. */
+static const char *cut_outside_commands(char *cut, size_t size, const char *text)
+{
+    char *opened = NULL;
+    text_fit(cut, size, "%s", text);
+    for (char *at = strchr(cut, '`'); at; at = strchr(at + 1, '`'))
+        opened = opened ? NULL : at;
+    if (opened && strlen(text) >= size)
+        snprintf(opened, size - (size_t)(opened - cut), "...");
+    return cut;
+}
+
 /* Sets a key to the text, cut to `size` bytes. An empty text sets nothing. */
 static void set_text(json_t *object, const char *key, const char *text, size_t size)
 {
     char cut[MESSAGE_TEXT_MAX];
     assert(size <= sizeof cut);
     if (*text)
-        json_set(object, key, json_text(text_fit(cut, size, "%s", text)));
+        json_set(object, key, json_text(cut_outside_commands(cut, size, text)));
 }
 
 static void copy_name(json_t *object, const json_t *from, const char *key)
@@ -94,8 +107,9 @@ static json_t *copy_checklist_row(const json_t *from)
     if (watch_row_is_plain_call(command) && strlen(command) < REASON_BYTES)
         set_text(row, "command", command, REASON_BYTES);
     for (size_t i = 0; i < json_array_size(details) && i < DETAILS_MAX; i++)
-        json_array_append_new(json_object_get(row, "details"),
-                              json_text(text_fit(cut, sizeof cut, "%s", in_list(details, i))));
+        json_array_append_new(
+            json_object_get(row, "details"),
+            json_text(cut_outside_commands(cut, sizeof cut, in_list(details, i))));
     return row;
 }
 

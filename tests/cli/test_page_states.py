@@ -160,6 +160,11 @@ class Page(unittest.TestCase):
         self.assertIn(trouble.replace("`", ""), text.lower())
         self.assertIn("To type: stagger reboot\n", text)
 
+    def test_a_line_of_the_log_keeps_its_time(self) -> None:
+        trouble = "its node is down; its last line: 2027-01-02T21:48:21.000Z panic"
+        state = {"headline": "its node is down", "concerns": [concern("critical", trouble)]}
+        self.assertIn(trouble[1:], self.show(make_state() | state))
+
     def test_the_fleet_unfolds_the_first_checklist_that_needs_someone(self) -> None:
         agents = [
             answer(name) | {"url": f"http://{name}", "level": "info", "checklist": {"rows": ROWS}}

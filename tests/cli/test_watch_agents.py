@@ -347,6 +347,14 @@ class Remedies(Case):
             )
             self.assertEqual(self.rows(url)[0]["concerns"][0]["remedy"], remedy)
 
+    def test_a_long_reason_is_not_cut_within_its_command(self):
+        start = "a long line of its log " * 16
+        rows = [
+            {"name": "progress", "reason": f"{start}`stagger reboot --to v1 --file FILE` helps"}
+        ]
+        url = self.mocks.add(answer("anna") | {"checklist": {"rows": rows}})
+        self.assertEqual(self.rows(url)[0]["checklist"]["rows"][0]["reason"], start + "...")
+
     def test_a_checklist_is_a_strangers_too(self):
         rows = [
             {"name": "binary", "state": "missing\033[2J", "level": "task", "command": "rm -r data"},
