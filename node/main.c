@@ -178,6 +178,7 @@ static const char *find_command_for_task(const char *word)
     static const char *const tasks[][2] = {
         {"install", "sudo stagger setup --start"},
         {"patch", "stagger reboot --to NAME --file FILE"},
+        {"update", "stagger reboot --to NAME --file FILE"},
         {"restart", "stagger reboot"},
         {"undo", "stagger rollback"},
         {"prepare", "stagger upgrade prepare --name NAME --file FILE"},

@@ -243,6 +243,9 @@ static bool find_tree(struct cosmovisor *tree, const struct settings *settings, 
     if (cosmovisor_find(tree, settings, fault))
         return true;
     text_fit(path, sizeof path, "%s/cosmovisor", home ? home : "");
+    if (!driver->reinit && !home)
+        return fault_set(fault, "process.home: not set, so the binary has no place: pass the "
+                                "agent's --config, or run `stagger setup` first");
     if (!driver->reinit || (home && (!disk_allows(home, F_OK) || disk_allows(path, F_OK))))
         return false;
     const struct setting_row *reinit = setting_row(driver->reinit);

@@ -83,6 +83,7 @@ class Help(unittest.TestCase):
             ("patch", "reboot"),
             ("Restart", "reboot"),
             ("undo", "rollback"),
+            ("update", "reboot"),
             ("prepare", "upgrade prepare"),
             ("maintain", "pause"),
         ):
