@@ -143,7 +143,8 @@ const char *message_format_line(const struct message *message, char *out, size_t
 {
     char line[LINE_MAX_BYTES];
     const char *moniker = *message->moniker ? message->moniker : "a validator";
-    const char *headline = message_get_headline(message);
+    bool says_it_all = message->kind == MESSAGE_UNREADY && !message->over && *message->text;
+    const char *headline = says_it_all ? NULL : message_get_headline(message);
     snprintf(line, sizeof line, "%s%s%s%s: %s%s%s", moniker, *message->chain_id ? " (" : "",
              message->chain_id, *message->chain_id ? ")" : "", headline ? headline : "",
              headline && *message->text ? ": " : "", message->text);

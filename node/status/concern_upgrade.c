@@ -217,7 +217,7 @@ static void report_node_unready(const struct agent *agent, const json_t *plan, i
         snprintf(when, sizeof when, in_ms > 0 ? "comes in %s" : "was due %s ago", left);
     if (is_something_missing(plan))
         concern = concern_add(all, MESSAGE_UNREADY, level, about, 0,
-                              "our node is not ready for upgrade %s, which %s: %s",
+                              "its node is not ready for upgrade %s, which %s: %s",
                               name_shorten(in_text(plan, "name")).text, when, get_needs_text(plan));
     else if (asks)
         concern = concern_add(all, MESSAGE_UNREADY, level, about, 0,

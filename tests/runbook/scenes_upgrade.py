@@ -92,7 +92,7 @@ def called_off(world: World) -> None:
 # --- missing preparations ---
 
 
-@scene("report_node_unready", "our node is not ready for upgrade")
+@scene("report_node_unready", "its node is not ready for upgrade")
 def no_program(world: World) -> Acts:
     """The new binary has not been installed."""
     world.devnet("kira", 4, *VOTES)
@@ -212,7 +212,7 @@ def plan_with_a_typo(world: World) -> Acts:
 
 @scene(
     "report_node_unready",
-    "our node is not ready for upgrade",
+    "its node is not ready for upgrade",
     "there is no such file|no program",
     limit_s=150,
     chains=("dcl", "cosmos"),
