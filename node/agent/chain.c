@@ -320,6 +320,13 @@ static bool is_due(const struct agent *agent)
     return plan->pending && instant_since(plan->upgrade_time, agent_now()) < PLAN_MS;
 }
 
+static bool is_own_vote_awaited(const struct agent *agent)
+{
+    const struct chain_ballot *ballot = chain_unvoted(agent->chain, agent->self.account);
+    return ballot && !ballot->scheduled && !ballot->plan.vote_over &&
+           settings_chain(agent->settings)->plans_have_time && !agent_is_follower(agent);
+}
+
 /* Returns whether a restart waits for a node whose start has failed. The core forgets the node's state with each try, and asks again
  * only after one that succeeds, so it would never hear that the restart needs no turn. */
 static bool is_restart_waiting_for_start(const struct agent *agent)
@@ -334,10 +341,10 @@ void agent_chain_beat(struct agent *agent)
     int64_t now_ms = zclock_mono();
     /* Without its node a Cosmos SDK validator decides nothing, and a provider would be asked. */
     bool can_act = !settings_watches_only(agent->settings) || agent->core.node.reachable;
-    /* who is told to vote first is heard soon after the vote */
+    /* who is told to vote is heard soon after the vote */
     bool hurries = (agent->turn.hasty && can_act) || agent->core.told == REASON_NO_YES_VOTE ||
-                   agent->core.told == REASON_BY_UPGRADE || is_due(agent) ||
-                   is_outdated_by_block(agent, agent->queries.plan_asked_ms);
+                   is_own_vote_awaited(agent) || agent->core.told == REASON_BY_UPGRADE ||
+                   is_due(agent) || is_outdated_by_block(agent, agent->queries.plan_asked_ms);
     if (!agent->turn.started)
         return;
     look_closed(agent);

@@ -401,7 +401,7 @@ static void print_upgrade(FILE *out, const json_t *status_json)
     else if (json_is_object(upgrade) && !(detail && is_in_concerns(status_json, detail)))
         print_labeled_line(out, "upgrade", "%s", in_text(upgrade, "text"));
     else if (!json_is_object(upgrade) && json_is_object(plan) && !has_vote)
-        print_labeled_line(out, "upgrade", "pending%s%s", due, time);
+        print_labeled_line(out, "upgrade", "pending%s%s; `stagger chain plan` shows it", due, time);
     else if (!json_is_object(upgrade) && json_is_object(plan))
         print_labeled_line(out, "upgrade", "pending%s%s; %s", due, time,
                            in_bool(plan, "voted_yes")

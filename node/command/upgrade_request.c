@@ -156,6 +156,9 @@ static void print_no_upgrade(FILE *out, const json_t *status)
             json_is_object(json_object_get(status, "plan"))
                 ? "; one is being voted on: `stagger chain plan`"
                 : "");
+    const json_t *proposals = json_object_get(status, "proposals");
+    for (size_t i = 0; i < json_array_size(proposals) && i < LISTED; i++)
+        print_labeled_line(out, "proposed", "%s", in_text(json_array_get(proposals, i), "text"));
     for (size_t i = 0; i < json_array_size(prepared); i++)
         print_labeled_line(out, "prepared", "%s, for an upgrade of that name",
                            in_list(prepared, i));

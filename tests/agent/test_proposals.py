@@ -103,6 +103,7 @@ class Proposals(unittest.TestCase):
             self.agent.command("status")[1],
             rf"note +proposal 2 is being voted on until .*upgrade v9 at height {height}, about ",
         )
+        self.assertRegex(self.agent.command("upgrade", "status")[1], "proposed +proposal 2 is")
         self.assertNotIn("proposal", status["headline"])
         poll(lambda: len(self.told()) > 1, "each proposal has its message")
         self.agent.kill()

@@ -507,7 +507,7 @@ static void pending_plan_claims_no_vote_without_an_account(void **state)
     json_object_set_new(status, "account", json_null());
     json_object_set_new(status, "plan", json_pack("{s:b}", "voted_yes", true));
     char *page = print_to_text(status_page, status);
-    assert_non_null(strstr(page, "\nupgrade    pending\n"));
+    assert_non_null(strstr(page, "\nupgrade    pending; `stagger chain plan` shows it\n"));
     free(page);
     json_decref(status);
     desk_end(state);
