@@ -11,6 +11,7 @@
 #include "node/status/concern.h"
 #include "node/status/status.h"
 #include "node/upgrade/checklist.h"
+#include "node/upgrade/history.h"
 
 /* Returns the worst concern which says that the upgrade does not go as planned, or NULL. */
 static const struct concern *find_trouble(const struct concerns *all, enum checklist_phase phase)
@@ -46,7 +47,7 @@ static void add_arming_trouble(const struct agent *agent, struct checklist_facts
     struct concerns *found = calloc(1, sizeof *found);
     assert(found);
     concerns_check_agreed(agent, found);
-    facts->is_arming_late = found->count > 0;
+    text_fit(facts->late_arming, sizeof facts->late_arming, "%s", found->list[0].text);
     facts->arming.command = found->list[0].remedy;
     free(found);
 }
@@ -98,7 +99,7 @@ struct prepared_list {
 };
 
 /* Returns whether the agent knows that the node has run this version, as a patch that was
- * undone. */
+ * undone, or in an upgrade. */
 static bool has_version_run(const struct agent *agent, const char *name)
 {
     const struct requests *requests = &agent->owner.requests;
@@ -106,7 +107,7 @@ static bool has_version_run(const struct agent *agent, const char *name)
         if (one->stage >= REQUEST_CARRIED_OUT && one->stage <= REQUEST_FAILED &&
             strcmp(one->version, name) == 0)
             return true;
-    return guard_has_version_failed(agent, name);
+    return guard_has_version_failed(agent, name) || history_has_version_run(agent_dir(agent), name);
 }
 
 static void on_unused_version_found(void *owner, const char *name)

@@ -65,6 +65,9 @@ static void check_endpoints(const struct agent *agent, struct concerns *all)
             continue; /* the node's concern says what to do, which is not to remove it */
         if ((endpoint == 0 && outdated) || lags_as_usual(chain_comparison(agent->chain), endpoint))
             continue;
+        if (endpoint > 0 && is_endpoint_absent(witness->verdict) &&
+            agent_node_or_chain_is_upgrading(agent))
+            continue; /* every node stops for an upgrade */
         struct concern *concern =
             concern_add(all, MESSAGE_CARE, MESSAGE_WARNING, url, 0, "%s, %s, has a problem: %s",
                         url, endpoint > 0 ? "a node of chain.others" : "this validator's own node",

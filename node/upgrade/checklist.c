@@ -199,8 +199,9 @@ static void add_arming_row(const struct checklist_facts *facts, json_t *rows)
     const struct wording *wording = find_wording(states, in_text(agreed, "state"));
     if (!wording->value)
         return;
-    json_t *row = row_add(rows, "arming", facts->is_arming_late ? ROW_TASK : wording->level,
+    json_t *row = row_add(rows, "arming", *facts->late_arming ? ROW_TASK : wording->level,
                           wording->state, "%s", facts->arming.reason);
+    row_add_detail(row, "%s", facts->late_arming);
     row_set_command(row, &facts->arming.command);
 }
 

@@ -70,8 +70,8 @@ struct checklist_facts {
     enum checklist_vote vote;
     const struct query_plan *proposal; /* that the vote is about */
     struct shell_line vote_command;
-    struct checklist_finding arming; /* of an agreed height */
-    bool is_arming_late;             /* a concern says that it needs the operator */
+    struct checklist_finding arming;     /* of an agreed height */
+    char late_arming[PROSPECT_TEXT_MAX]; /* why it needs the operator, and at which risk; or "" */
 
     bool awaits_rehearsal; /* only that keeps the network's answer from being known */
     struct checklist_finding network;

@@ -39,29 +39,44 @@ void checklist_add_differing_binaries(const json_t *upgrade, json_t *row)
 {
     const json_t *list = json_object_get(upgrade, "programs");
     char names[NAMES_BYTES];
+    bool has_own = false;
     if (json_array_size(list) < 2)
         return;
+    for (size_t i = 0; i < json_array_size(list); i++)
+        has_own |= in_bool(json_array_get(list, i), "ours");
     for (size_t i = 0; i < json_array_size(list); i++) {
         const json_t *group = json_array_get(list, i);
         int64_t count = in_number(group, "count");
         if (!in_bool(group, "ours"))
-            row_add_detail(row, "%" PRId64 " %s a different binary, sha256 %s...: %s", count,
-                           count == 1 ? "has" : "have", in_text(group, "sha256"),
+            row_add_detail(row, "%" PRId64 " %s %s, sha256 %s...: %s", count,
+                           count == 1 ? "has" : "have", has_own ? "a different binary" : "a binary",
+                           in_text(group, "sha256"),
                            list_names(json_object_get(group, "validators"), count, 0, names));
     }
-    if (!in_bool(json_array_get(list, 0), "ours"))
-        row_add_detail(row,
-                       "most others have a different one: compare it with the plan's checksum");
+    if (has_own && !in_bool(json_array_get(list, 0), "ours"))
+        row_add_detail(row, "most others have a different one: compare yours with the release");
 }
 
 /* --- the network --- */
+
+/* Returns whether the version has failed its rehearsal here. The others can have the same binary,
+ * and count as ready without having tried it. */
+static bool has_version_failed_here(const json_t *upgrade)
+{
+    const struct rehearsal rehearsal = rehearsal_from_json(json_object_get(upgrade, "rehearsed"));
+    const json_t *name_check = json_object_get(upgrade, "name_check");
+    return rehearsal_find_blocker(&rehearsal) == REHEARSAL_NEW_VERSION ||
+           rehearsal_result_from_json(name_check).state == REHEARSAL_FAILED;
+}
 
 /* Adds the answer before a halt, on a chain where the agent gives one. */
 static void add_outlook_row(const struct checklist_facts *facts, json_t *rows)
 {
     const char *answer = in_text(facts->outlook, "answer"), *reason = facts->network.reason;
     json_t *row;
-    if (strcmp(answer, "continues") == 0)
+    if (strcmp(answer, "continues") == 0 && has_version_failed_here(facts->upgrade))
+        row = row_add(rows, "network", ROW_OPEN, "doubtful", "%s", reason);
+    else if (strcmp(answer, "continues") == 0)
         row = row_add(rows, "network", ROW_OK, "ok", "%s", reason);
     else if (strcmp(answer, "stops") == 0)
         row = row_add(rows, "network", ROW_TASK, "not ready", "%s", reason);
@@ -96,10 +111,12 @@ struct stage {
     const char *state, *key, *phrase;
 };
 
-/* Once the chain has halted, "ready" also counts hosts that still wait for their confirmation. */
-static const struct stage *find_next_stage(const json_t *upgrade, enum checklist_phase phase)
+/* Once the chain has halted, "ready" also counts hosts that still wait for their confirmation. A
+ * host that is stuck where all others have passed would hide that they wait for it. */
+static const struct stage *find_next_stage(const struct checklist_facts *facts)
 {
     static const struct stage before_halt = {NULL, "ready", "is ready"};
+    static const struct stage after_start = {NULL, "enrolled", "sees new blocks"};
     static const struct stage stages[] = {{"AGREEING", "genesis", "has this node's genesis"},
                                           {"BARRED", "launched", "has started its node"},
                                           {"LAUNCHED", "launched", "has started its node"},
@@ -107,20 +124,22 @@ static const struct stage *find_next_stage(const json_t *upgrade, enum checklist
                                           {"FAILED", NULL, NULL},
                                           {"PROVEN", NULL, NULL},
                                           {NULL, "halted", "has begun the upgrade"}};
+    const json_t *power = json_object_get(facts->upgrade, "power");
     const struct stage *stage = stages;
-    if (phase == CHECKLIST_AHEAD)
+    if (facts->phase == CHECKLIST_AHEAD)
         return &before_halt;
-    while (stage->state && strcmp(stage->state, in_text(upgrade, "state")) != 0)
+    while (stage->state && strcmp(stage->state, in_text(facts->upgrade, "state")) != 0)
         stage++;
-    return stage;
+    bool is_passed = stage->key && in_number(power, stage->key) >= in_number(power, "needed");
+    return facts->is_stuck && is_passed ? &after_start : stage;
 }
 
 /* Adds how far the other agents are, once there is no answer any more. */
-static void add_stage_row(const json_t *upgrade, enum checklist_phase phase, json_t *rows)
+static void add_stage_row(const struct checklist_facts *facts, json_t *rows)
 {
-    const json_t *power = json_object_get(upgrade, "power");
-    const json_t *missing = json_object_get(upgrade, "missing");
-    const struct stage *stage = find_next_stage(upgrade, phase);
+    const json_t *power = json_object_get(facts->upgrade, "power");
+    const json_t *missing = json_object_get(facts->upgrade, "missing");
+    const struct stage *stage = find_next_stage(facts);
     char names[NAMES_BYTES];
     json_t *row = NULL;
     list_names(missing, (int64_t)json_array_size(missing), 0, names);
@@ -215,7 +234,7 @@ void checklist_add_network_rows(const struct checklist_facts *facts, json_t *row
     else if (json_is_object(json_object_get(upgrade, "readiness")))
         add_readiness_row(json_object_get(upgrade, "readiness"), rows);
     else if (has_power && !facts->is_follower)
-        add_stage_row(upgrade, facts->phase, rows);
+        add_stage_row(facts, rows);
     if (has_power && !in_bool(upgrade, "stands"))
         add_fallback_row(facts, rows);
 }

@@ -89,6 +89,21 @@ bool history_was_cancelled(const char *dir, const char *name, uint64_t height)
     return off;
 }
 
+bool history_has_version_run(const char *dir, const char *version)
+{
+    json_t *list = history_read(dir, NULL);
+    bool has_run = false;
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *entry = json_array_get(list, i);
+        bool was_tried =
+            has_text_value(entry, "verdict", "pass") || has_text_value(entry, "verdict", "fail");
+        has_run |= has_text_value(entry, "from", version) ||
+                   (was_tried && has_text_value(entry, "name", version));
+    }
+    json_decref(list);
+    return has_run;
+}
+
 bool history_is_version_obsolete(const char *dir, const char *version, struct height_plan *since)
 {
     /* The latest entry with this version decides. A rolling upgrade does not count, because the

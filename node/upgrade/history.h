@@ -40,6 +40,10 @@ bool history_was_cancelled(const char *dir, const char *name, uint64_t height);
  * name. */
 bool history_is_version_obsolete(const char *dir, const char *version, struct height_plan *since);
 
+/* Returns whether an upgrade has begun from this version, or has installed it and come to an
+ * end. */
+bool history_has_version_run(const char *dir, const char *version);
+
 /* How the version that a node reports compares with those that a plan names. */
 enum history_match {
     HISTORY_SAME_VERSION,

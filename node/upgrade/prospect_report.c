@@ -268,9 +268,10 @@ json_t *prospect_list_causes(const struct prospect *prospect)
     if (!shell_has_command(&command)) {
         fputs("call their operators; ", out);
         write_way_out(out, prospect);
+    } else if (can_unpause_help(prospect)) {
+        fputs("return this validator to the set", out);
     } else {
-        fputs(can_unpause_help(prospect) ? "return this validator to the set" : "cancel the plan",
-              out);
+        fputs("unless that is mended in time, cancel the plan", out);
     }
     (void)fclose(out);
     (void)json_array_append_new(list, json_text(text));

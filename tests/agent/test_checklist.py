@@ -86,6 +86,24 @@ class Kira(outlook.Network):
         type_command(self.agent, views, "rehearsal", self.write_binary(self.agent, GOOD))
         expect_rows(self.agent, "ahead", rehearsal="passed")
 
+    def test_a_failed_rehearsal_casts_doubt_on_the_others(self) -> None:
+        self.start_agents()
+        for agent, software in zip(self.agents, (BAD, GOOD, GOOD, GOOD), strict=True):
+            self.prepare(agent, "next", software)
+        self.schedule("--name", "next", "--new-chain-id", "alone-2", ahead_s=900)
+        expect_rows(self.agent, "ahead", rehearsal="failed", network="doubtful")
+
+    def test_a_host_that_all_others_wait_for(self) -> None:
+        self.start_agents("ask")
+        for agent in self.agents[1:]:
+            self.prepare(agent, "next", GOOD)
+        self.schedule("--name", "next", "--new-chain-id", "alone-2", ahead_s=60)
+        views = expect_rows(self.agent, "ahead", binary="missing")
+        self.assertNotIn("a different", views.upgrade_status)
+        for agent in self.agents[:3]:
+            self.type(agent, "upgrade go")
+        expect_rows(self.agent, "running", progress="stuck", network="waits")
+
     def test_a_plan_without_a_halt(self) -> None:
         self.start_agents("ask")
         self.type(self.agent, "hold")
@@ -139,6 +157,8 @@ class Proposal(outlook.Network):
         self.tx(self.agent, "submit-upgrade", "--upgrade-time", when, "--name", "next", "--instate")
         views = expect_rows(self.agent, "proposed", binary="missing", vote="missing")
         type_command(self.agent, views, "vote")
+        time.sleep(8)
+        self.assertNotIn("NOT voted", self.type(self.agent, "upgrade status"))
         type_command(self.agent, views, "binary", self.write_binary(self.agent, GOOD))
         expect_rows(self.agent, "proposed", binary="not tried", vote="ok")
 
@@ -151,6 +171,8 @@ class Alone(outlook.Network):
         self.wait_for(lambda status: (status["upgrade"] or {}).get("attempt", 0) > 0)
         views = expect_rows(self.agent, "running", progress="on trial")
         self.assertIn("this is the return to the old one", views.upgrade_status)
+        expect_no_checklist(self.agent)
+        self.assertNotIn(BAD, self.agent.status()["prepared"])
 
     def test_a_long_name_stays_whole_in_commands_and_is_cut_between_characters(self) -> None:
         self.start_agents("ask")
@@ -208,6 +230,8 @@ class Cosmos(evidence.Case):
         expect_rows(agent, "ahead", binary="ok", fallback=None)
         expect_rows(agent, "running", progress="running")
         self.stop_others()
+        time.sleep(90)  # the other operators are late
+        self.assertNotIn("chain.others", agent.command("status")[1])
         self.start_others(program)
         expect_no_checklist(agent)
 
@@ -222,7 +246,8 @@ class AgreedHeight(agreed.Case):
         self.assertEqual(self.type("hold").returncode, 0)
         height = self.world.head() + 300
         self.prepare(height)
-        expect_rows(self.agent, "ahead", binary="ok", arming="waits")
+        views = expect_rows(self.agent, "ahead", binary="ok", arming="waits")
+        self.assertIn("at your own risk", views.upgrade_status)
         self.assertEqual(self.type("unhold").returncode, 0)
         views = expect_rows(self.agent, "ahead", arming="ok")
         self.assertIn(f"at the agreed height {height}", views.upgrade_status)
