@@ -33,13 +33,16 @@ static const struct known_concern *find_remembered_concern(const struct concern_
 }
 
 /* Returns since when a concern has been in the list. The warning about a few missed blocks can
- * stand for days, so its time does not shorten the delay of a page. */
+ * stand for days, so its time does not shorten the delay of a page. Nor does that of a start which
+ * has ended, and which an idle chain keeps in the memory for long. */
 static int64_t find_listed_since_ms(const struct known_concern *known,
                                     const struct concern *concern)
 {
     if (!known || (concern->kind == MESSAGE_SIGNING && concern->level > known->level))
         return agent_now().ms;
-    return known->listed_ms;
+    bool is_past_start =
+        known->kind == MESSAGE_NODE && known->level == MESSAGE_INFO && !known->is_listed;
+    return is_past_start ? agent_now().ms : known->listed_ms;
 }
 
 void concern_restore_start_time(const struct agent *agent, struct concern *concern)
