@@ -42,6 +42,20 @@ static uint64_t count_new_blocks(const struct agent *agent, const struct view *v
     return count;
 }
 
+/* Returns until when planned work explains missed blocks, now that it has ceased to. A spare's
+ * first vote can be known before the blocks that were missed just before it are read. */
+static struct instant find_end_of_planned_misses(const struct agent *agent, const struct view *view,
+                                                 uint32_t self)
+{
+    bool has_spare_begun = planned_is_on_time(agent) && guard_signs_elsewhere(agent);
+    for (uint64_t back = has_spare_begun ? count_new_blocks(agent, view) : 0; back-- > 0;) {
+        const struct view_pulse *block = view_pulse(view, height_before(view_head(view), back));
+        if (back == 0 || turns_sign(view, self, block->height) == '1')
+            return block->time;
+    }
+    return agent->alarm.misses.rule.latest.time;
+}
+
 void alarm_count_misses(struct agent *agent, const struct view *view)
 {
     struct alarm_misses *misses = &agent->alarm.misses;
@@ -50,7 +64,7 @@ void alarm_count_misses(struct agent *agent, const struct view *view)
         return;
     bool is_planned = is_absence_planned(agent);
     if (misses->is_planned && !is_planned)
-        misses->planned_until = misses->rule.latest.time;
+        misses->planned_until = find_end_of_planned_misses(agent, view, self);
     misses->is_planned = is_planned;
     for (uint64_t back = count_new_blocks(agent, view); back-- > 0;) {
         const struct view_pulse *block = view_pulse(view, height_before(view_head(view), back));
