@@ -33,7 +33,7 @@ static const struct known_concern *find_remembered_concern(const struct concern_
 }
 
 /* Returns since when a concern has been in the list. The warning about a few missed blocks can
- * stand for days, so its time does not shorten the delay of a page. Nor does that of a start which
+ * last for days, so its time does not shorten the delay of a page. Nor does that of a start which
  * has ended, and which an idle chain keeps in the memory for long. */
 static int64_t find_listed_since_ms(const struct known_concern *known,
                                     const struct concern *concern)

@@ -271,7 +271,7 @@ json_t *prospect_list_causes(const struct prospect *prospect)
     } else if (can_unpause_help(prospect)) {
         fputs("return this validator to the set", out);
     } else {
-        fputs("unless that is mended in time, cancel the plan", out);
+        fputs("unless that is fixed in time, cancel the plan", out);
     }
     (void)fclose(out);
     (void)json_array_append_new(list, json_text(text));
