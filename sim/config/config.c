@@ -606,9 +606,12 @@ bool config_set(struct sim_config *config, const char *where, const char *key, c
     const struct entry *entry = entry_find(key);
     char expected[CONFIG_ERROR_MAX], wrong[CONFIG_ERROR_MAX] = "";
     assert(entry); /* callers look the key up first, to say where it stands */
+    uint32_t earlier_list = config->lists & entry->list;
     if (entry_set(config, entry, value, wrong)) {
         char **given = &config->given[entry - table], *text = strdup(value);
         assert(text);
+        if (*given && strcmp(*given, text) != 0)
+            config->replaced_lists |= earlier_list;
         for (char *at = text; entry->kind == VALUE_CHOICE && *at; at++)
             *at = (char)tolower((unsigned char)*at); /* results repeat it */
         free(*given);

@@ -64,7 +64,8 @@ void answer_say(struct answer *answer, const char *format, ...)
         (void)text_shown(text, answer->headline, sizeof answer->headline);
 }
 
-void answer_add_vote_risk(struct answer *answer, const struct basis *basis)
+/* Adds the risk of KIRA's paused and jailed validators. It comes first if it decides the answer. */
+static void add_vote_risk(struct answer *answer, const struct basis *basis)
 {
     char proviso[PROVISO_MAX];
     struct sheet findings = {.count = 0};
@@ -88,6 +89,16 @@ void answer_add_vote_risk(struct answer *answer, const struct basis *basis)
         condition_add_vote_risk(&findings, basis, false);
     sheet_clear(&answer->findings);
     answer->findings = findings;
+}
+
+void answer_add_chain_risks(struct answer *answer, const struct basis *basis)
+{
+    bool needs_return_by_hand = false;
+    for (const struct summary *s = answer->summaries; s < answer->summaries + answer->count; s++)
+        needs_return_by_hand |= s->needs_return_by_hand;
+    if (needs_return_by_hand)
+        condition_add_return_by_hand(&answer->findings);
+    add_vote_risk(answer, basis);
 }
 
 /* Returns whether a new version that is not up might have come up in a longer simulation. */
@@ -365,7 +376,7 @@ static void say_all(struct answer *answer, const struct summary *s)
     answer->is_rare = summary_is_long_halt_rare(s);
     answer->good =
         answer->is_rare && !s->halts && s->finished == s->runs && !s->jails && !s->violations;
-    answer_add_vote_risk(answer, s->basis);
+    answer_add_chain_risks(answer, s->basis);
 }
 
 /* Adds a row with the spread of one figure, if any run has it. */

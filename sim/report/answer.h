@@ -39,9 +39,10 @@ void answer_clear(struct answer *answer);
 __attribute__((format(printf, 2, 3))) void answer_say(struct answer *answer, const char *format,
                                                       ...);
 
-/* Adds the risk of paused and jailed validators to a complete answer about an upgrade of KIRA. If
- * the result depends on their votes, the headline says so, and the answer is not good. */
-void answer_add_vote_risk(struct answer *answer, const struct basis *basis);
+/* Adds to a complete answer about an upgrade what its figures do not show: that DCL returns only by
+ * hand, and KIRA's risk of paused and jailed validators. If the result depends on their votes, the
+ * headline says so, and the answer is not good. */
+void answer_add_chain_risks(struct answer *answer, const struct basis *basis);
 
 /* Writes one of the summary's durations, or the word for one that did not end. */
 const char *answer_write_time(char text[WORDS_MAX], const struct summary *summary, double seconds);

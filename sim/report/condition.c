@@ -171,3 +171,11 @@ void condition_add_vote_risk(struct sheet *sentences, const struct basis *basis,
         sheet_add(sentences, "One risk is not in this result: a validator that is paused or jailed "
                              "at the upgrade, and has not voted YES, stops the chain for good.");
 }
+
+/* --- DCL's return --- */
+
+void condition_add_return_by_hand(struct sheet *sentences)
+{
+    sheet_add(sentences, "On DCL, agents do not return by themselves. Its operators have to agree "
+                         "and skip the upgrade by hand, so the real halt is longer.");
+}

@@ -28,4 +28,7 @@ const char *condition_write_proviso(char text[PROVISO_MAX], const struct basis *
  * or only the remedy if one of them has stopped the chain in a run. */
 void condition_add_vote_risk(struct sheet *sentences, const struct basis *basis, bool has_happened);
 
+/* Adds that on DCL, a return which the simulated agents have made is the operators' work. */
+void condition_add_return_by_hand(struct sheet *sentences);
+
 #endif

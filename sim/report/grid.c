@@ -411,7 +411,7 @@ void answer_describe_grid(struct answer *answer, const struct summary *cells, ui
                    words_plural(e.jails));
     answer->is_rare = summary_is_long_halt_rare(e.worst);
     answer->good = answer->is_rare && !e.halts && !e.unfinished && !e.jails && !e.violations;
-    answer_add_vote_risk(answer, basis);
+    answer_add_chain_risks(answer, basis);
     answer_explain_words(answer);
     describe_cells(answer);
 }

@@ -231,6 +231,10 @@ void report_drop_open_durations(struct result *row);
 
 bool report_is_on_new_version(const struct result *row);
 
+/* Returns whether simulated agents have returned to the old version on a chain where real ones
+ * leave that to the operators. */
+bool report_needs_return_by_hand(const struct result *row);
+
 /* Whether there was no block for more than `long_s`. A halt whose end is not known counts. */
 bool report_has_long_halt(const struct result *row, double long_s);
 

@@ -44,6 +44,12 @@ bool report_is_on_new_version(const struct result *row)
     return !row->chain_stopped_for_good && (u->attempt < 0 ? u->attempts == 1 : u->attempt == 0);
 }
 
+bool report_needs_return_by_hand(const struct result *row)
+{
+    return strcmp(row->chain, "dcl") == 0 && strcmp(row->strategy, "draw") == 0 &&
+           row->upgrade.kind[0] && row->upgrade.attempt > 0;
+}
+
 /* Rounds as a row does, so that a summary of saved rows is the same. */
 static double round_to_ms(double seconds)
 {
@@ -114,6 +120,7 @@ void tally_add(struct tally *tally, const struct result *row)
                            : row->chain_stopped_for_good || row->halted_s > 0;
     s->is_kira = strcmp(row->chain, "kira") == 0;
     s->stops += row->chain_stopped_for_good && !row->cut_short;
+    s->needs_return_by_hand |= report_needs_return_by_hand(row);
     s->stops_by_absent += row->upgrade.missing[WHY_ABSENT_WITHOUT_YES] > 0;
     for (int why = 0; why < WHY_COUNT; why++)
         s->missing[why] += row->upgrade.missing[why];

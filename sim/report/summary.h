@@ -66,6 +66,7 @@ struct summary { /* summary_clear() frees what it owns */
     uint64_t stops_by_absent;    /* those in which a paused or jailed validator had not voted YES */
     uint64_t missing[WHY_COUNT]; /* the validators of all runs that are missing after an upgrade */
     bool is_kira;
+    bool needs_return_by_hand; /* report_needs_return_by_hand() holds for a run */
     double long_s;
     uint64_t long_halts; /* runs without a block for more than `long_s` */
     /* Thousandths of the power that have to upgrade unattended for those to be rare;

@@ -232,6 +232,8 @@ static void describe_upgrade(const struct result *row, struct sheet *sentences)
         add_sentence(sentences, rest + 2, NULL, "");
     if (row->basis && strcmp(row->chain, "kira") == 0)
         condition_add_vote_risk(sentences, row->basis, by_absent);
+    if (report_needs_return_by_hand(row))
+        condition_add_return_by_hand(sentences);
 }
 
 void report_describe_run(const struct result *row, struct sheet *sentences)

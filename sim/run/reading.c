@@ -198,6 +198,10 @@ static void add_option_doubts(const struct sim_config *c, struct sheet *notes)
         c->agents >= 0 ? c->agents == 0 : config_part(c->no_agent, c->members) == c->members;
     if (c->late.is_repeated && !c->vary[0].key[0])
         sheet_add(notes, "--late: only the last one counts; name several validators as in A,B:2h");
+    for (uint32_t i = 0; config_key(i) && !c->vary[0].key[0]; i++)
+        if (c->replaced_lists & config_get_list(config_key(i)))
+            sheet_add(notes, "--%s: only the last one counts; name several validators as in A,B",
+                      config_key(i)->name);
     if ((c->lists & LIST_LOST) && c->lost == 0)
         sheet_add(notes, "--lost: it names no validator in the set");
     if ((c->lists & LIST_NO_AGENT) && !(c->no_agent > 0))

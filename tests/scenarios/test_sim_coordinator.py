@@ -192,6 +192,12 @@ class Names(unittest.TestCase):
         by_hand = [one["validator"] for one in read_trace() if one.get("role") == "by-hand"]
         self.assertEqual(by_hand, [1, 2, 7])
 
+    def test_names_that_a_repeated_option_replaces_get_a_note(self) -> None:
+        for option in ("--lost", "--no-agent", "--no-vote"):
+            note = f"{option}: only the last one counts"
+            self.assertIn(note, simulate(f"{KIRA} {option} v1 {option} v2")[1])
+            self.assertNotIn(note, simulate(f"{KIRA} {option} v1 {option} v1")[1])
+
     def test_exactly_those_are_lost(self) -> None:
         for words in ("--chain cosmos", "--upgrade switch"):
             row = simulate(f"--genesis net.csv {words} --slashing 20,50% --lost v9 --reboot 5s")[0][
@@ -294,6 +300,18 @@ class BadVersion(unittest.TestCase):
         for words in (COSMOS, "--validators 12 --upgrade switch --chain dcl"):
             row = simulate(f"{words} --bad-version 100% --until 3h", 5)[0][0]
             self.assertEqual((row["came"], row["done"]), (0, 0), words)
+
+    def test_a_return_of_dcl_is_called_the_work_of_its_operators(self) -> None:
+        panic = f"--scenario '{SOURCE}/sim/scenarios/dcl-panic.scn'"
+        for words, is_said in (
+            (panic, True),
+            (f"{panic} --runs 2", True),
+            (f"{panic} --runs 2 --vary validators=7,10", True),
+            ("--validators 7 --upgrade switch --chain dcl", False),
+            ("--validators 7 --upgrade fork --bad-version 100%", False),
+        ):
+            said = simulate(words)[1]
+            self.assertEqual("agents do not return by themselves" in said, is_said, said)
 
     def test_with_restarts_afterwards_it_is_about_those(self) -> None:
         words = "--validators 4 --upgrade fork --then-reboot --reboot 10s --bad-version 100%"
