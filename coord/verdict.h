@@ -81,7 +81,6 @@ struct verdict_sight {
     bool answers, is_in_sync;
     uint64_t height;
     bool works; /* its processes compute or write */
-    bool is_signing_state_rising;
     bool has_wrong_hash, has_wrong_key;
     bool has_logged_failure; /* and has taken no block since */
     /* the validator */
@@ -90,6 +89,7 @@ struct verdict_sight {
     bool awaits_chain; /* the version was installed during a halt, and no one is seen beyond it */
     bool has_failed_alone; /* its consensus has failed, and others have got beyond it */
     bool is_untried;       /* it has executed no block yet, and the chain will make one */
+    bool is_signing_state_rising;
 };
 
 /* What one run of the node has shown. All zero when the node starts, and when the agent does. */

@@ -40,9 +40,9 @@ enum work_task {
 struct work {
     enum work_task task; /* at the latest call */
     bool is_repair;
-    bool is_extended; /* a repeated request has replaced its expected time (W2) */
     int64_t began_ms, expected_ms;
     uint32_t renewed; /* a bit for each task that has had its own time (W3) */
+    bool is_extended; /* a repeated request has replaced its expected time (W2) */
 };
 
 struct work_facts {
