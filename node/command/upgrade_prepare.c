@@ -272,14 +272,13 @@ static bool is_image_wanted(const struct command_call *call)
            (runtime_driver(call->settings)->takes_image && !find_containers_tree(call, &tree));
 }
 
-/* Checks that the value of --file is a file or a URL that can be fetched. Anything else is a
- * mistake in the command line, and no failed request. */
+/* Checks that a path after --file names a file. If not, that is a mistake in the command line, and
+ * no failed request. A URL is left to the download. */
 static bool check_own_file(const char *file, struct fault *fault)
 {
-    struct plan_info_source source;
     struct stat about;
     if (strstr(file, "://"))
-        return plan_info_parse_address(file, &source, fault);
+        return true;
     int OPENED fd = named_open_file(file);
     if (fd < 0 || fstat(fd, &about) != 0)
         return fault_set(fault, "--file: %.200s: %s", file, strerror(errno));

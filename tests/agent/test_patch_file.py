@@ -140,7 +140,7 @@ class Patch(unittest.TestCase):
             (f"reboot --to v2 --file {binary} --checksum {'0' * 64}", 4),
             (f"reboot --to v2 --file {binary}-mistyped", 1),
             (f"reboot --to v2 --file {net.home}", 1),
-            ("reboot --to v2 --file ftp://127.0.0.1/noded", 1),
+            ("reboot --to v2 --file ftp://127.0.0.1/noded", 4),
             (f"upgrade prepare --name v2 --file {binary}-mistyped", 1),
             ("reboot --to v2", 2),
             (f"reboot --checksum {digest}", 1),

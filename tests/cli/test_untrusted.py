@@ -409,12 +409,7 @@ class Urls(Home):
                     status, said = self.ask(
                         "upgrade", "prepare", *self.words, "--name", "v2", *words
                     )
-                    # a --file that is no valid URL is a mistake in the command line
-                    is_invalid = " " in url or url.startswith("ftp")
-                    is_mistyped = words[0] == "--file" and is_invalid
-                    self.assertEqual(
-                        (status, "marker" in said), (1 if is_mistyped else 4, False), said
-                    )
+                    self.assertEqual((status, "marker" in said), (4, False), said)
         for node in (
             login,
             f"{self.server.url}/?x=marker",
