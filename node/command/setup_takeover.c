@@ -110,6 +110,11 @@ static enum command_status refuse_step(const struct handing *handing, struct tak
     const struct takeover *takeover = &handing->takeover;
     char line[SHELL_TEXT_MAX], config[SHELL_TEXT_MAX];
     bool is_further = strchr(takeover->service, '@') != NULL;
+    if (step.kind == TAKEOVER_REFUSE_FOR_WORK && takeover->is_restart_on_trial) {
+        (void)fault_set(fault, "the node is not given back: the agent still watches it after a "
+                               "restart; repeat this command when it has worked for five minutes");
+        return COMMAND_REFUSED;
+    }
     if (takeover->facts.is_agent_active)
         text_fit(line, sizeof line, "stagger status%s%s", is_further ? " --config " : "",
                  is_further ? shell_quote_word(takeover->config, config) : "");

@@ -168,6 +168,9 @@ static void ask_start_gate(struct takeover *takeover)
     json_t *status = facts->is_agent_active ? takeover_ask_agent(takeover) : NULL;
     takeover->work =
         in_bool(json_object_get(status, "upgrade"), "stands") ? RECORDS_HALT : records.work;
+    takeover->is_restart_on_trial = takeover->work == RECORDS_TRIAL &&
+                                    !records.start.is_change_unfinished &&
+                                    json_is_null(json_object_get(status, "trial"));
     json_decref(status);
     records.start.signs_elsewhere |= takeover->signs_elsewhere;
     records.start.is_data_in_use = facts->runs_otherwise;

@@ -100,6 +100,17 @@ async def hand_over(host: Host, option: str, trouble: str, kill_at: int, whole_h
         await type_option(host, option, "done")
 
 
+async def give_back_after_restart(host: HandOverHost) -> None:
+    """No status shows the trial of a plain restart, so the refusal has to say how long to wait.
+    This waits that long, for the story's next step."""
+    if (await host.type("stagger reboot --wait")).status != 0:
+        return
+    await type_option(host, "--give-back", "refused")
+    said = host.history.handovers[-1].command.output
+    assert "when it has worked for five minutes" in said, said
+    await asyncio.sleep(5 * 60 + SIGNATURE_S)
+
+
 async def give_back_during_work(host: Host, work: str) -> None:
     """The way back is refused during the work, even without an agent."""
     assert isinstance(host, HandOverHost)
@@ -117,6 +128,8 @@ async def give_back_during_work(host: Host, work: str) -> None:
     end = now() + TRIAL_S
     while now() < end and (await host.agent.ask_status() or {}).get("trial"):
         await asyncio.sleep(15)
+    if is_patch:
+        await give_back_after_restart(host)
 
 
 async def hand_over_next_to_spare(host: Host, option: str) -> None:
