@@ -291,6 +291,15 @@ def test_silent_node_can_be_restarted_outside_of_a_maintenance(history, status, 
     assert list_kinds(history, "can-restart") == []
 
 
+def test_an_unpause_in_the_same_instant_ends_only_an_earlier_maintenance(history):
+    type_command(history, 600, "unpause")
+    type_command(history, 600, "pause --reason work")
+    type_command(history, 900, "reboot --now", 2)
+    assert list_kinds(history, "can-restart") == []
+    history.commands[-3:-1] = reversed(history.commands[-3:-1])
+    assert list_kinds(history, "can-restart") != []
+
+
 def test_stopped_node_is_started_again(history):
     history.runs[0].asked_to_stop_at = history.runs[0].ended_at = 600
     assert list_kinds(history, "converges") == [

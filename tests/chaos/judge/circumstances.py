@@ -2,7 +2,7 @@
 
 import re
 from dataclasses import dataclass
-from itertools import pairwise
+from itertools import dropwhile, pairwise
 
 from ..history import (
     FOREVER,
@@ -85,9 +85,11 @@ def find_end_of_maintenance(case: Case, pause: Command) -> float:
     validator has signed steadily again. A start while the request still waits for its turn ends
     nothing, and neither do a spare's signatures while this node is down."""
     history, stopped_at = case.history, find_stop_for_maintenance(case.history, pause)
+    # A command can precede the pause within the same instant of the clock.
+    typed = history.find_commands(pause.at, FOREVER, "pause", "unpause", "reboot")
     ends = [
         command.ended_at
-        for command in history.find_commands(pause.at, FOREVER, "unpause", "reboot")
+        for command in dropwhile(lambda command: command is not pause, typed)
         if command.status == 0 and (command.is_a("unpause") or "--end-maintenance" in command.line)
     ]
     if "--until-boot" in pause.line:
