@@ -323,10 +323,11 @@ STEPS = {
     "a version that fails": Life.a_version_that_fails,
     "a turn": Life.a_turn,
     "an upgrade": Life.an_upgrade,
-    "the next one": Life.the_next_upgrade,
+    # The next upgrade ends this restart's trial, which would delay the way back by five minutes.
     "an update in mid-turn": Life.an_update_in_a_turn,
+    "the next upgrade": Life.the_next_upgrade,
     "a new Debian": Life.a_new_release,
-    "the return to its previous version": Life.the_way_back,
+    "the way back": Life.the_way_back,
     "removal": Life.removal,
 }
 
