@@ -31,8 +31,7 @@ struct takeover {
     /* These are from the latest look at the host. */
     struct takeover_facts facts;
     enum records_work work;
-    bool
-        is_restart_on_trial; /* that work is a trial without a new version, which no status shows */
+    bool is_restart_on_trial; /* a trial without a new version, which no status shows */
     enum start_answer answer;
     pid_t other_pid;            /* of a node that no agent has started; 0: none runs */
     char binary[HOST_PATH_MAX]; /* the unit's, if it is to become a link */
