@@ -67,6 +67,10 @@ enum key_release key_judge_release(const struct key_sight *sight, bool is_forced
         return KEY_HAS_TWIN;
     if (!sight->sees_new_blocks && sight->is_unasked)
         return KEY_NOT_QUIET;
+    /* A block is slow whenever this stopped validator should have proposed it. That is no reason to
+     * ask for force, which would skip the quiet blocks. */
+    if (!sight->sees_new_blocks && sight->has_recent_block && !is_forced)
+        return KEY_NOT_QUIET;
     if (!sight->sees_new_blocks)
         return is_forced ? KEY_RELEASED : KEY_NEEDS_FORCE;
     return sight->quiet >= KEY_QUIET_BLOCKS ? KEY_RELEASED : KEY_NOT_QUIET;

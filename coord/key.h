@@ -12,7 +12,7 @@
  *   K1 what was seen stays until the operator acts. Silence starts nothing, since a spare that only
  *      restarts is silent too.
  *   K2 the operator's word counts after KEY_QUIET_BLOCKS without that signature. If no blocks can
- *      be seen, it needs force.
+ *      be seen, it needs force. One slow block does not end the wait.
  *   K3 without evidence the node starts, after a short wait for the nodes that could have some.
  *   K4 a key that keeps signing needs no start, on this host or a different one. If no signing
  *      state shows which, each new signature begins that wait again. In the end the start is barred
@@ -69,6 +69,7 @@ struct key_sight {
     uint32_t quiet;       /* and so many of its latest blocks have no foreign signature */
     /* when the key was last seen in a new block, by a clock that never steps; 0: never */
     int64_t signed_ms;
+    bool has_recent_block; /* by source_is_block_recent(), so the next one might only be slow */
 };
 
 /* Returns whether a start has to wait for evidence. It has waited for `waited_ms`. `doubt_ms` is

@@ -527,14 +527,18 @@ void key_scan_retry_sources(struct key_scan *scan)
     }
 }
 
-/* Returns whether the chain of a witness has had a new block lately. A block's time is that of the
- * previous block's votes, and serves until the source was seen to rise. */
+/* Returns how long ago the source got its latest block. A block's time is that of the previous
+ * block's votes, and serves until the source was seen to rise. */
+static int64_t measure_head_age_ms(const struct source_memory *seen)
+{
+    return seen->rose_ms != 0 ? zclock_mono() - seen->rose_ms : zclock_time() - seen->head_time.ms;
+}
+
+/* Returns whether the chain of a witness has had a new block lately. */
 static bool shows_new_blocks(const struct source *source)
 {
-    const struct source_memory *seen = &source->seen;
     int64_t blocks_ms = SOURCE_BEHIND_BLOCKS * source->scan->wish.pace_ms;
-    int64_t age_ms =
-        seen->rose_ms != 0 ? zclock_mono() - seen->rose_ms : zclock_time() - seen->head_time.ms;
+    int64_t age_ms = measure_head_age_ms(&source->seen);
     return age_ms < (blocks_ms > SOURCE_BEHIND_MS ? blocks_ms : SOURCE_BEHIND_MS);
 }
 
@@ -552,7 +556,9 @@ static void add_witness(const struct source *source, uint64_t foreign_at, struct
 {
     const struct source_memory *seen = &source->seen;
     uint32_t quiet = count_quiet_blocks(seen, foreign_at);
+    const struct instant now = {zclock_time()}, arrived = {now.ms - measure_head_age_ms(seen)};
     sight->has_answer = true;
+    sight->has_recent_block |= source_is_block_recent(arrived, now, source->scan->wish.pace_ms);
     sight->is_signing_now |= seen->was_signing && is_head_recent(source);
     if (!shows_new_blocks(source))
         return;

@@ -7,6 +7,7 @@ import json
 import shutil
 import signal
 import socket
+import threading
 import time
 import unittest
 
@@ -17,6 +18,7 @@ from tests.support.rpc_server import RpcError
 from tests.support.spare import STATE, Spare, read_signed_height
 
 REFUSED = 2
+SLOW_BLOCK_S = 9  # between SOURCE_BEHIND_MS and SOURCE_RECENT_MS of coord/source.h
 IS_SOCKET = shutil.ignore_patterns("control")
 BLANK = '{"height": "0", "round": 0, "step": 0}'
 
@@ -443,6 +445,23 @@ class OnlyAGroup(Case):
         self.join_group(self.net.urls[1], self.net.urls[2])
         self.await_alarm("(block ")
         self.assert_stays_down(1)
+
+
+class SlowBlock(Case):
+    def test_one_slow_block_does_not_end_the_wait(self):
+        self.pause()
+        self.spare.start()
+        self.await_alarm("its key signs elsewhere", "info")
+        self.spare.stop()
+        self.net.next_blocks(3, 1)
+        self.world.signal(3, signal.SIGSTOP)
+        resume = threading.Timer(SLOW_BLOCK_S, self.world.signal, (3, signal.SIGCONT))
+        resume.start()
+        self.addCleanup(resume.join)
+        status, said = self.agent.command("unpause", "--wait")
+        self.assertEqual(status, 0, said)
+        self.assertIn("waiting for ten blocks", said)
+        self.await_signing()
 
 
 class OnlyItsNode(Case):
