@@ -277,6 +277,18 @@ static void note_outcome(struct agent *agent, const struct life_sight *sight, en
         record->switched_to = text_hash(sight->target);
 }
 
+/* Returns whether no rollback may lead beyond the files with which the node was last started. An
+ * upgrade's version is final, so a binary that it has replaced is one that has failed. And a patch
+ * returns to what has worked just before it, however short that time was. */
+static bool are_started_files_final(const struct agent *agent, const struct life_sight *sight,
+                                    enum life_event event)
+{
+    const struct life *life = &agent->owner.life;
+    return life_awaits_upgrade(life) ||
+           (life_begins_change(life, event) && agent->node.facts.is_in_sync &&
+            !runtime_is_installed(agent->runtime, sight->target));
+}
+
 /* A new stage or installation discards the verdict. */
 void guard_take_event(struct agent *agent, const struct life_sight *sight, enum life_event event)
 {
@@ -285,6 +297,8 @@ void guard_take_event(struct agent *agent, const struct life_sight *sight, enum 
     const struct life before = *life;
     bool is_accounted = life_begins_change(life, event) || event == LIFE_STOP_FOR_CHANGE ||
                         event == LIFE_STOP_FOR_REPLACEMENT;
+    if (agent->runtime && event != LIFE_NO_EVENT && are_started_files_final(agent, sight, event))
+        runtime_forget_replaced_files(agent->runtime);
     if (is_accounted)
         account_for_change(agent, event);
     if (event == LIFE_INSTALL && agent->core.memory.attempts == 0)

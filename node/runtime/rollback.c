@@ -38,6 +38,7 @@ struct rollback {
     char saved_settings[PLACE_MAX];
     char name[BACKUP_NAME_MAX]; /* of the backup; "": there is none */
     char last[BACKUP_NAME_MAX]; /* a name that the next one must not have */
+    bool are_files_back;        /* those of the previous version, in the present return */
     /* the step in progress */
     const struct runtime_job *job; /* the runtime's */
     struct runtime_job stop;       /* for the driver, before files are copied or put back */
@@ -149,6 +150,13 @@ static bool is_patched(const struct runtime *runtime)
     struct cosmovisor tree;
     return !runtime->config.facts->at_height && find_tree(runtime, &tree) &&
            version_is_patched(&tree, runtime_installed(runtime));
+}
+
+void runtime_forget_replaced_files(struct runtime *runtime)
+{
+    struct cosmovisor tree;
+    if (find_tree(runtime, &tree) && version_has_run(&tree, 0))
+        version_copy_remove_outdated(&tree, runtime_installed(runtime));
 }
 
 bool runtime_leads_back(const struct runtime *runtime)
@@ -484,7 +492,7 @@ void rollback_hurry(struct rollback *rollback)
 
 /* Returns whether the present step must first restore saved data, settings or binaries: they exist,
  * and the previous version returns, or a further version replaces a failed one, whose data it must
- * not get. */
+ * not get. A binary that comes after the files are back is the operator's repair, and stays. */
 static bool must_restore(const struct rollback *rollback)
 {
     const struct runtime_job *job = rollback->job;
@@ -495,7 +503,7 @@ static bool must_restore(const struct rollback *rollback)
     if (!(rollback->returns || replaces_failed))
         return false;
     return *rollback->name || rollback_has_settings(rollback) ||
-           (*job->previous && is_patched(rollback->runtime));
+           (*job->previous && !rollback->are_files_back && is_patched(rollback->runtime));
 }
 
 /* Forgets the restored backup and continues the step. A failed restore ends the step as failed,
@@ -509,6 +517,7 @@ static void on_restored(void *owner, bool ok, const char *text)
         runtime_ended(rollback->runtime, false, "the previous version cannot return: %s", text);
         return;
     }
+    rollback->are_files_back = ok && rollback->returns;
     append_to_summary(rollback,
                       ok ? "" : "the data stay as the other version has left them: ", text);
     if (ok && !rollback_forget(rollback))
@@ -583,6 +592,7 @@ void rollback_step(struct rollback *rollback, const struct runtime_job *job)
     rollback->job = job;
     rollback->returns =
         !job->upgrade && !job->is_switch && (job->step == STEP_RESTORE || names_previous);
+    rollback->are_files_back &= rollback->config->facts->life->stage == LIFE_RETURNING;
     rollback->data_summary[0] = '\0';
     rollback->is_idle = false;
     follow_signer(rollback);

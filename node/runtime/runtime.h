@@ -188,6 +188,9 @@ void runtime_kill(struct runtime *runtime);
 
 /* Forgets the previous version, with its settings and the name of its backup. The target stays. */
 MUST_CHECK bool runtime_forget_way_back(struct runtime *runtime, struct fault *fault);
+/* Removes the agent's copy of the installed version, if the node was last started with different
+ * files under that name. The next copy is made of those. */
+void runtime_forget_replaced_files(struct runtime *runtime);
 /* Makes this version and this backup the way back again. Returns false if that cannot be noted. */
 MUST_CHECK bool runtime_recall_way_back(struct runtime *runtime, const char *previous,
                                         const char *backup);

@@ -63,6 +63,7 @@ stagger_pytest(test_upgrade_agreed long 1800 test_upgrade_agreed.py ON_CLOCK PRO
 stagger_pytest(test_six_tasks devnet 600 test_six_tasks.py EXCEPT Cosmos)
 stagger_pytest(test_six_tasks_cosmos long 600 test_six_tasks.py ONLY Cosmos ON_CLOCK)
 stagger_pytest(test_patch_file long 600 test_patch_file.py)
+stagger_pytest(test_previous_files long 600 test_previous_files.py ON_CLOCK)
 stagger_pytest(test_slow_version long 600 test_slow_version.py ON_CLOCK)
 stagger_pytest(test_proposals long 600 test_proposals.py ON_CLOCK)
 stagger_pytest(test_upgrade_migrates long 300 test_upgrade_script.py ONLY Migrates)

@@ -1,0 +1,100 @@
+"""Tests which files a rollback leaves in place, if the previous version's binary was replaced
+shortly before the patch, or during the rollback. The agent's copy is then of an earlier binary."""
+
+import unittest
+
+from tests.runbook.scenes_upgrade import NEXT, schedule_upgrade_at_height
+from tests.runbook.world import World
+
+BROKEN = f'#!/bin/sh\n[ "$1" = version ] && echo {NEXT} && exit\nsleep 2\nexit 2\n'
+
+
+class Case(unittest.TestCase):
+    def setUp(self):
+        self.world = self.enterContext(World("cosmos"))
+
+    def type(self, line):
+        done = self.world.run(0, line)
+        self.assertEqual(done.returncode, 0, done)
+
+    def make_binary(self, software):
+        path = self.world.net.home / software
+        self.world.net.hand("program", str(path), "--software", software)
+        return path
+
+    def await_signing(self):
+        since = self.world.head(1)
+        self.world.agents[0].asked(
+            lambda: self.world.net.answers(0) and self.world.signs(since), "the node signs"
+        )
+
+    def await_copy(self, binary):
+        copy = self.world.net.home_of(0) / "cosmovisor/.stagger-backups/running/folder/bin/node"
+        self.world.until(
+            lambda: copy.exists() and copy.read_bytes() == binary.read_bytes(),
+            "the agent has a copy",
+        )
+
+    def assert_patch_is_undone(self, name, binary):
+        """Installs a patch under this name, undoes it, and expects `binary` as it was before."""
+        before = binary.read_bytes()
+        self.type(f"stagger reboot --now --to {name} --file {self.make_binary('v1.6.1')} --wait")
+        self.type("stagger rollback --now --wait")
+        self.assertEqual(binary.read_bytes(), before)
+        self.await_signing()
+
+
+class RepairedUpgrade(Case):
+    def setUp(self):
+        super().setUp()
+        world = self.world
+        height = schedule_upgrade_at_height(world)
+        self.binary = world.program_of(0, NEXT)
+        self.binary.parent.mkdir(parents=True)
+        self.binary.write_text(BROKEN)
+        self.binary.chmod(0o755)
+        world.net.wait_height(height, 1)
+        for number in (1, 2, 3):
+            world.by_hand(number, NEXT)
+        world.agents[0].says("is stuck in upgrade")
+        self.await_copy(self.binary)
+        self.type(f"stagger upgrade prepare --name {NEXT} --file {self.make_binary(NEXT)}")
+        world.agents[0].says(f"upgrade {NEXT} has succeeded")
+
+    def test_a_patch_returns_to_the_repair(self):
+        self.assert_patch_is_undone("hotfix", self.binary)
+
+    def test_a_patch_in_place_returns_to_the_repair(self):
+        self.assert_patch_is_undone(NEXT, self.binary)
+
+
+class ReplacedByHand(Case):
+    def test_a_patch_returns_to_what_has_run_before_it(self):
+        world = self.world
+        world.devnet()
+        world.ready(0, world.in_its_hands())
+        binary = world.program_of(0)
+        self.await_copy(binary)
+        self.type("stagger pause --reason patch --force --wait")
+        self.make_binary("v1.5.9").rename(binary)
+        self.type("stagger unpause --wait")
+        self.assert_patch_is_undone("hotfix", binary)
+
+
+class FailedReturn(Case):
+    def test_a_binary_that_is_brought_for_it_stays(self):
+        """The previous version starts no more, so the operator replaces its binary."""
+        world = self.world
+        world.devnet()
+        settings, binary, veto = world.in_its_hands(), world.program_of(0), world.net.home / "veto"
+        first, rest = binary.read_text().split("\n", 1)
+        binary.write_text(f'{first}\n[ "$1" = start ] && [ -e {veto} ] && exit 2\n{rest}')
+        agent = world.ready(0, settings)
+        self.await_copy(binary)
+        veto.touch()
+        self.type(f"stagger reboot --now --to bad --file {self.make_binary('v1.6-no-start')}")
+        agent.says("step failed: restore")
+        good = self.make_binary("v1.5.9")
+        self.type(f"stagger reboot --to genesis --file {good}")
+        self.await_signing()
+        self.assertEqual(binary.read_bytes(), good.read_bytes())
