@@ -611,7 +611,7 @@ bool config_set(struct sim_config *config, const char *where, const char *key, c
         char **given = &config->given[entry - table], *text = strdup(value);
         assert(text);
         if (*given && strcmp(*given, text) != 0)
-            config->replaced_lists |= earlier_list;
+            config->replaced_lists |= earlier_list | (config->lists & entry->list);
         for (char *at = text; entry->kind == VALUE_CHOICE && *at; at++)
             *at = (char)tolower((unsigned char)*at); /* results repeat it */
         free(*given);

@@ -240,7 +240,7 @@ struct sim_config {
     /* Bits of enum config_list. Once the network is chosen, the field of each such option has the
      * number or the fraction that its names amount to. */
     uint32_t lists;
-    uint32_t replaced_lists; /* those whose names a later value of the same option has replaced */
+    uint32_t replaced_lists; /* those given twice, with names in at least one of the values */
     struct { /* KIRA's validators outside the set whose vote can stop the chain at an upgrade */
         uint32_t paused, jailed;
         uint32_t without_yes; /* those of them that LIST_NO_VOTE names */

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "sim/devnet/internal.h"
+#include "sim/devnet/node/fault.h"
 
 #define ADDRESS "cosmos1qqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqnrql8a"
 #define GENTX "{\"body\":{\"messages\":[{\"signer\":\"" ADDRESS "\"}]}}\n"
@@ -43,7 +44,8 @@ static int run_first_block(const char *home, const char *version, const char *pl
 {
     char path[DEVNET_PATH_MAX];
     struct fault fault;
-    bool halts = plan && !app_version_has_handler(version, plan);
+    bool halts = plan && (node_fault_of(version).kind == FAULT_NO_HANDLER ||
+                          !app_version_has_handler(version, plan));
     if (halts)
         printf("ERR UPGRADE \"%s\" NEEDED at height: 1: \nERR CONSENSUS FAILURE!!!\n", plan);
     else if (plan)

@@ -337,7 +337,7 @@ static void say_remedy(struct answer *answer, const struct summary *s)
                    report_reasons[most].why, report_reasons[most].remedy);
     if (s->upgrade && s->is_kira && s->halts > s->stops && is_bad_version_given(s))
         answer_say(answer, "To find a broken version before the halt, run `stagger upgrade "
-                           "rehearse`.");
+                           "rehearse --name NAME` on a validator's host.");
 }
 
 /* Says what would make a long halt rare, and which max_enrolment_duration is enough. */

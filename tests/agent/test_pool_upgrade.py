@@ -209,6 +209,12 @@ class Readiness(idle.Connected):
         self.send_as(1, "propose-upgrade", "--name", "x", "--height", "99999")
         agent.says(f"height {height} has come")
 
+    def test_a_binary_with_the_right_version_can_lack_the_name(self) -> None:
+        agent = self.start_agent()
+        self.schedule_upgrade(1000)
+        self.prepare(agent, f"{NEW}-no-handler")
+        agent.until(lambda status: (status["upgrade"] or {}).get("program") == "unfit", "unfit")
+
     def test_the_same_binary_is_tried_at_once_for_a_plan_that_replaces_another(self) -> None:
         address = f"127.0.0.1:{free_ports(1)[0]}"
         agent = self.start_agent({"web.listen": address})

@@ -196,6 +196,7 @@ class Names(unittest.TestCase):
         for option in ("--lost", "--no-agent", "--no-vote"):
             note = f"{option}: only the last one counts"
             self.assertIn(note, simulate(f"{KIRA} {option} v1 {option} v2")[1])
+            self.assertIn(note, simulate(f"{KIRA} {option} 10% {option} v2")[1])
             self.assertNotIn(note, simulate(f"{KIRA} {option} v1 {option} v1")[1])
 
     def test_exactly_those_are_lost(self) -> None:
