@@ -56,9 +56,11 @@ static bool select_node_by_home(struct setup *setup, struct fault *fault)
                          home, shell_quote_word(home, word));
     if (!found)
         return fault_set(fault,
-                         "--node-home: %.200s is not the home of a node: it has no "
-                         "config/config.toml",
-                         home);
+                         "--node-home: %.200s is not the home of a node: %s; without this option, "
+                         "setup searches for the node",
+                         home,
+                         host_has_path(&setup->host, home) ? "it has no config/config.toml"
+                                                           : "there is no such folder");
     setup->node = node;
     return true;
 }
