@@ -389,6 +389,7 @@ json_t *agent_status(const struct agent *agent)
     json_set(object, "evidence", alarm_build_json(agent));
     json_set(object, "trial", agent_trial_json(agent));
     json_set(object, "proposals", proposals_list_json(agent_facts(agent)));
+    json_set(object, "proposed", proposals_summarize(agent_facts(agent)));
     json_set(object, "group", group_build_json(agent));
     json_set(object, ROLLCALL_KEY, report ? json_incref(report) : json_null());
     json_object_update_new(object, concerns_json(agent, all));

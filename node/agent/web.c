@@ -5,6 +5,7 @@
 #include "node/agent/internal.h"
 #include "node/agent/page.h"
 #include "node/base/json_value.h"
+#include "node/chain/proposals.h"
 #include "node/status/checklist.h"
 #include "node/status/concern.h"
 #include "node/upgrade/checklist.h"
@@ -31,7 +32,8 @@ static void on_readyz(void *owner, struct web_exchange *exchange)
         web_answer_line(exchange, 503, *waits ? waits : status_compute(agent).sentence);
 }
 
-/* Adds the keys upgrade and checklist. The checklist decides whether the node is ready. */
+/* Adds the keys upgrade, proposed and checklist. The checklist decides whether the node is
+ * ready. */
 static void add_upgrade(const struct agent *agent, const struct concerns *all, json_t *answer)
 {
     json_t *status = json_pack("{s:o}", "upgrade", upgrade_json(agent));
@@ -41,6 +43,7 @@ static void add_upgrade(const struct agent *agent, const struct concerns *all, j
     if (json_is_object(checklist) && json_is_object(summary))
         (void)json_object_set(summary, "ready", json_object_get(checklist, "ready"));
     json_set(answer, "upgrade", summary);
+    json_set(answer, "proposed", proposals_summarize(agent_facts(agent)));
     json_set(answer, CHECKLIST_KEY, checklist);
     json_decref(status);
 }

@@ -61,6 +61,14 @@ const char *proposals_describe(const struct chain_facts *facts,
 const char *proposals_describe_signal(const struct chain_proposals *proposals,
                                       char text[PROPOSALS_TEXT_MAX]);
 
+/* Returns whether the proposal's vote is over and its plan is scheduled. The plan can have been
+ * read later than the proposals. */
+bool proposals_has_passed(const struct chain_facts *facts, const struct query_proposal *proposal);
+
+/* Returns the name and height of an upgrade that is being voted on, on any kind of chain, as a new
+ * object; null if there is none. */
+json_t *proposals_summarize(const struct chain_facts *facts);
+
 /* Adds the signalled upgrade to `object`, and why the proposals cannot be read. `proposals` can be
  * NULL. */
 void proposals_add_json(const struct chain_proposals *proposals, json_t *object);

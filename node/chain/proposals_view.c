@@ -130,6 +130,14 @@ const char *proposals_describe_signal(const struct chain_proposals *proposals,
     return text;
 }
 
+bool proposals_has_passed(const struct chain_facts *facts, const struct query_proposal *proposal)
+{
+    const struct query_plan *next = &facts->next;
+    return next->present && next->height == proposal->height &&
+           strcmp(next->name, proposal->name) == 0 && proposal->voting_end_s > 0 &&
+           proposal->voting_end_s * 1000 <= zclock_time();
+}
+
 /* --- as JSON --- */
 
 static json_t *build_time_json(int64_t time_ms)
@@ -175,6 +183,25 @@ json_t *proposals_list_json(const struct chain_facts *facts)
         return json_null();
     json_t *list = json_array();
     for (uint32_t i = proposals->count; i-- > 0;)
-        (void)json_array_append_new(list, build_proposal_json(facts, &proposals->list[i]));
+        if (!proposals_has_passed(facts, &proposals->list[i]))
+            (void)json_array_append_new(list, build_proposal_json(facts, &proposals->list[i]));
     return list;
+}
+
+static json_t *build_summary_json(const char *name, int64_t height)
+{
+    return json_pack("{s:o, s:o}", "name", json_text(name), "height",
+                     height > 0 ? json_integer(height) : json_null());
+}
+
+json_t *proposals_summarize(const struct chain_facts *facts)
+{
+    const struct chain_proposals *proposals = facts->proposals;
+    for (uint32_t i = 0; i < facts->ballot_count; i++)
+        if (!facts->ballots[i].scheduled && !facts->ballots[i].plan.vote_over)
+            return build_summary_json(facts->ballots[i].plan.name, facts->ballots[i].plan.height);
+    for (uint32_t i = proposals && proposals->is_current ? proposals->count : 0; i-- > 0;)
+        if (!proposals->list[i].cancels && !proposals_has_passed(facts, &proposals->list[i]))
+            return build_summary_json(proposals->list[i].name, proposals->list[i].height);
+    return json_null();
 }

@@ -386,7 +386,7 @@ static void print_upgrade(FILE *out, const json_t *status_json)
                  *upgrade = json_object_get(status_json, "upgrade");
     const char *time = in_text(plan, "upgrade_time"); /* these strings sort by time */
     const char *detail = strstr(in_text(upgrade, "text"), ": ");
-    const char *due = "";
+    const char *due = "", *proposed = in_text(json_object_get(status_json, "proposed"), "name");
     const json_t *checklist = json_object_get(status_json, CHECKLIST_KEY);
     /* A checklist that begins with the progress has the upgrade's sentence as its reason. */
     const json_t *first = json_array_get(json_object_get(checklist, "rows"), 0);
@@ -400,6 +400,10 @@ static void print_upgrade(FILE *out, const json_t *status_json)
         print_checklist(out, status_json, checklist);
     else if (json_is_object(upgrade) && !(detail && is_in_concerns(status_json, detail)))
         print_labeled_line(out, "upgrade", "%s", in_text(upgrade, "text"));
+    else if (!json_is_object(upgrade) && json_is_object(plan) && !*time && *proposed)
+        print_labeled_line(out, "upgrade",
+                           "pending: %s is being voted on; `stagger chain plan` shows it",
+                           proposed);
     else if (!json_is_object(upgrade) && json_is_object(plan) && !has_vote)
         print_labeled_line(out, "upgrade", "pending%s%s; `stagger chain plan` shows it", due, time);
     else if (!json_is_object(upgrade) && json_is_object(plan))

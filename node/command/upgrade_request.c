@@ -157,6 +157,9 @@ static void print_no_upgrade(FILE *out, const json_t *status)
                 ? "; one is being voted on: `stagger chain plan`"
                 : "");
     const json_t *proposals = json_object_get(status, "proposals");
+    const char *proposed = in_text(json_object_get(status, "proposed"), "name");
+    if (json_array_size(proposals) == 0 && *proposed)
+        print_labeled_line(out, "proposed", "upgrade %s is being voted on", proposed);
     for (size_t i = 0; i < json_array_size(proposals) && i < LISTED; i++)
         print_labeled_line(out, "proposed", "%s", in_text(json_array_get(proposals, i), "text"));
     for (size_t i = 0; i < json_array_size(prepared); i++)

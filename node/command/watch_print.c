@@ -136,6 +136,10 @@ static void describe_upgrade(const json_t *row, char text[LINE_BYTES])
     const json_t *upgrade = json_object_get(row, "upgrade");
     const char *time = in_text(upgrade, "time");
     char height[48] = "", due[CELL_BYTES], clock[48] = "";
+    if (!upgrade && *in_text(row, "proposed")) {
+        snprintf(text, LINE_BYTES, "upgrade %s is being voted on", in_text(row, "proposed"));
+        return;
+    }
     if (!upgrade) {
         snprintf(text, LINE_BYTES, "no upgrade known");
         return;
@@ -239,8 +243,8 @@ static void fill_cells(const json_t *row, struct cells *cells)
         [NODE] = get_text_or(row, "moniker", host ? host + strlen("://") : ""),
         [CHAIN] = get_text_or(row, "chain_id", "-"),
         [VERSION] = get_text_or(row, "version", "-"),
-        [UPGRADE] = get_text_or(upgrade, "name", "-"),
-        [WHEN] = "-",
+        [UPGRADE] = get_text_or(upgrade, "name", get_text_or(row, "proposed", "-")),
+        [WHEN] = *in_text(row, "proposed") ? "in its vote" : "-",
         [READY] = upgrade ? name_readiness(row, words) : "-"};
     for (int c = 0; c < COLUMN_COUNT; c++)
         text_fit(cells->text[c], CELL_BYTES, "%s", texts[c]);
@@ -353,7 +357,8 @@ void watch_print_screen(const json_t *rows, uint32_t columns, uint32_t lines, FI
     for (size_t i = 0; i < count; i++) {
         fill_cells(json_array_get(rows, i), &cells);
         widen_columns(&cells, widths);
-        has_upgrade |= json_object_get(json_array_get(rows, i), "upgrade") != NULL;
+        has_upgrade |= json_object_get(json_array_get(rows, i), "upgrade") ||
+                       json_object_get(json_array_get(rows, i), "proposed");
     }
     if (!has_upgrade)
         widths[UPGRADE] = widths[WHEN] = widths[READY] = 0;

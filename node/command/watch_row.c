@@ -181,6 +181,8 @@ json_t *watch_row_read_concerns(const json_t *answer)
         (void)json_object_del(upgrade, "ready");
     if (upgrade)
         json_set(row, "upgrade", upgrade);
+    else
+        set_text(row, "proposed", in_text(json_object_get(answer, "proposed"), "name"), NAME_BYTES);
     copy_checklist(row, json_object_get(answer, CHECKLIST_KEY));
     return row;
 }

@@ -18,7 +18,13 @@ from tests.agent import test_upgrade_outlook as outlook
 from tests.agent.test_upgrade_single_validator import BAD, GOOD
 from tests.support.agent_case import Agent
 from tests.support.net import poll
-from tests.support.views import Views, expect_no_checklist, expect_rows, read_page_state
+from tests.support.views import (
+    Views,
+    expect_no_checklist,
+    expect_proposal,
+    expect_rows,
+    read_page_state,
+)
 from tests.support.wire import Account, trustee, upgrade
 
 WEB = "127.0.0.1:26690"
@@ -203,6 +209,11 @@ class Dcl(idle.Resting):
         self.start_others(program)
         expect_no_checklist(agent)
 
+    def test_a_proposal_in_its_vote(self) -> None:
+        agent = self.start_agent({"web.listen": WEB})
+        self.send_as(1, "propose-upgrade", "--name", evidence.PLAN, "--height", "1000")
+        expect_proposal(agent, evidence.PLAN)
+
     def test_a_halt_without_the_binary(self) -> None:
         agent = self.start_agent({"web.listen": WEB})
         self.schedule_upgrade(6)
@@ -220,8 +231,10 @@ class Cosmos(evidence.Case):
         agent = self.start_agent({"web.listen": WEB})
         program = self.place_version("download", evidence.NEW)
         poll(lambda: self.net.height(1) > 12, "the chain has a pace")
-        height = self.net.height(1) + 150
+        height = self.net.height(1) + 250
         for number, what in ((1, "submit"), (2, "approve")):
+            if what == "approve":
+                expect_proposal(agent, evidence.PLAN)
             account = Account(self.net, number)
             done = account.run(upgrade(account, what, evidence.PLAN, height), node=1)
             self.assertEqual(done["tx_result"]["code"], 0)

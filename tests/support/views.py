@@ -105,6 +105,18 @@ def expect_rows(agent: Agent, phase: str, **states: str | None) -> Views:
     return views
 
 
+def expect_proposal(agent: Agent, name: str) -> None:
+    """Waits until the agent knows of a vote on this upgrade, and checks that all views name it."""
+    url = f"http://{agent.settings['web.listen']}"
+    poll(lambda: (agent.status()["proposed"] or {}).get("name") == name, name, PATIENCE_S, 1)
+    page = read_page_state(url)
+    assert name in json.dumps([page.get("plan"), page["concerns"]]), page
+    assert json.loads(run_fleet(url, "--json"))["agents"][0]["proposed"] == name
+    texts = agent.command("upgrade", "status")[1], agent.command("status")[1]
+    for text in (*texts, run_fleet(url, "--text")):
+        assert any(name in line and "being voted on" in line for line in text.splitlines()), text
+
+
 def expect_no_checklist(agent: Agent) -> None:
     """Waits until the upgrade is over, and checks that no view shows it any more."""
     url = f"http://{agent.settings['web.listen']}"
