@@ -193,10 +193,10 @@ class Names(unittest.TestCase):
         self.assertEqual(by_hand, [1, 2, 7])
 
     def test_names_that_a_repeated_option_replaces_get_a_note(self) -> None:
-        for option in ("--lost", "--no-agent", "--no-vote"):
+        for option, amount in (("--lost", "1"), ("--no-agent", "10%"), ("--no-vote", "10%")):
             note = f"{option}: only the last one counts"
             self.assertIn(note, simulate(f"{KIRA} {option} v1 {option} v2")[1])
-            self.assertIn(note, simulate(f"{KIRA} {option} 10% {option} v2")[1])
+            self.assertIn(note, simulate(f"{KIRA} {option} {amount} {option} v2")[1])
             self.assertNotIn(note, simulate(f"{KIRA} {option} v1 {option} v1")[1])
 
     def test_exactly_those_are_lost(self) -> None:
