@@ -115,4 +115,8 @@ void runtime_read_note(struct runtime *runtime, const char *line);
  * while an earlier one is running. */
 void runtime_run_stop_during_step(struct runtime *runtime);
 
+struct cosmovisor;
+/* Finds cosmovisor's tree. Returns false if the driver uses none. */
+bool runtime_find_tree(const struct runtime *runtime, struct cosmovisor *tree);
+
 #endif

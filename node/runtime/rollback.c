@@ -127,12 +127,6 @@ static const char *get_home(const struct rollback *rollback)
     return place_home(rollback->config->settings);
 }
 
-/* Finds cosmovisor's tree. Returns false if the driver uses none. */
-static bool find_tree(const struct runtime *runtime, struct cosmovisor *tree)
-{
-    return runtime->driver->keeps_tree && cosmovisor_find(tree, runtime->config.settings, NULL);
-}
-
 bool runtime_makes_backups(const struct runtime *runtime)
 {
     const char *home = runtime->rollback ? get_home(runtime->rollback) : NULL;
@@ -148,15 +142,8 @@ bool runtime_makes_backups(const struct runtime *runtime)
 static bool is_patched(const struct runtime *runtime)
 {
     struct cosmovisor tree;
-    return !runtime->config.facts->at_height && find_tree(runtime, &tree) &&
+    return !runtime->config.facts->at_height && runtime_find_tree(runtime, &tree) &&
            version_is_patched(&tree, runtime_installed(runtime));
-}
-
-void runtime_forget_replaced_files(struct runtime *runtime)
-{
-    struct cosmovisor tree;
-    if (find_tree(runtime, &tree) && version_has_run(&tree, 0))
-        version_copy_remove_outdated(&tree, runtime_installed(runtime));
 }
 
 bool runtime_leads_back(const struct runtime *runtime)
@@ -171,7 +158,7 @@ bool runtime_changes_version(const struct runtime *runtime, const char *target)
 {
     struct cosmovisor tree;
     char path[COSMOVISOR_PATH_MAX];
-    if (!find_tree(runtime, &tree))
+    if (!runtime_find_tree(runtime, &tree))
         return runtime->rollback && *target && strcmp(target, runtime_installed(runtime)) != 0;
     if (!*target || cosmovisor_is_current(&tree, target))
         return is_patched(runtime);
@@ -265,7 +252,7 @@ static void refresh_version_copy(struct rollback *rollback)
     char path[COSMOVISOR_PATH_MAX];
     const struct life *life = rollback->config->facts->life;
     bool is_awaited = life_returns_in_place(life) && life->way_back.stage == WAY_BACK_TAKEN;
-    if (rollback->version_copy || is_awaited || !find_tree(rollback->runtime, &tree))
+    if (rollback->version_copy || is_awaited || !runtime_find_tree(rollback->runtime, &tree))
         return;
     bool is_outdated = rollback->config->facts->is_in_sync &&
                        runtime_sees_node(rollback->runtime) && version_is_patched(&tree, version) &&
@@ -282,7 +269,7 @@ static void copy_version_on_trial(struct rollback *rollback)
 {
     const struct backup_run_config config = describe_run(rollback, NULL);
     struct cosmovisor tree;
-    if (!rollback->version_copy && find_tree(rollback->runtime, &tree) &&
+    if (!rollback->version_copy && runtime_find_tree(rollback->runtime, &tree) &&
         version_needs_trial_copy(&tree, runtime_installed(rollback->runtime)))
         (void)!backup_run(&rollback->version_copy, &config, BACKUP_COPY_VERSION_ON_TRIAL, NULL,
                           NULL);

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "node/backup/version_copy.h"
 #include "node/base/wake.h"
 #include "node/runtime/hook_check.h"
 #include "node/home/places.h"
@@ -568,4 +569,16 @@ bool runtime_beside(const struct runtime *runtime, const char *version,
         return fault_set(fault, "runtime.driver is %s: upgrade this node by hand",
                          runtime->driver->name);
     return runtime->driver->beside(runtime->state, version, beside, fault);
+}
+
+bool runtime_find_tree(const struct runtime *runtime, struct cosmovisor *tree)
+{
+    return runtime->driver->keeps_tree && cosmovisor_find(tree, runtime->config.settings, NULL);
+}
+
+void runtime_forget_replaced_files(struct runtime *runtime)
+{
+    struct cosmovisor tree;
+    if (runtime_find_tree(runtime, &tree) && version_has_run(&tree, 0))
+        version_copy_remove_outdated(&tree, runtime_installed(runtime));
 }

@@ -8,7 +8,6 @@
 #include <string.h>
 
 #include "sim/devnet/internal.h"
-#include "sim/devnet/node/fault.h"
 
 #define ADDRESS "cosmos1qqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqnrql8a"
 #define GENTX "{\"body\":{\"messages\":[{\"signer\":\"" ADDRESS "\"}]}}\n"
@@ -44,8 +43,8 @@ static int run_first_block(const char *home, const char *version, const char *pl
 {
     char path[DEVNET_PATH_MAX];
     struct fault fault;
-    bool halts = plan && (node_fault_of(version).kind == FAULT_NO_HANDLER ||
-                          !app_version_has_handler(version, plan));
+    bool halts =
+        plan && (strstr(version, NO_HANDLER_SUFFIX) || !app_version_has_handler(version, plan));
     if (halts)
         printf("ERR UPGRADE \"%s\" NEEDED at height: 1: \nERR CONSENSUS FAILURE!!!\n", plan);
     else if (plan)

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "sim/devnet/dir.h"
+#include "sim/devnet/program_trustee.h"
 
 #define STOPS "-stops-after-"
 
@@ -17,7 +18,7 @@ static const struct {
     [FAULT_OTHER_HASH] = {"-other-hash", "wrong Block.Header.AppHash"},
     [FAULT_SIGNS_A_THIRD] = {"-signs-a-third", "this version signs a third of the blocks"},
     [FAULT_NO_EXPORT] = {"-no-export", "assignment to entry in nil map"},
-    [FAULT_NO_HANDLER] = {"-no-handler", "this version has no handler"},
+    [FAULT_NO_HANDLER] = {NO_HANDLER_SUFFIX, "this version has no handler"},
 };
 
 static int ends_with(const char *text, const char *end)
