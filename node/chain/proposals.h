@@ -66,7 +66,7 @@ const char *proposals_describe_signal(const struct chain_proposals *proposals,
 bool proposals_has_passed(const struct chain_facts *facts, const struct query_proposal *proposal);
 
 /* Returns the name and height of an upgrade that is being voted on, on any kind of chain, as a new
- * object; null if there is none. */
+ * object; null if no such vote is open. */
 json_t *proposals_summarize(const struct chain_facts *facts);
 
 /* Adds the signalled upgrade to `object`, and why the proposals cannot be read. `proposals` can be
