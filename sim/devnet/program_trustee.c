@@ -43,8 +43,7 @@ static int run_first_block(const char *home, const char *version, const char *pl
 {
     char path[DEVNET_PATH_MAX];
     struct fault fault;
-    bool halts =
-        plan && (strstr(version, NO_HANDLER_SUFFIX) || !app_version_has_handler(version, plan));
+    bool halts = plan && !app_version_has_handler(version, plan);
     if (halts)
         printf("ERR UPGRADE \"%s\" NEEDED at height: 1: \nERR CONSENSUS FAILURE!!!\n", plan);
     else if (plan)

@@ -6,7 +6,4 @@
  * of that part. */
 int devnet_trustee_run_command(const char *home, const char *version, int argc, char **argv);
 
-/* The ending of a version that has the handler of no upgrade. */
-#define NO_HANDLER_SUFFIX "-no-handler"
-
 #endif

@@ -145,7 +145,9 @@ const char *app_dead(const struct app *app);   /* the chain's words, NULL while 
 const char *app_halted(const struct app *app); /* "UPGRADE \"up1\" NEEDED ...", NULL otherwise */
 /* The upgrade with which the last block began, in the same words; NULL: none did. */
 const char *app_upgraded(const struct app *app);
-/* A program has the handlers of all upgrades up to its own version, as `sort -V` has it. */
+/* A program has the handlers of all upgrades up to its own version, as `sort -V` has it. One whose
+ * version ends in NO_HANDLER_SUFFIX has none. */
+#define NO_HANDLER_SUFFIX "-no-handler"
 bool app_version_has_handler(const char *version, const char *upgrade);
 
 /* DCL: what x/upgrade writes into data/upgrade-info.json when it halts; false: no plan is due. */

@@ -305,6 +305,9 @@ struct model_result app_dcl_run(void *context, uint32_t message, struct model_ms
 
 bool app_version_has_handler(const char *version, const char *upgrade)
 {
+    const char *suffix = strstr(version, NO_HANDLER_SUFFIX);
+    if (suffix && strcmp(suffix, NO_HANDLER_SUFFIX) == 0)
+        return false;
     return strverscmp(version + (*version == 'v'), upgrade + (*upgrade == 'v')) >= 0;
 }
 

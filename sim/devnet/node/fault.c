@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "sim/devnet/app/app.h"
 #include "sim/devnet/dir.h"
-#include "sim/devnet/program_trustee.h"
 
 #define STOPS "-stops-after-"
 
