@@ -20,7 +20,8 @@ static const struct {
                               [RECORD_HEIGHT] = {"height", "height.json", false},
                               [RECORD_AGREED] = {"agreed", "agreed.json", false},
                               [RECORD_BACKUP] = {"backup", "turn-backup", true},
-                              [RECORD_CONFIRMED] = {"confirmed", "upgrade.confirmed", true}};
+                              [RECORD_CONFIRMED] = {"confirmed", "upgrade.confirmed", true},
+                              [RECORD_FILES_BACK] = {"files_back", NULL, false}};
 
 /* Returns a file's content: a text or an object, NULL if it is missing, or else JSON false. */
 static json_t *read_content(const char *dir, const char *name, bool is_text)

@@ -2,7 +2,7 @@
  *
  *     {"version":1,"owner":{...},"trial":{...},"agreed":{...},"backup":"...","confirmed":"..."}
  *
- * Earlier releases have kept all parts but the first in files of their own. Such a file counts as
+ * Earlier releases have kept most parts in files of their own. Such a file counts as
  * its part, and is removed when that part is next saved. */
 #ifndef STAGGER_NODE_BASE_RECORD_FILE_H
 #define STAGGER_NODE_BASE_RECORD_FILE_H
@@ -14,12 +14,13 @@
 #define RECORD_FILE "owner.json"
 
 enum record_part {
-    RECORD_OWNER,     /* requests, eras, maintenance: state/record.c */
-    RECORD_TRIAL,     /* the life of the version: guard/trial_file.c */
-    RECORD_HEIGHT,    /* only read: the switch at a height, as earlier releases have it */
-    RECORD_AGREED,    /* the halt height, as wanted and as loaded: upgrade/agreed_record.h */
-    RECORD_BACKUP,    /* the name of the backup that a rollback restores: runtime/rollback.c */
-    RECORD_CONFIRMED, /* the plan that the operator has accepted: upgrade/confirmed.c */
+    RECORD_OWNER,      /* requests, eras, maintenance: state/record.c */
+    RECORD_TRIAL,      /* the life of the version: guard/trial_file.c */
+    RECORD_HEIGHT,     /* only read: the switch at a height, as earlier releases have it */
+    RECORD_AGREED,     /* the halt height, as wanted and as loaded: upgrade/agreed_record.h */
+    RECORD_BACKUP,     /* the name of the backup that a rollback restores: runtime/rollback.c */
+    RECORD_CONFIRMED,  /* the plan that the operator has accepted: upgrade/confirmed.c */
+    RECORD_FILES_BACK, /* a rollback has restored the version's folder: runtime/runtime.c */
     RECORD_PART_COUNT,
 };
 

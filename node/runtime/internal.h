@@ -42,6 +42,7 @@ struct run {
 struct runtime {
     struct runtime_config config;
     bool has_reinit_failed;
+    bool are_files_back; /* the present rollback has restored the previous version's folder */
     char *dir;
     const struct runtime_driver *driver;
     void *state;
@@ -118,5 +119,10 @@ void runtime_run_stop_during_step(struct runtime *runtime);
 struct cosmovisor;
 /* Finds cosmovisor's tree. Returns false if the driver uses none. */
 bool runtime_find_tree(const struct runtime *runtime, struct cosmovisor *tree);
+
+/* Load and save `are_files_back`. It is in the record, since the operator can stop the agent to
+ * replace a previous version that does not start. If it cannot be saved, this agent still knows. */
+void runtime_load_files_back(struct runtime *runtime);
+void runtime_save_files_back(struct runtime *runtime, bool are_back);
 
 #endif

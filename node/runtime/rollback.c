@@ -38,7 +38,6 @@ struct rollback {
     char saved_settings[PLACE_MAX];
     char name[BACKUP_NAME_MAX]; /* of the backup; "": there is none */
     char last[BACKUP_NAME_MAX]; /* a name that the next one must not have */
-    bool are_files_back;        /* those of the previous version, in the present return */
     /* the step in progress */
     const struct runtime_job *job; /* the runtime's */
     struct runtime_job stop;       /* for the driver, before files are copied or put back */
@@ -490,7 +489,7 @@ static bool must_restore(const struct rollback *rollback)
     if (!(rollback->returns || replaces_failed))
         return false;
     return *rollback->name || rollback_has_settings(rollback) ||
-           (*job->previous && !rollback->are_files_back && is_patched(rollback->runtime));
+           (*job->previous && !rollback->runtime->are_files_back && is_patched(rollback->runtime));
 }
 
 /* Forgets the restored backup and continues the step. A failed restore ends the step as failed,
@@ -504,7 +503,7 @@ static void on_restored(void *owner, bool ok, const char *text)
         runtime_ended(rollback->runtime, false, "the previous version cannot return: %s", text);
         return;
     }
-    rollback->are_files_back = ok && rollback->returns;
+    runtime_save_files_back(rollback->runtime, rollback->returns);
     append_to_summary(rollback,
                       ok ? "" : "the data stay as the other version has left them: ", text);
     if (ok && !rollback_forget(rollback))
@@ -522,6 +521,8 @@ static void restore_then_continue(struct rollback *rollback)
     struct backup_run_config config = describe_run(rollback, on_restored);
     struct fault fault;
     if (!must_restore(rollback)) {
+        if (rollback->returns)
+            runtime_save_files_back(rollback->runtime, true);
         back_up_then_continue(rollback);
         return;
     }
@@ -579,7 +580,8 @@ void rollback_step(struct rollback *rollback, const struct runtime_job *job)
     rollback->job = job;
     rollback->returns =
         !job->upgrade && !job->is_switch && (job->step == STEP_RESTORE || names_previous);
-    rollback->are_files_back &= rollback->config->facts->life->stage == LIFE_RETURNING;
+    if (rollback->config->facts->life->stage != LIFE_RETURNING)
+        runtime_save_files_back(rollback->runtime, false);
     rollback->data_summary[0] = '\0';
     rollback->is_idle = false;
     follow_signer(rollback);
@@ -672,6 +674,7 @@ struct rollback *rollback_create(struct runtime *runtime)
     snprintf(rollback->saved_settings, sizeof rollback->saved_settings, "%s/" SAVED_SETTINGS,
              config->dir);
     load_backup_name(rollback);
+    runtime_load_files_back(runtime);
     settle_restore(rollback);
     return rollback;
 }

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "node/backup/version_copy.h"
+#include "node/base/record_file.h"
 #include "node/base/wake.h"
 #include "node/runtime/hook_check.h"
 #include "node/home/places.h"
@@ -581,4 +582,20 @@ void runtime_forget_replaced_files(struct runtime *runtime)
     struct cosmovisor tree;
     if (runtime_find_tree(runtime, &tree) && version_has_run(&tree, 0))
         version_copy_remove_outdated(&tree, runtime_installed(runtime));
+}
+
+void runtime_load_files_back(struct runtime *runtime)
+{
+    json_t *part = record_load_part(runtime->config.dir, RECORD_FILES_BACK);
+    runtime->are_files_back = json_is_true(part);
+    json_decref(part);
+}
+
+void runtime_save_files_back(struct runtime *runtime, bool are_back)
+{
+    if (!runtime->driver->keeps_tree || runtime->are_files_back == are_back)
+        return;
+    runtime->are_files_back = are_back;
+    (void)!record_save_part(runtime->config.dir, RECORD_FILES_BACK, are_back ? json_true() : NULL,
+                            NULL);
 }

@@ -1,6 +1,7 @@
 """Tests which files a rollback leaves in place, if the previous version's binary was replaced
 shortly before the patch, or during the rollback. The agent's copy is then of an earlier binary."""
 
+import shutil
 import unittest
 
 from tests.runbook.scenes_upgrade import NEXT, schedule_upgrade_at_height
@@ -82,19 +83,32 @@ class ReplacedByHand(Case):
 
 
 class FailedReturn(Case):
-    def test_a_binary_that_is_brought_for_it_stays(self):
-        """The previous version starts no more, so the operator replaces its binary."""
+    """The previous version starts no more, so the operator replaces its binary."""
+
+    def setUp(self):
+        super().setUp()
         world = self.world
         world.devnet()
-        settings, binary, veto = world.in_its_hands(), world.program_of(0), world.net.home / "veto"
-        first, rest = binary.read_text().split("\n", 1)
-        binary.write_text(f'{first}\n[ "$1" = start ] && [ -e {veto} ] && exit 2\n{rest}')
-        agent = world.ready(0, settings)
-        self.await_copy(binary)
+        settings, veto = world.in_its_hands(), world.net.home / "veto"
+        self.binary, self.good = world.program_of(0), self.make_binary("v1.5.9")
+        first, rest = self.binary.read_text().split("\n", 1)
+        self.binary.write_text(f'{first}\n[ "$1" = start ] && [ -e {veto} ] && exit 2\n{rest}')
+        self.agent = world.ready(0, settings)
+        self.await_copy(self.binary)
         veto.touch()
         self.type(f"stagger reboot --now --to bad --file {self.make_binary('v1.6-no-start')}")
-        agent.says("step failed: restore")
-        good = self.make_binary("v1.5.9")
-        self.type(f"stagger reboot --to genesis --file {good}")
+        self.agent.says("step failed: restore")
+
+    def assert_repair_runs(self):
         self.await_signing()
-        self.assertEqual(binary.read_bytes(), good.read_bytes())
+        self.assertEqual(self.binary.read_bytes(), self.good.read_bytes())
+
+    def test_a_binary_that_is_brought_for_it_stays(self):
+        self.type(f"stagger reboot --to genesis --file {self.good}")
+        self.assert_repair_runs()
+
+    def test_a_binary_that_is_copied_while_the_agent_is_stopped_stays(self):
+        self.agent.stop()
+        shutil.copy(self.good, self.binary)
+        self.agent.start()
+        self.assert_repair_runs()
