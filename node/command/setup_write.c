@@ -453,6 +453,19 @@ static bool create_cosmovisor_tree(struct setup *setup, struct fault *fault)
     return true;
 }
 
+/* The link's path is read where the node runs. In a container, the home's path on this host means
+ * nothing, and cosmovisor would not start again. */
+static enum move_link_repair choose_link_repair(const struct setup *setup)
+{
+    const struct runtime_driver *driver = runtime_driver(setup->after);
+    if (driver->keeper == KEEPER_CONTAINER ||
+        (setup->node && setup->node->runs && *setup->node->container))
+        return MOVE_LINK_NONE;
+    if (driver->keeps_tree)
+        return *setup->move.from || setup->same_node ? MOVE_LINK_FOREIGN : MOVE_LINK_DANGLING;
+    return *setup->move.from ? MOVE_LINK_INTO_OLD_HOME : MOVE_LINK_NONE;
+}
+
 /* Repairs the link `current` after a move, and records the node key, by which the next move is
  * recognised. */
 static bool settle_in_home(struct setup *setup, struct fault *fault)
@@ -464,9 +477,8 @@ static bool settle_in_home(struct setup *setup, struct fault *fault)
     struct fault why;
     if (!move_record_node_key(&host, setup->after, &owner, &why))
         setup_add_line(setup->notes, "a move of the home might not be recognised: %s", why.text);
-    bool is_own_tree = setup->same_node && runtime_driver(setup->after)->keeps_tree;
     host = get_host_with_path_rights(setup, home ? home : "", setup->node ? setup->node->home : "");
-    return !home || move_repair_current_link(&host, home, *setup->move.from || is_own_tree,
+    return !home || move_repair_current_link(&host, &setup->move, home, choose_link_repair(setup),
                                              setup->changes, fault);
 }
 

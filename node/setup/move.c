@@ -315,8 +315,17 @@ static const char *find_version_folder(const char *target)
     return folder && *folder && words_can_show(folder) ? folder : NULL;
 }
 
-bool move_repair_current_link(const struct host *host, const char *home, bool is_forced,
-                              json_t *changes, struct fault *fault)
+static bool is_link_wrong(const struct host *host, const struct home_move *move, const char *target,
+                          enum move_link_repair repair)
+{
+    return repair == MOVE_LINK_FOREIGN ||
+           (repair == MOVE_LINK_DANGLING && is_missing(host, target, "")) ||
+           (repair == MOVE_LINK_INTO_OLD_HOME && move_is_old_home_in(move, target));
+}
+
+bool move_repair_current_link(const struct host *host, const struct home_move *move,
+                              const char *home, enum move_link_repair repair, json_t *changes,
+                              struct fault *fault)
 {
     char link[HOST_PATH_MAX], target[HOST_PATH_MAX], own[HOST_PATH_MAX];
     struct rights_owner writer;
@@ -329,7 +338,7 @@ bool move_repair_current_link(const struct host *host, const char *home, bool is
         return true;
     text_fit(own, sizeof own, "%s" TREE "%s", home, find_version_folder(target));
     if (!host_has_path(host, own) || host_is_same_folder(host, target, own) ||
-        (!is_forced && !is_missing(host, target, "")))
+        !is_link_wrong(host, move, target, repair))
         return true;
     if (writer.uid == 0) /* the link is the user's, like the folder */
         writer = (struct rights_owner){.uid = about.st_uid, .gid = about.st_gid};

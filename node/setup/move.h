@@ -45,10 +45,19 @@ char *move_update_service_text(const struct host *host, const struct home_move *
 /* Returns whether a text has a path within the old home. */
 bool move_is_old_home_in(const struct home_move *move, const char *text);
 
+/* Which absolute links cosmovisor/current are known to be wrong. A path that this host lacks is no
+ * evidence by itself, since a container or a unit can have the home mounted there. */
+enum move_link_repair {
+    MOVE_LINK_NONE,
+    MOVE_LINK_INTO_OLD_HOME,
+    MOVE_LINK_DANGLING, /* the agent follows the link, and its tree is gone */
+    MOVE_LINK_FOREIGN,  /* the agent follows the link, and it leaves the home */
+};
+
 /* Points the home's link cosmovisor/current to the version of the same name in its own folders, if
- * it is an absolute link to a different tree. Unless `is_forced`, that tree must be gone. Adds a
- * line to `changes` then. */
-MUST_CHECK bool move_repair_current_link(const struct host *host, const char *home, bool is_forced,
+ * it is such a link. Adds a line to `changes` then. */
+MUST_CHECK bool move_repair_current_link(const struct host *host, const struct home_move *move,
+                                         const char *home, enum move_link_repair repair,
                                          json_t *changes, struct fault *fault);
 
 #endif

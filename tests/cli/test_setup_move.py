@@ -11,6 +11,7 @@ from tests.cli.test_setup import CONF, DROPIN, Host
 
 OLD, NEW = "/var/lib/dcl/.node", "/mnt/big/node"
 RECEIVER = "/etc/alerts.url"
+MOUNTED = "/node/cosmovisor/genesis"  # in a container, or a unit with BindPaths=
 RECORD = "var/lib/stagger/node-key.sha256"
 
 
@@ -70,6 +71,15 @@ class Moving(Host):
         self.assertNotIn("second node", "".join(again["notes"]))
         return "\n".join(said["notes"])
 
+    def assert_link_follows(self, transfer):
+        self.path(f"{OLD}/cosmovisor/current").symlink_to(f"{OLD}/cosmovisor/genesis")
+        transfer()
+        self.assert_follows("--node-home", NEW)
+        self.assertEqual(self.read_link(NEW), f"{NEW}/cosmovisor/genesis")
+
+    def read_link(self, home):
+        return str(self.path(f"{home}/cosmovisor/current").readlink())
+
     def assert_gets_own_agent(self):
         before = self.text()
         said = self.setup_host("--chain", "cosmos", "--node-home", NEW)
@@ -110,13 +120,6 @@ class AgentRunsNode(Moving):
         self.move()
         self.assert_follows("--node-home", NEW)
         self.assertIn(f"start --log_level warn --home {NEW}", self.text())
-
-    def assert_link_follows(self, transfer):
-        self.path(f"{OLD}/cosmovisor/current").symlink_to(f"{OLD}/cosmovisor/genesis")
-        transfer()
-        self.assert_follows("--node-home", NEW)
-        link = self.path(f"{NEW}/cosmovisor/current").readlink()
-        self.assertEqual(str(link), f"{NEW}/cosmovisor/genesis")
 
     def test_an_absolute_link_to_the_version(self):
         self.assert_link_follows(self.move)
@@ -174,3 +177,14 @@ class UnitRunsNode(Moving):
         self.move()
         self.assertIn("still has the old home", self.assert_follows("--node-home", NEW))
         self.assertEqual(self.conf()["runtime.driver"], "systemd")
+
+    def test_an_absolute_link_to_the_version(self):
+        self.assert_link_follows(self.move)
+
+    def test_a_link_that_only_the_node_can_follow_stays(self):
+        self.path(f"{OLD}/cosmovisor/current").symlink_to(MOUNTED)
+        self.setup_host()
+        self.assertEqual(self.read_link(OLD), MOUNTED)
+        self.move()
+        self.assert_follows("--node-home", NEW)
+        self.assertEqual(self.read_link(NEW), MOUNTED)

@@ -156,6 +156,7 @@ def check_setup(host: CosmovisorHost) -> None:
         )[0]
         == 0
     )
+    assert os.readlink(host.home / "cosmovisor/current") == "/node/cosmovisor/genesis"
     assert "sidecar" in host.supervisors.engine.running()
     written = (host.folder / "agent.conf").read_text()
     assert re.search(rf"(?m)^container = {host.container}\b", written), written
