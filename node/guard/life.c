@@ -278,13 +278,15 @@ static void note_outcome(struct agent *agent, const struct life_sight *sight, en
 }
 
 /* Returns whether no rollback may lead beyond the files with which the node was last started. An
- * upgrade's version is final, so a binary that it has replaced is one that has failed. And a patch
- * returns to what has worked just before it, however short that time was. */
+ * upgrade's version is final, and so is the one that a rollback has brought back: a binary that
+ * they have replaced is one that has failed. And a patch returns to what has worked just before it,
+ * however short that time was. */
 static bool are_started_files_final(const struct agent *agent, const struct life_sight *sight,
                                     enum life_event event)
 {
     const struct life *life = &agent->owner.life;
-    return life_awaits_upgrade(life) ||
+    return life_awaits_upgrade(life) || event == LIFE_PREVIOUS_IS_BACK ||
+           event == LIFE_RESTORED_BY_HAND ||
            (life_begins_change(life, event) && agent->node.facts.is_in_sync &&
             !runtime_is_installed(agent->runtime, sight->target));
 }

@@ -457,6 +457,20 @@ static void check_signatures(const struct agent *agent, struct concerns *all)
 
 /* --- its turn --- */
 
+/* Writes what can be done if the previous version does not return. Returns `text`. */
+static const char *advise_on_return(const struct agent *agent, char *text, size_t size)
+{
+    const char *previous = agent->runtime ? runtime_previous(agent->runtime) : "";
+    const struct shell_line repair =
+        SHELL_LINE("stagger", "reboot", "--to", previous, "--file", "FILE");
+    char line[SHELL_TEXT_MAX];
+    if (!*previous || !runtime_traits(agent->runtime)->keeps_tree)
+        return text_fit(text, size, "`stagger explain` shows what was tried");
+    return text_fit(text, size,
+                    "`stagger explain` shows what was tried, and `%s` replaces that binary",
+                    shell_write_line(&repair, line));
+}
+
 /* Reports that a step of the turn has failed and is retried; it is critical if the turn is overdue.
  * It has the same kind as the concern about a failed turn, which can follow it. */
 static void report_retried_step(const struct agent *agent, struct concerns *all)
@@ -469,10 +483,10 @@ static void report_retried_step(const struct agent *agent, struct concerns *all)
     struct shell_line remedy = {.count = 0};
     const char *next = can_return ? "after the last try the node returns to its previous state"
                                   : "the agent keeps trying";
-    char of[32] = "";
+    char of[32] = "", after_return[2 * SHELL_TEXT_MAX];
     if (back) {
         remedy = SHELL_LINE("stagger", "explain");
-        next = "`stagger explain` shows what was tried";
+        next = advise_on_return(agent, after_return, sizeof after_return);
     } else if (can_return) {
         snprintf(of, sizeof of, " of %" PRIu32, agent->turn.policy.attempts_max);
     } else if (life_runs_own_version(&agent->owner.life, agent->owner.requests.era) &&

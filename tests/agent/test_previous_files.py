@@ -104,6 +104,7 @@ class FailedReturn(Case):
         self.assertEqual(self.binary.read_bytes(), self.good.read_bytes())
 
     def test_a_binary_that_is_brought_for_it_stays(self):
+        self.agent.says("`stagger reboot --to genesis --file FILE` replaces")
         self.type(f"stagger reboot --to genesis --file {self.good}")
         self.assert_repair_runs()
 
@@ -111,4 +112,13 @@ class FailedReturn(Case):
         self.agent.stop()
         shutil.copy(self.good, self.binary)
         self.agent.start()
+        self.assert_repair_runs()
+
+    def test_a_patch_in_place_returns_to_that_binary(self):
+        self.type(f"stagger reboot --to genesis --file {self.good}")
+        self.assert_repair_runs()
+        self.world.run(0, "stagger cancel")
+        bad = self.make_binary("v1.7-no-start")
+        self.world.run(0, f"stagger reboot --now --to genesis --file {bad} --wait --timeout 3m")
+        self.assertGreater(self.agent.log().count("restoring the previous version"), 1)
         self.assert_repair_runs()
