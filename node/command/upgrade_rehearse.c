@@ -42,6 +42,7 @@ struct arguments {
     const char *name;        /* borrowed from the command line */
     const char *for_agent;   /* the value of REHEARSAL_VARIABLE, or NULL if a person has typed it */
     struct rehearsal agents; /* what the agent knew of this upgrade before; all zero if nothing */
+    bool is_kind_known;      /* the agent has said whether the plan is a fork or a switch */
     struct rehearsal_setup setup;
 
     /* These hold the strings of `setup`, and of the images. */
@@ -166,6 +167,12 @@ static bool has_chain_settings(const struct settings *settings)
            !settings_is_default(settings, SETTING_CHAIN_KIND);
 }
 
+static bool is_chain(const struct settings *settings, const char *kind)
+{
+    return !settings_is_default(settings, SETTING_CHAIN_KIND) &&
+           strcmp(settings_chain(settings)->name, kind) == 0;
+}
+
 /* Prints which records the node has, and the export lacks. */
 static void print_loss(const struct command_call *call, const char *export, bool is_fork)
 {
@@ -237,6 +244,9 @@ static int conclude_typed_rehearsal(struct command_call *call, const struct rehe
         return command_fail(call, COMMAND_FAILED, "%s", fallback.text);
     if (*fallback.text)
         stderr_say("upgrade rehearse", "warning: %s", fallback.text);
+    if (!rehearsal->is_switch && !((const struct arguments *)call->wishes)->is_kind_known)
+        stderr_say("upgrade rehearse", "note: this has tried a fork with a new genesis, and not "
+                                       "whether the binary has a handler for the upgrade");
     return COMMAND_DONE;
 }
 
@@ -254,9 +264,11 @@ static int list_exported_modules(struct command_call *call, const char *export)
     return COMMAND_DONE;
 }
 
-/* Prints for DCL's agent whether the new binary knows the plan's name (upgrade/name_check.h). */
-static int try_plan_name(const struct rehearsal_setup *setup)
+/* Prints whether DCL's new binary knows the plan's name (upgrade/name_check.h). */
+static int try_plan_name(struct command_call *call)
 {
+    const struct arguments *args = call->wishes;
+    const struct rehearsal_setup *setup = &args->setup;
     char line[REHEARSAL_LINE_MAX];
     struct rehearsal_result result;
     struct fault why;
@@ -267,7 +279,14 @@ static int try_plan_name(const struct rehearsal_setup *setup)
             program_confine_binary(setup->after);
         result = plan_name_try(setup->scratch, setup->after, setup->name, setup->is_confined);
     }
-    puts(rehearsal_format_line(&result, line));
+    if (args->for_agent) {
+        puts(rehearsal_format_line(&result, line));
+        return COMMAND_DONE;
+    }
+    if (result.state != REHEARSAL_PASSED)
+        return command_fail(call, COMMAND_FAILED, "%s: %s", rehearsal_name_state(result.state),
+                            rehearsal_explain_result(&result).text);
+    print_line(stdout, "passed: %s", rehearsal_explain_result(&result).text);
     return COMMAND_DONE;
 }
 
@@ -282,8 +301,8 @@ static int run_parts(struct command_call *call, const char *folder)
     char export[SCRATCH_MAX + sizeof REHEARSAL_EXPORT_FILE];
     snprintf(export, sizeof export, "%.255s/" REHEARSAL_EXPORT_FILE, folder);
     args->setup.scratch = folder;
-    if (only_tries_name(args))
-        return try_plan_name(&args->setup);
+    if (only_tries_name(args) || (!args->for_agent && is_chain(call->settings, "dcl")))
+        return try_plan_name(call);
     if (only_exports(args))
         return list_exported_modules(call, export);
     for (enum rehearsal_part part = 0; part < REHEARSAL_PART_COUNT; part++) {
@@ -294,7 +313,8 @@ static int run_parts(struct command_call *call, const char *folder)
     if (args->for_agent)
         return COMMAND_DONE;
     if (rehearsal.parts[REHEARSAL_EXPORT].state == REHEARSAL_PASSED) {
-        print_loss(call, export, !rehearsal.is_switch);
+        if (!is_chain(call->settings, "cosmos"))
+            print_loss(call, export, !rehearsal.is_switch);
         printf("it needed %" PRIu64 " MB of disk\n", rehearsal.disk_bytes / MB + 1);
     }
     (void)fflush(stdout);
@@ -393,6 +413,13 @@ static void read_agent_result(struct command_call *call)
     const json_t *upgrade = json_object_get(status, "upgrade");
     if (strcmp(in_text(upgrade, "name"), args->name) == 0)
         args->agents = rehearsal_from_json(json_object_get(upgrade, "rehearsed"));
+    /* During the vote, the agent has not rehearsed, and the export has no plan. */
+    const json_t *checklist = json_object_get(status, "checklist");
+    if (strcmp(in_text(checklist, "name"), args->name) == 0) {
+        args->agents.is_switch |= strcmp(in_text(checklist, "kind"), "switch") == 0;
+        args->is_kind_known =
+            args->agents.is_switch || strcmp(in_text(checklist, "kind"), "fork") == 0;
+    }
     json_decref(status);
 }
 
@@ -440,5 +467,6 @@ const struct command upgrade_rehearse = {
     "version and the return to the old one on it, alone and offline, with new keys. Prints the\n"
     "result and the time of each part, and how much disk it needed. The node keeps running: its\n"
     "state is copied first, and the rehearsal runs at low priority. It leaves nothing on the\n"
-    "disk. A downloaded binary runs in a sandbox, unless upgrade.mode is auto.",
+    "disk. A downloaded binary runs in a sandbox, unless upgrade.mode is auto.\n"
+    "On DCL, it only tries whether the new binary knows the upgrade's name.",
     run_upgrade_rehearse, .input = &input};

@@ -214,6 +214,11 @@ class Readiness(idle.Connected):
         self.schedule_upgrade(1000)
         self.prepare(agent, f"{NEW}-no-handler")
         agent.until(lambda status: (status["upgrade"] or {}).get("program") == "unfit", "unfit")
+        status, said = agent.command("upgrade", "rehearse", "--name", PLAN)
+        self.assertEqual((status, "does not know" in said), (4, True), said)
+        self.prepare(agent, NEW)
+        status, said = agent.command("upgrade", "rehearse", "--name", PLAN)
+        self.assertEqual((status, "passed: " in said), (0, True), said)
 
     def test_the_same_binary_is_tried_at_once_for_a_plan_that_replaces_another(self) -> None:
         address = f"127.0.0.1:{free_ports(1)[0]}"

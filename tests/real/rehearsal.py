@@ -104,14 +104,20 @@ class Operator:
             agent.terminate()
             agent.wait()
 
-    def schedule(self, name: str, *options: str, ahead_s: int = AHEAD_S) -> int:
-        """Returns the time of a new plan, which the operator has confirmed."""
+    def schedule(self, name: str, *options: str, ahead_s: int = AHEAD_S, flaw: str = "") -> int:
+        """Returns the time of a new plan, which the operator has confirmed. With `flaw`, a
+        rehearsal that is typed during the vote has to fail with these words."""
         due = int(time.time()) + ahead_s
         self.proposals += 1
         self.type(
             f"tx submit-upgrade --name {name} --upgrade-time {due} --wait {' '.join(options)}"
         )
         self.type(f"tx vote --proposal {self.proposals} --option yes --wait")
+        if flaw:
+            phase = self.wait_for(lambda status: status["checklist"]["phase"], "it knows the plan")
+            done = self.run(f"upgrade rehearse --name {name}")
+            print(f"in the phase {phase}:\n{done.stdout}", flush=True)
+            assert done.returncode != 0 and flaw in done.stdout
         self.wait_for(
             lambda status: status["upgrade"]["name"] == name and status["upgrade"]["state"],
             f"{name} is scheduled",
@@ -188,7 +194,7 @@ def start_chain_with_agent() -> Iterator[Operator]:
 def play_switch() -> None:
     with start_chain_with_agent() as operator:
         operator.type(f"upgrade prepare --name {HANDLER} --file {peer('sekaid')}")
-        operator.schedule(HANDLER, "--instate")
+        operator.schedule(HANDLER, "--instate", flaw="is not set")
         operator.cancel_as_printed(operator.expect("stops", "passed failed passed", "is not set"))
 
         operator.type(f"upgrade prepare --name {HANDLER} --file {peer('sekaid-panics')}")
