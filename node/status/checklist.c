@@ -59,7 +59,8 @@ static void drop_refused_commands(const struct agent *agent, struct checklist_fa
     for (size_t i = 0; i < sizeof commands / sizeof *commands; i++)
         if (!advice_is_safe(agent, commands[i]))
             *commands[i] = (struct shell_line){.count = 0};
-    if (in_bool(facts->upgrade, "asks") && !advice_is_safe(agent, &facts->confirmation))
+    if ((in_bool(facts->upgrade, "asks") || facts->can_confirm_early) &&
+        !advice_is_safe(agent, &facts->confirmation))
         facts->confirmation = (struct shell_line){.count = 0};
 }
 

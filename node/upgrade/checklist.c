@@ -53,9 +53,8 @@ void row_set_command(json_t *row, const struct shell_line *command)
         json_set(row, "command", json_text(line));
 }
 
-static const json_t *find_row_with(const json_t *checklist, const char *key, const char *value)
+static const json_t *find_row_with(const json_t *rows, const char *key, const char *value)
 {
-    const json_t *rows = json_object_get(checklist, "rows");
     for (size_t i = 0; i < json_array_size(rows); i++)
         if (strcmp(in_text(json_array_get(rows, i), key), value) == 0)
             return json_array_get(rows, i);
@@ -64,12 +63,12 @@ static const json_t *find_row_with(const json_t *checklist, const char *key, con
 
 const json_t *checklist_find_task(const json_t *checklist)
 {
-    return find_row_with(checklist, "level", level_names[ROW_TASK]);
+    return find_row_with(json_object_get(checklist, "rows"), "level", level_names[ROW_TASK]);
 }
 
 const json_t *checklist_find_row(const json_t *checklist, const char *name)
 {
-    return find_row_with(checklist, "name", name);
+    return find_row_with(json_object_get(checklist, "rows"), "name", name);
 }
 
 /* How a value of the status is shown. A table of them ends with the entry for any other value. */
@@ -212,6 +211,10 @@ static void add_confirmation_row(const struct checklist_facts *facts, json_t *ro
     if (in_bool(facts->upgrade, "asks"))
         row_set_command(row_add(rows, "confirmation", ROW_TASK, "missing",
                                 "the upgrade does not start here without it"),
+                        &facts->confirmation);
+    else if (facts->can_confirm_early)
+        row_set_command(row_add(rows, "confirmation", ROW_OPEN, "missing",
+                                "it is needed once the vote has passed, and you can give it now"),
                         &facts->confirmation);
     else if (facts->needs_confirmation)
         row_add(rows, "confirmation", ROW_OK, "ok", "you have confirmed it");
@@ -417,13 +420,17 @@ json_t *checklist_build(const struct checklist_facts *facts)
                                          [CHECKLIST_OVER] = "over"};
     const json_t *upgrade = facts->upgrade;
     bool has_height = in_number(upgrade, "height") > 0 && !*in_text(upgrade, "time");
-    bool is_known = !*facts->by_hand || has_height;
     if (facts->phase == CHECKLIST_NONE)
         return json_null();
+    json_t *rows = build_rows(facts);
+    /* Nothing is tried before a plan is scheduled, so until then only a task is known to fail. */
+    bool is_untried = facts->phase == CHECKLIST_PROPOSED && !facts->is_ready &&
+                      !find_row_with(rows, "level", level_names[ROW_TASK]);
+    bool is_known = (!*facts->by_hand || has_height) && !is_untried;
     return json_pack("{s:o, s:s?, s:s, s:o, s:O?, s:o?, s:o?, s:o}", "name",
                      json_text(in_text(upgrade, "name")), "kind", facts->kind, "phase",
                      phases[facts->phase], "time", json_some(in_text(upgrade, "time")), "height",
                      has_height ? json_object_get(upgrade, "height") : NULL, "blocks_left",
                      facts->blocks_left > 0 ? json_integer(facts->blocks_left) : NULL, "ready",
-                     is_known ? json_boolean(facts->is_ready) : NULL, "rows", build_rows(facts));
+                     is_known ? json_boolean(facts->is_ready) : NULL, "rows", rows);
 }

@@ -66,6 +66,7 @@ struct checklist_facts {
     char obstacle[READY_TEXT_MAX]; /* what this host lacks apart from the binary, or "" */
     char unvoted[FAULT_MAX];       /* who asks for an upgrade that no plan has, or "" */
     bool needs_confirmation;       /* this kind of plan and upgrade.mode ask for one at all */
+    bool can_confirm_early;        /* the plan is still in its vote, and is not confirmed */
     struct shell_line confirmation;
     enum checklist_vote vote;
     const struct query_plan *proposal; /* that the vote is about */

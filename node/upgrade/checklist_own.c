@@ -84,6 +84,15 @@ static void describe_proposed_binary(const struct agent *agent, const struct que
     }
 }
 
+static void describe_proposal(const struct agent *agent, const struct query_plan *plan,
+                              struct checklist_facts *facts)
+{
+    describe_proposed_binary(agent, plan, facts);
+    facts->needs_confirmation = upgrade_mode(agent) == UPGRADE_ASK && !facts->needs_no_binary;
+    facts->can_confirm_early =
+        facts->needs_confirmation && !confirmed_has_proposal(&agent->upgrade->notes, plan);
+}
+
 static void describe_rolling(const struct agent *agent, struct checklist_facts *facts)
 {
     const struct next_binary *program = &agent->upgrade->program;
@@ -220,7 +229,7 @@ void checklist_add_own_facts(const struct agent *agent, struct checklist_facts *
     else if (json_object_get(upgrade, "turn"))
         describe_rolling(agent, facts);
     else if (plan && facts->phase == CHECKLIST_PROPOSED)
-        describe_proposed_binary(agent, plan, facts);
+        describe_proposal(agent, plan, facts);
 
     /* A binary that is untried for lack of a confirmation, or of a plan, needs nothing else. */
     bool is_unaccepted = facts->binary_state == READY_UNTRIED && !agent->upgrade->timed;

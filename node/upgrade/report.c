@@ -135,20 +135,26 @@ static json_t *build_proposed_json(const struct agent *agent)
             plan = &facts->ballots[i].plan;
     if (!plan || !runtime_driver(agent->settings)->starts)
         return NULL;
-    bool good = resource_find_binary(plan, agent->settings, &program, &fault);
+    const struct next_binary *next = &agent->upgrade->program;
+    bool is_there = next->has_tree && ready_is_binary_installed(&next->tree, plan->name);
+    bool has_source = resource_find_binary(plan, agent->settings, &program, &fault);
+    char binary[UPGRADE_TEXT_MAX] = "its binary is in place";
+    if (!is_there)
+        text_fit(binary, sizeof binary, "%s%.400s",
+                 has_source ? "its binary will be downloaded from " : "",
+                 has_source ? plan_info_redact_url(program.url).text : fault.text);
     bool asks = plan->vote_over && upgrade_mode(agent) == UPGRADE_ASK &&
                 !plan_leaves_node_unchanged(agent, plan) &&
                 !confirmed_has_proposal(&agent->upgrade->notes, plan);
     json_t *beside = upgrade_services_json(agent, plan);
     turns_time(chain_upgrade_time(plan), when);
-    snprintf(text, sizeof text, "upgrade %s %s, for %s: %s%.400s", name_shorten(plan->name).text,
-             plan->vote_over ? "has passed its vote" : "is being voted on", when,
-             good ? "its binary will be downloaded from " : "",
-             good ? plan_info_redact_url(program.url).text : fault.text);
+    snprintf(text, sizeof text, "upgrade %s %s, for %s: %.440s", name_shorten(plan->name).text,
+             plan->vote_over ? "has passed its vote" : "is being voted on", when, binary);
     return report_merge_json(
         report_build_common_json(plan->name, json_null(), READY_NOTHING, false, text),
         json_pack("{s:s, s:b, s:s, s:o, s:o}", "kind", "proposed", "asks", asks, "time", when,
-                  "needs", good ? json_null() : json_text(fault.text), "beside", beside));
+                  "needs", is_there || has_source ? json_null() : json_text(fault.text), "beside",
+                  beside));
 }
 
 /* Describes as JSON the first of these that exists: an upgrade with a halt, a rolling one, a

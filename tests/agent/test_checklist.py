@@ -166,7 +166,13 @@ class Proposal(outlook.Network):
         time.sleep(8)
         self.assertNotIn("NOT voted", self.type(self.agent, "upgrade status"))
         type_command(self.agent, views, "binary", self.write_binary(self.agent, GOOD))
-        expect_rows(self.agent, "proposed", binary="not tried", vote="ok")
+        views = expect_rows(
+            self.agent, "proposed", binary="not tried", confirmation="missing", vote="ok"
+        )
+        self.assertIn("not known to be ready", views.fleet_text)
+        self.assertNotIn("upgrade prepare", self.agent.command("check")[1])
+        type_command(self.agent, views, "confirmation")
+        expect_rows(self.agent, "proposed", confirmation="ok")
 
 
 class Alone(outlook.Network):
