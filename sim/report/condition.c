@@ -146,6 +146,9 @@ const char *condition_write_proviso(char text[PROVISO_MAX], const struct basis *
     if (strcmp(absent.value, "1") == 0)
         (void)snprintf(text, PROVISO_MAX,
                        ", but only if its paused or jailed validator has voted YES");
+    else if (strcmp(absent.value, "2") == 0)
+        (void)snprintf(text, PROVISO_MAX,
+                       ", but only if both paused or jailed validators have voted YES");
     else
         (void)snprintf(text, PROVISO_MAX,
                        ", but only if all %.20s paused or jailed validators have voted YES",

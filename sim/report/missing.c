@@ -11,7 +11,7 @@
     "a version that works, by `stagger upgrade prepare`; on KIRA, then `stagger upgrade retry`"
 
 const struct report_reason report_reasons[WHY_COUNT] = {
-    [WHY_LOST] = {"whose host is lost", "start the validator on a different one"},
+    [WHY_LOST] = {"whose host is lost", "start the validator on a different host"},
     [WHY_ASLEEP] = {"without an agent, and no one has done anything by hand",
                     "reach the operators; an agent would have done it"},
     [WHY_BY_HAND] = {"without an agent, whose operators are still working on it",
