@@ -136,6 +136,7 @@ static void begin_step(struct agent *agent)
     enum coord_step_kind step = owner_get_driver_step(doing.step);
     struct fault fault;
     agent->node.step = step;
+    agent->node.text[0] = '\0'; /* it was the progress of the step before */
     agent->node.step_ms = zclock_mono();
     agent->node.facts.must_not_sign = guard_signs_elsewhere(agent);
     if ((step == STEP_START || step == STEP_RESTORE) && agent->owner.owes_start &&

@@ -199,14 +199,15 @@ static json_t *runtime_json(const struct agent *agent, const char *target)
         return NULL;
     bool is_by_hand = life_runs_own_version(&agent->owner.life, agent->owner.requests.era);
     bool is_unknown = guard_has_previous_version(agent) && guard_cannot_judge_image(agent);
-    return json_pack(
-        "{s:s, s:s, s:o, s:o, s:s, s:i, s:o?, s:o, s:b, s:b, s:o}", "driver", runtime_name(runtime),
-        "health", healths[runtime_health(runtime)], "installed",
-        json_some(is_unknown ? "" : runtime_installed(runtime)), "target", json_some(target),
-        "step", steps[agent->core.memory.step], "attempts", agent->core.memory.attempts, "percent",
-        percent < 0 ? NULL : json_integer(percent), "text", json_some(agent->node.text),
-        "owes_start", agent->owner.owes_start, "by_hand", is_by_hand, "replaced",
-        json_some(is_by_hand ? agent->owner.life.way_back.previous : ""));
+    return json_pack("{s:s, s:s, s:o, s:o, s:s, s:i, s:o?, s:o, s:b, s:b, s:o}", "driver",
+                     runtime_name(runtime), "health", healths[runtime_health(runtime)], "installed",
+                     json_some(is_unknown ? "" : runtime_installed(runtime)), "target",
+                     json_some(target), "step", steps[agent->core.memory.step], "attempts",
+                     agent->core.memory.attempts, "percent",
+                     percent < 0 ? NULL : json_integer(percent), "text",
+                     json_some(agent->node.step != STEP_NONE ? agent->node.text : ""), "owes_start",
+                     agent->owner.owes_start, "by_hand", is_by_hand, "replaced",
+                     json_some(is_by_hand ? agent->owner.life.way_back.previous : ""));
 }
 
 static json_t *node_json(const struct agent *agent)

@@ -326,6 +326,17 @@ const char *concerns_describe_end(void *owner, enum message_kind kind, const cha
     return text;
 }
 
+/* Returns whether an ended concern's case is open again, so that it must not be called over. */
+static bool has_concern_returned(const struct concern_memory *memory,
+                                 const struct known_concern *ended)
+{
+    for (uint32_t i = 0; i < memory->count; i++)
+        if (memory->now[i].is_listed && memory->now[i].kind == ended->kind &&
+            message_is_same_case(memory->now[i].about, ended->about))
+            return true;
+    return false;
+}
+
 json_t *concerns_past_json(const struct agent *agent)
 {
     json_t *past = json_array();
@@ -333,7 +344,8 @@ json_t *concerns_past_json(const struct agent *agent)
     for (uint32_t i = 0; agent->concerns && i < CONCERNS_PAST; i++) {
         const struct known_concern *ended = &agent->concerns->past[i];
         const struct message over = {.kind = ended->kind, .over = true};
-        if (ended->ended_ms > 0 && agent_now().ms - ended->ended_ms < PAST_MS)
+        if (ended->ended_ms > 0 && agent_now().ms - ended->ended_ms < PAST_MS &&
+            !has_concern_returned(agent->concerns, ended))
             json_array_append_new(
                 past, json_pack("{s:s, s:o, s:s, s:o}", "kind", message_kind_name(ended->kind),
                                 "ended", agent_time_json((struct instant){ended->ended_ms}),

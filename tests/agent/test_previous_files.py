@@ -108,6 +108,12 @@ class FailedReturn(Case):
         self.type(f"stagger reboot --to genesis --file {self.good}")
         self.assert_repair_runs()
 
+    def test_status_shows_no_progress_of_a_step_that_is_over(self):
+        for _ in range(3):
+            self.agent.forget()
+            self.agent.says("step failed: restore")
+            self.assertNotRegex(self.agent.command("status")[1], r"waiting for .*\(pid")
+
     def test_a_binary_that_is_copied_while_the_agent_is_stopped_stays(self):
         self.agent.stop()
         shutil.copy(self.good, self.binary)
