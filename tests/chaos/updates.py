@@ -31,8 +31,6 @@ from .series import Played, Series, Stories, play_stories
 from .story import HOST_DIMENSIONS, Story
 
 STEP = "update stagger"
-# The last release does not promise these, and its agents run before each halt.
-NEWER_THAN_RELEASE = ("tried-or-said",)
 MOMENTS_OF_HOSTS = {
     "patch": ("stop", "a trial"),
     "return": ("a restore",),
@@ -83,11 +81,6 @@ def play_updates(runner: Runner, stories: Stories) -> Played:
             and format_pair(moment, STEP) not in result.pairs
         ):
             result.error = f"the update has not come during {moment}"
-        result.violations = {
-            (check, kind): violation
-            for (check, kind), violation in result.violations.items()
-            if check not in NEWER_THAN_RELEASE
-        }
         if not result.error and (shortfalls := format_shortfalls(result)):
             add_violation(result, UPDATED, "the story is not completed after an update", shortfalls)
         yield name, result

@@ -28,7 +28,7 @@ stagger_pytest(package_update_from_release real 1800 test_update_from_release.py
     ONLY ByHand_latest Packaged_latest PROPERTIES ${builds})
 stagger_pytest(package_update_from_older sweep 3600 test_update_from_release.py
     EXCEPT ByHand_latest Packaged_latest)
-stagger_script(released_compared_df68e01 real 3600 PROPERTIES ${builds})
-foreach(release IN ITEMS 3651e96 f5dacce 71fa521 8ba1b9e 6ac7082 b18bf1b)
+stagger_script(released_compared_1847fea real 3600 PROPERTIES ${builds})
+foreach(release IN ITEMS 3651e96 f5dacce 71fa521 8ba1b9e 6ac7082 b18bf1b df68e01)
     stagger_script(released_compared_${release} sweep 3600)
 endforeach()

@@ -12,6 +12,7 @@ SCRIPTS = {
     "released_compared_6ac7082": "tests.package.compared 6ac7082",
     "released_compared_b18bf1b": "tests.package.compared b18bf1b",
     "released_compared_df68e01": "tests.package.compared df68e01",
+    "released_compared_1847fea": "tests.package.compared 1847fea",
 }
 
 

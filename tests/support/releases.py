@@ -9,8 +9,17 @@ from pathlib import Path
 from tests import SOURCE
 from tests.support.net import skip
 
-LAST_RELEASE = "df68e01"
-OLDER_RELEASES = ("5add8b7", "3651e96", "f5dacce", "71fa521", "8ba1b9e", "6ac7082", "b18bf1b")
+LAST_RELEASE = "1847fea"
+OLDER_RELEASES = (
+    "5add8b7",
+    "3651e96",
+    "f5dacce",
+    "71fa521",
+    "8ba1b9e",
+    "6ac7082",
+    "b18bf1b",
+    "df68e01",
+)
 # As the preset `package` has them. The first packages needed neither.
 PACKAGE_OPTIONS = ("-DSTAGGER_PORTABLE=ON", "-DCMAKE_INSTALL_PREFIX=/usr")
 
