@@ -293,6 +293,8 @@ class History:
     hook_faults: list[Period] = field(default_factory=list)
     slow_backups: list[Period] = field(default_factory=list)  # in which a backup would take minutes
     typos: list[Period] = field(default_factory=list)  # in which config.toml could not be parsed
+    stalls: list[Period] = field(default_factory=list)  # in which the agent has got no time
+    late_answers: list[Period] = field(default_factory=list)  # of a node that kept signing
     # when a version's plan was cancelled or replaced
     withdrawals: dict[str, float] = field(default_factory=dict)
     began_at: float = 0

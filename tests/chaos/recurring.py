@@ -42,7 +42,7 @@ class Proxy:
                 writer.write(BAD_GATEWAY)
                 return
             self.clients.add(writer)
-            await asyncio.gather(self.carry(reader, to_node), self.carry(from_node, writer))
+            await asyncio.gather(self.carry(reader, to_node), self.carry_answers(from_node, writer))
             self.clients.discard(writer)
 
     @staticmethod
@@ -50,6 +50,11 @@ class Proxy:
         with contextlib.suppress(OSError), contextlib.closing(writer):
             while data := await reader.read(1 << 16):
                 writer.write(data)
+
+    async def carry_answers(
+        self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter
+    ) -> None:
+        await self.carry(reader, writer)
 
     async def fail(self, seconds: float) -> None:
         self.is_failing = True
@@ -61,13 +66,17 @@ class Proxy:
             self.is_failing = False
 
 
-async def put_proxy_before_node(host: Host) -> Fail:
-    proxy = Proxy(BASE_PORT + host.network.own_number)
+async def connect_agent_to_proxy(host: Host, proxy: Proxy) -> None:
     await asyncio.start_server(proxy.serve, "127.0.0.1", BASE_PORT + PROXY_NUMBER)
     settings = re.sub(r"(?m)^node *=.*\n", "", CONFIG.read_text())
     CONFIG.write_text(f"{settings}\n[chain]\nnode = {format_url(PROXY_NUMBER)}\n")
     await host.type("systemctl restart stagger")
     await asyncio.sleep(5 * BLOCK_S)
+
+
+async def put_proxy_before_node(host: Host) -> Fail:
+    proxy = Proxy(BASE_PORT + host.network.own_number)
+    await connect_agent_to_proxy(host, proxy)
     return proxy.fail
 
 

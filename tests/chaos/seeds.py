@@ -21,6 +21,12 @@ from .networks.story import (
 from .pair_stories import draw_pair_story
 from .recurring_stories import PAGED_SEEDS, RECURRING_SEEDS, draw_paged_story, draw_recurring_story
 from .signer_stories import SIGNER_SEEDS, draw_signer_story
+from .slow_stories import (
+    SLOW_HOST_SEEDS,
+    SLOW_NETWORK_SEEDS,
+    draw_slow_host_story,
+    draw_slow_network_story,
+)
 from .story import SUBJECTS, Story, draw_general_story, draw_mishap_story, draw_story
 from .trouble_stories import (
     EXTENSION_SEEDS,
@@ -60,6 +66,10 @@ def draw_any_story(seed: int) -> Story:
         return draw_story_of_any_subject(seed)
     if any(seed in seeds for seeds in MISHAP_SEEDS):
         return draw_mishap_story(seed)
+    if seed in SLOW_HOST_SEEDS:
+        return draw_slow_host_story(seed)
+    if seed in SLOW_NETWORK_SEEDS:
+        return draw_slow_network_story(seed)
     if seed in HANDOVER_SEEDS:
         return draw_hand_over_story(seed)
     if seed in IDLE_SEEDS:

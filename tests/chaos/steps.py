@@ -12,7 +12,7 @@ from collections.abc import Awaitable, Callable, Coroutine, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from . import idle_steps, mishaps, recurring, troubles
+from . import idle_steps, mishaps, recurring, slow_steps, troubles
 from .ending import follow_advice, repair_by_hand
 from .handover import steps as handover
 from .history import FOREVER, Actor, Event, Version
@@ -467,6 +467,10 @@ WORK_CHOICES: dict[str, Sequence[Any]] = {
     "choice": range(12),
 }
 OCCASIONS = ("a patch", "reboot --now", "reboot --expected 1m", "nothing")
+STALL_CHOICES: dict[str, Sequence[Any]] = {
+    "seconds": slow_steps.STALLS_S,
+    "request": ("nothing", "nothing", *slow_steps.REQUESTS),
+}
 STEPS = {
     "install": StepKind(
         install_version,
@@ -673,4 +677,12 @@ STEPS = {
         },
         chains=(VOTING,),
     ),
+    "stall the agent": StepKind(slow_steps.stall_agent, 0, STALL_CHOICES),
+    "stall the host": StepKind(slow_steps.stall_host, 0, STALL_CHOICES),
+    "answer late": StepKind(
+        slow_steps.answer_late,
+        0,
+        {"delay_s": (15, 4, 8, 40), "seconds": (180, 90), "request": slow_steps.REQUESTS},
+    ),
+    "slow down first tries": StepKind(slow_steps.slow_down_first_tries, 0, {"seconds": (120,)}),
 }

@@ -45,6 +45,7 @@ from tests.chaos.pair_table import (
 from tests.chaos.pairs import IN_PROGRESS, format_pair, name_happening
 from tests.chaos.seeds import MISHAP_SEEDS, PAIR_SEEDS, draw_any_story
 from tests.chaos.signer_stories import SIGNER_SEEDS
+from tests.chaos.slow_stories import SLOW_HOST_SEEDS, SLOW_NETWORK_SEEDS
 from tests.chaos.steps import STEPS
 from tests.chaos.trouble_stories import TROUBLE_SEEDS
 
@@ -358,6 +359,8 @@ def test_each_step_has_the_arguments_that_it_takes():
     for seeds, kinds in (
         (PAIR_SEEDS, STEPS),
         (TROUBLE_SEEDS, STEPS),
+        (SLOW_HOST_SEEDS[:200], STEPS),
+        (SLOW_NETWORK_SEEDS[:50], NETWORK_STEPS),
         ((*MISHAP_SEEDS[0], *SIGNER_SEEDS), STEPS),
         ((*range(10001, 10301), *range(100001, 100049)), NETWORK_STEPS),
     ):

@@ -84,6 +84,16 @@ class Nodes:
         self.will_fail_start = False
         self.fault: Callable[[Node], Awaitable[None]] | None = None  # what any version then does
         self.signer = RemoteSigner(network, recorder)
+        self.first_try_s = 0.0  # that a binary needs to come off a busy disk
+        self.loaded_at: dict[str, float] = {}  # by version
+
+    async def load_binary(self, version: Version) -> None:
+        """Waits until the binary is in memory. A try that was given up has not been in vain."""
+        has_run = any(run.version == version for run in self.recorder.history.runs)
+        if self.first_try_s and not has_run:
+            await asyncio.sleep(
+                self.loaded_at.setdefault(version.name, now() + self.first_try_s) - now()
+            )
 
     def take_start_failure(self, by: Actor) -> bool:
         """Returns whether this start is the one that has to fail. A supervisor asks first, and
@@ -108,6 +118,7 @@ class Nodes:
         if self.disks.user.id and puppet.user == 0 and puppet.binary.is_relative_to(HOME):
             self.recorder.history.runs_as_root.append((now(), f"{puppet.binary} {command}"))
         if command != "start":
+            await self.load_binary(version)
             answers = {"help": "Run the full node", "version": version.software}
             puppet.say(answers.get(command, f'Error: unknown command "{command}"'))
             return int(command not in answers)

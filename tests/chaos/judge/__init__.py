@@ -26,6 +26,7 @@ from .requests import check_can_restart, check_converges, check_requests_end
 from .starts import check_held_down, check_one_signer, check_state_rises
 from .status import check_true_status
 from .trials import check_good_stays, check_never_jailed, check_undone_on_evidence
+from .turns import check_turn_or_proof
 from .versions import (
     check_can_overrule,
     check_placed_whole,
@@ -72,6 +73,7 @@ INVARIANTS: dict[str, Callable[[History], Violations] | None] = {
     "undone-on-evidence": check_undone_on_evidence,
     "misses-page": check_misses_page,
     "handed-whole": check_handed_whole,
+    "turn-or-proof": check_turn_or_proof,
     "recovers": check_recovers,
     "replays": check_replays,
     "no-crash": check_no_crash,

@@ -53,13 +53,16 @@ def lacks_room(history: History, since: float, until: float) -> bool:
 
 
 def measure_absence(history: History, since: float, until: float) -> float:
-    """Returns for how long no agent has run in this time."""
-    present = sum(
-        min(until, period.until) - max(since, period.since)
-        for period in history.agent_runs
-        if period.overlaps(since, until)
+    """Returns for how long no agent has run in this time, or has got no time to."""
+    present, stalled = (
+        sum(
+            min(until, period.until) - max(since, period.since)
+            for period in periods
+            if period.overlaps(since, until)
+        )
+        for periods in (history.agent_runs, history.stalls)
     )
-    return round(until - since - present, 3)
+    return round(min(until - since - present + stalled, until - since), 3)
 
 
 def has_level(status: Status, *levels: str) -> bool:

@@ -25,7 +25,7 @@ from .seat import Seat
 if TYPE_CHECKING:
     from .cluster import Cluster
 
-PACES = {"usual": Pace(1, 8), "quick": Pace(1, 2), "slow": Pace(6, 25)}
+PACES = {"usual": Pace(1, 8), "quick": Pace(1, 2), "slow": Pace(6, 25), "crawling": Pace(20, 120)}
 SEEDS_MAX = 2
 
 

@@ -1,0 +1,80 @@
+"""Steps of a host that is overloaded: its agent gets no time, and its node and binaries are slow.
+steps.py lists them."""
+
+import asyncio
+import contextlib
+import signal
+
+from .history import FOREVER, Period
+from .host.host import Host
+from .host.outages import freeze_node
+from .machine.clock import now
+from .mishaps import provoke_restart
+from .network import BASE_PORT
+from .recurring import Proxy, connect_agent_to_proxy
+
+STALLS_S = (45, 5, 12, 33, 70, 120)
+REQUESTS = ("nothing", "reboot", "reboot --expected 1m", "a patch")
+BREATH_S = 1  # between two stalls
+TYPING_S = 4  # before the end of a stall, so that the command is still waiting then
+
+
+async def stall_agent(host: Host, seconds: float, request: str) -> None:
+    """Gives the agent no time for so many seconds, while its node keeps running. The request is the
+    first thing that it finds afterwards. If it is stalled already, it gets a moment in between."""
+    while any(stall.until + BREATH_S > now() for stall in host.history.stalls):
+        await asyncio.sleep(BREATH_S)
+    if not (agent := host.agent.service.process):
+        return
+    host.history.stalls.append(stall := Period(now()))
+    agent.send(signal.SIGSTOP)
+    try:
+        await asyncio.sleep(seconds - TYPING_S)
+        typing = host.processes.start_task(provoke_restart(host, request))
+        await asyncio.sleep(TYPING_S)
+    finally:
+        agent.send(signal.SIGCONT)
+        stall.until = now()
+        host.recorder.log("story", "the agent gets time again")
+    await typing
+
+
+async def stall_host(host: Host, seconds: float, request: str) -> None:
+    """The node stands still with its agent, and then catches up in one go."""
+    await asyncio.gather(freeze_node(host, seconds), stall_agent(host, seconds, request))
+
+
+class LateProxy(Proxy):
+    """Holds back each answer of the node for `delay_s`. The node itself keeps signing."""
+
+    delay_s = 0.0
+
+    async def carry_answers(
+        self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter
+    ) -> None:
+        with contextlib.suppress(OSError), contextlib.closing(writer):
+            while data := await reader.read(1 << 20):
+                if self.delay_s and data.startswith(b"HTTP/"):
+                    await asyncio.sleep(self.delay_s)
+                writer.write(data)
+
+
+async def answer_late(host: Host, delay_s: float, seconds: float, request: str) -> None:
+    """The node's answers come late for so many seconds. The request is typed after half of them."""
+    if host.history.late_answers:
+        return
+    host.history.late_answers.append(period := Period(FOREVER))
+    proxy = LateProxy(BASE_PORT + host.network.own_number)
+    await connect_agent_to_proxy(host, proxy)
+    proxy.delay_s, period.since = delay_s, now()
+    try:
+        await asyncio.sleep(seconds / 2)
+        host.processes.start_task(provoke_restart(host, request))
+        await asyncio.sleep(seconds / 2)
+    finally:
+        proxy.delay_s, period.until = 0, now()
+
+
+async def slow_down_first_tries(host: Host, seconds: float) -> None:
+    """From now on, a binary that has never run needs so many seconds before it prints anything."""
+    host.nodes.first_try_s = seconds
