@@ -30,9 +30,10 @@ struct column {
 struct table {
     struct column agents;
     uint32_t column_count;
-    uint32_t path_parts;             /* the most that an address in the agents' column has */
-    bool is_for_nodes[COLUMNS_MAX];  /* its title says that its addresses are not of agents */
-    bool is_for_spares[COLUMNS_MAX]; /* its title names a further host of the same row */
+    uint32_t path_parts;                 /* the most that an address in the agents' column has */
+    bool is_for_nodes[COLUMNS_MAX];      /* its title says that its addresses are not of agents */
+    bool is_for_spares[COLUMNS_MAX];     /* its title names a further host of the same row */
+    bool is_for_validators[COLUMNS_MAX]; /* it can have their agents, or an explorer's pages */
 };
 
 /* The lines that one note is about. */
@@ -273,16 +274,19 @@ static int rate_title(const char *title)
     return strcasestr(title, "address") || strcasestr(title, "url") ? 2 : 1;
 }
 
+static bool has_word_beginning(const char *title, const char *beginning)
+{
+    const char *found = strcasestr(title, beginning);
+    return found && (found == title || !isalpha((unsigned char)found[-1]));
+}
+
 static bool is_title_of_further_host(const char *title)
 {
-    static const char *const words[] = {"backup",  "failover", "fallback", "main",
-                                        "primary", "reserve",  "second",   "sentr",
-                                        "spare",   "standby",  "validator"};
-    for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
-        const char *found = strcasestr(title, words[i]);
-        if (found && (found == title || !isalpha((unsigned char)found[-1])))
+    static const char *const words[] = {"backup",  "failover", "fallback", "main",  "primary",
+                                        "reserve", "second",   "sentr",    "spare", "standby"};
+    for (size_t i = 0; i < sizeof words / sizeof *words; i++)
+        if (has_word_beginning(title, words[i]))
             return true;
-    }
     return false;
 }
 
@@ -300,6 +304,8 @@ static void read_titles(char *heading, const char *rows, struct table *table)
         int rating = rate_title(title);
         table->is_for_nodes[column.number] = rating == 0;
         table->is_for_spares[column.number] = rating > 0 && is_title_of_further_host(title);
+        table->is_for_validators[column.number] =
+            rating > 0 && has_word_beginning(title, "validator");
         if (rating < best_rating || find_most_in_column(rows, column, count_addresses) == 0)
             continue;
         table->agents = rating > best_rating ? column : (struct column){0};
@@ -330,27 +336,42 @@ static uint32_t count_extra_cells(const char *row, const struct table *table)
     return filled > table->column_count ? filled - table->column_count : 0;
 }
 
-/* Returns whether a cell links to something other than an agent, such as a bucket or a page of an
- * explorer. An agent behind a proxy has a token, or a path like those of the other agents. */
-static bool is_foreign_link(const struct table *table, const char *cell, size_t length)
+/* Returns whether a link leads to stored data: it has a scheme that no agent has, as a bucket does,
+ * or names an archive. */
+static bool is_link_to_data(const char *link)
 {
-    char *copy = strndup(cell, length);
-    assert(copy);
-    bool is_web =
-        !strstr(copy, "://") || strcasestr(copy, "http://") || strcasestr(copy, "https://");
-    bool is_page = count_path_parts(copy) > table->path_parts && !strchr(copy, '@') &&
-                   !strcasestr(copy, "stagger") && !strcasestr(copy, "agent");
-    free(copy);
-    return !is_web || is_page;
+    static const char *const endings[] = {".gz", ".lz4", ".tar", ".tgz", ".xz", ".zip", ".zst"};
+    const char *name = strrchr(link, '/');
+    for (size_t i = 0; i < sizeof endings / sizeof *endings; i++)
+        if (count_path_parts(link) > 0 && strcasestr(name, endings[i]))
+            return true;
+    return strstr(link, "://") && !strcasestr(link, "http://") && !strcasestr(link, "https://") &&
+           !strcasestr(link, "tcp://");
+}
+
+/* Returns whether a link looks like an explorer's page, such as /validators/ADDRESS. An agent
+ * behind a proxy has a token, or a path that is at most one part longer than those of the others. */
+static bool is_link_to_page(const struct table *table, const char *link)
+{
+    return count_path_parts(link) > table->path_parts + 1 && !strchr(link, '@') &&
+           !strcasestr(link, "stagger") && !strcasestr(link, "agent");
 }
 
 /* Returns whether a cell outside of the agents' column names an agent too. Its title says so, and
- * it has an address that is not that of a node's RPC or peers. */
+ * it has an address that is not that of a node's RPC or peers. A doubtful one is watched, since a
+ * row too many is noticed, and a missing one is not. */
 static bool is_further_agent(const struct table *table, uint32_t number, const char *cell,
                              size_t length)
 {
-    return number < COLUMNS_MAX && table->is_for_spares[number] && contains_address(cell, length) &&
-           !memmem(cell, length, ":2665", strlen(":2665")) && !is_foreign_link(table, cell, length);
+    if (number >= COLUMNS_MAX || !contains_address(cell, length))
+        return false;
+    char *link = strndup(cell, length);
+    assert(link);
+    bool fits_title = table->is_for_spares[number] ||
+                      (table->is_for_validators[number] && !is_link_to_page(table, link));
+    bool is_agent = fits_title && !strstr(link, ":2665") && !is_link_to_data(link);
+    free(link);
+    return is_agent;
 }
 
 /* Cuts the part out of a row that names its agent: the cell in the agents' column, and `extra`
