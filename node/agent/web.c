@@ -1,5 +1,6 @@
 /* The agent's routes on the web listener. */
 #include <stdlib.h>
+#include <string.h>
 
 #include "node/agent/host.h"
 #include "node/agent/internal.h"
@@ -32,15 +33,16 @@ static void on_readyz(void *owner, struct web_exchange *exchange)
         web_answer_line(exchange, 503, *waits ? waits : status_compute(agent).sentence);
 }
 
-/* Adds the keys upgrade, proposed and checklist. The checklist decides whether the node is
- * ready. */
+/* Adds the keys upgrade, proposed and checklist. Once the plan is scheduled, the checklist decides
+ * whether the node is ready. During the vote it might not know, but scripts expect a boolean. */
 static void add_upgrade(const struct agent *agent, const struct concerns *all, json_t *answer)
 {
     json_t *status = json_pack("{s:o}", "upgrade", upgrade_json(agent));
     prospect_add_to_status(agent, status);
     json_t *checklist = status_build_checklist(agent, all, status);
     json_t *summary = concerns_summarize_upgrade(agent);
-    if (json_is_object(checklist) && json_is_object(summary))
+    if (json_is_object(checklist) && json_is_object(summary) &&
+        strcmp(in_text(checklist, "phase"), "proposed") != 0)
         (void)json_object_set(summary, "ready", json_object_get(checklist, "ready"));
     json_set(answer, "upgrade", summary);
     json_set(answer, "proposed", proposals_summarize(agent_facts(agent)));

@@ -104,7 +104,7 @@ static const char *get_text_or(const json_t *object, const char *key, const char
 static const char *name_readiness(const json_t *row, const char *const words[3])
 {
     const json_t *ready = json_object_get(json_object_get(row, "upgrade"), "ready");
-    if (!ready)
+    if (!ready || json_is_null(json_object_get(json_object_get(row, CHECKLIST_KEY), "ready")))
         return words[2];
     return json_is_true(ready) ? words[0] : words[1];
 }

@@ -113,7 +113,7 @@ static json_t *copy_checklist_row(const json_t *from)
     return row;
 }
 
-/* Gives the row the rows of the agent's checklist, if it has one. */
+/* Gives the row the rows of the agent's checklist and their result, if it has one. */
 static void copy_checklist(json_t *row, const json_t *checklist)
 {
     const json_t *from = json_object_get(checklist, "rows");
@@ -122,7 +122,10 @@ static void copy_checklist(json_t *row, const json_t *checklist)
     json_t *rows = json_array();
     for (size_t i = 0; i < json_array_size(from) && i < ROWS_MAX; i++)
         json_array_append_new(rows, copy_checklist_row(json_array_get(from, i)));
-    json_set(row, CHECKLIST_KEY, json_pack("{s:o}", "rows", rows));
+    json_t *ready = json_object_get(checklist, "ready");
+    json_set(row, CHECKLIST_KEY,
+             json_pack("{s:o, s:O*}", "rows", rows, "ready",
+                       json_is_boolean(ready) || json_is_null(ready) ? ready : NULL));
 }
 
 static void set_estimated_time(json_t *upgrade, int64_t in_ms)
@@ -177,7 +180,8 @@ json_t *watch_row_read_concerns(const json_t *answer)
         json_set(row, "on_trial", json_true());
     if (json_is_object(told))
         upgrade = copy_upgrade(told, in_bool(told, "ready"));
-    if (json_is_null(json_object_get(told, "ready")))
+    if (json_is_null(json_object_get(told, "ready")) &&
+        strcmp(in_text(told, "kind"), "proposed") != 0)
         (void)json_object_del(upgrade, "ready");
     if (upgrade)
         json_set(row, "upgrade", upgrade);

@@ -170,6 +170,33 @@ class Lists(Case):
                 told = json.loads(self.watch("--json", *PATIENT, "--agent", "agents").stdout)
                 self.assertEqual([row["url"] for row in told["agents"]], [a, b])
 
+    def test_a_second_agent_can_have_a_path_that_the_first_lacks(self):
+        first, proxy = "http://127.0.0.1:1", "http://127.0.0.1:2"
+        for title, cell, count in (
+            ("Spare", f"{proxy}/spare-1", 2),
+            ("Sentry", f"{proxy}/eu/paris/1", 2),
+            ("Backup", f"{proxy}/hosts/b.example.org/", 2),
+            ("Validator", f"{proxy}/one", 2),
+            ("Spare", "tcp://127.0.0.1:2", 2),
+            ("Backup", f"{proxy}/daily/data.tar.lz4", 1),
+            ("Validator", f"{proxy}/validators/1", 1),
+        ):
+            self.file.write_text(f"Name,Agent,{title}\na,{first},{cell}\n")
+            with self.subTest(title=title, cell=cell):
+                done = self.watch("--json", *PATIENT, "--agent", "agents")
+                self.assertEqual(len(json.loads(done.stdout)["agents"]), count)
+                self.assertEqual("an address is left out" in done.stderr, count == 1)
+
+    def test_ready_is_false_during_a_vote_and_shown_as_not_known(self):
+        coming = upgrade("v2", 600, False) | {"kind": "proposed"}
+        checklist = {"ready": None, "rows": [{"name": "binary", "state": "not tried"}]}
+        for ready in (False, None):  # 0.6.0 answers with null
+            told = answer("a", coming=coming | {"ready": ready}) | {"checklist": checklist}
+            url = self.mocks.add(told)
+            self.assertIs(self.rows(url)[0]["upgrade"]["ready"], False)
+            text = self.watch("--text", *PATIENT, "--agent", url).stdout
+            self.assertIn("not known to be ready", text)
+
     def test_addresses_files_and_standard_input_together(self):
         a, b, c = (self.mocks.add(answer(name)) for name in "abc")
         self.file.write_text(b)

@@ -54,7 +54,10 @@ class Views:
         assert list_verdicts(self.page.get("checklist")) == verdicts, self.page
         assert list_verdicts(self.fleet.get("checklist")) == verdicts, self.fleet
         assert self.fleet["upgrade"]["name"] == name, self.fleet
-        assert self.fleet["upgrade"].get("ready") == self.checklist["ready"], self.fleet
+        ready = self.checklist["ready"]
+        assert self.fleet["checklist"]["ready"] == ready, self.fleet
+        in_vote = self.checklist["phase"] == "proposed"
+        assert self.fleet["upgrade"].get("ready") == (bool(ready) if in_vote else ready), self.fleet
         assert self.upgrade_status.startswith(f"upgrade {name}"), self.upgrade_status
         assert name in self.status, self.status
         for text in (self.upgrade_status, self.fleet_text):
