@@ -244,7 +244,8 @@ static int conclude_typed_rehearsal(struct command_call *call, const struct rehe
         return command_fail(call, COMMAND_FAILED, "%s", fallback.text);
     if (*fallback.text)
         stderr_say("upgrade rehearse", "warning: %s", fallback.text);
-    if (!rehearsal->is_switch && !((const struct arguments *)call->wishes)->is_kind_known)
+    if (!rehearsal->is_switch && !rehearsal->is_rolling &&
+        !((const struct arguments *)call->wishes)->is_kind_known)
         stderr_say("upgrade rehearse", "note: this has tried a fork with a new genesis, and not "
                                        "whether the binary has a handler for the upgrade");
     return COMMAND_DONE;
@@ -297,7 +298,8 @@ static int run_parts(struct command_call *call, const char *folder)
     struct arguments *args = call->wishes;
     struct rehearsal rehearsal = {.is_switch = args->for_agent
                                                    ? strcmp(args->for_agent, "switch") == 0
-                                                   : args->agents.is_switch};
+                                                   : args->agents.is_switch,
+                                  .is_rolling = args->agents.is_rolling};
     char export[SCRATCH_MAX + sizeof REHEARSAL_EXPORT_FILE];
     snprintf(export, sizeof export, "%.255s/" REHEARSAL_EXPORT_FILE, folder);
     args->setup.scratch = folder;
@@ -313,7 +315,7 @@ static int run_parts(struct command_call *call, const char *folder)
     if (args->for_agent)
         return COMMAND_DONE;
     if (rehearsal.parts[REHEARSAL_EXPORT].state == REHEARSAL_PASSED) {
-        if (!is_chain(call->settings, "cosmos"))
+        if (!is_chain(call->settings, "cosmos") && !rehearsal.is_rolling)
             print_loss(call, export, !rehearsal.is_switch);
         printf("it needed %" PRIu64 " MB of disk\n", rehearsal.disk_bytes / MB + 1);
     }
@@ -417,6 +419,7 @@ static void read_agent_result(struct command_call *call)
     const json_t *checklist = json_object_get(status, "checklist");
     if (strcmp(in_text(checklist, "name"), args->name) == 0) {
         args->agents.is_switch |= strcmp(in_text(checklist, "kind"), "switch") == 0;
+        args->agents.is_rolling = strcmp(in_text(checklist, "kind"), "rolling") == 0;
         args->is_kind_known =
             args->agents.is_switch || strcmp(in_text(checklist, "kind"), "fork") == 0;
     }

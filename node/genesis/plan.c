@@ -83,6 +83,7 @@ void genesis_plan_parse(const char *text, struct genesis_plan_file *plan)
     }
     plan->same_chain = is_member_true(object, "instate_upgrade") ||
                        is_member_true(object, "instate") || !*plan->new_chain_id;
+    plan->is_rolling = plan->same_chain && is_member_true(object, "skip_handler");
 }
 
 bool genesis_plan_read_file(const char *path, struct genesis_plan_file *plan, struct fault *fault)

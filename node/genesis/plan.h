@@ -18,6 +18,7 @@ struct genesis_plan_file {
     uint64_t time;         /* Unix; 0: it has none */
     bool has_invalid_time; /* it has one that cannot be read */
     bool same_chain;       /* the chain keeps its data and continues with the new binary */
+    bool is_rolling;       /* it does so without a halt, and needs no handler */
     bool known;
 };
 

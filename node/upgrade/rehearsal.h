@@ -25,6 +25,8 @@ enum rehearsal_part {
 
 struct rehearsal {
     bool is_switch;
+    bool
+        is_rolling; /* no halt comes that could be tried, so the binaries are tried as for a fork */
     struct rehearsal_result parts[REHEARSAL_PART_COUNT];
     uint64_t disk_bytes; /* the most that it has taken; only the process that runs it knows */
 };
@@ -42,7 +44,7 @@ struct rehearsal_setup {
 
 #define REHEARSAL_EXPORT_FILE "export.json" /* in that folder, once the export has passed */
 
-/* Runs a part after the earlier ones, and stores its result. The export corrects is_switch, if the
+/* Runs a part after the earlier ones, and stores its result. The export corrects the kind, if the
  * state has a plan of that name. */
 void rehearsal_run_part(const struct rehearsal_setup *setup, enum rehearsal_part part,
                         struct rehearsal *rehearsal);

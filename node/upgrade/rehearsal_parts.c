@@ -356,8 +356,10 @@ void rehearsal_run_part(const struct rehearsal_setup *setup, enum rehearsal_part
     if (rehearsal->parts[REHEARSAL_EXPORT].state == REHEARSAL_PASSED)
         work.state = state_open(export.text, &unused);
     if (work.state && setup->name && update_read_pending_plan(work.state, &plan, &unused) &&
-        strcmp(plan.name, setup->name) == 0)
-        rehearsal->is_switch = plan.same_chain;
+        strcmp(plan.name, setup->name) == 0) {
+        rehearsal->is_rolling = plan.is_rolling;
+        rehearsal->is_switch = plan.same_chain && !plan.is_rolling;
+    }
     if (part == REHEARSAL_NEW_VERSION)
         *result = rehearse_new_version(&work, rehearsal);
     if (part == REHEARSAL_RETURN)

@@ -75,6 +75,18 @@ class OneHost(Rehearsed):
         self.wait_for_parts("passed passed passed")
         self.wait_for_outlook("continues")
 
+    def test_a_rolling_plan_passes_with_a_good_binary_only(self) -> None:
+        self.start_agents()
+        self.type(self.agent, "hold")
+        self.schedule("--name", GOOD, "--instate", "--skip-handler", ahead_s=900)
+        self.wait_for(lambda status: (status["upgrade"] or {}).get("kind") == "rolling")
+        status, said = self.agent.command("upgrade", "rehearse", "--name", GOOD)
+        self.assertEqual(status, 0, said)
+        self.assertNotIn("fork", said)
+        outlook.refuse_command(self.home / f"cosmovisor/upgrades/{GOOD}/bin/node", "start")
+        status, said = self.agent.command("upgrade", "rehearse", "--name", GOOD)
+        self.assertRegex(f"{status} {said}", r"(?s)^4 .*new version +failed")
+
     def test_a_replaced_binary_is_not_vouched_for_during_its_first_try(self) -> None:
         self.start_agents()
         self.schedule("--name", GOOD, "--instate", ahead_s=900)
