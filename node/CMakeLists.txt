@@ -372,6 +372,7 @@ add_library(stagger_node STATIC
     guard/key_start.c
     guard/life.c
     guard/maintenance.c
+    guard/needed_upgrade.c
     guard/new_chain.c
     guard/progress.c
     guard/remote_signer.c

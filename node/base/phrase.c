@@ -55,6 +55,7 @@ static const char *const *const wordings[PHRASE_COUNT] = {
 
     /* The quotation mark ends the plan's name. The words alone are ordinary English. */
     [PHRASE_UPGRADE_NEEDED] = ANY_OF("\" NEEDED at ", " instate upgrade is not set"),
+    [PHRASE_BEFORE_NEEDED_PLAN] = ANY_OF("UPGRADE \"", "UPGRADE \\\""),
     [PHRASE_UPGRADE_NEEDED_AT_HEIGHT] = ANY_OF("\" NEEDED at height"),
     [PHRASE_APPLYING_UPGRADE] = ANY_OF("applying upgrade "),
     [PHRASE_BINARY_TOO_EARLY] = ANY_OF("BINARY UPDATED BEFORE TRIGGER"),

@@ -43,6 +43,7 @@ enum phrase {
 
     /* upgrades and halts */
     PHRASE_UPGRADE_NEEDED,
+    PHRASE_BEFORE_NEEDED_PLAN, /* the Cosmos SDK names a plan between this and the next */
     PHRASE_UPGRADE_NEEDED_AT_HEIGHT,
     PHRASE_APPLYING_UPGRADE,
     PHRASE_BINARY_TOO_EARLY,

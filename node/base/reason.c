@@ -1,6 +1,7 @@
 #include "node/base/reason.h"
 
 #include <stdbool.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "node/base/phrase.h"
@@ -119,6 +120,26 @@ bool failure_read_switch_name(const struct failure_line *failure, char *name, si
         return false;
     memcpy(name, from, (size_t)(to - from));
     name[to - from] = '\0';
+    return true;
+}
+
+bool reason_read_needed_upgrade(const char *coloured, char *name, size_t room, uint64_t *height)
+{
+    char line[LINE_MAX_BYTES];
+    const char *from = phrase_find_end(strip_colours(coloured, line), PHRASE_BEFORE_NEEDED_PLAN);
+    const char *to = from ? phrase_find(from, PHRASE_UPGRADE_NEEDED_AT_HEIGHT) : NULL;
+    if (!to)
+        return false;
+    const char *number = phrase_find_end(to, PHRASE_UPGRADE_NEEDED_AT_HEIGHT);
+    number += strspn(number, ": ");
+    while (to > from && to[-1] == '\\') /* a logger can have escaped the quotes */
+        to--;
+    if (to == from || (size_t)(to - from) >= room || *number < '1' || *number > '9')
+        return false;
+    memcpy(name, from, (size_t)(to - from));
+    name[to - from] = '\0';
+    stranger_disarm_text(name);
+    *height = strtoull(number, NULL, 10);
     return true;
 }
 

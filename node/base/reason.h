@@ -16,6 +16,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 /* Replaces `reason` with this line of output, unless the present one explains the exit better. Call
  * it for each non-empty line in order, starting with "". The stored text is safe to print
@@ -63,6 +64,10 @@ void failure_update_from_rejection(struct failure_line *found, const char *line)
 /* Writes the name of the KIRA upgrade on the same data for which the node has halted. Returns false
  * if this failure is a different one. */
 bool failure_read_switch_name(const struct failure_line *failure, char *name, size_t room);
+
+/* Writes the name and height of the upgrade that a node asks for in this line, as in
+ * `UPGRADE "v2" NEEDED at height: 51`. Returns false, and writes nothing, for any other line. */
+bool reason_read_needed_upgrade(const char *line, char *name, size_t room, uint64_t *height);
 
 /* --- a remote signer --- */
 

@@ -6,6 +6,7 @@
 
 #include "node/base/file.h"
 #include "node/base/json_value.h"
+#include "node/guard/evidence.h"
 #include "node/guard/guard.h"
 #include "proto/base/encoding.h"
 
@@ -32,18 +33,19 @@ static void record_cause(struct agent *agent, const struct failure_line *found)
     agent_changed(agent);
 }
 
-/* Ends a search of the node's log. If it has met a line about the remote signer, the next one
- * begins after it, so that no such line counts twice. A supervisor's restarts do not pass the start
- * gate, so the signer's socket is removed here too. */
+/* Ends a search of the node's log. If it has met a line about the remote signer or an upgrade, the
+ * next one begins after it, so that no such line counts twice. A supervisor's restarts do not pass
+ * the start gate, so the signer's socket is removed here too. */
 static void end_search(struct agent *agent)
 {
     struct guard_cause *cause = &agent->guard.cause;
     if (cause->signer.search == EXIT_BEING_READ)
         cause->signer.search = EXIT_READ;
+    if (guard_end_upgrade_search(agent) || cause->signer.is_in_search)
+        cause->since = cause->next_since = cause->read_to;
     if (!cause->signer.is_in_search)
         return;
     cause->signer.is_in_search = false;
-    cause->since = cause->next_since = cause->read_to;
     guard_remove_stale_socket(agent);
     agent_changed(agent);
 }
@@ -56,6 +58,7 @@ static void begin_search(struct agent *agent)
         return;
     if (cause->signer.search == EXIT_ASKED)
         cause->signer.search = EXIT_BEING_READ;
+    guard_begin_upgrade_search(agent);
     cause->read_to = node_log_find_end(&cause->log);
     node_log_read(&cause->log, cause->since);
     if (!node_log_is_reading(&cause->log))
@@ -70,12 +73,13 @@ static void on_log_read(void *owner, const struct failure_line *found)
 }
 
 /* Notes why the node has rejected a proposed block, which explains a halt. It is not saved, since
- * the node repeats it in later rounds. Nor is what it says about its remote signer. */
+ * the node repeats it in later rounds. Nor is what it says about its signer or an upgrade. */
 static void on_log_line(void *owner, const char *line)
 {
     struct agent *agent = owner;
     failure_update_from_rejection(&agent->guard.cause.rejection, line);
     guard_take_signer_news(agent, line);
+    guard_take_upgrade_news(agent, line);
 }
 
 /* Forgets the cause of the node's failure and its exits, and removes the cause's file. */
@@ -94,6 +98,7 @@ void guard_forget_failure_cause(struct agent *agent)
 {
     struct guard_cause *cause = &agent->guard.cause;
     clear_cause(agent);
+    guard_forget_needed_upgrade(agent);
     node_log_close(&cause->log);
     cause->signer = (struct guard_remote_signer){.search = EXIT_NOT_ASKED};
     if (cause->log.settings)
@@ -265,8 +270,9 @@ void guard_find_failure_cause(struct agent *agent)
 bool guard_explain_exit(struct agent *agent)
 {
     struct guard_remote_signer *signer = &agent->guard.cause.signer;
-    bool matters = guard_is_on_trial(agent) && !agent_is_in_maintenance(agent) &&
-                   guard_might_sign_remotely(agent);
+    bool is_tried = guard_is_on_trial(agent) && !agent_is_in_maintenance(agent);
+    bool might_lack_signer = is_tried && guard_might_sign_remotely(agent);
+    bool matters = might_lack_signer || (is_tried && guard_might_need_upgrade(agent));
     if (matters && signer->search == EXIT_NOT_ASKED)
         signer->search = EXIT_ASKED;
     if (matters && signer->search == EXIT_ASKED)
@@ -275,7 +281,7 @@ bool guard_explain_exit(struct agent *agent)
         return false;
     signer->search = EXIT_NOT_ASKED;
     signer->has_caused_exit = false;
-    if (matters)
+    if (might_lack_signer)
         guard_judge_exit(agent);
     return true;
 }

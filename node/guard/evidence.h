@@ -1,6 +1,7 @@
 /* What shows whether this very node works, where the validator's signatures do not.
  *
  *     execution.c       an idle chain has no next block to sign, so the latest one has to serve
+ *     needed_upgrade.c  it has caught up to an upgrade's height, and has exited there
  *     new_chain.c       the node has begun a chain that the agent does not follow
  *     signing_errors.c  other nodes sign for the validator too (runtime.signs_on)
  *     silence.c         its RPC gives no answer, so the agent might see no blocks */
@@ -30,6 +31,22 @@ bool guard_has_failed_alone(const struct agent *agent);
 /* Returns whether the node keeps exiting, has logged a failure, lacks its signer or lacks the
  * latest block. Signatures from before that can still be the latest ones. */
 bool guard_shows_failure(const struct agent *agent);
+
+/* --- needed_upgrade.c --- */
+
+/* Updates needed.height, which is set if the node's latest run has logged that it needs the upgrade
+ * in upgrade-info.json, and that is not cancelled, skipped or past. Call it each second. */
+void guard_poll_needed_upgrade(struct agent *agent);
+/* Discards what the node has logged, as the agent is about to start it again or to change it. */
+void guard_forget_needed_upgrade(struct agent *agent);
+/* Returns whether there is an upgrade-info.json, so that an exit might be for an upgrade. */
+bool guard_might_need_upgrade(const struct agent *agent);
+
+/* These three follow a search of the node's log: its beginning, each line, and its end. The last
+ * returns whether the next search has to begin after this one, so that no line counts twice. */
+void guard_begin_upgrade_search(struct agent *agent);
+void guard_take_upgrade_news(struct agent *agent, const char *line);
+bool guard_end_upgrade_search(struct agent *agent);
 
 /* --- new_chain.c --- */
 

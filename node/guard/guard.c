@@ -54,6 +54,7 @@ void guard_poll(struct agent *agent)
     }
     guard_poll_progress(agent);
     guard_find_failure_cause(agent);
+    guard_poll_needed_upgrade(agent);
     guard_poll_signing_errors(agent);
     facts->is_in_sync = guard_is_node_in_sync(agent);
     facts->has_logged_failure =

@@ -86,8 +86,8 @@ void guard_forget_failure_cause(struct agent *agent);
 bool guard_is_crashing(const struct agent *agent);
 
 /* Finds out whether a version on trial has exited, or failed to start, for want of its remote
- * signer. Returns false while the node's log is still being read: call it again then. The answer is
- * in cause.signer.has_caused_exit. */
+ * signer or of an upgrade. Returns false while the node's log is still being read: call it again
+ * then. The answers are in cause.signer.has_caused_exit and guard_is_at_upgrade(). */
 bool guard_explain_exit(struct agent *agent);
 
 /* --- remote_signer.c --- */
@@ -347,6 +347,9 @@ bool guard_has_version_failed(const struct agent *agent, const char *version);
 /* Returns whether the chain has reached the height of an upgrade, after which no version can be
  * rolled back. */
 bool guard_has_reached_upgrade(const struct agent *agent);
+/* Saves that the node is at the height of an upgrade, and begins that upgrade's era. A height of 0
+ * is ignored. */
+void guard_note_reached_upgrade(struct agent *agent, uint64_t height);
 
 /* Records in the trial that a driver's step has ended. A rollback that has succeeded ends the
  * trial. */
@@ -387,11 +390,11 @@ bool guard_has_previous_version(const struct agent *agent);
  * still follow the chain. */
 bool guard_can_roll_back(const struct agent *agent);
 
-/* Returns whether an upgrade controls the node or has halted the chain. An exit of the node then
- * says nothing about a version on trial. */
+/* Returns whether an upgrade controls the node, or has halted it or the chain. An exit of the node
+ * then says nothing about a version on trial. */
 static inline bool guard_is_at_upgrade(const struct agent *agent)
 {
-    return agent_node_is_upgrading(agent) ||
+    return agent_node_is_upgrading(agent) || agent->guard.needed.height > 0 ||
            (agent->follow.halted && settings_chain(agent->settings)->plans_have_time);
 }
 

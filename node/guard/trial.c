@@ -24,11 +24,14 @@
 
 /* Returns the height of a plan that the node has run into while the agent saw no blocks, or 0. That
  * happens if it catches up and exits at once. People also write upgrade-info.json ahead of time, so
- * the file counts only if the chain can have come that far, at twice its usual pace. */
+ * without the node's log the file counts only if the chain can have come that far, at twice its
+ * usual pace. */
 static uint64_t find_unseen_upgrade(const struct agent *agent)
 {
     uint64_t unseen = agent->guard.trial.unseen, seen = guard_chain_height(agent);
     const char *home = place_home(agent->settings);
+    if (agent->guard.needed.height > 0)
+        return agent->guard.needed.height;
     if (!home || unseen == 0 || seen == 0 || !life_is_changing(&agent->owner.life))
         return 0;
     uint64_t height = upgrade_info_read_plan(home).height;
@@ -177,9 +180,7 @@ static void enter_era_if_reached(struct agent *agent)
         requests_enter_era(&agent->owner.requests, height);
 }
 
-/* Begins the era of an upgrade that no plan has announced, and bars rollbacks across it. A height
- * of 0 is ignored. */
-static void enter_found_era(struct agent *agent, uint64_t height)
+void guard_note_reached_upgrade(struct agent *agent, uint64_t height)
 {
     if (height == 0)
         return;
@@ -210,7 +211,7 @@ static void look_for_upgrade(struct agent *agent)
         .is_asked_installed = asked.height > agent->owner.requests.era &&
                               cosmovisor_find(&tree, agent->settings, NULL) &&
                               cosmovisor_is_current(&tree, asked.name)};
-    enter_found_era(agent, era_take_signs(watch, agent->owner.requests.era, &signs));
+    guard_note_reached_upgrade(agent, era_take_signs(watch, agent->owner.requests.era, &signs));
 }
 
 void guard_take_header(struct agent *agent, struct height height, uint64_t app_version)
@@ -220,8 +221,8 @@ void guard_take_header(struct agent *agent, struct height height, uint64_t app_v
         return;
     if (app_version > watch->app_version) /* a plan names the era, if the agent knows one */
         enter_era_if_reached(agent);
-    enter_found_era(agent,
-                    era_take_header(watch, agent->owner.requests.era, height.n, app_version));
+    guard_note_reached_upgrade(
+        agent, era_take_header(watch, agent->owner.requests.era, height.n, app_version));
 }
 
 void guard_poll_trial(struct agent *agent)

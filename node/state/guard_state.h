@@ -5,6 +5,7 @@
 
 #include <jansson.h>
 
+#include "coord/era.h"
 #include "coord/key_history.h"
 #include "coord/start.h"
 #include "coord/verdict.h"
@@ -90,6 +91,21 @@ struct guard_cause {
     uint64_t app_height;
     uint8_t app_hash[GUARD_HASH_MAX];
     size_t app_hash_size;
+};
+
+/* The upgrade that the node says it needs (guard/needed_upgrade.c). A run of the node has the
+ * number of the exit that ends it. */
+struct guard_needed_upgrade {
+    uint64_t height;           /* the node is at this upgrade's height; 0: nothing shows that */
+    struct height_plan logged; /* what its latest run has asked for */
+    uint64_t logged_run;
+    int64_t read_ms; /* when that line was read */
+    /* Returns whether the chain has cancelled or moved that plan. node/upgrade sets it. */
+    bool (*is_cancelled)(const struct agent *agent, const struct height_plan *plan);
+    /* These serve the present search of the log. */
+    uint64_t exits, searched_run;
+    bool is_in_search; /* it has met a line that replaces `logged` by `found` */
+    struct height_plan found;
 };
 
 /* The highest signing state that the agent has seen of the node's present key and chain
@@ -249,6 +265,7 @@ struct guard_state {
     struct guard_naming naming;
     struct guard_progress progress;
     struct guard_cause cause;
+    struct guard_needed_upgrade needed;
     struct guard_signing_errors signing_errors;
     struct guard_signing signing;
     struct guard_silence silence;

@@ -253,18 +253,27 @@ static void track_withdrawn_plan(const struct agent *agent, const struct height_
         at_height->gone = *named;
 }
 
+/* Returns whether the chain was seen to drop or move that plan, and not to schedule it again. */
+static bool was_plan_cancelled(const struct agent *agent, const struct height_plan *plan)
+{
+    const struct height_plan *gone = &agent->upgrade->at_height.gone,
+                             next = get_scheduled_plan(agent);
+    if (next.height == plan->height && strcmp(next.name, plan->name) == 0)
+        return false;
+    return (gone->height == plan->height && strcmp(gone->name, plan->name) == 0) ||
+           history_was_cancelled(agent_dir(agent), plan->name, plan->height);
+}
+
 /* Returns whether the chain has cancelled or postponed the upgrade in upgrade-info.json. A file
  * that was written before the height outlives its plan. */
 static bool is_upgrade_info_withdrawn(const struct agent *agent)
 {
     const struct height_plan *asked = &agent->upgrade->at_height.facts.asked;
-    const struct height_plan *gone = &agent->upgrade->at_height.gone,
-                             next = get_scheduled_plan(agent);
+    const struct height_plan next = get_scheduled_plan(agent);
     track_withdrawn_plan(agent, &next);
     if (asked->height == 0 || strcmp(next.name, asked->name) == 0)
         return next.height != asked->height;
-    return (gone->height == asked->height && strcmp(gone->name, asked->name) == 0) ||
-           history_was_cancelled(agent_dir(agent), asked->name, asked->height);
+    return was_plan_cancelled(agent, asked);
 }
 
 /* Remembers that upgrade-info.json exists before its height, and whether it was written by hand.
@@ -388,7 +397,8 @@ static void gather_facts(struct agent *agent, bool ours)
     struct height_facts *facts = &at_height->facts;
     const struct feed_own *own = agent_get_own_node(agent);
     bool is_in_tree = agent->upgrade->program.kind == VERSIONS_IN_TREE;
-    bool says_so = agent->guard.cause.line.kind == FAILURE_NEEDS_UPGRADE ||
+    bool says_so = agent->guard.needed.height > 0 ||
+                   agent->guard.cause.line.kind == FAILURE_NEEDS_UPGRADE ||
                    phrase_is_in(agent->node.trouble, PHRASE_UPGRADE_NEEDED_AT_HEIGHT);
     if (sight_is_fresh(agent) || at_height->heard_ms == 0)
         at_height->heard_ms = zclock_mono();
@@ -663,6 +673,7 @@ static void find_upgrade_in_tree(struct agent *agent)
 bool at_height_open(struct agent *agent, struct fault *fault)
 {
     struct upgrade_at_height *at_height = &agent->upgrade->at_height;
+    agent->guard.needed.is_cancelled = was_plan_cancelled;
     at_height->manages = versions_are_switched(agent->settings, NULL);
     at_height->is_supervised = at_height->manages && !runtime_driver(agent->settings)->is_parent;
     at_height->supervised.started_ms = at_height->answers_ms = zclock_mono();
@@ -679,6 +690,7 @@ bool at_height_open(struct agent *agent, struct fault *fault)
 void at_height_close(struct agent *agent)
 {
     struct upgrade_at_height *at_height = &agent->upgrade->at_height;
+    agent->guard.needed.is_cancelled = NULL;
     name_check_close(&at_height->name_check);
     watch_destroy(&at_height->asked);
     wake_destroy(&at_height->soon);

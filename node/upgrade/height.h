@@ -18,7 +18,9 @@
  * That upgrade-info.json exists does not mean that a switch is due. Operators skip heights, and
  * tools write it ahead of time. So the node must have halted at H: its store is one block ahead
  * of its application or, if it does not answer, it exits again and again and the chain has come
- * as far. One exit alone proves nothing if the file was written before the height.
+ * as far. One exit alone proves nothing if the file was written before the height. The chain has
+ * come as far if the node's latest run has logged that it needs that very upgrade, whichever block
+ * the agent saw last (guard/needed_upgrade.c).
  *
  * The upgrade has succeeded when the validator signs with the new binary, or is in sync out of
  * the set. Until then a binary that fails is started again and again, and one that

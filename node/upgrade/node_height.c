@@ -269,7 +269,9 @@ uint64_t node_height_estimate_head(const struct agent *agent)
 {
     struct height read = agent->feed ? feed_head(agent->feed) : HEIGHT_NONE;
     uint64_t head = read.n + estimate_unseen_blocks(agent, read), stored = agent->sight.stored;
-    return head > 0 && head < stored ? stored : head;
+    if (head > 0 && head < stored)
+        head = stored;
+    return head < agent->guard.needed.height ? agent->guard.needed.height : head;
 }
 
 struct height node_height_find_reached(const struct agent *agent)

@@ -2,6 +2,7 @@
 
 import random
 
+from .catching_up_stories import CATCHING_UP_SEEDS, draw_catching_up_story
 from .handover.story import HANDOVER_SEEDS, draw_hand_over_story
 from .idle_stories import IDLE_SEEDS, draw_idle_story
 from .networks.leftovers import LEFTOVER_SEEDS, draw_leftover_story
@@ -70,6 +71,8 @@ def draw_any_story(seed: int) -> Story:
         return draw_slow_host_story(seed)
     if seed in SLOW_NETWORK_SEEDS:
         return draw_slow_network_story(seed)
+    if seed in CATCHING_UP_SEEDS:
+        return draw_catching_up_story(seed)
     if seed in HANDOVER_SEEDS:
         return draw_hand_over_story(seed)
     if seed in IDLE_SEEDS:

@@ -12,7 +12,7 @@ from collections.abc import Awaitable, Callable, Coroutine, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from . import idle_steps, mishaps, recurring, slow_steps, troubles
+from . import catching_up, idle_steps, mishaps, recurring, slow_steps, troubles
 from .ending import follow_advice, repair_by_hand
 from .handover import steps as handover
 from .history import FOREVER, Actor, Event, Version
@@ -677,6 +677,8 @@ STEPS = {
         },
         chains=(VOTING,),
     ),
+    "catch up to an upgrade": StepKind(catching_up.catch_up_to_upgrade, 0, is_awaited=True),
+    "pretend to need an upgrade": StepKind(catching_up.pretend_to_need_upgrade, 0, is_awaited=True),
     "stall the agent": StepKind(slow_steps.stall_agent, 0, STALL_CHOICES),
     "stall the host": StepKind(slow_steps.stall_host, 0, STALL_CHOICES),
     "answer late": StepKind(

@@ -66,6 +66,7 @@ SCRIPTS = {
     ),
     "chaos_slow": PLAY_SEEDS + "3000003,3000008",
     "chaos_old_stalls": PLAY_SEEDS + "3000008 --released 1847fea --expect turn-or-proof",
+    "chaos_catching_up": PLAY_SEEDS + "4901-4932",
     "chaos_idle": PLAY_SEEDS + "3953,3955,3956,3957,3960",
     "chaos_troubles": PLAY_SEEDS + "3801-3816",
     "chaos_handover": PLAY_SEEDS + "4506,4512,4515,4534,4541,4553-4564",

@@ -17,6 +17,9 @@ static void check_line(struct failure_line *failure, const char *line)
     hostile_check_shown(failure->text, sizeof failure->text);
     if (failure_read_switch_name(failure, name, sizeof name))
         assert(*name && strstr(failure->text, name));
+    uint64_t height = 0;
+    if (reason_read_needed_upgrade(line, name, sizeof name, &height))
+        assert(*name && strlen(name) < sizeof name && height > 0);
     if (reason_read_signer_news(line, text) == SIGNER_IS_AWAY)
         hostile_check_shown(text, sizeof text);
 }

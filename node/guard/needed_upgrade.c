@@ -1,0 +1,120 @@
+/* Finds out from the node's own words that it is at the height of an upgrade.
+ *
+ * A node that catches up can get there in one go, and exit before the agent has seen a block or the
+ * plan. Neither its log nor upgrade-info.json proves that alone: a bad version can print anything,
+ * and the file is also written ahead of time, and stays for good. So both have to name one plan,
+ * and the line has to be of the node's latest run. */
+#include <string.h>
+
+#include "node/guard/evidence.h"
+#include "node/guard/guard.h"
+#include "node/home/halt_settings.h"
+#include "node/home/places.h"
+#include "node/home/upgrade_info.h"
+
+/* Returns whether upgrade-info.json has this plan. A node writes that before it logs its line. */
+static bool is_plan_in_file(const struct agent *agent, const struct height_plan *plan)
+{
+    const char *home = place_home(agent->settings);
+    if (!home)
+        return false;
+    const struct height_plan asked = upgrade_info_read_plan(home);
+    return asked.height == plan->height && strcmp(asked.name, plan->name) == 0;
+}
+
+/* Returns whether this host has got beyond the plan in upgrade-info.json before. A version that
+ * asks for it then is a bad one, or has older data. */
+static bool is_plan_past(const struct agent *agent, const struct height_plan *plan)
+{
+    const struct life *life = &agent->owner.life;
+    struct cosmovisor tree;
+    if (agent->guard.progress.height > plan->height ||
+        place_signed_height(place_home(agent->settings)) > plan->height ||
+        (life->is_upgraded && life->upgrade.height >= plan->height))
+        return true;
+    return runtime_traits(agent->runtime)->keeps_tree &&
+           cosmovisor_find(&tree, agent->settings, NULL) &&
+           upgrade_info_read_pending(&tree).height == 0;
+}
+
+static bool is_logged_plan_needed(const struct agent *agent)
+{
+    const struct guard_needed_upgrade *needed = &agent->guard.needed;
+    const struct height_plan *plan = &needed->logged;
+    return plan->height > 0 && !is_plan_past(agent, plan) &&
+           !halt_settings_skip_height(agent->settings, plan->height) &&
+           !(needed->is_cancelled && needed->is_cancelled(agent, plan));
+}
+
+/* Returns whether the node has shown since its line that it is elsewhere, as after a restore. */
+static bool has_node_shown_other_height(const struct agent *agent)
+{
+    const struct guard_needed_upgrade *needed = &agent->guard.needed;
+    const struct feed_own *own = agent_get_own_node(agent);
+    return own->answers && own->seen_ms > needed->read_ms &&
+           own->latest.n != needed->logged.height && own->latest.n + 1 != needed->logged.height;
+}
+
+void guard_poll_needed_upgrade(struct agent *agent)
+{
+    struct guard_needed_upgrade *needed = &agent->guard.needed;
+    if (needed->logged.height > 0 &&
+        (has_node_shown_other_height(agent) || !is_plan_in_file(agent, &needed->logged)))
+        needed->logged.height = 0;
+    uint64_t height = is_logged_plan_needed(agent) ? needed->logged.height : 0;
+    bool is_new = height > 0 && height != needed->height;
+    needed->height = height;
+    if (is_new)
+        guard_note_reached_upgrade(agent, height);
+}
+
+void guard_forget_needed_upgrade(struct agent *agent)
+{
+    struct guard_needed_upgrade *needed = &agent->guard.needed;
+    needed->height = needed->logged.height = needed->found.height = 0;
+    needed->is_in_search = false;
+}
+
+bool guard_might_need_upgrade(const struct agent *agent)
+{
+    const char *home = place_home(agent->settings);
+    return home && upgrade_info_read_plan(home).height > 0;
+}
+
+/* --- a search of the log --- */
+
+void guard_begin_upgrade_search(struct agent *agent)
+{
+    struct guard_needed_upgrade *needed = &agent->guard.needed;
+    uint64_t exits = runtime_falls(agent->runtime);
+    needed->searched_run = exits > needed->exits ? exits : exits + 1;
+    needed->exits = exits;
+}
+
+void guard_take_upgrade_news(struct agent *agent, const char *line)
+{
+    struct guard_needed_upgrade *needed = &agent->guard.needed;
+    struct height_plan plan = {.height = 0};
+    bool is_needed = reason_read_needed_upgrade(line, plan.name, sizeof plan.name, &plan.height);
+    bool has_asked = needed->is_in_search || needed->logged.height > 0;
+    if (is_needed || (has_asked && reason_is_crash(line))) {
+        needed->found = plan;
+        needed->is_in_search = true;
+    }
+}
+
+bool guard_end_upgrade_search(struct agent *agent)
+{
+    struct guard_needed_upgrade *needed = &agent->guard.needed;
+    bool has_news = needed->is_in_search;
+    if (has_news) {
+        needed->logged = needed->found;
+        needed->logged_run = needed->searched_run;
+        needed->read_ms = zclock_mono();
+    } else if (needed->exits > needed->logged_run) { /* a later run has exited without the line */
+        needed->logged.height = 0;
+    }
+    needed->is_in_search = false;
+    guard_poll_needed_upgrade(agent);
+    return has_news;
+}
