@@ -622,6 +622,8 @@ add_library(stagger_node STATIC
     upgrade/prospect_report.c
     upgrade/readiness.c
     upgrade/report.c
+    upgrade/report_json.c
+    upgrade/report_value.c
     upgrade/halt_exit.c
     upgrade/halt_follow.c
     upgrade/halt_next_plan.c

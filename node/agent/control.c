@@ -8,6 +8,7 @@
 #include "node/agent/internal.h"
 #include "node/base/json_value.h"
 #include "node/upgrade/agreed.h"
+#include "node/upgrade/report.h"
 #include "node/upgrade/upgrade.h"
 #include "node/backup/backup_run.h"
 
@@ -43,12 +44,15 @@ static bool are_blocks_outdated(const struct agent *agent, int64_t since_ms)
                                         feed_head(agent->feed).n > view_head(agent_view(agent)).n);
 }
 
-/* Returns whether the binary of KIRA's next upgrade is in this state, as the status names it. */
-static bool is_next_binary(const struct agent *agent, const char *state)
+/* Returns whether the binary of KIRA's next upgrade is in this state. */
+static bool is_next_binary(const struct agent *agent, enum ready_state state)
 {
-    json_t *upgrade = settings_chain(agent->settings)->plans_have_time ? upgrade_json(agent) : NULL;
-    bool is_in_state = strcmp(in_text(upgrade, "program"), state) == 0;
-    json_decref(upgrade);
+    struct upgrade_report upgrade;
+    if (!settings_chain(agent->settings)->plans_have_time)
+        return false;
+    report_collect(agent, &upgrade);
+    bool is_in_state = upgrade.binary == state;
+    report_release(&upgrade);
     return is_in_state;
 }
 
@@ -64,7 +68,7 @@ static bool refresh_upgrade(struct agent *agent, int64_t since_ms)
     if (!agent->runtime)
         return false;
     upgrade_poll(agent);
-    return is_next_binary(agent, "looking");
+    return is_next_binary(agent, READY_TESTING);
 }
 
 /* Carries the request out once its facts are newer than itself. A node that hangs must not prevent
@@ -130,7 +134,8 @@ static json_t *answer(struct agent *agent, struct control_client *client,
 {
     switch (request->question) {
     case ASK_STATUS:
-        if (is_next_binary(agent, "absent")) /* the operator might have brought it a moment ago */
+        if (is_next_binary(agent,
+                           READY_ABSENT)) /* the operator might have brought it a moment ago */
             upgrade_poll(agent);
         if (!request->watch)
             return agent_status(agent);

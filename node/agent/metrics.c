@@ -1,6 +1,7 @@
 /* Serves /metrics. Each metric's meaning is given only here; monitoring/alerts.yml has alerting
  * rules for them. */
 #include "node/status/planned.h"
+#include "node/upgrade/report.h"
 #include "node/web/metrics.h"
 
 #include <stdio.h>
@@ -173,25 +174,34 @@ static void write_node_metrics(struct metrics *metrics, const struct agent *agen
 
 /* --- the upgrade --- */
 
-/* Writes a gauge for each sum of voting power in the upgrade's "power" or "readiness" object, which
- * can be NULL. */
-static void write_upgrade_power_metrics(struct metrics *metrics, const json_t *power)
+/* Writes a gauge for each sum of voting power that this kind of upgrade has. */
+static void write_upgrade_power_metrics(struct metrics *metrics,
+                                        const struct upgrade_report *upgrade)
 {
-    static const char *const names[][3] = {
-        {"total", "stagger_upgrade_power", "Voting power that counts in the upgrade."},
-        {"needed", "stagger_upgrade_needed_power", "Voting power that the next chain needs."},
-        {"ready", "stagger_upgrade_ready_power", "Voting power whose agents are ready."},
-        {"not_ready", "stagger_upgrade_not_ready_power",
-         "Voting power whose agents are not ready."},
-        {"unknown", "stagger_upgrade_unknown_power", "Voting power for which no agent reports."},
-        {"enrolled", "stagger_upgrade_enrolled_power",
-         "Voting power whose agents see blocks of the next chain."},
-    };
-    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
-        const json_t *value = json_object_get(power, names[i][0]);
-        if (value)
-            metrics_write_gauge(metrics, names[i][1], names[i][2], json_integer_value(value));
+    const struct report_power *power = &upgrade->ladder.power;
+    const struct report_readiness *sums = &upgrade->readiness;
+    bool is_ladder = upgrade->subject == REPORT_LADDER;
+    if (!is_ladder && !sums->is_known)
+        return;
+    metrics_write_gauge(metrics, "stagger_upgrade_power",
+                        "Voting power that counts in the upgrade.",
+                        is_ladder ? power->total : sums->total);
+    metrics_write_gauge(metrics, "stagger_upgrade_needed_power",
+                        "Voting power that the next chain needs.",
+                        is_ladder ? power->needed : sums->needed);
+    metrics_write_gauge(metrics, "stagger_upgrade_ready_power",
+                        "Voting power whose agents are ready.",
+                        is_ladder ? power->ready : sums->ready);
+    if (is_ladder) {
+        metrics_write_gauge(metrics, "stagger_upgrade_enrolled_power",
+                            "Voting power whose agents see blocks of the next chain.",
+                            power->enrolled);
+        return;
     }
+    metrics_write_gauge(metrics, "stagger_upgrade_not_ready_power",
+                        "Voting power whose agents are not ready.", sums->not_ready.power);
+    metrics_write_gauge(metrics, "stagger_upgrade_unknown_power",
+                        "Voting power for which no agent reports.", sums->unknown.power);
 }
 
 /* Writes the gauges of the next upgrade: a missing vote, what it needs, when it comes, and who is
@@ -199,11 +209,11 @@ static void write_upgrade_power_metrics(struct metrics *metrics, const json_t *p
 static void write_upgrade_metrics(struct metrics *metrics, const struct agent *agent)
 {
     struct advice vote;
-    json_t *upgrade = upgrade_json(agent);
+    struct upgrade_report upgrade;
+    report_collect(agent, &upgrade);
     const struct chain_facts *facts = agent_facts(agent);
     const struct query_plan *plan = facts->ballot_count > 0 ? &facts->ballots->plan : NULL;
-    bool lacks = json_is_string(json_object_get(upgrade, "needs")) || in_bool(upgrade, "asks") ||
-                 in_bool(upgrade, "lacks_binary");
+    bool lacks = *upgrade.needs || upgrade.asks || upgrade.lacks_binary;
     metrics_write_gauge(metrics, "stagger_vote_missing",
                         "1: an upgrade comes, and this validator has not voted YES.",
                         agent->turn.started && advise_vote(agent, &vote));
@@ -215,9 +225,8 @@ static void write_upgrade_metrics(struct metrics *metrics, const struct agent *a
     else if (plan && plan->upgrade_time_s > 0)
         write_seconds_gauge(metrics, "stagger_upgrade_timestamp_seconds",
                             "When the upgrade comes, since 1970.", chain_upgrade_time(plan).ms);
-    write_upgrade_power_metrics(metrics, json_object_get(upgrade, "power"));
-    write_upgrade_power_metrics(metrics, json_object_get(upgrade, "readiness"));
-    json_decref(upgrade);
+    write_upgrade_power_metrics(metrics, &upgrade);
+    report_release(&upgrade);
 }
 
 /* --- the process --- */

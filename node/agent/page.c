@@ -152,15 +152,14 @@ static json_t *make_upgrade_states_json(const struct agent *agent)
     return roll;
 }
 
-/* Removes the upgrade's members that change every second, or the key if there is no upgrade. */
-static void trim_upgrade(json_t *state)
+/* Returns the upgrade without its members that change every second, or NULL if there is none. */
+static json_t *make_upgrade_json(const struct upgrade_report *report)
 {
     static const char *const keys[] = {"left_ms", "sha256", "seen", "waits_until", "waits_ms"};
-    json_t *upgrade = json_object_get(state, "upgrade");
+    json_t *upgrade = report_to_json(report);
     for (size_t i = 0; i < sizeof keys / sizeof *keys; i++)
         (void)json_object_del(upgrade, keys[i]);
-    if (json_is_null(upgrade))
-        (void)json_object_del(state, "upgrade");
+    return json_is_null(upgrade) ? NULL : upgrade;
 }
 
 /* Returns how an upgrade has ended: with the new version, or back on the old one. Returns NULL
@@ -249,17 +248,18 @@ static json_t *make_page_state(struct agent *agent)
     struct concerns *all = concerns_collect(agent);
     const struct validator_status status = status_compute_with_concerns(agent, all);
     json_t *state = make_network_json(agent);
+    struct upgrade_report upgrade;
+    report_collect_any_plan(agent, &upgrade);
     json_object_update_new(state, concerns_json(agent, all));
     json_object_update_new(
         state, json_pack("{s:o*, s:b, s:o, s:o, s:o*, s:o*, s:o*}", "group", make_group_json(agent),
                          "still", status.still || agent->follow.halted, "mine",
                          make_own_validator_json(agent, &status), "said", make_log_json(agent),
-                         "upgrade", upgrade_json(agent), "plan",
+                         "upgrade", make_upgrade_json(&upgrade), "plan",
                          agent->chain ? page_build_plan_json(agent->chain) : NULL, "verdict",
                          make_upgrade_outcome_json(agent)));
-    prospect_add_to_status(agent, state);
-    json_set(state, CHECKLIST_KEY, status_build_checklist(agent, all, state));
-    trim_upgrade(state);
+    status_add_upgrade(agent, all, &upgrade, state);
+    report_release(&upgrade);
     free(all);
     if (rollcall_get(agent->rollcall))
         json_set(state, ROLLCALL_KEY, json_incref(rollcall_get(agent->rollcall)));

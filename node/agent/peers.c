@@ -11,6 +11,7 @@
 #include "node/status/planned.h"
 #include "node/upgrade/halt.h"
 #include "node/upgrade/readiness.h"
+#include "node/upgrade/report.h"
 #include "node/upgrade/upgrade.h"
 #include "proto/base/encoding.h"
 
@@ -260,9 +261,10 @@ static void endpoints_put(const struct agent *agent, struct record *record)
 
 static void put_readiness(const struct agent *agent, struct record *record)
 {
-    json_t *upgrade = upgrade_json(agent);
-    readiness_write_record(agent, upgrade, record);
-    json_decref(upgrade);
+    struct upgrade_report upgrade;
+    report_collect(agent, &upgrade);
+    readiness_write_record(agent, &upgrade, record);
+    report_release(&upgrade);
 }
 
 static void record_put(const struct agent *agent, struct record *record)

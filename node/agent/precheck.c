@@ -11,6 +11,7 @@
 #include "node/home/cosmovisor.h"
 #include "node/home/places.h"
 #include "node/runtime/hook_check.h"
+#include "node/upgrade/report.h"
 #include "node/upgrade/upgrade.h"
 
 #define FRESH_MS 500
@@ -151,9 +152,10 @@ static bool is_turn_checked(const struct agent *agent)
 
 static bool is_upgrade_ahead(const struct agent *agent)
 {
-    json_t *upgrade = upgrade_json(agent);
-    bool is_ahead = json_is_object(upgrade) && !agent_node_or_chain_is_upgrading(agent);
-    json_decref(upgrade);
+    struct upgrade_report upgrade;
+    report_collect(agent, &upgrade);
+    bool is_ahead = upgrade.subject != REPORT_NOTHING && !agent_node_or_chain_is_upgrading(agent);
+    report_release(&upgrade);
     return is_ahead;
 }
 

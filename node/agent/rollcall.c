@@ -8,7 +8,7 @@
 #include "node/base/json_value.h"
 #include "node/guard/guard.h"
 #include "node/guard/witness.h"
-#include "node/upgrade/upgrade.h"
+#include "node/upgrade/report.h"
 
 #define LATE_BLOCKS 2 /* after so long without a block, the nodes are asked for their votes */
 #define LATE_MS 3000
@@ -50,12 +50,7 @@ static int64_t find_last_block(const struct agent *agent)
 {
     if (agent_silent_ms(agent, HALTED_MS) > 0)
         return (int64_t)view_head(agent_view(agent)).n;
-    if (!agent->follow.halted)
-        return 0;
-    json_t *upgrade = upgrade_json(agent);
-    int64_t height = in_number(upgrade, "height");
-    json_decref(upgrade);
-    return height;
+    return agent->follow.halted ? (int64_t)report_get_height(agent) : 0;
 }
 
 void agent_rollcall_poll(struct agent *agent)

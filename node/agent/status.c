@@ -378,14 +378,16 @@ json_t *agent_status(const struct agent *agent)
     json_object_update_new(object, status_build_json(agent, &stand));
     if (agent_is_ready(agent))
         json_object_update_new(object, chain_json(agent, &stand));
-    json_object_update_new(object,
-                           json_pack("{s:o, s:o, s:o?, s:o?, s:o, s:o?}", "upgrade",
-                                     upgrade_json(agent), "reboot", reboot_json(agent), "runtime",
-                                     runtime_json(agent, stand.target), "node", node_json(agent),
-                                     "gossip", gossip_json(agent), "journal", journal_json(agent)));
+    struct upgrade_report upgrade;
+    report_collect_any_plan(agent, &upgrade);
+    json_object_update_new(object, json_pack("{s:o, s:o, s:o?, s:o?, s:o, s:o?}", "upgrade",
+                                             report_to_json(&upgrade), "reboot", reboot_json(agent),
+                                             "runtime", runtime_json(agent, stand.target), "node",
+                                             node_json(agent), "gossip", gossip_json(agent),
+                                             "journal", journal_json(agent)));
     json_t *report = rollcall_get(agent->rollcall);
-    prospect_add_to_status(agent, object);
-    json_set(object, CHECKLIST_KEY, status_build_checklist(agent, all, object));
+    status_add_upgrade(agent, all, &upgrade, object);
+    report_release(&upgrade);
     json_set(object, "prepared", status_list_prepared_versions(agent));
     json_set(object, "evidence", alarm_build_json(agent));
     json_set(object, "trial", agent_trial_json(agent));

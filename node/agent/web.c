@@ -37,9 +37,9 @@ static void on_readyz(void *owner, struct web_exchange *exchange)
  * whether the node is ready. During the vote it might not know, but scripts expect a boolean. */
 static void add_upgrade(const struct agent *agent, const struct concerns *all, json_t *answer)
 {
-    json_t *status = json_pack("{s:o}", "upgrade", upgrade_json(agent));
-    prospect_add_to_status(agent, status);
-    json_t *checklist = status_build_checklist(agent, all, status);
+    struct upgrade_report upgrade;
+    report_collect_any_plan(agent, &upgrade);
+    json_t *checklist = status_build_checklist(agent, all, &upgrade);
     json_t *summary = concerns_summarize_upgrade(agent);
     if (json_is_object(checklist) && json_is_object(summary) &&
         strcmp(in_text(checklist, "phase"), "proposed") != 0)
@@ -47,7 +47,7 @@ static void add_upgrade(const struct agent *agent, const struct concerns *all, j
     json_set(answer, "upgrade", summary);
     json_set(answer, "proposed", proposals_summarize(agent_facts(agent)));
     json_set(answer, CHECKLIST_KEY, checklist);
-    json_decref(status);
+    report_release(&upgrade);
 }
 
 /* Answers /concerns with the agent's concerns, version and next upgrade as JSON, for `stagger watch

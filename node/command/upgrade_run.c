@@ -16,6 +16,7 @@
 #include "node/command/run.h"
 #include "node/runtime/runtime.h"
 #include "node/upgrade/history.h"
+#include "node/upgrade/report.h"
 #include "node/upgrade/upgrade.h"
 #include "proto/base/encoding.h"
 #include "proto/base/shown.h"
@@ -109,63 +110,64 @@ static void on_agent_logged(void *owner, enum coord_level level, const char *tex
 
 /* Returns the sentence that tells the operator what happens in the upgrade's present state, and
  * why. */
-static const char *explain_upgrade_state(const json_t *upgrade)
+static const char *explain_upgrade_state(const struct upgrade_report *upgrade)
 {
     static const struct {
         /* for the first attempt, and for later ones ("": the same) */
-        const char *state, *first, *later;
+        enum ladder_state state;
+        const char *first, *later;
     } steps[] = {
-        {"PREPARING",
+        {LADDER_PREPARING,
          "The new version has to be in place, verified and tried, before the chain halts.", ""},
-        {"READY",
+        {LADDER_READY,
          "This host is ready. The node keeps running until the chain halts for the upgrade; "
          "leave this command running.",
          ""},
-        {"HALTED",
+        {LADDER_HALTED,
          "The chain has halted. All validators have to continue after the same block, "
          "so the last one is compared.",
          ""},
-        {"STOPPING",
+        {LADDER_STOPPING,
          "The node is stopped, and its signing state is moved to where no node finds it: "
          "nothing can be signed twice.",
          "The node is stopped, and its signing state is read: "
          "that decides whether it can abandon this attempt."},
-        {"BUILDING",
+        {LADDER_BUILDING,
          "The data of the halt is kept. The new version gets a copy of it, "
          "or a new genesis made from it.",
          "The network returns to the old version, with the data of the halt."},
-        {"AGREEING", "All validators have to start with the same genesis.", ""},
-        {"LAUNCHED",
+        {LADDER_AGREEING, "All validators have to start with the same genesis.", ""},
+        {LADDER_LAUNCHED,
          "The node is starting. Blocks come when more than two thirds of the "
          "voting power are back.",
          "The node is starting with the old version. "
          "Blocks come when more than two thirds of the power are back."},
-        {"ENROLLED",
+        {LADDER_ENROLLED,
          "The chain makes blocks. The first 60 are a trial: if they stop, "
          "all return to the old version together.",
          "The chain makes blocks, and can still be rolled back."},
-        {"FAILED",
+        {LADDER_FAILED,
          "This attempt makes no blocks. The next begins when more than two thirds report it.", ""},
-        {"PROVEN", "It is final. This is reported to the others, until they have seen it too.", ""},
+        {LADDER_PROVEN, "It is final. This is reported to the others, until they have seen it too.",
+         ""},
     };
-    const char *state = in_text(upgrade, "state");
     for (size_t i = 0; i < sizeof steps / sizeof *steps; i++)
-        if (strcmp(state, steps[i].state) == 0)
-            return in_number(upgrade, "attempt") > 0 && *steps[i].later ? steps[i].later
-                                                                        : steps[i].first;
-    return in_text(upgrade, "text");
+        if (upgrade->ladder.state == steps[i].state)
+            return upgrade->ladder.attempt > 0 && *steps[i].later ? steps[i].later : steps[i].first;
+    return upgrade->text;
 }
 
 /* Prints the explanation of the upgrade's state, unless it was the last one printed. */
-static void print_step_if_new(struct foreground_run *foreground, const json_t *upgrade)
+static void print_step_if_new(struct foreground_run *foreground,
+                              const struct upgrade_report *upgrade)
 {
     const char *why = explain_upgrade_state(upgrade);
     if (strcmp(why, foreground->last_explanation) == 0)
         return;
     text_fit(foreground->last_explanation, sizeof foreground->last_explanation, "%s", why);
     print_with_time("%s", why);
-    if (strcmp(in_text(upgrade, "state"), "PREPARING") == 0 && *in_text(upgrade, "needs"))
-        print_with_time("%s", in_text(upgrade, "needs"));
+    if (upgrade->ladder.state == LADDER_PREPARING && *upgrade->needs)
+        print_with_time("%s", upgrade->needs);
 }
 
 /* --- confirming the genesis --- */
@@ -209,13 +211,14 @@ static void ask_to_confirm_genesis(struct foreground_run *foreground, const char
 
 /* Gets the new genesis confirmed if too few other agents are there to compare it with. If it
  * matches --digest, the agent is told to start with it; otherwise the operator is asked, once. */
-static void confirm_genesis_if_needed(struct foreground_run *foreground, const json_t *upgrade)
+static void confirm_genesis_if_needed(struct foreground_run *foreground,
+                                      const struct upgrade_report *upgrade)
 {
-    const json_t *power = json_object_get(upgrade, "power");
-    const char *genesis = in_text(upgrade, "genesis");
-    bool waits = strcmp(in_text(upgrade, "state"), "AGREEING") == 0 && *genesis &&
-                 in_number(power, "agents") < in_number(power, "needed");
-    bool first = in_number(upgrade, "attempt") == 0;
+    const struct report_power *power = &upgrade->ladder.power;
+    const char *genesis = upgrade->ladder.genesis;
+    bool waits =
+        upgrade->ladder.state == LADDER_AGREEING && *genesis && power->heard < power->needed;
+    bool first = upgrade->ladder.attempt == 0;
     if (!waits || foreground->asked) {
         foreground->asked = foreground->asked && waits;
         return;
@@ -265,13 +268,14 @@ static int on_poll_timer(zloop_t *loop, int timer, void *owner)
         on_upgrade_ended(foreground);
         return 0;
     }
-    json_t *upgrade = upgrade_json(foreground->agent);
-    if (json_is_object(upgrade)) {
-        snprintf(foreground->name, sizeof foreground->name, "%s", in_text(upgrade, "name"));
-        print_step_if_new(foreground, upgrade);
-        confirm_genesis_if_needed(foreground, upgrade);
+    struct upgrade_report upgrade;
+    report_collect(foreground->agent, &upgrade);
+    if (upgrade.subject != REPORT_NOTHING) {
+        text_fit(foreground->name, sizeof foreground->name, "%s", upgrade.name);
+        print_step_if_new(foreground, &upgrade);
+        confirm_genesis_if_needed(foreground, &upgrade);
     }
-    json_decref(upgrade);
+    report_release(&upgrade);
     return 0;
 }
 

@@ -102,7 +102,7 @@ bool rollback_checksums_match(const char *named, const char *ours)
            named[strlen(ours) + strspn(named + strlen(ours), " ")] == '\0';
 }
 
-json_t *rollback_describe_checksums(const char *named, const char *ours)
+struct rollback_checksums rollback_compare_checksums(const char *named, const char *ours)
 {
     static const char command[] = "stagger genesis rollback: ";
     char text[FAULT_MAX + 80];
@@ -118,9 +118,11 @@ json_t *rollback_describe_checksums(const char *named, const char *ours)
     else
         snprintf(text, sizeof text, "the plan's rollback_checksum is %s",
                  agrees ? "that of this node's genesis" : "not that of this node's genesis");
-    return json_pack("{s:o, s:o, s:o, s:o}", "named", json_some(named), "ours",
-                     known ? json_string(ours) : json_null(), "agrees",
-                     known && *named ? json_boolean(agrees) : json_null(), "text", json_text(text));
+    struct rollback_checksums checksums = {.agrees = agrees};
+    snprintf(checksums.named, sizeof checksums.named, "%s", named);
+    snprintf(checksums.ours, sizeof checksums.ours, "%s", known ? ours : "");
+    memcpy(checksums.text, text, sizeof text);
+    return checksums;
 }
 
 /* Sets r->height from the upgrade attempt, unless it is already given. Fails if that attempt has no

@@ -44,9 +44,15 @@ MUST_CHECK bool rollback_compute_checksum(const char *genesis, const struct gene
  * case, blanks and a leading "sha256:" or "0x". */
 bool rollback_checksums_match(const char *named, const char *ours);
 
-/* Returns a new JSON object with the plan's checksum, the computed one, whether they agree, and a
- * sentence on that. `ours` is the hex digits, or why they could not be computed, or "" while that
+/* The plan's checksum, the computed one, and a sentence on whether they agree. */
+struct rollback_checksums {
+    char named[FAULT_MAX], ours[2 * HASH_SIZE + 1]; /* "": there is none */
+    bool agrees;
+    char text[FAULT_MAX + 80];
+};
+
+/* Compares the two. `ours` is the hex digits, or why they could not be computed, or "" while that
  * is in progress. */
-json_t *rollback_describe_checksums(const char *named, const char *ours);
+struct rollback_checksums rollback_compare_checksums(const char *named, const char *ours);
 
 #endif

@@ -11,7 +11,7 @@
 #include "node/status/concern.h"
 #include "node/status/planned.h"
 #include "node/status/status.h"
-#include "node/upgrade/upgrade.h"
+#include "node/upgrade/report.h"
 
 #define STATE_SYNC_FILE "state-sync-began"
 #define AROUND_BLOCKS 12 /* that a turn takes in addition to its work */
@@ -89,9 +89,7 @@ static bool is_upgrade_past(const struct agent *agent, const struct halt_progres
     uint64_t best = guard_chain_height(agent);
     if (halt->first > 0)
         return best > halt->first + PAST_BLOCKS || halt->seen > halt->first + PAST_BLOCKS;
-    json_t *plan = upgrade_json(agent);
-    uint64_t height = (uint64_t)in_number(plan, "height");
-    json_decref(plan);
+    uint64_t height = report_get_height(agent);
     return height > 0 ? best > height + PAST_BLOCKS
                       : guard_judge_chain(agent) == VERDICT_CHAIN_MOVES;
 }

@@ -12,6 +12,7 @@
 #include "node/status/status.h"
 #include "node/upgrade/checklist.h"
 #include "node/upgrade/history.h"
+#include "node/upgrade/loss.h"
 
 /* Returns the worst concern which says that the upgrade does not go as planned, or NULL. */
 static const struct concern *find_trouble(const struct concerns *all, enum checklist_phase phase)
@@ -59,37 +60,43 @@ static void drop_refused_commands(const struct agent *agent, struct checklist_fa
     for (size_t i = 0; i < sizeof commands / sizeof *commands; i++)
         if (!advice_is_safe(agent, commands[i]))
             *commands[i] = (struct shell_line){.count = 0};
-    if ((in_bool(facts->upgrade, "asks") || facts->can_confirm_early) &&
+    if ((facts->upgrade->asks || facts->can_confirm_early) &&
         !advice_is_safe(agent, &facts->confirmation))
         facts->confirmation = (struct shell_line){.count = 0};
 }
 
 json_t *status_build_checklist(const struct agent *agent, const struct concerns *all,
-                               const json_t *status)
+                               const struct upgrade_report *upgrade)
 {
-    const json_t *upgrade = json_object_get(status, "upgrade");
-    json_t *known = json_pack(
-        "{s:o, s:O?, s:O?, s:o, s:b}", "upgrade",
-        json_is_object(upgrade) ? json_copy((json_t *)upgrade)
-                                : checklist_describe_unmanaged_plan(agent),
-        "outlook", json_object_get(status, "outlook"), "loss", json_object_get(status, "loss"),
-        "head", json_number(agent_is_ready(agent) ? view_head(agent_view(agent)).n : 0),
-        "validator", !agent_is_follower(agent));
-    struct checklist_facts facts = checklist_read_facts(known);
+    uint64_t head = agent_is_ready(agent) ? view_head(agent_view(agent)).n : 0;
+    struct checklist_facts facts = checklist_derive_facts(upgrade, head, agent_is_follower(agent));
+    json_t *loss = loss_describe_coming(agent);
+    checklist_add_loss(loss, &facts);
+    json_decref(loss);
     if (facts.phase != CHECKLIST_NONE) {
         facts.is_ready = concerns_is_node_ready(agent, facts.upgrade);
         checklist_add_own_facts(agent, &facts);
         if (facts.vote == CHECKLIST_VOTE_OPEN)
             facts.vote_command = advice_build_vote_command(facts.proposal);
-        if (json_object_get(facts.upgrade, "agreed"))
+        if (upgrade->announced.arming != ARMING_ABSENT)
             add_arming_trouble(agent, &facts);
         add_trouble(all, &facts);
         drop_refused_commands(agent, &facts);
     }
     json_t *checklist = checklist_build(&facts);
     json_decref(facts.causes);
-    json_decref(known);
     return checklist;
+}
+
+void status_add_upgrade(const struct agent *agent, const struct concerns *all,
+                        const struct upgrade_report *upgrade, json_t *status)
+{
+    struct prospect prospect = prospect_collect(agent, upgrade);
+    json_set(status, "outlook", prospect_build_json(&prospect));
+    prospect_free(&prospect);
+    json_set(status, "loss", loss_describe_coming(agent));
+    json_set(status, "lost", loss_list_past(agent));
+    json_set(status, CHECKLIST_KEY, status_build_checklist(agent, all, upgrade));
 }
 
 /* --- versions without a plan --- */

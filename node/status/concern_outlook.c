@@ -50,11 +50,11 @@ static void report_outlook(const struct agent *agent, const struct prospect *pro
 
 /* Asks for the confirmation between the end of the vote and the plan's enactment. It is the same
  * case as that of the scheduled plan, so it is sent once. */
-static void check_passed_proposal(const struct agent *agent, const json_t *upgrade,
+static void check_passed_proposal(const struct agent *agent, const struct upgrade_report *upgrade,
                                   struct concerns *all)
 {
-    const char *name = in_text(upgrade, "name");
-    if (strcmp(in_text(upgrade, "kind"), "proposed") == 0 && in_bool(upgrade, "asks"))
+    const char *name = upgrade->name;
+    if (upgrade->is_proposed && upgrade->asks)
         concern_set_remedy(agent,
                            concern_add(all, MESSAGE_UNREADY, MESSAGE_WARNING, name, 0,
                                        "upgrade %s has passed its vote, and needs your "
@@ -65,26 +65,26 @@ static void check_passed_proposal(const struct agent *agent, const json_t *upgra
 
 /* Warns if this host has no fallback. Where the same failure keeps it from being ready, that
  * concern says it all. */
-static void check_fallback(const json_t *upgrade, struct concerns *all)
+static void check_fallback(const struct upgrade_report *upgrade, struct concerns *all)
 {
-    const struct rehearsal rehearsal = rehearsal_from_json(json_object_get(upgrade, "rehearsed"));
+    const struct rehearsal rehearsal = upgrade->ladder.rehearsal;
     char about[MESSAGE_ABOUT_MAX];
     if (rehearsal_get_fallback(&rehearsal)->state != REHEARSAL_FAILED ||
         rehearsal_find_blocker(&rehearsal) == REHEARSAL_EXPORT)
         return;
-    snprintf(about, sizeof about, "fallback of %.100s", in_text(upgrade, "name"));
-    struct concern *concern = concern_add(
-        all, MESSAGE_CARE, MESSAGE_WARNING, about, 0,
-        "upgrade %s has no fallback if it fails: %s; a fixed build of the running "
-        "version provides one",
-        name_shorten(in_text(upgrade, "name")).text, rehearsal_qualify_fallback(&rehearsal).text);
+    snprintf(about, sizeof about, "fallback of %.100s", upgrade->name);
+    struct concern *concern =
+        concern_add(all, MESSAGE_CARE, MESSAGE_WARNING, about, 0,
+                    "upgrade %s has no fallback if it fails: %s; a fixed build of the running "
+                    "version provides one",
+                    name_shorten(upgrade->name).text, rehearsal_qualify_fallback(&rehearsal).text);
     if (concern) {
         concern->whose = CONCERN_UPGRADE;
         concern->once = true;
     }
 }
 
-void concerns_check_outlook(const struct agent *agent, const json_t *upgrade,
+void concerns_check_outlook(const struct agent *agent, const struct upgrade_report *upgrade,
                             int64_t until_height_ms, struct concerns *all)
 {
     struct prospect prospect = prospect_collect(agent, upgrade);
@@ -119,10 +119,10 @@ void concerns_check_loss(const struct agent *agent, struct concerns *all)
     json_decref(loss);
 }
 
-bool concerns_check_held_return(const struct agent *agent, const json_t *upgrade,
+bool concerns_check_held_return(const struct agent *agent, const struct upgrade_report *upgrade,
                                 struct concerns *all)
 {
-    const char *name = in_text(upgrade, "name");
+    const char *name = upgrade->name;
     char about[MESSAGE_ABOUT_MAX], records[UNEXPORTED_TEXT_MAX], line[SHELL_TEXT_MAX];
     if (!loss_is_return_held(agent))
         return false;
@@ -135,7 +135,7 @@ bool concerns_check_held_return(const struct agent *agent, const json_t *upgrade
         "and run `stagger upgrade retry`, or accept the loss with `stagger upgrade give-up`; "
         "otherwise this agent gives up at %s; at stake: %s; %.200s",
         name_shorten(name).text, has_command ? " with `" : "", line, has_command ? "`" : "",
-        in_text(upgrade, "waits_until"), unexported_list(loss_find_at_stake(agent), records),
+        upgrade->ladder.waits_until, unexported_list(loss_find_at_stake(agent), records),
         agent->node.failure);
     if (concern_set_remedy(agent, concern, fix))
         concern->whose = CONCERN_UPGRADE;

@@ -3,14 +3,14 @@
 #define STAGGER_NODE_STATUS_CONCERN_OUTLOOK_H
 
 #include "node/status/concern.h"
+#include "node/upgrade/report.h"
 
 /* An `about` key with this end is more urgent than any that comes before the halt. */
 #define CONCERN_AFTER_OUTLOOK "!!!!"
 
 /* Adds to `all` that the network will not, or might not, get through the halt. Call it after the
- * check of this node's own readiness. `upgrade` is the result of upgrade_json(), and
- * `until_height_ms` counts only for a plan with a height. */
-void concerns_check_outlook(const struct agent *agent, const json_t *upgrade,
+ * check of this node's own readiness. `until_height_ms` counts only for a plan with a height. */
+void concerns_check_outlook(const struct agent *agent, const struct upgrade_report *upgrade,
                             int64_t until_height_ms, struct concerns *all);
 
 /* Adds to `all` that a fork or a return would lose records. */
@@ -18,7 +18,7 @@ void concerns_check_loss(const struct agent *agent, struct concerns *all);
 
 /* Adds to `all` that the new version exits, and that the agent waits for a fix because a return
  * would lose records. Returns whether that is so. */
-bool concerns_check_held_return(const struct agent *agent, const json_t *upgrade,
+bool concerns_check_held_return(const struct agent *agent, const struct upgrade_report *upgrade,
                                 struct concerns *all);
 
 #endif

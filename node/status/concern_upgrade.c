@@ -82,41 +82,37 @@ static void check_upgrade_votes(const struct agent *agent, struct concerns *all)
 
 /* --- what is missing --- */
 
-/* Returns whether the node lacks something for the upgrade, such as its binary or disk space. Here
- * and below, `plan` is the result of upgrade_json(). */
-static bool is_something_missing(const json_t *plan)
+/* Returns whether the node lacks something for the upgrade, such as its binary or disk space. */
+static bool is_something_missing(const struct upgrade_report *plan)
 {
-    return json_object_get(plan, "needs") ? *in_text(plan, "needs") != '\0'
-                                          : strcmp(in_text(plan, "program"), "ready") != 0;
+    return plan->tells_needs ? *plan->needs != '\0' : plan->binary != READY_OK;
 }
 
 /* Returns whether the upgrade lacks something or a confirmation. A binary that is being
  * downloaded or tested does not count, nor does a plan that is being voted on. */
-static bool is_node_unready(const json_t *plan)
+static bool is_node_unready(const struct upgrade_report *plan)
 {
-    const char *program = in_text(plan, "program");
-    if (strcmp(in_text(plan, "kind"), "proposed") == 0 || strcmp(program, "fetching") == 0 ||
-        strcmp(program, "looking") == 0)
+    if (plan->is_proposed || report_awaits_binary(plan))
         return false;
-    return is_something_missing(plan) || in_bool(plan, "asks");
+    return is_something_missing(plan) || plan->asks;
 }
 
 /* Returns the blocks until the plan's height, or 0 if it has a time or they are not known. */
-static int64_t count_blocks_left(const struct agent *agent, const json_t *plan)
+static int64_t count_blocks_left(const struct agent *agent, const struct upgrade_report *plan)
 {
-    if (!agent_is_ready(agent) || json_object_get(plan, "left_ms"))
+    if (!agent_is_ready(agent) || plan->has_countdown)
         return 0;
-    int64_t blocks = in_number(plan, "height") - (int64_t)view_head(agent_view(agent)).n;
+    int64_t blocks = (int64_t)plan->height - (int64_t)view_head(agent_view(agent)).n;
     return blocks > 0 && blocks < INT32_MAX ? blocks : 0;
 }
 
 /* Returns the rough time until the plan's time or height, or FEW_READY_MS if that is not known. A
  * chain that can idle is expected to. */
-static int64_t estimate_time_left_ms(const struct agent *agent, const json_t *plan)
+static int64_t estimate_time_left_ms(const struct agent *agent, const struct upgrade_report *plan)
 {
     int64_t blocks = count_blocks_left(agent, plan);
-    if (json_object_get(plan, "left_ms"))
-        return in_number(plan, "left_ms");
+    if (plan->has_countdown)
+        return plan->left_ms;
     return blocks > 0 ? blocks * pace_measure(agent).idle_ms : FEW_READY_MS;
 }
 
@@ -133,75 +129,76 @@ static bool does_attempt_fail_here(const struct halt_summary *summary)
 
 /* That is more than having no concern, which a binary on its way, a mere proposal or a halt height
  * that waits for its turn does not raise. */
-bool concerns_is_node_ready(const struct agent *agent, const json_t *plan)
+bool concerns_is_node_ready(const struct agent *agent, const struct upgrade_report *plan)
 {
-    const char *program = in_text(plan, "program"), *kind = in_text(plan, "kind");
-    const char *agreed = in_text(json_object_get(plan, "agreed"), "state");
-    bool is_unarmed = strcmp(agreed, "arming") == 0 || strcmp(agreed, "moving") == 0 ||
-                      strcmp(agreed, "blocked") == 0 || strcmp(agreed, "missed") == 0;
-    if (strcmp(program, "fetching") == 0 || strcmp(program, "looking") == 0 ||
-        (strcmp(kind, "proposed") == 0 && strcmp(program, "ready") != 0) ||
-        (strcmp(kind, "agreed") == 0 && is_unarmed))
+    enum report_arming arming = plan->announced.arming;
+    bool is_unarmed = arming == ARMING_WAITS || arming == ARMING_MOVES ||
+                      arming == ARMING_BLOCKED || arming == ARMING_MISSED;
+    if (report_awaits_binary(plan) || (plan->is_proposed && plan->binary != READY_OK) ||
+        (plan->announced.is_shown && is_unarmed))
         return false;
     const struct halt_summary summary = halt_summarize(agent);
-    return !is_something_missing(plan) && !in_bool(plan, "asks") &&
+    return !is_something_missing(plan) && !plan->asks &&
            !(agent->follow.halted && (agent->node.fails || does_attempt_fail_here(&summary)));
+}
+
+static json_t *summarize_upgrade(const struct agent *agent, const struct upgrade_report *plan)
+{
+    int64_t in_ms = estimate_time_left_ms(agent, plan);
+    bool is_estimated = !*plan->time && in_ms != FEW_READY_MS;
+    json_t *time = is_estimated ? agent_time_json((struct instant){agent_now().ms + in_ms})
+                                : json_some(plan->time);
+    return json_pack("{s:o, s:o, s:o?, s:o, s:b, s:b, s:b, s:o}", "name", json_text(plan->name),
+                     "kind", json_some(plan->kind), "height",
+                     plan->height > 0 ? json_number(plan->height) : NULL, "time", time, "estimated",
+                     is_estimated, "stands", plan->has_halted, "ready",
+                     concerns_is_node_ready(agent, plan), "text", json_text(plan->text));
 }
 
 json_t *concerns_summarize_upgrade(const struct agent *agent)
 {
-    json_t *plan = upgrade_json(agent);
-    if (!json_is_object(plan))
-        plan = checklist_describe_unmanaged_plan(agent);
-    if (!json_is_object(plan))
-        return plan;
-    int64_t in_ms = estimate_time_left_ms(agent, plan);
-    bool is_estimated = !*in_text(plan, "time") && in_ms != FEW_READY_MS;
-    json_t *time = is_estimated ? agent_time_json((struct instant){agent_now().ms + in_ms})
-                                : json_some(in_text(plan, "time"));
-    json_t *summary = json_pack(
-        "{s:s, s:o, s:O?, s:o, s:b, s:b, s:b, s:s}", "name", in_text(plan, "name"), "kind",
-        json_some(in_text(plan, "kind")), "height", json_object_get(plan, "height"), "time", time,
-        "estimated", is_estimated, "stands", in_bool(plan, "stands"), "ready",
-        concerns_is_node_ready(agent, plan), "text", in_text(plan, "text"));
-    json_decref(plan);
+    struct upgrade_report plan;
+    report_collect_any_plan(agent, &plan);
+    json_t *summary =
+        plan.subject == REPORT_NOTHING ? json_null() : summarize_upgrade(agent, &plan);
+    report_release(&plan);
     return summary;
 }
 
 /* Returns the upgrade's own text about what is missing. */
-static const char *get_needs_text(const json_t *plan)
+static const char *get_needs_text(const struct upgrade_report *plan)
 {
-    const char *needs = in_text(plan, "needs");
-    return *needs ? needs : skip_to_after_colon(in_text(plan, "text"));
+    const char *needs = plan->needs;
+    return *needs ? needs : skip_to_after_colon(plan->text);
 }
 
 /* Returns the command that provides the upgrade's binary or confirms the upgrade. It is empty if
  * something else is missing, such as disk space or rights. */
-static struct shell_line find_plan_remedy(const struct agent *agent, const json_t *plan)
+static struct shell_line find_plan_remedy(const struct agent *agent,
+                                          const struct upgrade_report *plan)
 {
     const struct runtime_driver *driver = runtime_driver(agent->settings);
-    bool is_untried = strcmp(in_text(plan, "program"), "untried") == 0;
-    if (is_untried && in_bool(plan, "asks"))
+    bool is_untried = plan->binary == READY_UNTRIED;
+    if (is_untried && plan->asks)
         return SHELL_LINE("stagger", "upgrade", "go");
-    if ((is_untried || in_bool(plan, "lacks_binary")) && driver->starts)
-        return versions_advise(agent, in_text(plan, "name"));
-    return in_bool(plan, "asks") && !is_something_missing(plan)
-               ? SHELL_LINE("stagger", "upgrade", "go")
-               : (struct shell_line){.count = 0};
+    if ((is_untried || plan->lacks_binary) && driver->starts)
+        return versions_advise(agent, plan->name);
+    return plan->asks && !is_something_missing(plan) ? SHELL_LINE("stagger", "upgrade", "go")
+                                                     : (struct shell_line){.count = 0};
 }
 
 /* Reports what the upgrade that comes in `in_ms` still needs here. It is critical in the last
  * hour. */
-static void report_node_unready(const struct agent *agent, const json_t *plan, int64_t in_ms,
-                                struct concerns *all)
+static void report_node_unready(const struct agent *agent, const struct upgrade_report *plan,
+                                int64_t in_ms, struct concerns *all)
 {
     const struct pace pace = pace_measure(agent);
     int64_t blocks = pace_is_uneven(pace) ? count_blocks_left(agent, plan) : 0;
     bool soon = in_ms < SOON_MS || (blocks > 0 && pace_is_within_burst(pace, blocks)),
-         asks = in_bool(plan, "asks");
+         asks = plan->asks;
     char about[MESSAGE_ABOUT_MAX], left[INPUT_DURATION_MAX], when[INPUT_DURATION_MAX + 100];
     enum message_level level = soon ? MESSAGE_CRITICAL : MESSAGE_WARNING;
-    snprintf(about, sizeof about, "%.100s%s", in_text(plan, "name"), soon ? "!" : "");
+    snprintf(about, sizeof about, "%.100s%s", plan->name, soon ? "!" : "");
     struct concern *concern = NULL;
     concern_format_duration(in_ms > 0 ? in_ms : -in_ms, left);
     if (blocks > 0)
@@ -218,12 +215,12 @@ static void report_node_unready(const struct agent *agent, const json_t *plan, i
     if (is_something_missing(plan))
         concern = concern_add(all, MESSAGE_UNREADY, level, about, 0,
                               "its node is not ready for upgrade %s, which %s: %s",
-                              name_shorten(in_text(plan, "name")).text, when, get_needs_text(plan));
+                              name_shorten(plan->name).text, when, get_needs_text(plan));
     else if (asks)
         concern = concern_add(all, MESSAGE_UNREADY, level, about, 0,
                               "upgrade %s %s, and will not start here until you confirm it%s: "
                               "`stagger upgrade go`",
-                              name_shorten(in_text(plan, "name")).text, when,
+                              name_shorten(plan->name).text, when,
                               agent_is_in_maintenance(agent) ? " for the node in maintenance" : "");
     concern_set_remedy(agent, concern, find_plan_remedy(agent, plan));
     if (concern && blocks > 0) /* a plan that is gone before then counts as cancelled */
@@ -233,12 +230,13 @@ static void report_node_unready(const struct agent *agent, const json_t *plan, i
 }
 
 /* Reports that this node is not ready for the upgrade, or that the host must be rebooted. */
-static void check_own_readiness(const struct agent *agent, const json_t *plan, struct concerns *all)
+static void check_own_readiness(const struct agent *agent, const struct upgrade_report *plan,
+                                struct concerns *all)
 {
     enum coord_state state = agent->core.memory.state;
     bool now = false, between = state == COORD_IDLE || state == COORD_DONE;
     char boot[FAULT_MAX];
-    if (json_is_object(plan) && is_node_unready(plan))
+    if (plan->subject != REPORT_NOTHING && is_node_unready(plan))
         report_node_unready(agent, plan, estimate_time_left_ms(agent, plan), all);
     else if (between && agent->core.memory.errand == ERRAND_NONE && agent->node.services &&
              services_describe_pending_reboot(agent->node.services, boot, &now) && now)
@@ -250,7 +248,7 @@ static void check_own_readiness(const struct agent *agent, const json_t *plan, s
 
 /* Returns the time by which the network's answer is urgent. On an idle chain, a few transactions
  * can bring a height that is near at once. */
-static int64_t estimate_time_to_act_ms(const struct agent *agent, const json_t *plan)
+static int64_t estimate_time_to_act_ms(const struct agent *agent, const struct upgrade_report *plan)
 {
     int64_t blocks = count_blocks_left(agent, plan);
     if (blocks > 0 && pace_is_uneven(pace_measure(agent)) &&
@@ -262,30 +260,30 @@ static int64_t estimate_time_to_act_ms(const struct agent *agent, const json_t *
 /* --- the halt: planned, and no alarm as long as it goes as it should --- */
 
 /* Reports that the chain has halted and this node cannot continue, although the others might. */
-static void report_node_stuck_in_upgrade(const struct agent *agent, const json_t *plan,
-                                         struct concerns *all)
+static void report_node_stuck_in_upgrade(const struct agent *agent,
+                                         const struct upgrade_report *plan, struct concerns *all)
 {
     const char *needs = get_needs_text(plan);
     const struct advice log = remedy_advise_log(agent->settings);
     const struct shell_line remedy = find_plan_remedy(agent, plan);
     bool has_remedy = shell_has_command(&remedy);
     char about[MESSAGE_ABOUT_MAX];
-    snprintf(about, sizeof about, "%.100s!!", in_text(plan, "name"));
-    if (!*in_text(plan, "needs") && in_bool(plan, "asks"))
+    snprintf(about, sizeof about, "%.100s!!", plan->name);
+    if (!*plan->needs && plan->asks)
         concern_set_remedy(
             agent,
             concern_add(
                 all, MESSAGE_UNREADY, MESSAGE_CRITICAL, about, 0,
                 "the chain has halted for upgrade %s, and this node is ready and needs your "
                 "confirmation: `stagger upgrade go`",
-                name_shorten(in_text(plan, "name")).text),
+                name_shorten(plan->name).text),
             SHELL_LINE("stagger", "upgrade", "go"));
     else
         concern_set_remedy(agent,
                            concern_add(all, MESSAGE_UNREADY, MESSAGE_CRITICAL, about, 0,
                                        "its node is stuck in upgrade %s: %s%s%s",
-                                       name_shorten(in_text(plan, "name")).text, needs,
-                                       has_remedy ? "" : "; ", has_remedy ? "" : log.text),
+                                       name_shorten(plan->name).text, needs, has_remedy ? "" : "; ",
+                                       has_remedy ? "" : log.text),
                            has_remedy ? remedy : log.remedy);
 }
 
@@ -309,15 +307,15 @@ static void report_attempt_failing_here(const struct agent *agent,
 }
 
 /* Writes the other validators that the upgrade waits for, as in "anna, 7A3F and 12 more". */
-static void list_awaited_validators(const struct agent *agent, const json_t *plan, char *text,
-                                    size_t size)
+static void list_awaited_validators(const struct agent *agent, const struct upgrade_report *plan,
+                                    char *text, size_t size)
 {
     char own[2 * ADDRESS_SIZE + 1];
     const json_t *who;
     size_t i, count = 0, used = 0;
     *text = '\0';
     hex_encode(agent->self.validator, ADDRESS_SIZE, own);
-    json_array_foreach(json_object_get(plan, "missing"), i, who)
+    json_array_foreach(plan->ladder.missing, i, who)
     {
         const char *name = in_text(who, "moniker"), *address = in_text(who, "address");
         if (strcasecmp(address, own) == 0 || count++ >= CALLED_MAX || used >= size)
@@ -332,36 +330,30 @@ static void list_awaited_validators(const struct agent *agent, const json_t *pla
 /* Reports, and returns true, if too little voting power takes part in the upgrade and no new block
  * has come, `stood_ms` after the halt. Validators
  * without an agent are not counted, because nothing reports that they have begun. */
-static bool report_too_few_continuing(const struct agent *agent, const json_t *plan,
+static bool report_too_few_continuing(const struct agent *agent, const struct upgrade_report *plan,
                                       const struct halt_summary *summary, int64_t stood_ms,
                                       struct concerns *all)
 {
-    const json_t *power = json_object_get(plan, "power");
-    const char *stage = "ready";
-
+    const struct report_power *power = &plan->ladder.power;
+    int64_t go = stood_ms > GOES_MS ? power->halted : power->ready;
     if (summary->stops)
-        stage = "launched";
-    else if (stood_ms > GOES_MS)
-        stage = "halted";
-    int64_t go = in_number(power, stage);
+        go = power->launched;
     bool late = stood_ms > FEW_MS;
     char who[400], about[MESSAGE_ABOUT_MAX];
     const char *failure = summary->failure;
-    if (!power || go >= in_number(power, "needed") || in_number(plan, "seen") > 0)
+    if (plan->subject != REPORT_LADDER || go >= power->needed || plan->ladder.seen > 0)
         return false;
     list_awaited_validators(agent, plan, who, sizeof who);
-    snprintf(about, sizeof about, "%.100s%s", in_text(plan, "name"),
-             late ? CONCERN_AFTER_OUTLOOK : "");
+    snprintf(about, sizeof about, "%.100s%s", plan->name, late ? CONCERN_AFTER_OUTLOOK : "");
     concern_set_remedy(
         agent,
-        concern_add(all, MESSAGE_FEW_READY, late ? MESSAGE_CRITICAL : MESSAGE_WARNING, about, 0,
-                    "the chain has halted for upgrade %s as planned, but only "
-                    "%" PRId64 " of %" PRId64 " voting power is continuing: it needs %" PRId64
-                    "; call "
-                    "%s; `stagger upgrade status` shows how far each is%s%s",
-                    name_shorten(in_text(plan, "name")).text, go, in_number(power, "total"),
-                    in_number(power, "needed"), *who ? who : "the other operators",
-                    *failure ? "; on this host, " : "", failure),
+        concern_add(
+            all, MESSAGE_FEW_READY, late ? MESSAGE_CRITICAL : MESSAGE_WARNING, about, 0,
+            "the chain has halted for upgrade %s as planned, but only "
+            "%" PRId64 " of %" PRId64 " voting power is continuing: it needs %" PRId64 "; call "
+            "%s; `stagger upgrade status` shows how far each is%s%s",
+            name_shorten(plan->name).text, go, power->total, power->needed,
+            *who ? who : "the other operators", *failure ? "; on this host, " : "", failure),
         SHELL_LINE("stagger", "upgrade", "status"));
     return true;
 }
@@ -385,11 +377,11 @@ static const char *describe_halt_delay(const struct agent *agent,
 /* Reports how the halt for an upgrade goes: as planned, too slowly, with too little voting power,
  * or stuck because the new chain makes no blocks. Agents give that up after half an hour; operators
  * who are told can do so at once. */
-static void report_halt_progress(const struct agent *agent, const json_t *plan,
+static void report_halt_progress(const struct agent *agent, const struct upgrade_report *plan,
                                  const struct halt_summary *summary, struct concerns *all)
 {
     bool stops = summary->stops;
-    int64_t silent_ms = agent_silent_ms(agent, 0), due_ms = -in_number(plan, "left_ms");
+    int64_t silent_ms = agent_silent_ms(agent, 0), due_ms = -plan->left_ms;
     int64_t stood_ms = silent_ms > due_ms ? silent_ms : due_ms;
     bool is_long = !stops && stood_ms > LONG_MS;
     char about[MESSAGE_ABOUT_MAX], stood[INPUT_DURATION_MAX], who[ROLLCALL_SUMMARY_MAX] = "";
@@ -400,7 +392,7 @@ static void report_halt_progress(const struct agent *agent, const json_t *plan,
         return; /* that is reported already */
     if (stops && hears_others)
         list_awaited_validators(agent, plan, who, sizeof who);
-    snprintf(about, sizeof about, "%.100s%s", in_text(plan, "name"), stops || is_long ? "!" : "");
+    snprintf(about, sizeof about, "%.100s%s", plan->name, stops || is_long ? "!" : "");
     enum message_level level = MESSAGE_INFO;
     const char *trouble = describe_halt_delay(agent, summary), *advice = *who ? "; call " : "";
     if (stops) {
@@ -415,10 +407,10 @@ static void report_halt_progress(const struct agent *agent, const json_t *plan,
         advice = "; ";
     struct concern *concern = concern_add(
         all, MESSAGE_HALTED, level, about, stood_ms > 0 && !stops ? agent_now().ms - stood_ms : 0,
-        "upgrade %s %s%s: %.700s%s%s", name_shorten(in_text(plan, "name")).text,
+        "upgrade %s %s%s: %.700s%s%s", name_shorten(plan->name).text,
         trouble ? trouble : "goes as planned",
-        is_long ? concern_format_duration(stood_ms, stood) : "",
-        skip_to_after_colon(in_text(plan, "text")), advice, who);
+        is_long ? concern_format_duration(stood_ms, stood) : "", skip_to_after_colon(plan->text),
+        advice, who);
     concern_set_remedy(agent, concern, summary->remedy);
     if (is_long || stops)
         concern_set_remedy(agent, concern, SHELL_LINE("stagger", "upgrade", "status"));
@@ -441,21 +433,21 @@ static bool has_attempt_concern(const struct concerns *all, bool stops)
  * Before it, reports whether this node and the network are ready. In the halt, only a ready binary
  * ends a concern about readiness; nothing shows that blocks come again. */
 static void check_upgrade_plan(const struct agent *agent, const struct halt_summary *summary,
-                               const json_t *plan, struct concerns *all)
+                               const struct upgrade_report *plan, struct concerns *all)
 {
     const struct chain_facts *facts = agent_facts(agent);
     /* a plan that the others have carried out, and that is being looked at again for this node */
-    bool passes = facts->next.present && !json_is_object(plan) &&
+    bool passes = facts->next.present && plan->subject == REPORT_NOTHING &&
                   settings_chain(agent->settings)->plans_have_time;
     bool known = agent->turn.started && facts->plan_at.known && !passes;
     bool stands = agent->follow.halted;
-    bool there = summary->ladder && strcmp(in_text(plan, "program"), "ready") == 0;
+    bool there = summary->ladder && plan->binary == READY_OK;
     concern_mark_known(all, MESSAGE_UNREADY, stands && there);
     if (halt_has_network_left(agent))
         return; /* that is the node's concern */
     if (concerns_check_held_return(agent, plan, all))
         return;
-    if (stands && (agent->node.fails || is_node_unready(plan) || in_bool(plan, "risks_jail"))) {
+    if (stands && (agent->node.fails || is_node_unready(plan) || plan->risks_jail)) {
         report_node_stuck_in_upgrade(agent, plan, all);
     } else if (stands) {
         bool fails_here = does_attempt_fail_here(summary);
@@ -511,18 +503,18 @@ static struct concern *add_event_concern(struct concerns *all, enum message_kind
 }
 
 /* Reports that the new chain makes blocks and can still be rolled back. */
-static void report_upgrade_trial(const struct halt_summary *summary, const json_t *plan,
-                                 struct concerns *all)
+static void report_upgrade_trial(const struct halt_summary *summary,
+                                 const struct upgrade_report *plan, struct concerns *all)
 {
     char text[MESSAGE_TEXT_MAX];
     if (summary->ladder->memory.state != LADDER_ENROLLED || !summary->attempt.new_program ||
         summary->is_past_return)
         return;
-    const char *transactions = in_text(plan, "transactions");
+    const char *transactions = plan->ladder.transactions;
     snprintf(text, sizeof text,
-             "upgrade %s can be rolled back until block %" PRId64 ": if it fails, everything since "
+             "upgrade %s can be rolled back until block %" PRIu64 ": if it fails, everything since "
              "the halt is lost%s%s",
-             summary->name, in_number(plan, "proof"), *transactions ? "; transactions are " : "",
+             summary->name, plan->ladder.proof, *transactions ? "; transactions are " : "",
              transactions);
     add_event_concern(all, MESSAGE_TRIAL, MESSAGE_INFO, summary->name, text);
 }
@@ -543,7 +535,7 @@ static void report_unsaved_settings(const struct halt_summary *summary, struct c
 
 /* Reports that the upgrade is final, or that it has failed. All failed attempts are one case. */
 static void report_upgrade_verdict(const struct agent *agent, const struct halt_summary *summary,
-                                   const json_t *plan, struct concerns *all)
+                                   const struct upgrade_report *plan, struct concerns *all)
 {
     const struct ladder_memory *m = &summary->ladder->memory;
     bool proven = m->state == LADDER_PROVEN, fresh = summary->attempt.new_program;
@@ -563,7 +555,7 @@ static void report_upgrade_verdict(const struct agent *agent, const struct halt_
         snprintf(about, sizeof about, "%.100s failed", summary->name);
         snprintf(text, sizeof text, "upgrade %s has failed, and the network %s: %s", summary->name,
                  fresh ? "tries it again" : "returns to the old version",
-                 skip_to_after_colon(in_text(plan, "text")));
+                 skip_to_after_colon(plan->text));
         concern_set_remedy(agent,
                            add_event_concern(all, MESSAGE_VERDICT, MESSAGE_ERROR, about, text),
                            summary->remedy);
@@ -585,7 +577,9 @@ void concerns_check_upgrade(const struct agent *agent, struct concerns *all)
 {
     const struct halt_summary summary = halt_summarize(agent);
     bool some = summary.ladder && summary.ladder->memory.state != LADDER_NONE;
-    json_t *plan = upgrade_json(agent);
+    struct upgrade_report report;
+    const struct upgrade_report *plan = &report;
+    report_collect(agent, &report);
     concern_mark_known(all, MESSAGE_DIGEST, some || agent->turn.started);
     concern_mark_known(all, MESSAGE_TRIAL, some || agent->turn.started);
     concern_mark_known(all, MESSAGE_VERDICT, some || agent->turn.started);
@@ -600,7 +594,7 @@ void concerns_check_upgrade(const struct agent *agent, struct concerns *all)
     if (some && is_between_attempts(&summary.ladder->memory))
         all->known &= ~(1u << MESSAGE_UNREADY | 1u << MESSAGE_DIGEST);
     concerns_check_loss(agent, all);
-    json_decref(plan);
+    report_release(&report);
 }
 
 /* --- for the last alarm --- */

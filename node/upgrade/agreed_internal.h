@@ -100,8 +100,8 @@ void agreed_update_history(struct agent *agent, bool has_succeeded);
 void agreed_report_describe(const struct agent *agent, char *text, size_t size);
 /* Does the same without the plan's name and height, as long as it is still to come. */
 void agreed_report_explain_arming(const struct agent *agent, char *text, size_t size);
-/* Adds the plan to `upgrade`, which describes the present upgrade or is JSON null. Takes ownership
- * of it, and returns the result. */
-json_t *agreed_report_json(const struct agent *agent, json_t *upgrade);
+struct upgrade_report;
+/* Adds the announced height to the report. An empty report is then about that height. */
+void agreed_add_to_report(const struct agent *agent, struct upgrade_report *report);
 
 #endif

@@ -1,30 +1,33 @@
-/* Describes an upgrade at an agreed height, in a sentence and as JSON. */
+/* Describes an upgrade at an agreed height, in a sentence and in the report. */
 #include <inttypes.h>
 #include <string.h>
 
-#include "node/base/json_value.h"
 #include "node/base/name_text.h"
 #include "node/upgrade/agreed_internal.h"
 #include "node/upgrade/internal.h"
 #include "node/upgrade/versions.h"
+#include "proto/base/url_secret.h"
 
 #define PHRASE_MAX 600
 #define UNLOGGED_ADVICE "; set the node's log_level to info, or the agent might miss its halt"
 
 /* --- in words --- */
 
-/* Returns the state as one word for programs. */
-static const char *name_state(const struct agent *agent)
+static enum report_arming classify_arming(const struct agent *agent)
 {
+    static const enum report_arming stages[] = {[AGREED_HALTED] = ARMING_HALTED,
+                                                [AGREED_INSTALLED] = ARMING_INSTALLED,
+                                                [AGREED_MISSED] = ARMING_MISSED,
+                                                [AGREED_CANCELLED] = ARMING_CANCELLED};
     const struct agreed *agreed = agent->upgrade->agreed;
     const struct agreed_record *record = &agreed->record;
     if (record->stage != AGREED_PLANNED)
-        return agreed_name_stage(record->stage);
+        return stages[record->stage];
     if (*agreed->trouble.text)
-        return "blocked";
+        return ARMING_BLOCKED;
     if (!agreed_is_armed(record))
-        return "arming";
-    return record->loaded == record->plan.height ? "armed" : "moving";
+        return ARMING_WAITS;
+    return record->loaded == record->plan.height ? ARMING_DONE : ARMING_MOVES;
 }
 
 /* Writes whether the node will halt at the plan's height, and what is still to happen for that. */
@@ -113,46 +116,44 @@ struct agreed_summary agreed_summarize(const struct agent *agent)
         .can_name_it = versions_get_kind(agent->settings) == VERSIONS_IN_TREE};
 }
 
-static json_t *build_plan_json(const struct agent *agent, const char *text)
+static void fill_announced(const struct agent *agent, struct report_announced *announced)
 {
     const struct agreed_record *record = &agent->upgrade->agreed->record;
-    bool is_armed = agreed_is_armed(record) && record->stage != AGREED_INSTALLED;
-    return json_pack("{s:o, s:o, s:s, s:b, s:o, s:s?, s:o}", "name", json_text(record->plan.name),
-                     "height", json_number(record->plan.height), "state", name_state(agent),
-                     "armed", is_armed, "armed_height",
-                     is_armed ? json_number(record->loaded) : json_null(), "proof",
-                     is_armed ? agreed_name_proof(record->proof) : NULL, "text", json_text(text));
+    announced->arming = classify_arming(agent);
+    announced->is_armed = agreed_is_armed(record) && record->stage != AGREED_INSTALLED;
+    announced->height = record->plan.height;
+    announced->armed_height = record->loaded;
+    announced->proof = announced->is_armed ? agreed_name_proof(record->proof) : NULL;
+    text_fit(announced->name, sizeof announced->name, "%s", record->plan.name);
+    agreed_report_describe(agent, announced->text, sizeof announced->text);
 }
 
-json_t *agreed_report_json(const struct agent *agent, json_t *upgrade)
+void agreed_add_to_report(const struct agent *agent, struct upgrade_report *report)
 {
     const struct agreed_record *record = &agent->upgrade->agreed->record;
-    char own[UPGRADE_TEXT_MAX];
+    struct report_announced *announced = &report->announced;
+    char text[REPORT_TEXT_MAX] = "";
     const char *program;
     if (record->stage == AGREED_NONE)
-        return upgrade;
-    agreed_report_describe(agent, own, sizeof own);
-    if (!json_is_object(upgrade))
-        upgrade = report_merge_json(report_build_common_json(record->plan.name,
-                                                             json_number(record->plan.height),
-                                                             READY_NOTHING, false, own),
-                                    json_pack("{s:n}", "needs"));
-    json_t *plan = build_plan_json(agent, own);
-    bool is_shown = (uint64_t)in_number(upgrade, "height") == record->plan.height &&
-                    strcmp(in_text(upgrade, "name"), record->plan.name) == 0;
-    if (is_shown)
-        json_object_update_new(
-            upgrade, json_pack("{s:s, s:b}", "kind", "agreed", "armed", in_bool(plan, "armed")));
-    char text[2 * UPGRADE_TEXT_MAX] = "";
-    if (!is_shown) {
-        snprintf(text, sizeof text, "%s; also, %s", in_text(upgrade, "text"), own);
-    } else if (record->stage == AGREED_PLANNED && !json_object_get(upgrade, "needs")) {
+        return;
+    fill_announced(agent, announced);
+    if (report->subject == REPORT_NOTHING) {
+        report_begin(report, REPORT_ANNOUNCED, announced->name, READY_NOTHING, announced->text);
+        report_set_needs(report, "");
+        report->height = announced->height;
+    }
+    announced->is_shown =
+        report->height == announced->height && strcmp(report->name, announced->name) == 0;
+    if (announced->is_shown)
+        report->kind = "agreed";
+    if (!announced->is_shown) {
+        text_fit(text, sizeof text, "%s; also, %s", report->text, announced->text);
+    } else if (record->stage == AGREED_PLANNED && !report->tells_needs) {
         bool is_ready = at_height_get_readiness(agent, &program) == READY_OK;
-        snprintf(text, sizeof text, "%s; %s", own, program);
-        json_set(upgrade, "needs", is_ready ? json_null() : json_hide_secrets(program));
+        text_fit(text, sizeof text, "%s; %s", announced->text, program);
+        report_set_needs(report, is_ready ? "" : program);
+        url_hide_secrets(report->needs, sizeof report->needs);
     }
     if (*text)
-        json_set(upgrade, "text", json_hide_secrets(text));
-    json_set(upgrade, "agreed", plan);
-    return upgrade;
+        report_set_sentence(report, text);
 }

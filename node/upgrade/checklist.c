@@ -71,19 +71,11 @@ const json_t *checklist_find_row(const json_t *checklist, const char *name)
     return find_row_with(json_object_get(checklist, "rows"), "name", name);
 }
 
-/* How a value of the status is shown. A table of them ends with the entry for any other value. */
+/* How a value of the report is shown. One without a state has no row. */
 struct wording {
-    const char *value;
     enum row_level level;
     const char *state, *reason;
 };
-
-static const struct wording *find_wording(const struct wording *table, const char *value)
-{
-    while (table->value && strcmp(table->value, value) != 0)
-        table++;
-    return table;
-}
 
 /* --- the binary --- */
 
@@ -101,7 +93,7 @@ static void add_binary_row(const struct checklist_facts *facts, json_t *rows)
                                          [READY_UNFIT] = "unfit",
                                          [READY_UNTRIED] = "not tried",
                                          [READY_OK] = "ok"};
-    const json_t *upgrade = facts->upgrade;
+    const struct upgrade_report *upgrade = facts->upgrade;
     if (facts->needs_no_binary || (facts->binary_state == READY_NOTHING && *facts->by_hand))
         return;
     enum row_level level = facts->binary_state == READY_OK ? ROW_OK : ROW_OPEN;
@@ -110,9 +102,9 @@ static void add_binary_row(const struct checklist_facts *facts, json_t *rows)
     json_t *row = row_add(rows, "binary", level, states[facts->binary_state], "%s",
                           *facts->binary.reason ? facts->binary.reason : "the agent looks for it");
     row_set_command(row, &facts->binary.command);
-    if (*in_text(upgrade, "sha256"))
-        row_add_detail(row, "sha256 %s", in_text(upgrade, "sha256"));
-    if (*in_text(upgrade, "sha256") && !in_bool(upgrade, "verified"))
+    if (*upgrade->ladder.sha256)
+        row_add_detail(row, "sha256 %s", upgrade->ladder.sha256);
+    if (*upgrade->ladder.sha256 && !upgrade->ladder.has_checksum)
         row_add_detail(row, "no checksum, in the plan or in your settings, confirms it");
     checklist_add_differing_binaries(upgrade, row);
 }
@@ -120,23 +112,25 @@ static void add_binary_row(const struct checklist_facts *facts, json_t *rows)
 /* Adds who installs the version, unless that is the agent at the halt. */
 static void add_install_row(const struct checklist_facts *facts, json_t *rows)
 {
-    static const struct wording turns[] = {
-        {"waits", ROW_OPEN, "waits", "the node gets it in a turn, once nothing else is missing"},
-        {"requested", ROW_OPEN, "requested", "its turn is requested, or in progress"},
-        {"missed", ROW_OPEN, "late",
-         "the chain has halted for it, and the others have continued without this node"},
-        {"failed", ROW_TASK, "failed", "its turn failed; a new one needs a version that works"},
-        {"done", ROW_OK, "ok", "it was installed here in its turn"},
-        {"none", ROW_OK, "ok", "the node does not change"},
-        {NULL, ROW_OK, NULL, NULL}};
-    const struct wording *turn = find_wording(turns, in_text(facts->upgrade, "turn"));
+    static const struct wording turns[REPORT_TURN_COUNT] = {
+        [REPORT_TURN_WAITS] = {ROW_OPEN, "waits",
+                               "the node gets it in a turn, once nothing else is missing"},
+        [REPORT_TURN_REQUESTED] = {ROW_OPEN, "requested", "its turn is requested, or in progress"},
+        [REPORT_TURN_MISSED] =
+            {ROW_OPEN, "late",
+             "the chain has halted for it, and the others have continued without this node"},
+        [REPORT_TURN_FAILED] = {ROW_TASK, "failed",
+                                "its turn failed; a new one needs a version that works"},
+        [REPORT_TURN_DONE] = {ROW_OK, "ok", "it was installed here in its turn"},
+        [REPORT_TURN_NEEDLESS] = {ROW_OK, "ok", "the node does not change"}};
+    const struct wording *turn = &turns[facts->upgrade->turn];
     const struct shell_line explain = SHELL_LINE("stagger", "explain");
-    bool is_unchecked = !facts->is_ready && facts->binary_state == READY_NOTHING &&
-                        in_number(facts->upgrade, "height") > 0;
+    bool is_unchecked =
+        !facts->is_ready && facts->binary_state == READY_NOTHING && facts->upgrade->height > 0;
     if (*facts->by_hand) {
         row_add(rows, "install", is_unchecked ? ROW_TASK : ROW_OPEN, "by hand", "%s",
                 facts->by_hand);
-    } else if (turn->value) {
+    } else if (turn->state) {
         json_t *row = row_add(rows, "install", turn->level, turn->state, "%s", turn->reason);
         if (turn->level == ROW_TASK)
             row_set_command(row, &explain);
@@ -148,26 +142,26 @@ static void add_install_row(const struct checklist_facts *facts, json_t *rows)
 /* Adds a row if the host lacks something apart from the binary, or seems to. */
 static void add_host_row(const struct checklist_facts *facts, json_t *rows)
 {
-    const json_t *more = json_object_get(facts->upgrade, "hindrances");
-    const char *warning = in_text(facts->upgrade, "warning");
-    size_t next = 0;
-    const char *first = *facts->obstacle ? facts->obstacle : in_list(more, next++);
+    const struct upgrade_report *upgrade = facts->upgrade;
+    const char *warning = upgrade->warning;
+    uint32_t next = 0;
+    const char *first = *facts->obstacle ? facts->obstacle : upgrade->hindrances[next++];
     if (!*first) {
         if (*warning)
             row_add(rows, "host", ROW_OPEN, "warning", "%s", warning);
         return;
     }
     json_t *row = row_add(rows, "host", ROW_TASK, "not ready", "%s", first);
-    for (; next < json_array_size(more); next++)
-        row_add_detail(row, "%s", in_list(more, next));
+    for (; next < upgrade->hindrance_count; next++)
+        row_add_detail(row, "%s", upgrade->hindrances[next]);
     row_add_detail(row, "%s", warning);
 }
 
 /* Adds the plan's other services: those that the agent installs, and those that it does not. */
 static void add_services_row(const struct checklist_facts *facts, json_t *rows)
 {
-    const json_t *list = json_object_get(facts->upgrade, "beside");
-    const char *own = in_text(facts->upgrade, "services");
+    const json_t *list = facts->upgrade->services;
+    const char *own = facts->upgrade->own_services;
     if (!*own && json_array_size(list) == 0)
         return;
     json_t *row =
@@ -187,16 +181,15 @@ static void add_services_row(const struct checklist_facts *facts, json_t *rows)
 
 static void add_arming_row(const struct checklist_facts *facts, json_t *rows)
 {
-    static const struct wording states[] = {{"armed", ROW_OK, "ok", NULL},
-                                            {"arming", ROW_OPEN, "waits", NULL},
-                                            {"moving", ROW_OPEN, "waits", NULL},
-                                            {"blocked", ROW_TASK, "blocked", NULL},
-                                            {"missed", ROW_TASK, "missed", NULL},
-                                            {"cancelled", ROW_OPEN, "cancelled", NULL},
-                                            {NULL, ROW_OK, NULL, NULL}};
-    const json_t *agreed = json_object_get(facts->upgrade, "agreed");
-    const struct wording *wording = find_wording(states, in_text(agreed, "state"));
-    if (!wording->value)
+    static const struct wording states[ARMING_COUNT] = {
+        [ARMING_DONE] = {ROW_OK, "ok", NULL},
+        [ARMING_WAITS] = {ROW_OPEN, "waits", NULL},
+        [ARMING_MOVES] = {ROW_OPEN, "waits", NULL},
+        [ARMING_BLOCKED] = {ROW_TASK, "blocked", NULL},
+        [ARMING_MISSED] = {ROW_TASK, "missed", NULL},
+        [ARMING_CANCELLED] = {ROW_OPEN, "cancelled", NULL}};
+    const struct wording *wording = &states[facts->upgrade->announced.arming];
+    if (!wording->state)
         return;
     json_t *row = row_add(rows, "arming", *facts->late_arming ? ROW_TASK : wording->level,
                           wording->state, "%s", facts->arming.reason);
@@ -208,7 +201,7 @@ static void add_arming_row(const struct checklist_facts *facts, json_t *rows)
 
 static void add_confirmation_row(const struct checklist_facts *facts, json_t *rows)
 {
-    if (in_bool(facts->upgrade, "asks"))
+    if (facts->upgrade->asks)
         row_set_command(row_add(rows, "confirmation", ROW_TASK, "missing",
                                 "the upgrade does not start here without it"),
                         &facts->confirmation);
@@ -259,15 +252,14 @@ static const char *explain_result(const struct rehearsal_result *result)
 static void advise_rehearsing_again(const struct checklist_facts *facts, json_t *row)
 {
     const struct shell_line again =
-        SHELL_LINE("stagger", "upgrade", "rehearse", "--name", in_text(facts->upgrade, "name"));
+        SHELL_LINE("stagger", "upgrade", "rehearse", "--name", facts->upgrade->name);
     row_add_detail(row, "make room, and then try it again");
     row_set_command(row, &again);
 }
 
 static void add_rehearsal_row(const struct checklist_facts *facts, json_t *rows)
 {
-    const struct rehearsal rehearsal =
-        rehearsal_from_json(json_object_get(facts->upgrade, "rehearsed"));
+    const struct rehearsal rehearsal = facts->upgrade->ladder.rehearsal;
     enum rehearsal_part worst = find_deciding_part(&rehearsal);
     bool blocks = rehearsal_find_blocker(&rehearsal) != REHEARSAL_PART_COUNT;
     if (worst == REHEARSAL_PART_COUNT) {
@@ -307,8 +299,7 @@ static void add_name_check_row(const struct checklist_facts *facts, json_t *rows
                                                                  [REHEARSAL_RUNNING] = ROW_OPEN,
                                                                  [REHEARSAL_PASSED] = ROW_OK,
                                                                  [REHEARSAL_FAILED] = ROW_TASK};
-    const struct rehearsal_result result =
-        rehearsal_result_from_json(json_object_get(facts->upgrade, "name_check"));
+    const struct rehearsal_result result = facts->upgrade->name_check;
     json_t *row = row_add(rows, "rehearsal", levels[result.state],
                           rehearsal_name_state(result.state), "%s", explain_result(&result));
     if (result.state != REHEARSAL_FAILED)
@@ -319,40 +310,39 @@ static void add_name_check_row(const struct checklist_facts *facts, json_t *rows
 
 /* --- from the halt on --- */
 
-static const struct wording *name_progress(const struct checklist_facts *facts)
+static struct wording name_progress(const struct checklist_facts *facts)
 {
-    static const struct wording stuck = {NULL, ROW_TASK, "stuck", NULL};
-    static const struct wording final = {NULL, ROW_OK, "over", NULL};
-    static const struct wording states[] = {{"ENROLLED", ROW_OPEN, "on trial", NULL},
-                                            {"FAILED", ROW_OPEN, "abandoned", NULL},
-                                            {NULL, ROW_OPEN, "running", NULL}};
+    enum ladder_state state = facts->upgrade->ladder.state;
     if (facts->is_stuck || facts->is_left_behind)
-        return &stuck;
-    return facts->phase == CHECKLIST_OVER ? &final
-                                          : find_wording(states, in_text(facts->upgrade, "state"));
+        return (struct wording){.level = ROW_TASK, .state = "stuck"};
+    if (facts->phase == CHECKLIST_OVER)
+        return (struct wording){.level = ROW_OK, .state = "over"};
+    if (state == LADDER_ENROLLED)
+        return (struct wording){.level = ROW_OPEN, .state = "on trial"};
+    return (struct wording){.level = ROW_OPEN,
+                            .state = state == LADDER_FAILED ? "abandoned" : "running"};
 }
 
 static void add_progress_rows(const struct checklist_facts *facts, json_t *rows)
 {
-    const json_t *upgrade = facts->upgrade;
-    const struct wording *progress = name_progress(facts);
+    const struct upgrade_report *upgrade = facts->upgrade;
+    const struct wording progress = name_progress(facts);
     if (facts->is_stuck && facts->binary_state == READY_ABSENT && facts->waits_for_binary) {
         add_binary_row(facts, rows);
         row_add(rows, "progress", ROW_OPEN, "waits",
                 "the node has halted, and cannot continue without the new version");
         return;
     }
-    json_t *row =
-        row_add(rows, "progress", progress->level, progress->state, "%s", in_text(upgrade, "text"));
+    json_t *row = row_add(rows, "progress", progress.level, progress.state, "%s", upgrade->text);
     row_set_command(row, &facts->remedy);
     if (facts->is_return)
         row_add_detail(row, "the new version was given up: this is the return to the old one");
-    if (*in_text(upgrade, "genesis_sha256"))
-        row_add_detail(row, "the genesis has sha256 %s", in_text(upgrade, "genesis_sha256"));
+    if (*upgrade->ladder.genesis_file)
+        row_add_detail(row, "the genesis has sha256 %s", upgrade->ladder.genesis_file);
     checklist_add_differing_binaries(upgrade, row);
-    if (*in_text(upgrade, "transactions"))
+    if (*upgrade->ladder.transactions)
         row_add(rows, "transfers", ROW_OPEN, facts->takes_transfers ? "accepted" : "closed", "%s",
-                in_text(upgrade, "transactions"));
+                upgrade->ladder.transactions);
 }
 
 /* --- the list --- */
@@ -361,25 +351,26 @@ static void add_progress_rows(const struct checklist_facts *facts, json_t *rows)
 static bool is_still_preparing(const struct checklist_facts *facts)
 {
     if (facts->phase == CHECKLIST_RUNNING)
-        return json_object_get(facts->upgrade, "power") && !in_bool(facts->upgrade, "stands") &&
+        return facts->upgrade->subject == REPORT_LADDER && !facts->upgrade->has_halted &&
                !facts->is_left_behind;
     return facts->phase != CHECKLIST_OVER && !facts->is_left_behind;
 }
 
 static void add_preparation_rows(const struct checklist_facts *facts, json_t *rows)
 {
-    const json_t *upgrade = facts->upgrade;
+    const struct upgrade_report *upgrade = facts->upgrade;
     add_binary_row(facts, rows);
     add_host_row(facts, rows);
     add_arming_row(facts, rows);
     add_confirmation_row(facts, rows);
     add_vote_row(facts, rows);
-    if (json_is_object(json_object_get(upgrade, "rehearsed")))
+    if (upgrade->ladder.has_rehearsal)
         add_rehearsal_row(facts, rows);
-    else if (json_is_object(json_object_get(upgrade, "name_check")))
+    else if (upgrade->has_name_check)
         add_name_check_row(facts, rows);
-    else if (facts->phase == CHECKLIST_AHEAD && *in_text(upgrade, "rehearsal"))
-        row_add(rows, "rehearsal", ROW_OPEN, "reported", "%s", in_text(upgrade, "rehearsal"));
+    else if (facts->phase == CHECKLIST_AHEAD && *upgrade->ladder.rehearsal_summary.text)
+        row_add(rows, "rehearsal", ROW_OPEN, "reported", "%s",
+                upgrade->ladder.rehearsal_summary.text);
     add_install_row(facts, rows);
     add_services_row(facts, rows);
 }
@@ -387,11 +378,11 @@ static void add_preparation_rows(const struct checklist_facts *facts, json_t *ro
 /* An agreed height that was missed or cancelled is told by its own row alone. */
 static json_t *build_rows(const struct checklist_facts *facts)
 {
-    const json_t *upgrade = facts->upgrade;
-    const char *agreed = in_text(json_object_get(upgrade, "agreed"), "state");
+    const struct upgrade_report *upgrade = facts->upgrade;
+    enum report_arming arming = upgrade->announced.arming;
     json_t *rows = json_array();
-    if (strcmp(in_text(upgrade, "kind"), "agreed") == 0 && !in_bool(upgrade, "stands") &&
-        (strcmp(agreed, "missed") == 0 || strcmp(agreed, "cancelled") == 0)) {
+    if (upgrade->announced.is_shown && !upgrade->has_halted &&
+        (arming == ARMING_MISSED || arming == ARMING_CANCELLED)) {
         add_arming_row(facts, rows);
         return rows;
     }
@@ -402,11 +393,11 @@ static json_t *build_rows(const struct checklist_facts *facts)
         add_services_row(facts, rows);
     }
     checklist_add_network_rows(facts, rows);
-    if (*in_text(facts->loss, "text"))
-        row_add(rows, "loss", ROW_OPEN, in_bool(facts->loss, "known") ? "at stake" : "not known",
-                "%s", in_text(facts->loss, "text"));
-    if (*in_text(upgrade, "doubt"))
-        row_add(rows, "plan", ROW_OPEN, "doubtful", "%s", in_text(upgrade, "doubt"));
+    if (*facts->loss)
+        row_add(rows, "loss", ROW_OPEN, facts->is_loss_known ? "at stake" : "not known", "%s",
+                facts->loss);
+    if (*upgrade->doubt)
+        row_add(rows, "plan", ROW_OPEN, "doubtful", "%s", upgrade->doubt);
     else if (*facts->unvoted && facts->phase == CHECKLIST_AHEAD)
         row_add(rows, "plan", ROW_OPEN, "not voted", "%s", facts->unvoted);
     return rows;
@@ -418,8 +409,8 @@ json_t *checklist_build(const struct checklist_facts *facts)
                                          [CHECKLIST_AHEAD] = "ahead",
                                          [CHECKLIST_RUNNING] = "running",
                                          [CHECKLIST_OVER] = "over"};
-    const json_t *upgrade = facts->upgrade;
-    bool has_height = in_number(upgrade, "height") > 0 && !*in_text(upgrade, "time");
+    const struct upgrade_report *upgrade = facts->upgrade;
+    bool has_height = report_is_at_height(upgrade);
     if (facts->phase == CHECKLIST_NONE)
         return json_null();
     json_t *rows = build_rows(facts);
@@ -427,10 +418,10 @@ json_t *checklist_build(const struct checklist_facts *facts)
     bool is_untried = facts->phase == CHECKLIST_PROPOSED && !facts->is_ready &&
                       !find_row_with(rows, "level", level_names[ROW_TASK]);
     bool is_known = (!*facts->by_hand || has_height) && !is_untried;
-    return json_pack("{s:o, s:s?, s:s, s:o, s:O?, s:o?, s:o?, s:o}", "name",
-                     json_text(in_text(upgrade, "name")), "kind", facts->kind, "phase",
-                     phases[facts->phase], "time", json_some(in_text(upgrade, "time")), "height",
-                     has_height ? json_object_get(upgrade, "height") : NULL, "blocks_left",
+    return json_pack("{s:o, s:s?, s:s, s:o, s:o?, s:o?, s:o?, s:o}", "name",
+                     json_text(upgrade->name), "kind", facts->kind, "phase", phases[facts->phase],
+                     "time", json_some(upgrade->time), "height",
+                     has_height ? json_number(upgrade->height) : NULL, "blocks_left",
                      facts->blocks_left > 0 ? json_integer(facts->blocks_left) : NULL, "ready",
                      is_known ? json_boolean(facts->is_ready) : NULL, "rows", rows);
 }

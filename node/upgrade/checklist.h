@@ -1,9 +1,9 @@
 /* Turns what is known about an upgrade into its checklist. `upgrade status`, `status`, the live
  * page and the fleet show these rows, and add no judgement of their own.
  *
- *     the status as JSON --> checklist_read_facts() ---+
- *     the agent's state ---> checklist_add_own_facts() +--> facts --> checklist_build() --> rows
- *     the concerns --------> status_build_checklist() -+
+ *     the report ---------> checklist_derive_facts() --+
+ *     the agent's state --> checklist_add_own_facts() -+--> facts --> checklist_build() --> rows
+ *     the concerns -------> status_add_upgrade() ------+
  *
  * Example:
  *
@@ -50,7 +50,7 @@ struct checklist_finding {
 };
 
 struct checklist_facts {
-    const json_t *upgrade, *outlook, *loss; /* the keys of the status, borrowed */
+    const struct upgrade_report *upgrade; /* borrowed */
     enum checklist_phase phase;
     const char *kind;    /* as chain_upgrade_kind() has it, or "agreed"; NULL: not known */
     int64_t blocks_left; /* until the plan's height; 0: it has none, or they are not known */
@@ -74,9 +74,14 @@ struct checklist_facts {
     struct checklist_finding arming;     /* of an agreed height */
     char late_arming[PROSPECT_TEXT_MAX]; /* why it needs the operator, and at which risk; or "" */
 
+    bool has_outlook;
+    enum outlook_answer outlook;
     bool awaits_rehearsal; /* only that keeps the network's answer from being known */
     struct checklist_finding network;
     json_t *causes; /* sentences that name the validators to call; owned, or NULL */
+
+    char loss[UPGRADE_TEXT_MAX]; /* what an export would lose, or "" */
+    bool is_loss_known;
 
     bool is_stuck;         /* after the halt, a concern says that it does not go as planned */
     bool waits_for_binary; /* the node has halted at the height, and nothing was tried yet */
@@ -96,16 +101,16 @@ const json_t *checklist_find_row(const json_t *checklist, const char *name);
 
 /* --- checklist_facts.c --- */
 
-/* Returns the facts that a status holds, also that of an earlier release. They borrow from it. */
-struct checklist_facts checklist_read_facts(const json_t *status);
+/* Returns the facts that follow from the report, which they borrow. `head` is the latest block, or
+ * 0. */
+struct checklist_facts checklist_derive_facts(const struct upgrade_report *upgrade, uint64_t head,
+                                              bool is_follower);
+/* Adds the result of loss_describe_coming(). */
+void checklist_add_loss(const json_t *loss, struct checklist_facts *facts);
 
 /* --- checklist_own.c --- */
 
 /* Adds what only the agent knows. The caller releases facts->causes. */
 void checklist_add_own_facts(const struct agent *agent, struct checklist_facts *facts);
-
-/* Describes KIRA's coming plan as upgrade_json() would, if this agent leaves upgrades to its
- * operator. Returns JSON null otherwise. */
-json_t *checklist_describe_unmanaged_plan(const struct agent *agent);
 
 #endif

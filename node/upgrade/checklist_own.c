@@ -1,8 +1,6 @@
 /* Collects the checklist's facts that only the agent knows (checklist.h). */
 #include <string.h>
 
-#include "node/base/json_value.h"
-#include "node/feed/turns.h"
 #include "node/upgrade/agreed_internal.h"
 #include "node/upgrade/checklist.h"
 #include "node/upgrade/internal.h"
@@ -10,36 +8,6 @@
 #include "node/upgrade/readiness.h"
 
 #define TEXT_SET(to, ...) text_fit(to, sizeof(to), __VA_ARGS__)
-
-/* --- a plan that the agent leaves to its operator --- */
-
-/* Returns why the agent takes no part in KIRA's upgrades, or NULL if it does. */
-static const char *explain_unmanaged(const struct agent *agent)
-{
-    if (!agent->upgrade || !agent->upgrade->timed)
-        return NULL;
-    if (upgrade_mode(agent) == UPGRADE_OFF)
-        return "upgrade.mode is off";
-    return runtime_driver(agent->settings)->starts ? NULL : "runtime.driver is none";
-}
-
-json_t *checklist_describe_unmanaged_plan(const struct agent *agent)
-{
-    const struct query_plan *plan =
-        explain_unmanaged(agent) ? plan_find_coming(agent_facts(agent)) : NULL;
-    char text[UPGRADE_TEXT_MAX], when[TURNS_TIME_MAX];
-    if (!plan || plan_is_past(agent, plan))
-        return json_null();
-    bool is_scheduled = agent_facts(agent)->next.present;
-    snprintf(text, sizeof text, "upgrade %s %s %s, and this agent does not install it", plan->name,
-             is_scheduled ? "comes at" : "is proposed for",
-             turns_time(chain_upgrade_time(plan), when));
-    return report_merge_json(
-        report_build_common_json(plan->name, json_null(), READY_NOTHING, false, text),
-        json_pack("{s:s, s:s, s:n, s:o}", "kind",
-                  is_scheduled ? chain_upgrade_kind(plan) : "proposed", "time", when, "needs",
-                  "doubt", json_some(chain_doubt(agent->chain, (char[CHAIN_DOUBT_MAX]){""}))));
-}
 
 /* --- the binary, and the host --- */
 
@@ -189,7 +157,9 @@ static void describe_network(const struct agent *agent, struct checklist_facts *
     struct prospect prospect = prospect_collect(agent, facts->upgrade);
     if (prospect.name) {
         prospect_explain_answer(&prospect, facts->network.reason);
-        if (strcmp(in_text(facts->outlook, "answer"), "stops") == 0)
+        facts->has_outlook = true;
+        facts->outlook = prospect_get_answer(&prospect);
+        if (facts->outlook == OUTLOOK_WILL_NOT)
             facts->network.command = prospect_advise_on_plan(&prospect);
         facts->awaits_rehearsal = prospect_awaits_rehearsal(&prospect);
         facts->causes = prospect_list_causes(&prospect);
@@ -213,20 +183,20 @@ static const struct query_plan *find_named_plan(const struct agent *agent, const
 
 void checklist_add_own_facts(const struct agent *agent, struct checklist_facts *facts)
 {
-    const json_t *upgrade = facts->upgrade;
-    const char *name = in_text(upgrade, "name");
+    const struct upgrade_report *upgrade = facts->upgrade;
+    const char *name = upgrade->name;
     const struct query_plan *plan = find_named_plan(agent, name);
     *facts->obstacle = '\0';
     if (plan && facts->phase == CHECKLIST_PROPOSED)
         facts->kind = chain_upgrade_kind(plan);
-    if (in_number(upgrade, "height") > 0 && !*in_text(upgrade, "time"))
+    if (report_is_at_height(upgrade))
         describe_at_height(agent, facts);
-    else if (explain_unmanaged(agent))
+    else if (report_explain_unmanaged(agent))
         TEXT_SET(facts->by_hand, "this agent does not install it, since %s",
-                 explain_unmanaged(agent));
-    else if (json_object_get(upgrade, "power"))
+                 report_explain_unmanaged(agent));
+    else if (upgrade->subject == REPORT_LADDER)
         describe_halt(agent, facts);
-    else if (json_object_get(upgrade, "turn"))
+    else if (upgrade->turn != REPORT_TURN_ABSENT)
         describe_rolling(agent, facts);
     else if (plan && facts->phase == CHECKLIST_PROPOSED)
         describe_proposal(agent, plan, facts);
@@ -239,7 +209,7 @@ void checklist_add_own_facts(const struct agent *agent, struct checklist_facts *
         facts->replacement = versions_advise(agent, name);
     if (is_lacking || is_unaccepted)
         facts->binary.command = facts->replacement;
-    if (strcmp(in_text(upgrade, "kind"), "agreed") == 0)
+    if (upgrade->announced.is_shown)
         agreed_report_explain_arming(agent, facts->arming.reason, sizeof facts->arming.reason);
     describe_vote(agent, plan, facts);
     describe_network(agent, facts);

@@ -22,6 +22,6 @@ void row_set_command(json_t *row, const struct shell_line *command);
 /* Appends the rows network and fallback, where they apply. */
 void checklist_add_network_rows(const struct checklist_facts *facts, json_t *rows);
 /* Appends a detail for each group of validators whose binary differs from this host's. */
-void checklist_add_differing_binaries(const json_t *upgrade, json_t *row);
+void checklist_add_differing_binaries(const struct upgrade_report *upgrade, json_t *row);
 
 #endif

@@ -33,6 +33,7 @@
 #include "node/upgrade/attempt.h"
 #include "node/upgrade/halt.h"
 #include "node/upgrade/rehearsal.h"
+#include "node/upgrade/report.h"
 #include "node/upgrade/steps.h"
 #include "node/upgrade/upgrade.h"
 
@@ -310,32 +311,18 @@ MUST_CHECK bool reopen_describe_mempool(const struct halt *halt, char *text, siz
 
 /* --- halt_report.c --- */
 
-struct halt_power {
-    int64_t total, needed, heard, ready;
-    int64_t prepared; /* it lacks at most a confirmation, or a good rehearsal */
-    /* in the present attempt; the genesis that we name */
-    int64_t halted, genesis, launched, enrolled;
-};
-
 /* Returns what a voter means for the coming halt, by its vote and by what its agent reports. */
 enum outlook_part halt_classify_voter(const struct halt *halt, uint32_t who);
 /* Sums the voting power that has reached each stage of the upgrade. Before the halt, it counts the
  * validators that will be in the set after it. */
-struct halt_power halt_sum_power(const struct halt *halt);
+struct report_power halt_sum_power(const struct halt *halt);
 /* Returns what keeps this host from following a halt, apart from the new binary, or "". */
 const char *halt_describe_hindrance(const struct halt *halt);
 /* Returns whether an upgrade with a halt is scheduled, and this node lacks nothing for it. */
 bool halt_is_ready(const struct halt *halt);
 /* Describes the upgrade's state, and what it waits for, in one sentence. */
 void halt_describe(const struct halt *halt, char *text, size_t size);
-/* Returns the state of the upgrade with a halt as JSON for `status`, or NULL if there is none. */
-json_t *halt_json(const struct halt *halt);
-
-/* Builds the JSON fields that all kinds of upgrade have. Takes ownership of `height`, which is
- * null for a plan with a time. */
-json_t *report_build_common_json(const char *name, json_t *height, enum ready_state program,
-                                 bool stands, const char *text);
-/* Adds the keys of `more` to `object` and returns it; takes ownership of both. */
-json_t *report_merge_json(json_t *object, json_t *more);
+/* Fills an empty report with the upgrade with a halt. Returns false if there is none. */
+bool halt_fill_report(const struct halt *halt, struct upgrade_report *report);
 
 #endif

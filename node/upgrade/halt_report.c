@@ -1,4 +1,4 @@
-/* Reports an upgrade with a halt, as a sentence and as JSON: how far the validators are, and
+/* Reports an upgrade with a halt, as a sentence and as a value: how far the validators are, and
  * which binaries they have. */
 #include <inttypes.h>
 #include <string.h>
@@ -107,7 +107,7 @@ static bool has_reached_stage(const struct halt *halt, const struct roll_record 
  * attempt: halted, has the same genesis as this node, launched, and has seen a block
  * (`enrolled`). */
 static void add_attempt_power(const struct halt *halt, const struct roll_record *record,
-                              int64_t power, struct halt_power *count)
+                              int64_t power, struct report_power *count)
 {
     const uint8_t *genesis = halt->core.memory.genesis;
     bool same = roll_hash_set(genesis) && memcmp(record->genesis, genesis, HASH_SIZE) == 0;
@@ -118,12 +118,12 @@ static void add_attempt_power(const struct halt *halt, const struct roll_record 
         record->seen.n > 0 && has_reached_stage(halt, record, ROLL_ENROLLED) ? power : 0;
 }
 
-struct halt_power halt_sum_power(const struct halt *halt)
+struct report_power halt_sum_power(const struct halt *halt)
 {
     /* A validator counts as ready if it could continue now, or has continued. An agent that
      * cannot report its confirmation is taken at its word. */
     const struct roll *roll = &halt->voters.roll;
-    struct halt_power count = {.total = 0};
+    struct report_power count = {.total = 0};
     for (uint32_t i = 0; i < roll->count; i++) {
         const struct roll_record record = get_voter_record(halt, i);
         int64_t power = halt->voters.voices[i].power;
@@ -160,7 +160,8 @@ struct return_power {
 
 /* Sums that power. Once enough hosts are ready for the upgrade to begin, the others no longer
  * count. */
-static struct return_power sum_return_power(const struct halt *halt, const struct halt_power *count)
+static struct return_power sum_return_power(const struct halt *halt,
+                                            const struct report_power *count)
 {
     bool can_begin = count->prepared >= count->needed;
     enum roll_word least = can_begin ? ROLL_READY : ROLL_SILENT;
@@ -245,7 +246,7 @@ static bool find_wait(const struct halt *halt, struct ladder_wait *wait)
 static json_t *list_awaited_voters(const struct halt *halt)
 {
     const struct halt_voters *voices = &halt->voters;
-    const struct halt_power count = halt_sum_power(halt);
+    const struct report_power count = halt_sum_power(halt);
     struct ladder_wait wait;
     json_t *list = json_array();
     bool waits = find_wait(halt, &wait);
@@ -439,7 +440,7 @@ static const char *describe_ladder_state(enum ladder_state state)
 
 /* Writes a warning if the agents could not return from a failed upgrade, or only just; otherwise
  * "". */
-static void describe_return(const struct halt *halt, const struct halt_power *count, char *text,
+static void describe_return(const struct halt *halt, const struct report_power *count, char *text,
                             size_t size)
 {
     const struct rehearsal rehearsal = rehearse_get_results(halt);
@@ -503,7 +504,7 @@ static void describe_attempt(const struct halt *halt, const struct ladder_wait *
 void halt_describe(const struct halt *halt, char *text, size_t size)
 {
     const struct ladder_memory *m = &halt->core.memory;
-    const struct halt_power count = halt_sum_power(halt);
+    const struct report_power count = halt_sum_power(halt);
     char when[TURNS_TIME_MAX], network[160] = "", waiting[300] = "";
     struct ladder_wait wait = {.question.ask = ROLL_HEARD};
     const struct rehearsal_text needs = describe_missing_needs(halt);
@@ -535,142 +536,106 @@ void halt_describe(const struct halt *halt, char *text, size_t size)
         describe_attempt(halt, &wait, waiting, text, size);
 }
 
-json_t *report_build_common_json(const char *name, json_t *height, enum ready_state program,
-                                 bool stands, const char *text)
-{
-    return json_pack("{s:o, s:o, s:s, s:b, s:o}", "name", json_text(name), "height", height,
-                     "program", ready_state_name(program), "stands", stands, "text",
-                     json_hide_secrets(text));
-}
+/* --- the report --- */
 
-json_t *report_merge_json(json_t *object, json_t *more)
+static void fill_state(const struct ladder_memory *m, struct upgrade_report *report)
 {
-    json_object_update_new(object, more);
-    return object;
-}
-
-/* Builds the basic JSON of an upgrade with a halt: name, height, time, state and sentence. */
-static json_t *build_state_json(const struct halt *halt, const struct ladder_memory *m,
-                                enum ready_state program, const char *text)
-{
-    char when[TURNS_TIME_MAX];
-    return report_merge_json(
-        report_build_common_json(halt->kept.name,
-                                 m->last.n > 0 ? json_number(m->last.n) : json_null(), program,
-                                 m->state >= LADDER_HALTED, text),
-        json_pack("{s:s, s:s}", "time", turns_time(m->plan.time, when), "state",
-                  ladder_state_name(m->state)));
+    report->height = m->last.n;
+    report->has_halted = m->state >= LADDER_HALTED;
+    report->ladder.state = m->state;
+    turns_time(m->plan.time, report->time);
 }
 
 /* Describes an upgrade that is so far known only from the journal. */
-static json_t *build_starting_json(const struct halt *halt)
+static void fill_from_journal(const struct halt *halt, struct upgrade_report *report)
 {
-    const struct ladder_memory *m = &halt->kept.memory;
-    char text[UPGRADE_TEXT_MAX], when[TURNS_TIME_MAX];
+    char text[UPGRADE_TEXT_MAX];
+    fill_state(&halt->kept.memory, report);
     snprintf(text, sizeof text,
              "upgrade %s of %s: this agent has just started, and is asking where the chain is",
-             name_shorten(halt->kept.name).text, turns_time(m->plan.time, when));
-    return build_state_json(halt, m, READY_NOTHING, text);
+             name_shorten(halt->kept.name).text, report->time);
+    report_begin(report, REPORT_JOURNAL, halt->kept.name, READY_NOTHING, text);
 }
 
-/* Returns as JSON the voting power that has reached each stage of the upgrade. */
-static json_t *build_power_json(const struct halt *halt)
-{
-    const struct halt_power count = halt_sum_power(halt);
-    const struct return_power bound = sum_return_power(halt, &count);
-    return json_pack("{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I}", "total",
-                     (json_int_t)count.total, "needed", (json_int_t)count.needed, "agents",
-                     (json_int_t)count.heard, "ready", (json_int_t)count.ready, "halted",
-                     (json_int_t)count.halted, "genesis", (json_int_t)count.genesis, "launched",
-                     (json_int_t)count.launched, "enrolled", (json_int_t)count.enrolled,
-                     "remote_signers", (json_int_t)bound.remote_signers, "failed_returns",
-                     (json_int_t)bound.failed_rehearsals, "returning", (json_int_t)bound.able);
-}
-
-/* Returns the JSON keys about the current attempt: its heights, genesis, voting power, and who is
- * missing. */
-static json_t *build_attempt_json(const struct halt *halt)
+/* Fills in the present attempt: its heights, genesis, voting power, and who is missing. */
+static void fill_attempt(const struct halt *halt, struct report_ladder *ladder)
 {
     const struct ladder_memory *m = &halt->core.memory;
     const struct ladder_rung attempt = halt_get_attempt(halt);
-    char transactions[FAULT_MAX] = "";
-    bool named =
-        m->state >= LADDER_AGREEING && m->state != LADDER_PROVEN && attempt.form != FORM_DATA;
-    (void)!reopen_describe_mempool(halt, transactions, sizeof transactions);
-    const uint8_t *file = roll_hash_set(halt->fixed) ? halt->fixed : m->genesis;
-    return json_pack("{s:b, s:i, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "asks",
-                     halt->asks && m->state <= LADDER_READY, "attempt", (int)m->attempt, "first",
-                     m->begun ? json_number(attempt.first.n) : json_null(), "seen",
-                     m->seen.n > 0 ? json_number(m->seen.n) : json_null(), "proof",
-                     m->begun ? json_number(attempt.first.n + halt->policy.trial) : json_null(),
-                     "power", build_power_json(halt), "missing", list_awaited_voters(halt),
-                     "genesis", named ? json_hex(m->genesis, HASH_SIZE) : json_null(),
-                     "genesis_sha256", named ? json_hex(file, HASH_SIZE) : json_null(),
-                     "transactions", json_some(transactions));
+    ladder->attempt = m->attempt;
+    ladder->first = m->begun ? attempt.first.n : 0;
+    ladder->proof = m->begun ? attempt.first.n + halt->policy.trial : 0;
+    ladder->seen = m->seen.n;
+    ladder->power = halt_sum_power(halt);
+    const struct return_power bound = sum_return_power(halt, &ladder->power);
+    ladder->power.returning = bound.able;
+    ladder->power.remote_signers = bound.remote_signers;
+    ladder->power.failed_returns = bound.failed_rehearsals;
+    ladder->missing = list_awaited_voters(halt);
+    if (m->state >= LADDER_AGREEING && m->state != LADDER_PROVEN && attempt.form != FORM_DATA) {
+        hex_encode_upper(m->genesis, HASH_SIZE, ladder->genesis);
+        hex_encode_upper(roll_hash_set(halt->fixed) ? halt->fixed : m->genesis, HASH_SIZE,
+                         ladder->genesis_file);
+    }
+    (void)!reopen_describe_mempool(halt, ladder->transactions, sizeof ladder->transactions);
 }
 
-/* Returns the sentence for the key `rehearsal`, or null if none has run. */
-static json_t *summarize_rehearsal(const struct halt *halt, const struct rehearsal *rehearsal)
-{
-    if (halt->rehearsal.errand)
-        return json_string("under way");
-    if (halt->rehearsal.began_ms == 0 || rehearsal_is_running(rehearsal))
-        return json_null();
-    return json_text(rehearsal_summarize(rehearsal).text);
-}
-
-/* Returns the JSON keys about the preparation: what is missing, the binaries, the rehearsal and the
- * rollback checksum. */
-static json_t *build_readiness_json(const struct halt *halt)
+/* Fills in the preparation: the binary's digest, the rehearsal and the rollback checksum. */
+static void fill_preparation(const struct halt *halt, struct report_ladder *ladder)
 {
     const struct query_plan *plan =
         halt_is_planned(halt) ? plan_find_scheduled(halt->agent, METHOD_HALT) : NULL;
-    const struct next_binary *program = halt->program;
     const uint8_t *digest = ready_get_digest(halt->program->ready);
     const struct rehearsal rehearsal = rehearse_get_results(halt);
-    return json_pack(
-        "{s:b, s:o, s:o, s:b, s:o, s:o, s:o, s:I, s:o, s:o}", "remote_signer", halt->remote,
-        "needs", json_some(describe_missing_needs(halt).text), "sha256",
-        digest ? json_hex(digest, HASH_SIZE) : json_null(), "verified",
-        *program->source.checksum != '\0', "services", json_some(program->services), "rehearsal",
-        summarize_rehearsal(halt, &rehearsal), "rehearsed",
-        is_before_halt(halt) ? rehearsal_to_json(&rehearsal) : json_null(), "left_ms",
-        (json_int_t)(halt->core.memory.plan.time.ms - agent_now().ms), "programs",
-        list_voter_binaries(halt), "rollback",
-        plan ? rollback_describe_checksums(plan->rollback_checksum, halt->announced.text)
-             : json_null());
+    ladder->has_remote_signer = halt->remote;
+    if (digest)
+        hex_encode_upper(digest, HASH_SIZE, ladder->sha256);
+    ladder->has_checksum = *halt->program->source.checksum != '\0';
+    if (halt->rehearsal.errand)
+        ladder->rehearsal_summary = (struct rehearsal_text){"under way"};
+    else if (halt->rehearsal.began_ms != 0 && !rehearsal_is_running(&rehearsal))
+        ladder->rehearsal_summary = rehearsal_summarize(&rehearsal);
+    ladder->has_rehearsal = is_before_halt(halt);
+    if (ladder->has_rehearsal)
+        ladder->rehearsal = rehearsal;
+    ladder->has_checksums = plan != NULL;
+    if (plan)
+        ladder->checksums =
+            rollback_compare_checksums(plan->rollback_checksum, halt->announced.text);
 }
 
-/* Returns the JSON keys waits_until and waits_ms: when, in wall time, this agent will report that
- * no blocks come. Both are null if there is no such deadline. */
-static json_t *build_deadline_json(const struct halt *halt)
+/* Fills in when, by the wall clock, this agent will report that no blocks come. */
+static void fill_deadline(const struct halt *halt, struct report_ladder *ladder)
 {
-    const struct ladder *core = &halt->core;
-    const struct instant until = ladder_patience(core);
-    char when[TURNS_TIME_MAX];
-    if (until.ms == INSTANT_NEVER.ms || core->memory.state <= LADDER_BUILDING)
-        return json_pack("{s:n, s:n}", "waits_until", "waits_ms");
-    int64_t left_ms = instant_since(until, agent_clock(halt->agent));
-    return json_pack("{s:s, s:I}", "waits_until",
-                     turns_time((struct instant){agent_now().ms + left_ms}, when), "waits_ms",
-                     (json_int_t)left_ms);
+    const struct instant until = ladder_patience(&halt->core);
+    if (until.ms == INSTANT_NEVER.ms || halt->core.memory.state <= LADDER_BUILDING)
+        return;
+    ladder->waits_ms = instant_since(until, agent_clock(halt->agent));
+    turns_time(instant_after(agent_now(), ladder->waits_ms), ladder->waits_until);
 }
 
-/* Returns all JSON keys of an upgrade with a halt whose state machine runs. */
-static json_t *build_full_json(const struct halt *halt)
+bool halt_fill_report(const struct halt *halt, struct upgrade_report *report)
 {
+    const struct ladder_memory *m = &halt->core.memory;
     char text[UPGRADE_TEXT_MAX];
+    if (is_restored_but_not_started(halt)) {
+        fill_from_journal(halt, report);
+        return true;
+    }
+    if (!halt_is_active(halt) || *halt->agent->node.missed)
+        return false;
     halt_describe(halt, text, sizeof text);
-    json_t *object =
-        build_state_json(halt, &halt->core.memory, ready_get_state(halt->program->ready), text);
-    return report_merge_json(report_merge_json(report_merge_json(object, build_attempt_json(halt)),
-                                               build_readiness_json(halt)),
-                             build_deadline_json(halt));
-}
-
-json_t *halt_json(const struct halt *halt)
-{
-    if (is_restored_but_not_started(halt))
-        return build_starting_json(halt);
-    return halt_is_active(halt) && !*halt->agent->node.missed ? build_full_json(halt) : NULL;
+    report_begin(report, REPORT_LADDER, halt->kept.name, ready_get_state(halt->program->ready),
+                 text);
+    fill_state(m, report);
+    report_set_needs(report, describe_missing_needs(halt).text);
+    report->asks = halt->asks && m->state <= LADDER_READY;
+    report->has_countdown = true;
+    report->left_ms = m->plan.time.ms - agent_now().ms;
+    report->binaries = list_voter_binaries(halt);
+    memcpy(report->own_services, halt->program->services, sizeof report->own_services);
+    fill_attempt(halt, &report->ladder);
+    fill_preparation(halt, &report->ladder);
+    fill_deadline(halt, &report->ladder);
+    return true;
 }

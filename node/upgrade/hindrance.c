@@ -2,49 +2,46 @@
 
 #include <string.h>
 
-#include "node/base/json_value.h"
 #include "node/base/node_options.h"
 #include "node/home/launch_settings.h"
 #include "node/home/places.h"
 #include "node/upgrade/internal.h"
 
-static void append_sentence(json_t *upgrade, const char *key, const char *sentence)
+static void append_sentence(char text[REPORT_TEXT_MAX], const char *sentence)
 {
-    char text[2 * UPGRADE_TEXT_MAX];
-    const char *before = in_text(upgrade, key);
-    text_fit(text, sizeof text, "%s%s%s", before, *before ? "; " : "", sentence);
-    json_set(upgrade, key, json_text(text));
+    size_t used = strlen(text);
+    text_fit(text + used, REPORT_TEXT_MAX - used, "%s%s", used > 0 ? "; " : "", sentence);
 }
 
-/* Without the key `needs`, `text` says that the binary is missing, and that has to stay in
- * sight. */
-static void add_hindrance(json_t *upgrade, bool is_proven, const char *sentence)
+/* A report that does not tell its needs says in `text` that the binary is missing, and that has to
+ * stay in sight. */
+static void add_hindrance(struct upgrade_report *upgrade, bool is_proven, const char *sentence)
 {
-    if (!is_proven)
-        append_sentence(upgrade, "warning", sentence);
-    else if (json_object_get(upgrade, "needs") || !in_bool(upgrade, "lacks_binary"))
-        append_sentence(upgrade, "needs", sentence);
-    append_sentence(upgrade, "text", sentence);
+    if (!is_proven) {
+        append_sentence(upgrade->warning, sentence);
+    } else if (upgrade->tells_needs || !upgrade->lacks_binary) {
+        append_sentence(upgrade->needs, sentence);
+        upgrade->tells_needs = true;
+    }
+    append_sentence(upgrade->text, sentence);
 }
 
 /* Does that for something that the host lacks, and also lists it if it is proven. */
-static void add_host_hindrance(json_t *upgrade, bool is_proven, const char *sentence)
+static void add_host_hindrance(struct upgrade_report *upgrade, bool is_proven, const char *sentence)
 {
     add_hindrance(upgrade, is_proven, sentence);
-    if (is_proven && !json_object_get(upgrade, "hindrances"))
-        json_set(upgrade, "hindrances", json_array());
-    if (is_proven)
-        (void)json_array_append_new(json_object_get(upgrade, "hindrances"), json_text(sentence));
+    if (is_proven && upgrade->hindrance_count < REPORT_HINDRANCES_MAX)
+        text_fit(upgrade->hindrances[upgrade->hindrance_count++], sizeof *upgrade->hindrances, "%s",
+                 sentence);
 }
 
 /* Returns whether the new version would find the validator's signature in its latest blocks, and
  * exit. A turn waits until they are past, and a fork begins without blocks. */
-static bool would_exit_for_own_signature(const struct agent *agent, const json_t *upgrade)
+static bool would_exit_for_own_signature(const struct agent *agent, bool has_height)
 {
     const struct query_plan *halt = plan_find_scheduled(agent, METHOD_HALT);
     const char *home = place_home(agent->settings);
-    bool keeps_blocks =
-        halt ? strcmp(chain_upgrade_kind(halt), "switch") == 0 : in_number(upgrade, "height") > 0;
+    bool keeps_blocks = halt ? strcmp(chain_upgrade_kind(halt), "switch") == 0 : has_height;
     return keeps_blocks && home && !agent_is_follower(agent) &&
            node_options_read_double_sign_check(home) > 0;
 }
@@ -64,7 +61,7 @@ static const struct query_plan *find_plan_against_settings(const struct agent *a
                : plan;
 }
 
-static void add_replaced_binary(const struct agent *agent, json_t *upgrade)
+static void add_replaced_binary(const struct agent *agent, struct upgrade_report *upgrade)
 {
     enum fetch_change change = ready_get_change(agent->upgrade->program.ready);
     char sentence[UPGRADE_TEXT_MAX], name[SHELL_TEXT_MAX];
@@ -73,19 +70,18 @@ static void add_replaced_binary(const struct agent *agent, json_t *upgrade)
     text_fit(sentence, sizeof sentence,
              "its binary was replaced after it had been prepared: bring the right one with "
              "`stagger upgrade prepare --name %s --file FILE`",
-             shell_quote_word(in_text(upgrade, "name"), name));
+             shell_quote_word(upgrade->name, name));
     add_hindrance(upgrade, change == FETCH_REPLACED_DESPITE_CHECKSUM, sentence);
     if (change == FETCH_REPLACED_DESPITE_CHECKSUM)
-        json_set(upgrade, "lacks_binary", json_true());
+        upgrade->lacks_binary = true;
 }
 
-static bool is_still_to_come(const struct agent *agent, const json_t *upgrade)
+static bool is_still_to_come(const struct agent *agent, const struct upgrade_report *upgrade)
 {
-    bool has_date = in_number(upgrade, "height") > 0 || json_object_get(upgrade, "left_ms");
-    bool is_dropped =
-        strcmp(in_text(upgrade, "kind"), "agreed") == 0 && agent->node.agreed.height == 0;
-    return has_date && !is_dropped && !in_bool(upgrade, "stands") &&
-           !agent_node_or_chain_is_upgrading(agent) && in_number(upgrade, "first") == 0;
+    bool has_date = upgrade->height > 0 || upgrade->has_countdown;
+    bool is_dropped = upgrade->announced.is_shown && agent->node.agreed.height == 0;
+    return has_date && !is_dropped && !upgrade->has_halted &&
+           !agent_node_or_chain_is_upgrading(agent) && upgrade->ladder.first == 0;
 }
 
 bool hindrance_applies_to_halt(const struct agent *agent)
@@ -93,18 +89,18 @@ bool hindrance_applies_to_halt(const struct agent *agent)
     struct fault why;
     const struct query_plan *hindered = find_plan_against_settings(agent, &why);
     return upgrade_is_host_unfit(&agent->node.findings) || (hindered && !hindered->instate) ||
-           would_exit_for_own_signature(agent, NULL) ||
+           would_exit_for_own_signature(agent, false) ||
            ready_get_change(agent->upgrade->program.ready) == FETCH_REPLACED_DESPITE_CHECKSUM;
 }
 
-void hindrance_add_to_report(const struct agent *agent, json_t *upgrade)
+void hindrance_add_to_report(const struct agent *agent, struct upgrade_report *upgrade)
 {
     const struct start_findings *findings = &agent->node.findings;
     if (!is_still_to_come(agent, upgrade))
         return;
     if (*findings->of_host)
         add_host_hindrance(upgrade, !findings->can_be_repaired, findings->of_host);
-    if (would_exit_for_own_signature(agent, upgrade))
+    if (would_exit_for_own_signature(agent, upgrade->height > 0))
         add_host_hindrance(
             upgrade, true,
             "double_sign_check_height would make the new version exit: set it to 0 in "

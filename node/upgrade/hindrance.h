@@ -3,14 +3,14 @@
 #ifndef STAGGER_NODE_UPGRADE_HINDRANCE_H
 #define STAGGER_NODE_UPGRADE_HINDRANCE_H
 
-#include <jansson.h>
 #include <stdbool.h>
 
 struct agent;
+struct upgrade_report;
 
 /* Adds each hindrance to `text` of an upgrade that is still to come, and to `needs`; or to
  * `warning` if it proves nothing. */
-void hindrance_add_to_report(const struct agent *agent, json_t *upgrade);
+void hindrance_add_to_report(const struct agent *agent, struct upgrade_report *upgrade);
 
 /* Returns whether one of those that go to `needs` applies to KIRA's scheduled halt. It reads the
  * node's settings. */

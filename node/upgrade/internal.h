@@ -3,7 +3,7 @@
  *
  *     upgrade.c      creates the state, and passes on events and the operator's commands
  *     steps.c        passes on the steps that the owner of the node runs
- *     report.c       describes the present upgrade, in a sentence and as JSON
+ *     report.c       describes the present upgrade as one value (report.h)
  *     prospect*.c    answers whether the network will get through the halt (prospect.h)
  *     confirmed.c    remembers which plan the operator has confirmed
  *     at_height.c    upgrades at a height, as cosmovisor does; height.h decides, and
@@ -40,8 +40,6 @@
 #include "node/upgrade/notes.h"
 #include "node/upgrade/upgrade.h"
 #include "node/upgrade/versions.h"
-
-#define UPGRADE_TEXT_MAX 1600 /* a plan, its program, the network and whom it waits for */
 
 /* --- plan.c --- */
 
@@ -491,6 +489,8 @@ json_t *upgrade_services_json(const struct agent *agent, const struct query_plan
 /* Returns the refusal for a turn while a halt prevents all turns, with a command to run instead.
  * Returns NULL if none does. */
 json_t *report_refuse_turn(const struct agent *agent);
+/* Returns why the agent takes no part in KIRA's upgrades, or NULL if it does. */
+const char *report_explain_unmanaged(const struct agent *agent);
 
 struct upgrade {
     bool timed;          /* the chain's plans name a time */

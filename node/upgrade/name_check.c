@@ -86,53 +86,48 @@ static struct rehearsal_result find_result(const struct agent *agent)
 
 /* --- the result in the status --- */
 
-void name_check_add_to_report(const struct agent *agent, json_t *upgrade)
+void name_check_add_to_report(const struct agent *agent, struct upgrade_report *upgrade)
 {
-    if (!find_plan_name(agent) || strcmp(in_text(upgrade, "name"), find_plan_name(agent)) != 0)
+    if (!find_plan_name(agent) || strcmp(upgrade->name, find_plan_name(agent)) != 0)
         return;
     const struct rehearsal_result result = find_result(agent);
     const struct shell_line bring = versions_advise(agent, find_plan_name(agent));
-    char text[2 * UPGRADE_TEXT_MAX], line[SHELL_TEXT_MAX];
-    const char *before = in_text(upgrade, "text");
-    json_set(upgrade, "name_check", rehearsal_result_to_json(&result));
+    char text[REPORT_TEXT_MAX], line[SHELL_TEXT_MAX];
+    const char *before = upgrade->text;
+    upgrade->has_name_check = true;
+    upgrade->name_check = result;
     if (result.obstacle == REHEARSAL_NO_BINARY || result.obstacle == REHEARSAL_NO_DRIVER ||
-        strcmp(in_text(upgrade, "program"), ready_state_name(READY_OK)) != 0)
+        upgrade->binary != READY_OK)
         return;
     if (result.state == REHEARSAL_FAILED) {
         text_fit(text, sizeof text,
-                 "upgrade %s comes at height %" PRId64 ": this host is not ready, since its "
+                 "upgrade %s comes at height %" PRIu64 ": this host is not ready, since its "
                  "binary has failed on a throwaway chain: %s; bring the release of dcld that was "
                  "made for this name: `%s`",
-                 name_shorten(find_plan_name(agent)).text, in_number(upgrade, "height"),
-                 result.text, shell_write_line(&bring, line));
-        json_set(upgrade, "program", json_string(ready_state_name(READY_UNFIT)));
-        json_set(upgrade, "lacks_binary", json_true());
+                 name_shorten(find_plan_name(agent)).text, upgrade->height, result.text,
+                 shell_write_line(&bring, line));
+        upgrade->binary = READY_UNFIT;
+        upgrade->lacks_binary = true;
     } else if (result.state == REHEARSAL_RUNNING) {
         text_fit(text, sizeof text, "%s; the plan's name is being tried with it", before);
-        json_set(upgrade, "program", json_string(ready_state_name(READY_TESTING)));
+        upgrade->binary = READY_TESTING;
     } else {
         text_fit(
             text, sizeof text, "%s; %s%s", before,
             result.state == REHEARSAL_PASSED ? "" : "the plan's name was not tried: ", result.text);
     }
-    json_set(upgrade, "text", json_text(text));
+    memcpy(upgrade->text, text, sizeof text);
 }
 
-enum rehearsal_state name_check_get_state(const json_t *upgrade)
+struct rehearsal_text name_check_qualify_outlook(const struct upgrade_report *upgrade)
 {
-    return rehearsal_result_from_json(json_object_get(upgrade, "name_check")).state;
-}
-
-struct rehearsal_text name_check_qualify_outlook(const json_t *upgrade)
-{
-    const json_t *check = json_object_get(upgrade, "name_check");
-    const struct rehearsal_result result = rehearsal_result_from_json(check);
+    const struct rehearsal_result result = upgrade->name_check;
     struct rehearsal_text said = {""};
     if (result.state == REHEARSAL_RUNNING)
         text_fit(said.text, sizeof said.text, "this host is still trying the plan's name");
     else if (result.state == REHEARSAL_FAILED)
         text_fit(said.text, sizeof said.text, "this host's binary has failed: %s", result.text);
-    else if (check && result.state == REHEARSAL_NOT_TRIED)
+    else if (upgrade->has_name_check && result.state == REHEARSAL_NOT_TRIED)
         text_fit(said.text, sizeof said.text, "the plan's name was not tried on this host: %s",
                  result.text);
     return said;

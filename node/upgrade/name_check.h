@@ -7,7 +7,7 @@
 #define STAGGER_NODE_UPGRADE_NAME_CHECK_H
 
 #include "node/base/errand.h"
-#include "node/upgrade/rehearsal.h"
+#include "node/upgrade/report.h"
 
 #define NAME_CHECK_SUBJECT_MAX 400
 
@@ -27,14 +27,12 @@ struct name_check {
 void name_check_poll(struct agent *agent);
 void name_check_close(struct name_check *check);
 
-/* Adds the key name_check to the status of a DCL upgrade that is ahead. Its binary then counts as
+/* Adds the result to the report of a DCL upgrade that is ahead. Its binary then counts as
  * being tested while the check runs, and as unfit if it has failed. */
-void name_check_add_to_report(const struct agent *agent, json_t *upgrade);
+void name_check_add_to_report(const struct agent *agent, struct upgrade_report *upgrade);
 
 /* Returns what has to follow "the network will continue", or "" if the check has passed or is not
  * for this upgrade. */
-struct rehearsal_text name_check_qualify_outlook(const json_t *upgrade);
-/* Returns the state of the check in such a status. */
-enum rehearsal_state name_check_get_state(const json_t *upgrade);
+struct rehearsal_text name_check_qualify_outlook(const struct upgrade_report *upgrade);
 
 #endif

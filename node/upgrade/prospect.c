@@ -32,16 +32,16 @@ static void on_validator_visited(void *owner, enum outlook_part part, json_t *wh
     add_validator(owner, part, who);
 }
 
-static void collect_at_height(const struct agent *agent, const json_t *upgrade,
+static void collect_at_height(const struct agent *agent, const struct upgrade_report *upgrade,
                               struct prospect *prospect)
 {
     if (!readiness_visit_validators(agent, upgrade, on_validator_visited, prospect))
         return;
-    prospect->name = in_text(upgrade, "name");
+    prospect->name = upgrade->name;
     prospect->is_scheduled = true;
-    prospect->is_by_trustees = strcmp(in_text(upgrade, "kind"), "agreed") != 0;
+    prospect->is_by_trustees = !upgrade->announced.is_shown;
     prospect->timing.cancel_ms = CANCEL_MS;
-    prospect->tally.awaits_rehearsal = name_check_get_state(upgrade) == REHEARSAL_RUNNING;
+    prospect->tally.awaits_rehearsal = upgrade->name_check.state == REHEARSAL_RUNNING;
     prospect->untried = name_check_qualify_outlook(upgrade);
 }
 
@@ -193,7 +193,7 @@ bool prospect_is_overtaken(const struct agent *agent)
            upgrade_now(agent).ms >= chain_upgrade_time(next).ms;
 }
 
-struct prospect prospect_collect(const struct agent *agent, const json_t *upgrade)
+struct prospect prospect_collect(const struct agent *agent, const struct upgrade_report *upgrade)
 {
     struct prospect prospect = {.own = OUTLOOK_OUTSIDE,
                                 .lacks_gossip = !agent->gossip,
@@ -204,7 +204,7 @@ struct prospect prospect_collect(const struct agent *agent, const json_t *upgrad
         return prospect;
     if (agent->upgrade->timed)
         collect_at_time(agent, &prospect);
-    else if (in_number(upgrade, "height") > (int64_t)view_head(agent_view(agent)).n)
+    else if (upgrade->height > view_head(agent_view(agent)).n)
         collect_at_height(agent, upgrade, &prospect);
     prospect.outlook = outlook_decide(&prospect.tally);
     return prospect;

@@ -7,7 +7,7 @@
 
 #include "coord/outlook.h"
 #include "node/base/shell.h"
-#include "node/upgrade/rehearsal.h"
+#include "node/upgrade/report.h"
 
 #define PROSPECT_TEXT_MAX 1100
 
@@ -32,9 +32,8 @@ struct prospect {
     json_t *called[OUTLOOK_PART_COUNT]; /* the first validators of each part, or NULL */
 };
 
-/* Collects the facts, and decides. `upgrade` is the result of upgrade_json(), and is borrowed until
- * prospect_free(). */
-struct prospect prospect_collect(const struct agent *agent, const json_t *upgrade);
+/* Collects the facts, and decides. The report is borrowed until prospect_free(). */
+struct prospect prospect_collect(const struct agent *agent, const struct upgrade_report *upgrade);
 /* Does the same for the scheduled plan with what a node tells, and borrows `facts`. */
 struct prospect prospect_collect_from_node(const struct chain_facts *facts, struct instant now);
 void prospect_free(struct prospect *prospect);
@@ -60,7 +59,9 @@ struct shell_line prospect_advise_on_plan(const struct prospect *prospect);
 bool prospect_awaits_rehearsal(const struct prospect *prospect);
 /* Returns the key outlook as a new value, which is null if there is nothing to answer. */
 json_t *prospect_build_json(const struct prospect *prospect);
-/* Adds the keys outlook, loss and lost to a status or a page's state, which has the key upgrade. */
-void prospect_add_to_status(const struct agent *agent, json_t *status);
+/* Returns the answer as it is shown. While votes can still come, there is none. */
+enum outlook_answer prospect_get_answer(const struct prospect *prospect);
+/* Returns the answer's value in JSON, such as "stops". */
+const char *prospect_name_answer(enum outlook_answer answer);
 
 #endif

@@ -4,7 +4,6 @@
 
 #include "node/base/json_value.h"
 #include "node/base/name_text.h"
-#include "node/upgrade/loss.h"
 #include "node/upgrade/prospect.h"
 
 #define NAMED_MAX 4   /* of each cause, in a sentence */
@@ -91,8 +90,7 @@ struct shell_line prospect_advise(const struct prospect *prospect)
     return SHELL_LINE("stagger", "upgrade", "status");
 }
 
-/* Returns the answer as it is shown. While votes can still come, there is none. */
-static enum outlook_answer get_shown_answer(const struct prospect *prospect)
+enum outlook_answer prospect_get_answer(const struct prospect *prospect)
 {
     return prospect->timing.is_vote_open ? OUTLOOK_NOT_KNOWN : prospect->outlook.answer;
 }
@@ -149,7 +147,7 @@ static void write_answer(FILE *out, const struct prospect *prospect)
     fprintf(out, "%s %s: ",
             prospect_awaits_rehearsal(prospect)
                 ? "it is not known yet whether the network gets through upgrade"
-                : answers[get_shown_answer(prospect)],
+                : answers[prospect_get_answer(prospect)],
             name_shorten(prospect->name).text);
     write_grounds(out, prospect);
 }
@@ -206,7 +204,7 @@ static void write_way_out(FILE *out, const struct prospect *prospect)
 /* A pager shows only the first words, so the command follows the worst cause. */
 static void write_causes(FILE *out, const struct prospect *prospect, const char *hint)
 {
-    bool needs_way_out = get_shown_answer(prospect) == OUTLOOK_WILL_NOT;
+    bool needs_way_out = prospect_get_answer(prospect) == OUTLOOK_WILL_NOT;
     for (size_t i = 0; i < CAUSE_COUNT && ftell(out) < PROSPECT_TEXT_MAX / 2; i++) {
         if (!does_cause_matter(prospect, &causes[i]))
             continue;
@@ -241,7 +239,7 @@ const char *prospect_explain_answer(const struct prospect *prospect, char text[P
     FILE *out = open_text(text, PROSPECT_TEXT_MAX);
     if (!out)
         return text;
-    fputs(answers[get_shown_answer(prospect)], out);
+    fputs(answers[prospect_get_answer(prospect)], out);
     write_grounds(out, prospect);
     (void)fclose(out);
     return text;
@@ -263,7 +261,7 @@ json_t *prospect_list_causes(const struct prospect *prospect)
         (void)fclose(out);
         (void)json_array_append_new(list, json_text(text));
     }
-    if (get_shown_answer(prospect) != OUTLOOK_WILL_NOT || !(out = open_text(text, sizeof text)))
+    if (prospect_get_answer(prospect) != OUTLOOK_WILL_NOT || !(out = open_text(text, sizeof text)))
         return list;
     if (!shell_has_command(&command)) {
         fputs("call their operators; ", out);
@@ -285,7 +283,7 @@ const char *prospect_describe(const struct prospect *prospect, const char *hint,
     if (!out)
         return text;
     write_answer(out, prospect);
-    if (get_shown_answer(prospect) != OUTLOOK_WILL_CONTINUE)
+    if (prospect_get_answer(prospect) != OUTLOOK_WILL_CONTINUE)
         write_causes(out, prospect, hint);
     (void)fclose(out);
     return text;
@@ -308,25 +306,21 @@ static json_t *list_validators_to_call(const struct prospect *prospect)
     return list;
 }
 
-json_t *prospect_build_json(const struct prospect *prospect)
+const char *prospect_name_answer(enum outlook_answer answer)
 {
     static const char *const codes[] = {[OUTLOOK_NOT_KNOWN] = "unknown",
                                         [OUTLOOK_WILL_CONTINUE] = "continues",
                                         [OUTLOOK_WILL_NOT] = "stops"};
+    return codes[answer];
+}
+
+json_t *prospect_build_json(const struct prospect *prospect)
+{
     char text[PROSPECT_TEXT_MAX];
     if (!prospect->name)
         return json_null();
     return json_pack("{s:o, s:s, s:o, s:o}", "name", json_text(prospect->name), "answer",
-                     codes[get_shown_answer(prospect)], "text",
+                     prospect_name_answer(prospect_get_answer(prospect)), "text",
                      json_text(prospect_describe(prospect, "", text)), "call",
                      list_validators_to_call(prospect));
-}
-
-void prospect_add_to_status(const struct agent *agent, json_t *status)
-{
-    struct prospect prospect = prospect_collect(agent, json_object_get(status, "upgrade"));
-    json_set(status, "outlook", prospect_build_json(&prospect));
-    prospect_free(&prospect);
-    json_set(status, "loss", loss_describe_coming(agent));
-    json_set(status, "lost", loss_list_past(agent));
 }

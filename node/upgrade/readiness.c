@@ -26,19 +26,18 @@
 
 /* Returns whether a height is set for this upgrade. One that is only proposed has no binary to
  * prepare yet. */
-static bool is_upgrade_at_height(const struct agent *agent, const json_t *upgrade)
+static bool is_upgrade_at_height(const struct agent *agent, const struct upgrade_report *upgrade)
 {
-    return !agent->upgrade->timed && in_number(upgrade, "height") > 0 &&
-           strcmp(in_text(upgrade, "kind"), "proposed") != 0;
+    return !agent->upgrade->timed && upgrade->height > 0 && !upgrade->is_proposed;
 }
 
 /* Computes the start of the id by which all agents refer to the plan. */
-static void compute_plan_id(const json_t *upgrade, uint8_t id[STATEMENT_PLAN_SIZE])
+static void compute_plan_id(const struct upgrade_report *upgrade, uint8_t id[STATEMENT_PLAN_SIZE])
 {
     char text[HEIGHT_NAME_MAX + 64];
     uint8_t hash[HASH_SIZE] = {0};
-    text_fit(text, sizeof text, "stagger/height/1\n%s\n%" PRId64 "\n", in_text(upgrade, "name"),
-             in_number(upgrade, "height"));
+    text_fit(text, sizeof text, "stagger/height/1\n%s\n%" PRIu64 "\n", upgrade->name,
+             upgrade->height);
     const struct digest_piece piece = {text, strlen(text)};
     struct digest *digest = digest_create();
     if (digest)
@@ -47,10 +46,10 @@ static void compute_plan_id(const json_t *upgrade, uint8_t id[STATEMENT_PLAN_SIZ
     memcpy(id, hash, STATEMENT_PLAN_SIZE);
 }
 
-bool readiness_is_node_out_of_order(const struct agent *agent, const json_t *upgrade)
+bool readiness_is_node_out_of_order(const struct agent *agent, const struct upgrade_report *upgrade)
 {
     const struct feed_own *own = agent_get_own_node(agent);
-    if (in_bool(upgrade, "stands") || agent_node_or_chain_is_upgrading(agent))
+    if (upgrade->has_halted || agent_node_or_chain_is_upgrading(agent))
         return false;
     if (!own->answers)
         return zclock_mono() - own->seen_ms >= DOWN_MS;
@@ -59,37 +58,35 @@ bool readiness_is_node_out_of_order(const struct agent *agent, const json_t *upg
 }
 
 /* Builds this agent's statement. Its word is ROLL_SILENT if the agent cannot tell. */
-static struct statement build_own_statement(const struct agent *agent, const json_t *upgrade)
+static struct statement build_own_statement(const struct agent *agent,
+                                            const struct upgrade_report *upgrade)
 {
-    const char *program = in_text(upgrade, "program");
     const uint8_t *digest = ready_get_digest(agent->upgrade->program.ready);
-    bool is_unarmed = json_is_false(json_object_get(upgrade, "armed"));
+    bool is_unarmed = upgrade->announced.is_shown && !upgrade->announced.is_armed;
     struct statement statement = {.words.word = ROLL_PREPARING};
     compute_plan_id(upgrade, statement.plan);
     if (digest)
         memcpy(statement.program, digest, sizeof statement.program);
     bool is_hindered =
-        *in_text(upgrade, "needs") && (strcmp(program, ready_state_name(READY_OK)) == 0 ||
-                                       strcmp(program, ready_state_name(READY_NOTHING)) == 0);
+        *upgrade->needs && (upgrade->binary == READY_OK || upgrade->binary == READY_NOTHING);
     /* A binary that is being fetched or tried needs no person so far, and is not ready either. */
-    bool is_open = strcmp(program, ready_state_name(READY_NOTHING)) == 0 ||
-                   strcmp(program, ready_state_name(READY_FETCHING)) == 0 ||
-                   strcmp(program, ready_state_name(READY_TESTING)) == 0;
+    bool is_open = upgrade->binary == READY_NOTHING || report_awaits_binary(upgrade);
     is_hindered |= readiness_is_node_out_of_order(agent, upgrade);
-    if (name_check_get_state(upgrade) == REHEARSAL_FAILED)
+    if (upgrade->name_check.state == REHEARSAL_FAILED)
         statement.missing = STATEMENT_UNFIT | STATEMENT_REHEARSAL_FAILED;
-    else if (is_hindered || strcmp(program, ready_state_name(READY_UNFIT)) == 0)
+    else if (is_hindered || upgrade->binary == READY_UNFIT)
         statement.missing = STATEMENT_UNFIT;
     else if (is_open)
         statement.words.word = is_unarmed ? ROLL_PREPARING : ROLL_SILENT;
-    else if (strcmp(program, ready_state_name(READY_OK)) != 0)
+    else if (upgrade->binary != READY_OK)
         statement.missing = STATEMENT_NO_PROGRAM;
     else if (!is_unarmed)
         statement.words.word = ROLL_READY;
     return statement;
 }
 
-void readiness_write_record(const struct agent *agent, const json_t *upgrade, struct record *record)
+void readiness_write_record(const struct agent *agent, const struct upgrade_report *upgrade,
+                            struct record *record)
 {
     if (!agent->gossip || !is_upgrade_at_height(agent, upgrade))
         return;
@@ -197,7 +194,8 @@ static bool shares_failed_binary(const struct statement *own, const struct state
 }
 
 /* Returns a new list of the next block's validators with their words, heaviest first. */
-static struct voice *list_voices(const struct agent *agent, const json_t *upgrade, uint32_t *count)
+static struct voice *list_voices(const struct agent *agent, const struct upgrade_report *upgrade,
+                                 uint32_t *count)
 {
     const struct view *view = agent_view(agent);
     const struct statement own = build_own_statement(agent, upgrade);
@@ -222,12 +220,6 @@ static struct voice *list_voices(const struct agent *agent, const json_t *upgrad
 
 /* --- the sums --- */
 
-/* The validators in one of the three sums. */
-struct share {
-    json_int_t power, count;
-    json_t *validators;
-};
-
 static json_t *describe_validator(const struct agent *agent, const struct view_validator *validator)
 {
     const struct query_record *record = chain_record_at(agent_facts(agent), validator->address);
@@ -237,48 +229,43 @@ static json_t *describe_validator(const struct agent *agent, const struct view_v
                      memcmp(validator->address, agent->self.validator, ADDRESS_SIZE) == 0);
 }
 
-/* Returns the key readiness as a new object, and takes ownership of the two lists. */
-static json_t *describe_sums(json_int_t ready, const struct share *not_ready,
-                             const struct share *unknown)
+/* Completes the sums by their total and their sentence. */
+static void finish_sums(struct report_readiness *sums)
 {
-    json_int_t total = ready + not_ready->power + unknown->power;
-    return json_pack(
-        "{s:o, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:o, s:o}", "text",
-        json_sprintf("%s of the voting power is ready, %s is not, and %s is unknown; more than two "
-                     "thirds is needed",
-                     rollcall_format_share(ready, total).text,
-                     rollcall_format_share(not_ready->power, total).text,
-                     rollcall_format_share(unknown->power, total).text),
-        "total", total, "needed", 2 * total / 3 + 1, "ready", ready, "not_ready", not_ready->power,
-        "unknown", unknown->power, "not_ready_count", not_ready->count, "unknown_count",
-        unknown->count, "not_ready_validators", not_ready->validators, "unknown_validators",
-        unknown->validators);
+    sums->total = sums->ready + sums->not_ready.power + sums->unknown.power;
+    sums->needed = 2 * sums->total / 3 + 1;
+    text_fit(sums->text, sizeof sums->text,
+             "%s of the voting power is ready, %s is not, and %s is unknown; more than two "
+             "thirds is needed",
+             rollcall_format_share(sums->ready, sums->total).text,
+             rollcall_format_share(sums->not_ready.power, sums->total).text,
+             rollcall_format_share(sums->unknown.power, sums->total).text);
 }
 
 /* Returns whether the chain has yet to reach the upgrade's height. This node need not get there: it
  * can be stopped. From then on the others' words say nothing about their readiness. */
-static bool is_height_ahead(const struct agent *agent, const json_t *upgrade)
+static bool is_height_ahead(const struct agent *agent, const struct upgrade_report *upgrade)
 {
-    return is_upgrade_at_height(agent, upgrade) && !in_bool(upgrade, "stands") &&
-           agent_is_ready(agent) &&
-           view_head(agent_view(agent)).n < (uint64_t)in_number(upgrade, "height");
+    return is_upgrade_at_height(agent, upgrade) && !upgrade->has_halted && agent_is_ready(agent) &&
+           view_head(agent_view(agent)).n < upgrade->height;
 }
 
-/* Returns a new object with the keys readiness and programs, or NULL if no height is ahead. */
-static json_t *sum_voices(const struct agent *agent, const json_t *upgrade)
+void readiness_add_sums(const struct agent *agent, struct upgrade_report *upgrade)
 {
-    if (!is_height_ahead(agent, upgrade))
-        return NULL;
-    struct share not_ready = {.validators = json_array()}, unknown = {.validators = json_array()};
+    struct report_readiness *sums = &upgrade->readiness;
     struct binary_groups binaries = {0};
-    json_int_t ready = 0;
     uint32_t count = 0;
+    if (!agent->gossip || !is_height_ahead(agent, upgrade))
+        return;
+    *sums = (struct report_readiness){
+        .is_known = true, .not_ready.validators = json_array(), .unknown.validators = json_array()};
     struct voice *voices = list_voices(agent, upgrade, &count);
     for (const struct voice *voice = voices; voice < voices + count; voice++) {
-        struct share *share = voice->part <= OUTLOOK_NOT_SIGNING ? &unknown : &not_ready;
+        struct report_share *share =
+            voice->part <= OUTLOOK_NOT_SIGNING ? &sums->unknown : &sums->not_ready;
         json_t *who = describe_validator(agent, voice->validator);
         if (voice->part == OUTLOOK_READY) {
-            ready += voice->validator->power;
+            sums->ready += voice->validator->power;
         } else {
             share->power += voice->validator->power;
             if (share->count++ < LISTED_MAX)
@@ -287,19 +274,12 @@ static json_t *sum_voices(const struct agent *agent, const json_t *upgrade)
         binary_groups_add(&binaries, voice->statement.program, voice->validator->power, who);
     }
     free(voices);
-    return json_pack(
-        "{s:o, s:o}", "readiness", describe_sums(ready, &not_ready, &unknown), "programs",
-        binary_groups_finish(&binaries, ready_get_digest(agent->upgrade->program.ready)));
+    finish_sums(sums);
+    upgrade->binaries =
+        binary_groups_finish(&binaries, ready_get_digest(agent->upgrade->program.ready));
 }
 
-void readiness_add_sums(const struct agent *agent, json_t *upgrade)
-{
-    json_t *sums = agent->gossip ? sum_voices(agent, upgrade) : NULL;
-    if (sums)
-        (void)json_object_update_new(upgrade, sums);
-}
-
-bool readiness_visit_validators(const struct agent *agent, const json_t *upgrade,
+bool readiness_visit_validators(const struct agent *agent, const struct upgrade_report *upgrade,
                                 void (*visit)(void *owner, enum outlook_part part, json_t *who),
                                 void *owner)
 {

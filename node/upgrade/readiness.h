@@ -9,8 +9,8 @@
  *                 see the node's versions, or still fetches or tries the binary; or its validator
  *                 has stopped signing
  *
- * It only informs: the chain halts at the height whoever is ready. In these functions, `upgrade` is
- * the result of upgrade_json(), and they do nothing unless it is such an upgrade. */
+ * It only informs: the chain halts at the height whoever is ready. These functions do nothing
+ * unless the report is about such an upgrade. */
 #ifndef STAGGER_NODE_UPGRADE_READINESS_H
 #define STAGGER_NODE_UPGRADE_READINESS_H
 
@@ -18,21 +18,23 @@
 
 #include "coord/outlook.h"
 #include "node/state/state.h"
+#include "node/upgrade/report.h"
 #include "proto/gossip/statement.h"
 
 /* Writes whether this node is ready into its gossip record. */
-void readiness_write_record(const struct agent *agent, const json_t *upgrade,
+void readiness_write_record(const struct agent *agent, const struct upgrade_report *upgrade,
                             struct record *record);
 
 /* Returns whether the node would not bring its validator's vote to a height that is ahead. */
-bool readiness_is_node_out_of_order(const struct agent *agent, const json_t *upgrade);
+bool readiness_is_node_out_of_order(const struct agent *agent,
+                                    const struct upgrade_report *upgrade);
 
-/* Adds the keys readiness and programs to `upgrade`, unless the chain has halted for it. */
-void readiness_add_sums(const struct agent *agent, json_t *upgrade);
+/* Adds the sums and the binaries to the report, unless the chain has halted for it. */
+void readiness_add_sums(const struct agent *agent, struct upgrade_report *upgrade);
 
 /* Calls `visit` for each validator of the set, which takes ownership of `who`. Returns false if no
  * such upgrade is ahead. Without gossip only this host is known. */
-bool readiness_visit_validators(const struct agent *agent, const json_t *upgrade,
+bool readiness_visit_validators(const struct agent *agent, const struct upgrade_report *upgrade,
                                 void (*visit)(void *owner, enum outlook_part part, json_t *who),
                                 void *owner);
 

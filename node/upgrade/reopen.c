@@ -164,7 +164,7 @@ void reopen_write_setting(struct halt *halt)
 static void describe_closed_mempool(const struct halt *halt, struct height proof, char *text,
                                     size_t size)
 {
-    const struct halt_power count = halt_sum_power(halt);
+    const struct report_power count = halt_sum_power(halt);
     size_t used = (size_t)snprintf(text, size, "refused until block %" PRIu64, proof.n);
     if (count.heard < count.total && used < size && !agent_is_follower(halt->agent))
         snprintf(text + used, size - used,

@@ -40,13 +40,13 @@ json_t *report_refuse_turn(const struct agent *agent)
                         "no turn starts before this is over: %.600s%s", text, advice);
 }
 
-/* --- as JSON --- */
+/* --- KIRA's plans without a halt --- */
 
-/* Describes the pending rolling upgrade as JSON: its time, its binary, and what it still needs. */
-static json_t *build_rolling_json(const struct agent *agent)
+/* Describes the pending rolling upgrade: its time, its binary, and what it still needs. */
+static void fill_rolling(const struct agent *agent, struct upgrade_report *report)
 {
     const struct upgrade_rolling *rolling = &agent->upgrade->rolling;
-    char text[UPGRADE_TEXT_MAX], when[TURNS_TIME_MAX];
+    char text[UPGRADE_TEXT_MAX], *when = report->time;
     const char *needs;
     bool ready = rolling_is_ready(agent, &needs), asks = !rolling_is_allowed(agent);
     const char *state = "not ready: ";
@@ -61,23 +61,25 @@ static json_t *build_rolling_json(const struct agent *agent)
     snprintf(text, sizeof text, "upgrade %s %s %s%s: %s%s", name_shorten(rolling->name).text, due,
              when, *agent->node.missed ? ", and the others have continued without this node" : "",
              state, needs);
-    const char *turn = ready && !asks ? "requested" : "waits";
+    report->turn = ready && !asks ? REPORT_TURN_REQUESTED : REPORT_TURN_WAITS;
     if (*agent->node.missed)
-        turn = "missed";
+        report->turn = REPORT_TURN_MISSED;
     enum ready_state binary = READY_NOTHING;
     if (services_are_pulling_images(agent->node.services))
         binary = READY_FETCHING;
     else if (rolling_needs_binary(agent))
         binary = ready_get_state(agent->upgrade->program.ready);
-    return report_merge_json(
-        report_build_common_json(rolling->name, json_null(), binary, false, text),
-        json_pack("{s:s, s:s, s:s, s:I, s:b, s:o}", "kind", "rolling", "turn", turn, "time", when,
-                  "left_ms", (json_int_t)(rolling->time_s * 1000 - agent_now().ms), "asks", asks,
-                  "needs", json_some(needs)));
+    report_begin(report, REPORT_ROLLING, rolling->name, binary, text);
+    report_set_needs(report, needs);
+    report->kind = "rolling";
+    report->has_countdown = true;
+    report->left_ms = rolling->time_s * 1000 - agent_now().ms;
+    report->asks = asks;
 }
 
 struct turn_state {
-    const char *code, *phrase;
+    enum report_turn code;
+    const char *phrase;
 };
 
 /* Returns whether the rolling upgrade's turn is pending, has failed or is done. */
@@ -86,21 +88,22 @@ static struct turn_state find_turn_state(const struct agent *agent)
     const struct coord_memory *m = &agent->core.memory;
     const struct request *request = next_binary_find_request(agent);
     if (m->errand == ERRAND_REBOOT || m->state == COORD_OFFLINE)
-        return (struct turn_state){"requested", "its turn is requested, or in progress"};
+        return (struct turn_state){REPORT_TURN_REQUESTED, "its turn is requested, or in progress"};
     if (request ? request->stage == REQUEST_FAILED : m->failed)
-        return (struct turn_state){"failed", "its turn failed: `stagger explain` shows why, "
-                                             "and `stagger reboot --to` requests the next one"};
-    return (struct turn_state){"done", "it was installed here in its turn"};
+        return (struct turn_state){REPORT_TURN_FAILED,
+                                   "its turn failed: `stagger explain` shows why, "
+                                   "and `stagger reboot --to` requests the next one"};
+    return (struct turn_state){REPORT_TURN_DONE, "it was installed here in its turn"};
 }
 
 /* Describes a rolling upgrade with nothing left to request: its turn is requested or over, or
- * the operator installs all of it. Returns NULL if there is none. */
-static json_t *build_settled_json(const struct agent *agent)
+ * the operator installs all of it. Returns false if there is none. */
+static bool fill_settled(const struct agent *agent, struct upgrade_report *report)
 {
     const struct query_plan *plan = plan_find_scheduled(agent, METHOD_ROLLING);
     char text[UPGRADE_TEXT_MAX], when[TURNS_TIME_MAX];
     if (!plan || upgrade_mode(agent) == UPGRADE_OFF)
-        return NULL;
+        return false;
     turns_time(chain_upgrade_time(plan), when);
     bool has_no_turn = agent->upgrade->program.unneeded && !upgrade_services_have_work(agent, plan);
     if (has_no_turn)
@@ -112,29 +115,31 @@ static json_t *build_settled_json(const struct agent *agent)
         snprintf(text, sizeof text, "upgrade %s of %s: %s", name_shorten(plan->name).text, when,
                  find_turn_state(agent).phrase);
     else
-        return NULL;
-    return report_merge_json(
-        report_build_common_json(plan->name, json_null(),
-                                 ready_get_state(agent->upgrade->program.ready), false, text),
-        json_pack("{s:s, s:s, s:s, s:n, s:o}", "kind", "rolling", "turn",
-                  has_no_turn ? "none" : find_turn_state(agent).code, "time", when, "needs",
-                  "services", json_some(agent->upgrade->program.services)));
+        return false;
+    report_begin(report, REPORT_SETTLED, plan->name, ready_get_state(agent->upgrade->program.ready),
+                 text);
+    report_set_needs(report, "");
+    report->kind = "rolling";
+    report->turn = has_no_turn ? REPORT_TURN_NEEDLESS : find_turn_state(agent).code;
+    memcpy(report->time, when, sizeof when);
+    memcpy(report->own_services, agent->upgrade->program.services, sizeof report->own_services);
+    return true;
 }
 
 /* Describes a plan that is being voted on, while a better one can still be proposed. Returns
- * NULL if there is none. */
-static json_t *build_proposed_json(const struct agent *agent)
+ * false if there is none. */
+static bool fill_proposal(const struct agent *agent, struct upgrade_report *report)
 {
     const struct chain_facts *facts = agent_facts(agent);
     const struct query_plan *plan = NULL;
     struct resource program;
     struct fault fault = {""};
-    char text[UPGRADE_TEXT_MAX], when[TURNS_TIME_MAX];
+    char text[UPGRADE_TEXT_MAX], *when = report->time;
     for (uint32_t i = 0; i < facts->ballot_count && !plan; i++)
         if (!facts->ballots[i].scheduled && facts->ballots[i].plan.upgrade_time_s > 0)
             plan = &facts->ballots[i].plan;
     if (!plan || !runtime_driver(agent->settings)->starts)
-        return NULL;
+        return false;
     const struct next_binary *next = &agent->upgrade->program;
     bool is_there = next->has_tree && ready_is_binary_installed(&next->tree, plan->name);
     bool has_source = resource_find_binary(plan, agent->settings, &program, &fault);
@@ -143,53 +148,83 @@ static json_t *build_proposed_json(const struct agent *agent)
         text_fit(binary, sizeof binary, "%s%.400s",
                  has_source ? "its binary will be downloaded from " : "",
                  has_source ? plan_info_redact_url(program.url).text : fault.text);
-    bool asks = plan->vote_over && upgrade_mode(agent) == UPGRADE_ASK &&
-                !plan_leaves_node_unchanged(agent, plan) &&
-                !confirmed_has_proposal(&agent->upgrade->notes, plan);
-    json_t *beside = upgrade_services_json(agent, plan);
+    report->asks = plan->vote_over && upgrade_mode(agent) == UPGRADE_ASK &&
+                   !plan_leaves_node_unchanged(agent, plan) &&
+                   !confirmed_has_proposal(&agent->upgrade->notes, plan);
+    report->services = upgrade_services_json(agent, plan);
     turns_time(chain_upgrade_time(plan), when);
     snprintf(text, sizeof text, "upgrade %s %s, for %s: %.440s", name_shorten(plan->name).text,
              plan->vote_over ? "has passed its vote" : "is being voted on", when, binary);
-    return report_merge_json(
-        report_build_common_json(plan->name, json_null(), READY_NOTHING, false, text),
-        json_pack("{s:s, s:b, s:s, s:o, s:o}", "kind", "proposed", "asks", asks, "time", when,
-                  "needs", is_there || has_source ? json_null() : json_text(fault.text), "beside",
-                  beside));
+    report_begin(report, REPORT_PROPOSAL, plan->name, READY_NOTHING, text);
+    report_set_needs(report, is_there || has_source ? "" : fault.text);
+    report->kind = "proposed";
+    report->is_proposed = true;
+    return true;
 }
 
-/* Describes as JSON the first of these that exists: an upgrade with a halt, a rolling one, a
- * proposed one, a mempool that is still closed after one, or an upgrade at a height. Otherwise
- * returns JSON null. */
-static json_t *build_upgrade_json(const struct agent *agent)
+const char *report_explain_unmanaged(const struct agent *agent)
 {
-    const struct upgrade *upgrade = agent->upgrade;
-    const struct height_plan *plan = &upgrade->at_height.plan;
+    if (!agent->upgrade || !agent->upgrade->timed)
+        return NULL;
+    if (upgrade_mode(agent) == UPGRADE_OFF)
+        return "upgrade.mode is off";
+    return runtime_driver(agent->settings)->starts ? NULL : "runtime.driver is none";
+}
+
+/* Describes KIRA's coming plan, if this agent leaves upgrades to its operator. */
+static void fill_unmanaged(const struct agent *agent, struct upgrade_report *report)
+{
+    const struct query_plan *plan =
+        report_explain_unmanaged(agent) ? plan_find_coming(agent_facts(agent)) : NULL;
     char text[UPGRADE_TEXT_MAX];
-    const char *program;
-    json_t *halt = halt_json(&upgrade->halt);
-    if (halt)
-        return halt;
-    if (rolling_is_pending(agent) && agent->runtime)
-        return build_rolling_json(agent);
-    json_t *proposed = build_settled_json(agent);
-    if (!proposed)
-        proposed = build_proposed_json(agent);
-    if (proposed)
-        return proposed;
-    if (reopen_describe_mempool(&agent->upgrade->halt, text, sizeof text))
-        return report_build_common_json(runtime_version(agent->runtime), json_null(), READY_OK,
-                                        false, text);
+    if (!plan || plan_is_past(agent, plan))
+        return;
+    report->is_proposed = !agent_facts(agent)->next.present;
+    report->kind = report->is_proposed ? "proposed" : chain_upgrade_kind(plan);
+    snprintf(text, sizeof text, "upgrade %s %s %s, and this agent does not install it", plan->name,
+             report->is_proposed ? "is proposed for" : "comes at",
+             turns_time(chain_upgrade_time(plan), report->time));
+    report_begin(report, REPORT_UNMANAGED, plan->name, READY_NOTHING, text);
+    report_set_needs(report, "");
+    (void)chain_doubt(agent->chain, report->doubt);
+}
+
+/* --- any upgrade --- */
+
+static void fill_height(const struct agent *agent, struct upgrade_report *report)
+{
+    const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
+    char text[UPGRADE_TEXT_MAX];
+    const char *unused;
     if (!at_height_describe(agent, text, sizeof text))
-        return json_null();
-    enum ready_state state = at_height_get_readiness(agent, &program);
-    json_t *object = report_build_common_json(plan->name, json_number(plan->height), state,
-                                              at_height_has_halted(agent), text);
-    if (state == READY_NOTHING && versions_are_unseen(agent))
-        json_set(object, "needs", json_null()); /* as far as the agent can tell */
-    if (agent->upgrade->at_height.early)
-        json_set(object, "needs", json_text(text));
-    json_set(object, "risks_jail", json_boolean(at_height_risks_jail(agent)));
-    return object;
+        return;
+    report_begin(report, REPORT_HEIGHT, at_height->plan.name,
+                 at_height_get_readiness(agent, &unused), text);
+    report->height = at_height->plan.height;
+    report->has_halted = at_height_has_halted(agent);
+    if (report->binary == READY_NOTHING && versions_are_unseen(agent))
+        report_set_needs(report, ""); /* as far as the agent can tell */
+    if (at_height->early)
+        report_set_needs(report, text);
+    report->risks_jail = at_height_risks_jail(agent);
+}
+
+/* Describes the first of these that exists: an upgrade with a halt, a rolling one, a proposed one,
+ * a mempool that is still closed after one, or an upgrade at a height. */
+static void fill_subject(const struct agent *agent, struct upgrade_report *report)
+{
+    const struct halt *halt = &agent->upgrade->halt;
+    char text[UPGRADE_TEXT_MAX];
+    if (halt_fill_report(halt, report))
+        return;
+    if (rolling_is_pending(agent) && agent->runtime)
+        fill_rolling(agent, report);
+    else if (fill_settled(agent, report) || fill_proposal(agent, report))
+        return;
+    else if (reopen_describe_mempool(halt, text, sizeof text))
+        report_begin(report, REPORT_MEMPOOL, runtime_version(agent->runtime), READY_OK, text);
+    else
+        fill_height(agent, report);
 }
 
 /* Returns whether the upgrade's binary is missing or unfit, or has failed its trial. */
@@ -205,43 +240,51 @@ static bool lacks_binary(const struct agent *agent)
 }
 
 /* Returns whether the binary that is in place is a download that has matched its checksum. */
-static bool is_binary_checked(const struct agent *agent, const json_t *object)
+static bool is_binary_checked(const struct agent *agent, const struct upgrade_report *report)
 {
     const struct next_binary *program = &agent->upgrade->program;
-    return in_bool(object, "verified") && ready_get_digest(program->ready) &&
-           !fetch_is_from_operator(&program->tree, in_text(object, "name")) &&
+    return report->ladder.has_checksum && ready_get_digest(program->ready) &&
+           !fetch_is_from_operator(&program->tree, report->name) &&
            ready_get_change(program->ready) == FETCH_AS_PREPARED;
 }
 
 /* Adds a warning to the description of an upgrade that is still to come, if its version is the one
  * that runs. */
-static void warn_if_unchanged(const struct agent *agent, json_t *object)
+static void warn_if_unchanged(const struct agent *agent, struct upgrade_report *report)
 {
     const struct upgrade *upgrade = agent->upgrade;
-    bool is_ahead = !in_bool(object, "stands") && !life_awaits_upgrade(&agent->owner.life);
+    bool is_ahead = !report->has_halted && !life_awaits_upgrade(&agent->owner.life);
     if (!is_ahead || upgrade->program.unneeded ||
-        !unchanged_has_match(upgrade->program.unchanged) ||
-        strcmp(in_text(object, "program"), "ready") != 0)
+        !unchanged_has_match(upgrade->program.unchanged) || report->binary != READY_OK)
         return;
-    json_set(object, "warning", json_string(UNCHANGED_WARNING));
-    json_set(object, "text", json_sprintf("%s; but " UNCHANGED_WARNING, in_text(object, "text")));
+    size_t used = strlen(report->text);
+    text_fit(report->warning, sizeof report->warning, UNCHANGED_WARNING);
+    text_fit(report->text + used, sizeof report->text - used, "; but " UNCHANGED_WARNING);
 }
 
-json_t *upgrade_json(const struct agent *agent)
+void report_collect(const struct agent *agent, struct upgrade_report *report)
 {
-    char doubt[CHAIN_DOUBT_MAX] = "";
-    json_t *object = agreed_report_json(agent, build_upgrade_json(agent));
-    if (json_is_object(object) && agent->chain)
-        (void)json_object_set_new(object, "doubt", json_some(chain_doubt(agent->chain, doubt)));
-    if (json_is_object(object))
-        json_set(object, "lacks_binary", json_boolean(lacks_binary(agent)));
-    if (json_is_object(object) && !json_object_get(object, "beside"))
-        (void)json_object_set_new(object, "beside", upgrade_services_json(agent, NULL));
-    if (json_object_get(object, "verified"))
-        json_set(object, "checked", json_boolean(is_binary_checked(agent, object)));
-    warn_if_unchanged(agent, object);
-    name_check_add_to_report(agent, object);
-    hindrance_add_to_report(agent, object);
-    readiness_add_sums(agent, object);
-    return object;
+    *report = (struct upgrade_report){.subject = REPORT_NOTHING};
+    fill_subject(agent, report);
+    agreed_add_to_report(agent, report);
+    if (report->subject == REPORT_NOTHING)
+        return;
+    report->has_read_chain = agent->chain != NULL;
+    if (agent->chain)
+        (void)chain_doubt(agent->chain, report->doubt);
+    report->lacks_binary = lacks_binary(agent);
+    if (!report->services)
+        report->services = upgrade_services_json(agent, NULL);
+    report->ladder.is_checked = is_binary_checked(agent, report);
+    warn_if_unchanged(agent, report);
+    name_check_add_to_report(agent, report);
+    hindrance_add_to_report(agent, report);
+    readiness_add_sums(agent, report);
+}
+
+void report_collect_any_plan(const struct agent *agent, struct upgrade_report *report)
+{
+    report_collect(agent, report);
+    if (report->subject == REPORT_NOTHING)
+        fill_unmanaged(agent, report);
 }

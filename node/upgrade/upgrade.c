@@ -315,6 +315,21 @@ json_t *upgrade_refusal(const struct agent *agent, const char *word)
     return why ? json_refusal(COMMAND_REFUSED, "too-late", "%s", why) : NULL;
 }
 
+/* Returns the answer to a command that was carried out: the upgrade's sentence, and then `note`. */
+static json_t *answer_with_state(const struct agent *agent, const char *note)
+{
+    struct upgrade_report now;
+    json_t *answer = json_pack("{s:b}", "ok", 1);
+    report_collect(agent, &now);
+    size_t used = strlen(now.text);
+    if (*note)
+        text_fit(now.text + used, sizeof now.text - used, "; %s", note);
+    if (*now.text)
+        json_set(answer, "text", json_text(now.text));
+    report_release(&now);
+    return answer;
+}
+
 json_t *upgrade_command(struct agent *agent, const char *word)
 {
     bool go = strcmp(word, "go") == 0;
@@ -345,13 +360,8 @@ json_t *upgrade_command(struct agent *agent, const char *word)
     const char *why = go ? NULL : dispatch_operator_command(agent, parse_operator_command(word));
     if (why)
         return json_refusal(COMMAND_REFUSED, "too-late", "%s", why);
-    json_t *now = upgrade_json(agent);
-    json_t *answer = json_pack("{s:b, s:O*}", "ok", 1, "text", json_object_get(now, "text"));
-    const char *kept =
-        strcmp(word, "retry") == 0 ? halt_explain_kept_genesis(&agent->upgrade->halt) : "";
-    if (*kept)
-        json_set(answer, "text", json_sprintf("%s; %s", in_text(now, "text"), kept));
-    json_decref(now);
+    json_t *answer = answer_with_state(
+        agent, strcmp(word, "retry") == 0 ? halt_explain_kept_genesis(&agent->upgrade->halt) : "");
     if (go)
         confirm_replacement(agent, answer);
     return go ? add_loss(agent, answer) : answer;
@@ -361,10 +371,11 @@ bool upgrade_is_idle(const struct agent *agent)
 {
     const struct chain_facts *facts = chain_facts(agent->chain);
     const struct pending_verdict *open = &agent->upgrade->open;
-    json_t *some = upgrade_json(agent);
-    bool none = json_is_null(some) && facts->plan_at.known && !facts->next.present &&
+    struct upgrade_report report;
+    report_collect(agent, &report);
+    bool none = report.subject == REPORT_NOTHING && facts->plan_at.known && !facts->next.present &&
                 facts->ballot_count == 0 && (!*open->name || open->late);
-    json_decref(some);
+    report_release(&report);
     return none && agent->turn.started && !agent->follow.blind && !agent->instance.suspended;
 }
 

@@ -9,7 +9,7 @@
  *     chain, view, node --> upgrade_poll() -----------+             +--> agent->callbacks: steps of
  *     other agents -------> upgrade_on_gossip() ------+--> state ---+    the node, a turn, gossip
  *     the operator -------> upgrade_command() --------+             +--> the journal, the history
- *     steps that ended ---> upgrade_end_change() -----+             +--> upgrade_json(): all outputs
+ *     steps that ended ---> upgrade_end_change() -----+             +--> report_collect(): all outputs
  *
  * What the methods share exists once: classifying the plan (plan.c), finding, downloading and
  * testing its binary (next_binary.c), detecting the halt (ladder_stands()), the status
@@ -63,7 +63,5 @@ bool upgrade_is_idle(const struct agent *agent);
  * upgrade. Sets own->upgraded if it is paused and its node runs that upgrade, or the network has
  * rolled that back. */
 void upgrade_explain_pause(const struct agent *agent, struct coord_self *own);
-/* Returns the upgrade as `status` shows it, or JSON null if there is none. */
-json_t *upgrade_json(const struct agent *agent);
 
 #endif

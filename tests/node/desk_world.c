@@ -88,7 +88,7 @@ bool halt_begins_chain(const struct agent *agent, const char *chain_id)
     return false;
 }
 
-struct prospect prospect_collect(const struct agent *agent, const json_t *upgrade)
+struct prospect prospect_collect(const struct agent *agent, const struct upgrade_report *upgrade)
 {
     (void)agent, (void)upgrade;
     return (struct prospect){.name = NULL};
@@ -166,10 +166,9 @@ const char *old_version_advise(const struct agent *agent, char text[FAULT_MAX])
     return text;
 }
 
-json_t *checklist_describe_unmanaged_plan(const struct agent *a)
+void report_collect_any_plan(const struct agent *a, struct upgrade_report *report)
 {
-    (void)a;
-    return json_null();
+    report_collect(a, report);
 }
 
 void checklist_add_own_facts(const struct agent *a, struct checklist_facts *facts)
@@ -177,10 +176,10 @@ void checklist_add_own_facts(const struct agent *a, struct checklist_facts *fact
     (void)a, (void)facts;
 }
 
-json_t *upgrade_json(const struct agent *a)
+void report_collect(const struct agent *a, struct upgrade_report *report)
 {
     (void)a;
-    return json_null();
+    *report = (struct upgrade_report){.subject = REPORT_NOTHING};
 }
 
 json_t *upgrade_refusal(const struct agent *agent, const char *word)

@@ -391,7 +391,10 @@ static void commands_are_refused_before_launch(void **state)
  * give up, or this agent has done so. */
 static int64_t read_block_wait_ms(void)
 {
-    json_t *told = upgrade_json(agent);
+    struct upgrade_report report;
+    report_collect(agent, &report);
+    json_t *told = report_to_json(&report);
+    report_release(&report);
     const json_t *ms = json_object_get(told, "waits_ms");
     assert_non_null(ms);
     assert_true(json_is_null(ms) == json_is_null(json_object_get(told, "waits_until")));

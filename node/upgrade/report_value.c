@@ -1,0 +1,45 @@
+/* Fills and releases the value that describes an upgrade (report.h). */
+#include "node/upgrade/report.h"
+
+#include "proto/base/shown.h"
+#include "proto/base/url_secret.h"
+
+uint64_t report_get_height(const struct agent *agent)
+{
+    struct upgrade_report report;
+    report_collect(agent, &report);
+    uint64_t height = report.height;
+    report_release(&report);
+    return height;
+}
+
+void report_begin(struct upgrade_report *report, enum report_subject subject, const char *name,
+                  enum ready_state binary, const char *text)
+{
+    report->subject = subject;
+    report->binary = binary;
+    text_fit(report->name, sizeof report->name, "%s", name);
+    report_set_sentence(report, text);
+}
+
+void report_set_sentence(struct upgrade_report *report, const char *text)
+{
+    text_fit(report->text, sizeof report->text, "%s", text);
+    url_hide_secrets(report->text, sizeof report->text);
+}
+
+void report_set_needs(struct upgrade_report *report, const char *needs)
+{
+    report->tells_needs = true;
+    text_fit(report->needs, sizeof report->needs, "%s", needs);
+}
+
+void report_release(struct upgrade_report *report)
+{
+    json_decref(report->services);
+    json_decref(report->binaries);
+    json_decref(report->ladder.missing);
+    json_decref(report->readiness.not_ready.validators);
+    json_decref(report->readiness.unknown.validators);
+    *report = (struct upgrade_report){.subject = REPORT_NOTHING};
+}
