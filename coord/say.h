@@ -30,7 +30,7 @@
       "block $h: you can stop the node now; run `stagger unpause` when it is running again")       \
     X(SAY_STEP, INFO, "step done: $k")                                                             \
     X(SAY_STEP_FAILED, BROKEN, "step failed: $k, attempt $2")                                      \
-    X(SAY_RESTORING, BROKEN, "restoring the previous version and its data")                        \
+    X(SAY_RESTORING, BROKEN, "restoring the previous version")                                     \
     X(SAY_SYNCING, INFO, "the node has started and is catching up with the chain")                 \
     X(SAY_UNPAUSING, INFO, "block $h: the node is in sync; returning to the set")                  \
     X(SAY_FORCED_UNPAUSE, BROKEN, "block $h: unpausing at once: $r")                               \

@@ -294,10 +294,7 @@ static json_t *list_losses(const struct dry_run *run, const json_t *answer)
     if (agent_is_in_maintenance(agent))
         json_array_append_new(losses, json_string("the maintenance ends"));
     if (is_new_version(run) && !runtime_makes_backups(agent->runtime))
-        json_array_append_new(
-            losses,
-            json_string(
-                "no backup is made, so what the new version changes in the data cannot be undone"));
+        json_array_append_new(losses, json_string(WARNING_NO_BACKUP));
     if (is_new_version(run) && settings_watches_only(agent->settings) &&
         strcmp(in_text(json_object_get(answer, "why"), "code"), "window") == 0)
         json_array_append_new(

@@ -9,6 +9,7 @@
 #include "node/agent/restart.h"
 #include "node/agent/wait_step.h"
 #include "node/agent/warnings.h"
+#include "node/backup/backup.h"
 #include "node/group/group.h"
 #include "node/base/identity.h"
 #include "node/base/json_value.h"
@@ -172,6 +173,15 @@ static json_t *advise_after_pause(const struct agent *agent, const struct agent_
                : NULL;
 }
 
+/* Returns whether the request installs a new version without a backup of the data. A home that is
+ * out of reach has its own warning. */
+static bool lacks_backup(const struct agent *agent, const struct agent_request *request)
+{
+    return request->question == ASK_REBOOT && agent->runtime && !request->restore &&
+           !request->takes_way_back && runtime_changes_version(agent->runtime, request->target) &&
+           !runtime_makes_backups(agent->runtime) && !backup_is_out_of_reach(agent->settings);
+}
+
 /* To the core; returns its answer. */
 static json_t *obey(struct agent *agent, const struct agent_request *request,
                     enum coord_reason refusal)
@@ -183,6 +193,8 @@ static json_t *obey(struct agent *agent, const struct agent_request *request,
     json_t *risks = forced && agent_is_ready(agent) ? agent_list_force_risks(agent, request) : NULL;
     char note_text[FAULT_MAX], warning_text[FAULT_MAX];
     const char *warning = obeyed ? extension_take_request(agent, request, warning_text) : NULL;
+    if (obeyed && lacks_backup(agent, request)) /* also in the log, for the agent's own requests */
+        agent_say(agent, LEVEL_UNUSUAL, WARNING_NO_BACKUP);
     if (obeyed && reasoned) {
         keep_reason(agent, request->reason);
         agent->turn.obeyed_ms = agent->turn.asked_ms;
@@ -247,7 +259,6 @@ static json_t *obey_reboot(struct agent *agent, const struct agent_request *requ
         record->is_waived = request->no_budget;
         guard_save_trial(agent);
     }
-    guard_set_failure_past(agent, false);
     return obey(agent, request, REASON_NONE);
 }
 
@@ -576,9 +587,11 @@ json_t *agent_order(struct agent *agent, struct control_client *client,
     if (refusal == REASON_NOTHING && guard_has_previous_version(agent))
         json_set(
             object, "text",
-            json_string(
+            json_sprintf(
                 "there is nothing to cancel, since the turn is over; `stagger cancel --restore` "
-                "brings back the previous version, with its data from before the turn"));
+                "brings back the previous version, %s",
+                runtime_has_backup(agent->runtime) ? "with its data from before the turn"
+                                                   : "but there is no backup of its data"));
     return object;
 }
 

@@ -51,6 +51,8 @@ static void say(struct agent *agent, const struct coord_say *what)
                      verdict == VERDICT_OVER_BUDGET))
         agent_say(agent, what->level, "the new version has failed its trial: %s",
                   agent->node.failure);
+    else if (what->line == SAY_RESTORING && agent->runtime && runtime_has_backup(agent->runtime))
+        agent_say(agent, what->level, "restoring the previous version and its data");
     else if (what->line == SAY_MAINTENANCE)
         agent_say(agent, what->level, "block %" PRId64 ": %s", what->number[0],
                   advise_stop_by_hand(agent).text);
@@ -156,6 +158,21 @@ void agent_show_head(struct agent *agent)
     agent_event(agent, &(struct coord_event){.kind = EVENT_BLOCK, .block = head});
 }
 
+/* Returns whether this step of the core has given up a turn, or has seen its rollback fail. The
+ * core's `failed` cannot tell, as that stays from an earlier turn until the next installation. */
+static bool has_turn_just_failed(const struct coord_event *event, const struct coord_memory *before,
+                                 const struct coord_memory *after)
+{
+    if (event->kind == EVENT_START || event->kind == EVENT_OPERATOR)
+        return false;
+    bool has_step_failed = event->kind == EVENT_RUNTIME && !event->runtime.ok &&
+                           event->runtime.step != STEP_NONE && event->runtime.step == before->step;
+    bool gives_up = before->errand == ERRAND_REBOOT && after->errand != ERRAND_REBOOT;
+    return (after->failed && !before->failed) ||
+           (after->step == STEP_RESTORE && before->step != STEP_RESTORE) ||
+           (has_step_failed && (gives_up || before->step == STEP_RESTORE));
+}
+
 /* Saves what a step of the core has done to the requests. That comes before the journal, because
  * after a kill a turn can be repeated, but its outcome could not be found again. */
 static void follow_requests(struct agent *agent, const struct coord_event *event,
@@ -166,6 +183,8 @@ static void follow_requests(struct agent *agent, const struct coord_event *event
                          agent->runtime ? runtime_target(agent->runtime) : "");
     if (late && late->stage == REQUEST_OUTDATED) /* the journal of a new chain has no turn for it */
         agent_say_outdated(agent, late);
+    if (has_turn_just_failed(event, before, &agent->core.memory))
+        guard_set_failure_past(agent, false);
     agent_save_record(agent);
 }
 

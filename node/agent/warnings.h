@@ -4,6 +4,9 @@
 
 #include "node/agent/desk.h"
 
+#define WARNING_NO_BACKUP                                                                          \
+    "no backup is made, so what the new version changes in the data cannot be undone"
+
 /* Returns the warnings about a request or its dry run, as a new JSON array of sentences. Call it
  * after precheck_judge_request(), and before the request is carried out. */
 json_t *warnings_list_for_request(const struct agent *agent, const struct agent_request *request);

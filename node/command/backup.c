@@ -122,6 +122,16 @@ static json_t *backup_json(const char *name, const struct listed *listed)
                      "node", *health ? health : NULL);
 }
 
+/* Like the facts of a backup, this stays out of a pipe. */
+static void say_no_backups(const struct backup *backup, const struct settings *settings)
+{
+    uint32_t kept = 0;
+    bool is_off = backup_count(settings, &kept, NULL) && kept == 0;
+    print_line(isatty(STDOUT_FILENO) ? stdout : stderr, "there are no backups%s%s%s",
+               *backup->folder ? " in " : "", backup->folder,
+               is_off ? ", and the agent makes none: see process.backups" : "");
+}
+
 static int list(struct command_call *call)
 {
     const struct wishes *wishes = call->wishes;
@@ -140,6 +150,8 @@ static int list(struct command_call *call)
     }
     if (all)
         json_line(json_pack("{s:o}", "backups", all), stdout);
+    else if (count == 0)
+        say_no_backups(&backup, call->settings);
     free(names);
     return COMMAND_DONE;
 }

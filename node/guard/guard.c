@@ -28,16 +28,12 @@ void guard_close(struct agent *agent)
     node_log_close(&agent->guard.signing_errors.log);
 }
 
-/* A maintenance makes a failed turn history, and any step of a later change begins a new one. */
+/* A maintenance makes a failed turn history. */
 static void poll_failure(struct agent *agent)
 {
-    const struct coord_memory *m = &agent->core.memory;
-    if (!agent->turn.started)
-        return;
-    if (coord_in_maintenance(m) && guard_has_open_failure(agent))
+    if (agent->turn.started && coord_in_maintenance(&agent->core.memory) &&
+        guard_has_open_failure(agent))
         guard_set_failure_past(agent, true);
-    else if (m->errand == ERRAND_REBOOT || m->step == STEP_RESTORE)
-        guard_set_failure_past(agent, false);
 }
 
 void guard_poll(struct agent *agent)

@@ -1,6 +1,7 @@
 /* Finds the concerns about the node and the agent: whether they run, and whether the node
  * follows the chain. */
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -289,6 +290,17 @@ static struct advice advise_on_full_disk(const struct agent *agent)
                          "unless it gets one anyway");
 }
 
+static bool has_backups(const struct settings *settings)
+{
+    struct backup backup;
+    char(*names)[BACKUP_NAME_MAX];
+    size_t count;
+    if (!backup_open(&backup, settings, NULL) || !backup_list(&backup, &names, &count, NULL))
+        return false;
+    free(names);
+    return count > 0;
+}
+
 /* Advises on the kind of failure that the node's log shows: free disk space, roll back, restart, or
  * restore its data. */
 static struct advice advise_on_failure(const struct agent *agent, enum failure_kind kind)
@@ -304,7 +316,7 @@ static struct advice advise_on_failure(const struct agent *agent, enum failure_k
         return advise_restart(agent);
     struct advice advice = {
         .text = "no restart mends that: it needs the right binary, and its data from a snapshot"};
-    if (place_home(agent->settings))
+    if (place_home(agent->settings) && has_backups(agent->settings))
         advice = remedy_advise(SHELL_LINE("stagger", "backup", "list"),
                                " shows data from before; no restart mends it, "
                                "only the right binary on such data or on a snapshot");

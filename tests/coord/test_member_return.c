@@ -90,7 +90,7 @@ static void inactive_while_settling(void **state)
     w->silent[US] = false;
     world_until(w, COORD_DONE);
     world_story(w, "BROKEN: the new version is in sync, but the validator signs nothing with it\n"
-                   "BROKEN: restoring the previous version and its data\n"
+                   "BROKEN: restoring the previous version\n"
                    "run restore\n"
                    "-> UNPAUSING\n"
                    "step done: restore\n"

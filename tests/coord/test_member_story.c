@@ -505,7 +505,7 @@ static void a_straggler_is_restored(void **state)
                    "BROKEN: step failed: install, attempt 2\n"
                    "run reinitialise\n"
                    "BROKEN: step failed: install, attempt 3\n"
-                   "BROKEN: restoring the previous version and its data\n"
+                   "BROKEN: restoring the previous version\n"
                    "run restore\n"
                    "step done: restore\n"
                    "the node has started and is catching up with the chain\n"

@@ -57,7 +57,7 @@ static void it_exits_again_and_again(void **state)
     world_story(w, "BROKEN: the new version has exited during its trial (1 of 3 times)\n"
                    "BROKEN: the new version has exited during its trial (2 of 3 times)\n"
                    "BROKEN: the new version has exited during its trial (3 of 3 times)\n"
-                   "BROKEN: restoring the previous version and its data\n"
+                   "BROKEN: restoring the previous version\n"
                    "run restore\n"
                    "step done: restore\n");
     assert_rolled_back(w);
