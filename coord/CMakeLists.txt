@@ -33,6 +33,7 @@ add_library(stagger_coord STATIC
     say.c
     sentence.c
     settle.c
+    signing_pace.c
     silent.c
     source.c
     start.c

@@ -36,7 +36,7 @@ void verdict_count_block(struct verdict_account *account, struct verdict_evidenc
 
 /* Unseen blocks count as missed, because a version that keeps the node down also keeps the agent
  * from reading blocks. Waiting to see them would mean waiting until the validator is jailed. A
- * signing state that rises shows that the node is not down.
+ * signing state that keeps the chain's pace shows that the node is not missing them now.
  *
  * The other conditions name the cases in which a rollback would save nothing. A validator that
  * is out of the set, or on a halted chain, misses no blocks. One that has signed the latest
@@ -72,7 +72,7 @@ static void note_progress(struct verdict_evidence *evidence, const struct verdic
     bool awaits_block =
         sight->is_in_sync && sight->chain == VERDICT_CHAIN_MOVES && !sight->has_logged_failure;
     if (evidence->progress.ms == 0 || opens || rises || migrates || rests || awaits_block ||
-        sight->is_signing_state_rising)
+        sight->is_signing_state_rising || sight->is_signing_state_gaining)
         evidence->progress = sight->now;
     if (rises)
         evidence->height = sight->height;
@@ -167,8 +167,8 @@ static enum verdict find_failure(const struct verdict_account *account,
                                  const struct verdict_evidence *evidence,
                                  const struct verdict_sight *sight)
 {
-    bool migrates =
-        !evidence->has_opened && !has_lasted(evidence->progress, sight, MIGRATION_PAUSE_MS);
+    bool migrates = !evidence->has_opened && !sight->has_signed &&
+                    !has_lasted(evidence->progress, sight, MIGRATION_PAUSE_MS);
     if (sight->has_wrong_hash && sight->chain != VERDICT_CHAIN_HALTED)
         return VERDICT_WRONG_HASH;
     if (sight->has_failed_alone && sight->chain != VERDICT_CHAIN_HALTED &&

@@ -16,14 +16,15 @@
  *                                                         answers, was installed during a halt, and no one is seen ahead
  *     it misses a block and the budget is used up         it migrates, and there is no backup to return to
  *
- * Progress is a rising height, of the node or of its signing state. Until the node opens its RPC,
- * work of its processes counts too, as it might be migrating its data. So does waiting in sync for
- * the next block, unless its log shows a failure.
+ * Progress is a rising height of the node, or a signing state that keeps the chain's pace or gains
+ * on it (signing_pace.h). Until the node opens its RPC or signs, work of its processes counts too,
+ * as it might be migrating its data. So does waiting in sync for the next block, unless its log
+ * shows a failure.
  *
  * The budget is half of the blocks that the chain still forgave when the turn began. Nothing resets
  * it: not a signature, not a restart of the node or the agent, not a further version. Blocks that
- * nobody has seen are estimated by the clock, and count as missed. While the signing state rises,
- * that estimate fails no version.
+ * nobody has seen are estimated by the clock, and count as missed. While the signing state keeps
+ * the chain's pace, that estimate fails no version.
  *
  * Example: the chain forgave 100 blocks, so the budget is 50. The restart costs 8. The new version
  * signs every third block, and has missed 42 more after 63 blocks: it fails then at the latest,
@@ -87,9 +88,11 @@ struct verdict_sight {
     bool is_in_set, others_sign;
     bool has_backup;
     bool awaits_chain; /* the version was installed during a halt, and no one is seen beyond it */
-    bool has_failed_alone; /* its consensus has failed, and others have got beyond it */
-    bool is_untried;       /* it has executed no block yet, and the chain will make one */
-    bool is_signing_state_rising;
+    bool has_failed_alone;         /* its consensus has failed, and others have got beyond it */
+    bool is_untried;               /* it has executed no block yet, and the chain will make one */
+    bool is_signing_state_rising;  /* at the chain's pace: signing_pace_is_kept() */
+    bool is_signing_state_gaining; /* it is behind, and comes closer */
+    bool has_signed; /* its signing state has risen since its start, so any migration is over */
 };
 
 /* What one run of the node has shown. All zero when the node starts, and when the agent does. */

@@ -3,6 +3,7 @@
 #include "node/guard/evidence.h"
 #include "node/guard/guard.h"
 #include "node/guard/witness.h"
+#include "node/state/pace.h"
 
 #define SILENT_MS 20000 /* for so long a validator that works can miss every block */
 
@@ -121,6 +122,7 @@ void guard_begin_budget(struct agent *agent)
     record->jailed_until.ms = agent_facts(agent)->patience.own.jailed_until_ms;
     record->counted = agent_is_ready(agent) ? view_head(agent_view(agent)) : HEIGHT_NONE;
     record->counted_at = agent_now();
+    record->block_ms = pace_measure_mean_ms(agent);
     record->counts_from =
         agent_is_ready(agent) && agent->guard.progress.answers && record->health != BACKUP_STUCK
             ? (struct instant){0}
@@ -172,10 +174,22 @@ static bool has_voted_nil(const struct agent *agent, const struct view *view, st
     return feed_has_voted_nil(&known, height);
 }
 
+/* Returns when the chain has made a block that the node has just taken, by this host's clock, which
+ * the estimates use too. A node that lags takes it late, and signs it too late. So a block without
+ * the signature is no further from the previous one than the chain's times say. */
+static struct instant date_new_block(const struct trial_record *record, const struct view *view,
+                                     struct height height, bool is_missed)
+{
+    const struct view_pulse *before = view_pulse(view, record->counted);
+    if (!is_missed || !before)
+        return agent_now();
+    const struct instant at = instant_after(
+        record->counted_at, instant_since(view_pulse(view, height)->time, before->time));
+    return at.ms < agent_now().ms ? at : agent_now();
+}
+
 void guard_count_block(struct agent *agent, const struct view *view, struct height height)
 {
-    /* A block that has just been made is dated by this host's clock, which the estimates use
-     * too. */
     struct guard_trial *trial = &agent->guard.trial;
     struct trial_record *record = &trial->record;
     const struct view_pulse *pulse = view_pulse(view, height);
@@ -197,7 +211,7 @@ void guard_count_block(struct agent *agent, const struct view *view, struct heig
         record->account.missed = missed;
     if (!agent->follow.ready)
         track_past_signatures(agent, pulse->time, sign == '1');
-    struct instant at = is_new ? agent_now() : pulse->time;
+    struct instant at = is_new ? date_new_block(record, view, height, sign == '0') : pulse->time;
     record->counted = height;
     record->counted_at = at.ms > record->counted_at.ms ? at : record->counted_at;
     /* The previous version's last signature can arrive after the install. */
@@ -299,6 +313,8 @@ void guard_poll_budget(struct agent *agent)
     bool rests = agent_is_in_maintenance(agent);
     if (!life_is_changing(&agent->owner.life))
         return;
+    if (agent_is_ready(agent))
+        record->block_ms = pace_measure_mean_ms(agent);
     if (trial->lacks_budget && agent_is_ready(agent) && count_tolerated_misses(agent) >= 0) {
         trial->lacks_budget = false;
         guard_reinstate_budget(agent);

@@ -76,11 +76,15 @@ bool guard_shows_exit(const struct agent *agent);
 
 /* Follows the height of the node's signing state. Call it each second, after that was read. */
 void guard_follow_signing_state(struct agent *agent);
-/* Returns whether the node has signed a new height within the time of a few blocks. */
+/* Returns whether that state keeps the chain's pace (coord/signing_pace.h). One that rises more
+ * slowly excuses nothing. */
 bool guard_is_signing_state_rising(const struct agent *agent);
-/* Returns how many of the trial's unseen blocks count as missed. Those are all, until the signing
- * state rises beyond the seen ones. From then on they are the heights that it has skipped, and the
- * blocks since it has stopped rising. */
+/* Returns whether that state is behind, and has just come closer to the chain. */
+bool guard_is_signing_state_gaining(const struct agent *agent);
+/* Returns whether it has risen since the node's start, at any pace. A migration is over then. */
+bool guard_has_signed_since_start(const struct agent *agent);
+/* Returns how many of the trial's unseen blocks count as missed: all but those during which the
+ * signing state has kept the chain's pace. */
 uint64_t guard_count_unseen_misses(const struct agent *agent);
 
 #endif

@@ -61,8 +61,7 @@ static bool is_recent(int64_t at_ms, int64_t span_ms)
 
 /* --- what others report --- */
 
-/* Returns whether the report is recent and its height has risen lately. */
-static bool is_report_rising(const struct agent *agent, const struct height_report *report)
+bool guard_is_report_rising(const struct agent *agent, const struct height_report *report)
 {
     return witness_is_fresh(report) && report->has_risen &&
            report->heard_ms - report->since_ms < compute_stall_threshold_ms(agent);
@@ -71,7 +70,7 @@ static bool is_report_rising(const struct agent *agent, const struct height_repo
 /* Returns whether the reported height keeps rising, at least AHEAD_BLOCKS above the node's own. */
 static bool is_report_ahead(const struct agent *agent, const struct height_report *report)
 {
-    return is_report_rising(agent, report) &&
+    return guard_is_report_rising(agent, report) &&
            report->height >= agent->guard.progress.height + AHEAD_BLOCKS;
 }
 
@@ -93,12 +92,15 @@ static void on_endpoints_compared(void *owner)
     witness_take_others(agent);
 }
 
-/* Returns whether a follower takes blocks that are long past, although it does not say that it is
- * catching up. A validator would miss blocks then; here only others can tell whether it is behind
- * or the host's clock is wrong. */
+/* Returns whether the node takes blocks that are long past, although it does not say that it is
+ * catching up. Only others can tell whether it is behind or the host's clock is wrong. That matters
+ * for a follower, and for a validator that misses blocks with a version on trial: it shows those
+ * misses only at its own pace. */
 static bool takes_old_blocks(const struct agent *agent)
 {
-    if (!agent_is_follower(agent) || !agent_is_ready(agent) || agent->guard.progress.catches_up)
+    bool misses_on_trial = guard_is_on_trial(agent) && !agent->guard.trial.evidence.has_signed_last;
+    if (!(agent_is_follower(agent) || misses_on_trial) || !agent_is_ready(agent) ||
+        agent->guard.progress.catches_up)
         return false;
     const struct view *view = agent_view(agent);
     return guard_is_node_rising(agent) &&
@@ -411,8 +413,9 @@ uint64_t guard_count_unseen_blocks(const struct agent *agent, struct instant sin
     if (ms <= 0 || is_fed || chain == VERDICT_CHAIN_HALTED || guard_sees_halt_continue(agent) ||
         (follows && chain == VERDICT_CHAIN_IDLES))
         return 0;
-    if ((progress->answers && is_level) ||
-        (follows && is_recent(progress->rose_ms, compute_late_threshold_ms(agent) + ANSWER_MS)))
+    bool keeps_up = follows && ms <= FAR_BLOCKS * agent_pace_ms(agent) &&
+                    is_recent(progress->rose_ms, compute_late_threshold_ms(agent) + ANSWER_MS);
+    if ((progress->answers && is_level) || keeps_up)
         return 0;
     return estimate_blocks_within(agent, ms);
 }

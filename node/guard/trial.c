@@ -273,10 +273,13 @@ static struct verdict_sight gather_verdict_facts(struct agent *agent, const stru
         .chain = guard_judge_chain(agent),
         .unseen = guard_awaits_sources(agent) ? 0 : guard_count_unseen_misses(agent),
         .is_signing_state_rising = guard_is_signing_state_rising(agent),
+        .is_signing_state_gaining = guard_is_signing_state_gaining(agent),
+        .has_signed = guard_has_signed_since_start(agent),
         .answers = answers,
         .is_in_sync = answers && !node->catching_up && node->lag <= LAG_MAX && !is_behind,
         .height = progress->height,
-        .works = !trial->evidence.has_opened && !guard_is_signer_away(agent) &&
+        .works = !trial->evidence.has_opened && !guard_has_signed_since_start(agent) &&
+                 !guard_is_signer_away(agent) &&
                  node_progress_is_active(&trial->works, runtime_pid(agent->runtime),
                                          place_home(agent->settings)),
         .has_wrong_hash = agent->guard.cause.line.kind == FAILURE_WRONG_HASH,

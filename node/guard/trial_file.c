@@ -127,6 +127,7 @@ static void parse_trial_record(const json_t *kept, struct trial_record *record)
         .has_signed_last = in_bool(kept, "signed_last"),
         .counted = height_at((uint64_t)in_number(kept, "counted")),
         .counted_at = {in_number(kept, "counted_ms")},
+        .block_ms = in_number(kept, "block_ms"),
         .counts_from = {in_number(kept, "from_ms")},
         .rests_since = {in_number(kept, "maintenance_ms")},
         .health =
@@ -157,7 +158,7 @@ static json_t *build_trial_json(const struct agent *agent)
     return json_pack(
         "{s:i, s:s, s:o, s:o?, s:o, s:i, s:b, s:o, s:I, s:I, s:I, s:i, s:b, s:b, s:o, "
         "s:o, s:I, s:b,"
-        " s:i, s:o, s:b, s:b, s:b, s:o, s:o, s:o, s:o, s:b, s:o, s:o, s:o, s:o}",
+        " s:i, s:o, s:b, s:b, s:b, s:o, s:o, s:o, s:o, s:b, s:o, s:o, s:o, s:o, s:I}",
         "version", 1, "stage", stages[life->stage], "target", json_text(life->version), "budget",
         account->budget == VERDICT_NO_BUDGET ? NULL : json_number(account->budget), "missed",
         json_number(account->missed), "share_before", (int)account->share_before, "signed_last",
@@ -174,7 +175,7 @@ static json_t *build_trial_json(const struct agent *agent)
         "way_back", build_way_back_json(&life->way_back), "failure_past", record->is_failure_past,
         "upgrade", build_upgrade_json(life), "seen", build_seen_json(&life->seen),
         "replaced_content", json_fingerprint(life->replaced_content), "genesis_chain",
-        json_fingerprint(record->genesis_chain));
+        json_fingerprint(record->genesis_chain), "block_ms", (json_int_t)record->block_ms);
 }
 
 enum life_stage stored_read_life_stage(const char *dir)

@@ -47,6 +47,9 @@ bool witness_proves_halt(const struct agent *agent, int64_t still_ms);
 
 /* --- progress.c --- */
 
+/* Returns whether the report is recent and its height has risen lately. */
+bool guard_is_report_rising(const struct agent *agent, const struct height_report *report);
+
 /* Returns whether the agent has just started, or it or its host has just stood still. The time that
  * has passed proves nothing until the sources have been asked, and have had time to answer. */
 bool guard_awaits_sources(const struct agent *agent);

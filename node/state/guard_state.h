@@ -7,6 +7,7 @@
 
 #include "coord/era.h"
 #include "coord/key_history.h"
+#include "coord/signing_pace.h"
 #include "coord/start.h"
 #include "coord/verdict.h"
 #include "node/driver/node_log.h"
@@ -137,13 +138,11 @@ struct guard_signing {
 
 /* What is known of a node without its RPC (guard/silence.c). */
 struct guard_silence {
-    int pid;          /* of the node when it began to answer; 0: no process was seen */
-    uint64_t height;  /* of its signing state */
-    int64_t read_ms;  /* when that was read; 0: never */
-    int64_t rose_ms;  /* when that height last rose */
-    uint64_t counted; /* the trial's latest counted block at that reading */
-    uint64_t skipped; /* heights beyond that block, which the signing state has left out */
-    /* The chain's pace, by how that height has risen since its first rise; 0: not known yet. */
+    int pid; /* of the node when it began to answer; 0: no process was seen */
+    struct signing_pace signing;
+    uint64_t counted;   /* the latest block by which that was measured, */
+    int64_t counted_ms; /* and its time */
+    /* The time between two heights of that state since its first rise; 0: not known yet. */
     uint64_t first_height;
     int64_t first_ms, pace_ms;
 };
@@ -202,6 +201,7 @@ struct trial_record {
     bool has_signed_last;
     struct height counted;      /* the latest block in the account */
     struct instant counted_at;  /* blocks are estimated from here on */
+    int64_t block_ms;           /* the chain's pace then, by its blocks; 0: not known */
     struct instant counts_from; /* earlier blocks are not counted; INSTANT_NEVER: it is jailed */
     struct instant rests_since; /* a maintenance has begun; 0: there is none */
     enum backup_health health;  /* of the node before the change */

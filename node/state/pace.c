@@ -1,6 +1,9 @@
 /* Measures the busy and the idle pace of a chain (pace.h). */
 #include "node/state/pace.h"
 
+#include <stdlib.h>
+#include <string.h>
+
 #include "node/state/state.h"
 
 #define USUAL_INTERVAL_MS 600000 /* between DCL's empty blocks */
@@ -8,6 +11,9 @@
 #define SLOW_SHARE 4  /* one in so many blocks can be slow, as with one of four proposers down */
 #define SLACK_MS 1500 /* by which a block can be made or seen late */
 #define BURST_BLOCKS 20
+#define LATEST_GAPS 7 /* their median shows a change of pace, if it differs by a quarter */
+#define HALT_BLOCKS 5 /* a gap that is longer than so many blocks and a slow round is a halt */
+#define SLOW_ROUND_MS 5000
 
 /* Returns the median if that is no rest, and otherwise the mean of the gaps that are none. */
 static int64_t find_busy_pace_ms(const struct pace_facts *facts)
@@ -68,6 +74,45 @@ struct pace pace_derive(const struct pace_facts *facts)
     return pace;
 }
 
+static int compare_gaps(const void *one, const void *other)
+{
+    int64_t one_ms = *(const int64_t *)one, other_ms = *(const int64_t *)other;
+    return (one_ms > other_ms) - (one_ms < other_ms);
+}
+
+/* Returns the mean of the first `count` gaps, without halts. */
+static int64_t average_gaps_ms(const int64_t *gaps_ms, size_t count, int64_t median_ms)
+{
+    int64_t sum_ms = 0, taken = 0;
+    for (size_t i = 0; i < count; i++) {
+        if (gaps_ms[i] <= HALT_BLOCKS * median_ms || gaps_ms[i] <= SLOW_ROUND_MS) {
+            sum_ms += gaps_ms[i];
+            taken++;
+        }
+    }
+    return sum_ms > 0 ? sum_ms / taken : 0;
+}
+
+/* Returns the median of the LATEST_GAPS that begin here. */
+static int64_t find_short_median_ms(const int64_t *gaps_ms)
+{
+    int64_t sorted_ms[LATEST_GAPS];
+    memcpy(sorted_ms, gaps_ms, sizeof sorted_ms);
+    qsort(sorted_ms, LATEST_GAPS, sizeof *sorted_ms, compare_gaps);
+    return sorted_ms[LATEST_GAPS / 2];
+}
+
+int64_t pace_derive_mean_ms(const struct pace_facts *facts)
+{
+    if (facts->gap_count >= LATEST_GAPS) {
+        int64_t latest_ms = find_short_median_ms(facts->gaps_ms);
+        int64_t oldest_ms = find_short_median_ms(facts->gaps_ms + facts->gap_count - LATEST_GAPS);
+        if (latest_ms > 0 && 4 * llabs(latest_ms - oldest_ms) > oldest_ms)
+            return latest_ms;
+    }
+    return average_gaps_ms(facts->gaps_ms, facts->gap_count, facts->median_ms);
+}
+
 /* Adds the gaps between the view's blocks, and the time since the latest. That time counts only
  * while the node answers, as it can be the only source of blocks. */
 static void add_block_times(const struct agent *agent, const struct view *view,
@@ -98,6 +143,20 @@ struct pace pace_measure(const struct agent *agent)
     if (facts.may_idle)
         add_block_times(agent, agent_view(agent), &facts);
     return pace_derive(&facts);
+}
+
+int64_t pace_measure_mean_ms(const struct agent *agent)
+{
+    struct pace_facts facts = {.median_ms = agent_pace_ms(agent)};
+    if (!agent->follow.blind && agent_view(agent))
+        add_block_times(agent, agent_view(agent), &facts);
+    return pace_derive_mean_ms(&facts);
+}
+
+int64_t pace_find_mean_ms(const struct agent *agent)
+{
+    int64_t ms = pace_measure_mean_ms(agent);
+    return ms > 0 ? ms : agent_pace_ms(agent);
 }
 
 uint64_t pace_estimate_blocks(struct pace pace, int64_t ms)

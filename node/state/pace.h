@@ -18,7 +18,7 @@
 struct agent;
 
 struct pace_facts {
-    int64_t gaps_ms[VIEW_BLOCKS_KEPT]; /* between the latest blocks, in any order */
+    int64_t gaps_ms[VIEW_BLOCKS_KEPT]; /* between the latest blocks, the latest first */
     size_t gap_count;
     int64_t median_ms;
     int64_t default_ms;  /* the time of a block if none is measured */
@@ -38,6 +38,15 @@ struct pace {
 struct pace pace_derive(const struct pace_facts *facts);
 /* Returns the paces of the agent's chain. */
 struct pace pace_measure(const struct agent *agent);
+
+/* Returns the time that a block takes on average, or 0 without gaps. The latest gap comes first.
+ * Unlike the median it includes slow rounds, so it tells how far the chain gets in a given time. It
+ * leaves halts out, and follows a lasting change of pace within a few blocks. */
+int64_t pace_derive_mean_ms(const struct pace_facts *facts);
+/* Returns that of the agent's chain, or 0 if no blocks show it. */
+int64_t pace_measure_mean_ms(const struct agent *agent);
+/* Returns the same, or else agent_pace_ms(). */
+int64_t pace_find_mean_ms(const struct agent *agent);
 
 /* Returns whether the time of a block depends on transactions. */
 static inline bool pace_is_uneven(struct pace pace)

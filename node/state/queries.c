@@ -203,9 +203,17 @@ int64_t agent_block_ms(const struct agent *agent)
 
 int64_t agent_pace_ms(const struct agent *agent)
 {
+    int64_t ms = agent->follow.blind ? 0 : agent_block_ms(agent);
+    if (ms > 0)
+        return ms;
     /* An agent that has restarted and can read no blocks still has to count the missed ones. */
-    int64_t ms = agent->follow.blind ? agent->guard.silence.pace_ms : agent_block_ms(agent);
-    return ms > 0 ? ms : settings_ms(agent->settings, SETTING_CHARTER_BLOCK_TIME);
+    bool is_changing = life_is_changing(&agent->owner.life);
+    int64_t default_ms = settings_ms(agent->settings, SETTING_CHARTER_BLOCK_TIME);
+    int64_t signing_ms = agent->follow.blind ? agent->guard.silence.pace_ms : 0;
+    if (is_changing && agent->guard.trial.record.block_ms > 0)
+        return agent->guard.trial.record.block_ms;
+    /* A version that lags must not set the pace by which it is judged. */
+    return signing_ms > 0 && (!is_changing || signing_ms < default_ms) ? signing_ms : default_ms;
 }
 
 uint64_t agent_find_signalled_height(const struct agent *agent)

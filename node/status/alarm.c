@@ -98,7 +98,8 @@ static bool is_upgrade_past(const struct agent *agent, const struct halt_progres
 static bool is_version_new(const struct agent *agent)
 {
     return agent->follow.halted || agent->owner.life.stage == LIFE_FINAL ||
-           (guard_has_previous_version(agent) && !agent->guard.trial.evidence.has_opened);
+           (guard_has_previous_version(agent) && !agent->guard.trial.evidence.has_opened &&
+            !guard_has_signed_since_start(agent));
 }
 
 /* Returns whether the node, which does not answer, might be loading or converting its data. */

@@ -19,6 +19,7 @@ from .networks.story import (
     draw_overtaken_plan_story,
     draw_volume_binary_story,
 )
+from .pace_stories import PACE_SEEDS, draw_pace_story
 from .pair_stories import draw_pair_story
 from .recurring_stories import PAGED_SEEDS, RECURRING_SEEDS, draw_paged_story, draw_recurring_story
 from .signer_stories import SIGNER_SEEDS, draw_signer_story
@@ -75,6 +76,8 @@ def draw_any_story(seed: int) -> Story:
         return draw_catching_up_story(seed)
     if seed in HANDOVER_SEEDS:
         return draw_hand_over_story(seed)
+    if seed in PACE_SEEDS:
+        return draw_pace_story(seed)
     if seed in IDLE_SEEDS:
         return draw_idle_story(seed)
     if seed in SIGNER_SEEDS:

@@ -12,7 +12,7 @@ from collections.abc import Awaitable, Callable, Coroutine, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from . import catching_up, idle_steps, mishaps, recurring, slow_steps, troubles
+from . import catching_up, idle_steps, mishaps, pace_steps, recurring, slow_steps, troubles
 from .ending import follow_advice, repair_by_hand
 from .handover import steps as handover
 from .history import FOREVER, Actor, Event, Version
@@ -665,6 +665,10 @@ STEPS = {
     "mistype the node's settings": StepKind(troubles.mistype_settings, 0, {"seconds": (240,)}),
     "let the chain rest": StepKind(
         idle_steps.let_chain_rest, 0, {"seconds": (880,)}, chains=("dcl-idle",)
+    ),
+    "slow down the chain": StepKind(pace_steps.slow_down_chain, 0, {"seconds": (540,)}),
+    "patch behind a proxy": StepKind(
+        pace_steps.patch_behind_proxy, 0, {"up_s": (45, 0), "down_s": (540,)}, draws_version=True
     ),
     "install an upgrade early": StepKind(idle_steps.install_upgrade_early, 0, chains=("dcl-idle",)),
     "withdraw a plan": StepKind(

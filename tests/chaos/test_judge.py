@@ -20,6 +20,7 @@ from tests.chaos.history import (
     Mark,
     Message,
     Period,
+    Recurrence,
     Run,
     Status,
     Version,
@@ -763,3 +764,18 @@ def test_blocks_that_were_never_made_undo_no_version(history, has_others, has_ha
     history.blocks = history.find_blocks(0, 600 if has_halted else END_S)
     start_node(history, 1200, OLD)
     assert (list_kinds(history, "undone-on-evidence") == []) == is_fair
+
+
+@pytest.mark.parametrize("has_others", [False, True])
+@pytest.mark.parametrize("has_slowed", [False, True])
+def test_only_a_slow_chain_that_no_one_shows_undoes_a_patch_behind_a_proxy(
+    history, has_others, has_slowed
+):
+    history.chain, history.has_other_rpcs = "cosmos", has_others
+    start_node(history, 600, PATCH)
+    history.recurrences.append(Recurrence(620, FOREVER, "proxy"))
+    if has_slowed:
+        history.blocks = [block for block in history.blocks if block.at < 600 or block.height % 2]
+    start_node(history, 1000, OLD)
+    for invariant in ("good-stays", "undone-on-evidence"):
+        assert (list_kinds(history, invariant) == []) == (has_slowed and not has_others)

@@ -68,6 +68,8 @@ SCRIPTS = {
     "chaos_old_stalls": PLAY_SEEDS + "3000008 --released 1847fea --expect turn-or-proof",
     "chaos_catching_up": PLAY_SEEDS + "4901-4932",
     "chaos_idle": PLAY_SEEDS + "3953,3955,3956,3957,3960",
+    "chaos_pace": PLAY_SEEDS + "4601-4632",
+    "chaos_old_pace": PLAY_SEEDS + "4601-4604 --released 1847fea --expect never-jailed",
     "chaos_troubles": PLAY_SEEDS + "3801-3816",
     "chaos_handover": PLAY_SEEDS + "4506,4512,4515,4534,4541,4553-4564",
     "chaos_old_troubles": PLAY_SEEDS + "3804,3805,3809,3813 --released b18bf1b --expect "

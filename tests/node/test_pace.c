@@ -90,6 +90,45 @@ static void a_version_passes_only_after_a_block(void **state)
     assert_int_equal(judge_for(sight, 900), VERDICT_OPEN);
 }
 
+static void the_mean_has_slow_rounds_and_no_halts(void **state)
+{
+    (void)state;
+    struct pace_facts facts = make_even_blocks(BLOCK_MS);
+    for (size_t i = 0; i < facts.gap_count; i += 10)
+        facts.gaps_ms[i] += 3000;
+    assert_int_equal(pace_derive_mean_ms(&facts), BLOCK_MS + 300);
+    facts.gaps_ms[1] = 60000;
+    assert_in_range(pace_derive_mean_ms(&facts), BLOCK_MS + 300, BLOCK_MS + 310);
+    facts.gap_count = 0;
+    assert_int_equal(pace_derive_mean_ms(&facts), 0);
+}
+
+static void only_a_lasting_change_sets_a_new_pace(void **state)
+{
+    (void)state;
+    static const int64_t paces_ms[] = {BLOCK_MS / 2, 2 * BLOCK_MS};
+    for (size_t i = 0; i < 2; i++) {
+        struct pace_facts facts = make_even_blocks(BLOCK_MS);
+        facts.gaps_ms[0] = facts.gaps_ms[1] = facts.gaps_ms[2] = paces_ms[i];
+        assert_in_range(pace_derive_mean_ms(&facts), BLOCK_MS - 400, BLOCK_MS + 400);
+        facts.gaps_ms[3] = paces_ms[i];
+        assert_int_equal(pace_derive_mean_ms(&facts), paces_ms[i]);
+    }
+}
+
+/* Without a backup, only a migration is left to run beyond the budget. */
+static void a_node_that_has_signed_is_not_migrating(void **state)
+{
+    (void)state;
+    const struct verdict_account account = {.budget = 25};
+    struct verdict_sight sight = {
+        .now = {1000}, .limit_ms = EMPTY_MS, .unseen = 25, .is_in_set = true};
+    struct verdict_evidence evidence = {.height = 0};
+    assert_int_equal(verdict_judge(&account, &evidence, &sight), VERDICT_IN_DANGER);
+    sight.has_signed = sight.is_signing_state_gaining = true;
+    assert_int_equal(verdict_judge(&account, &evidence, &sight), VERDICT_OVER_BUDGET);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -98,6 +137,9 @@ int main(void)
         cmocka_unit_test(unseen_blocks_do_not_depend_on_the_median),
         cmocka_unit_test(a_failure_counts_only_if_others_continue),
         cmocka_unit_test(a_version_passes_only_after_a_block),
+        cmocka_unit_test(the_mean_has_slow_rounds_and_no_halts),
+        cmocka_unit_test(only_a_lasting_change_sets_a_new_pace),
+        cmocka_unit_test(a_node_that_has_signed_is_not_migrating),
     };
     return cmocka_run_group_tests_name("pace", tests, NULL, NULL);
 }

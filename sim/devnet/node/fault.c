@@ -19,6 +19,7 @@ static const struct {
     [FAULT_SIGNS_A_THIRD] = {"-signs-a-third", "this version signs a third of the blocks"},
     [FAULT_NO_EXPORT] = {"-no-export", "assignment to entry in nil map"},
     [FAULT_NO_HANDLER] = {NO_HANDLER_SUFFIX, "this version has no handler"},
+    [FAULT_HALF_PACE] = {"-half-pace", "this version executes blocks at half of the pace"},
 };
 
 static int ends_with(const char *text, const char *end)

@@ -8,6 +8,7 @@
  *                         executes is its last. Its data stay corrupt for every version. It keeps
  *                         answering, and shows that hash in /abci_info
  *     v2-signs-a-third    it stays in sync, but signs only heights that are a multiple of three
+ *     v2-half-pace        it executes one block while the chain makes two, and signs each, too late
  *     v2-no-export        its export panics, as sekaid's does with an entry in the data registry
  *     v2-no-handler       it has the handler of no upgrade, and works well until it needs one
  */
@@ -25,6 +26,7 @@ enum node_fault_kind {
     FAULT_SIGNS_A_THIRD,
     FAULT_NO_EXPORT,
     FAULT_NO_HANDLER,
+    FAULT_HALF_PACE,
     NODE_FAULT_COUNT
 };
 

@@ -64,7 +64,8 @@ struct node {
     uint32_t ticks;
     int64_t start_ms, heard_ms; /* monotonic */
     int64_t chain_height;       /* the log's head as the chain process says */
-    int status;                 /* of the exit */
+    int64_t replayed_to;
+    int status; /* of the exit */
 };
 
 /* --- its log --- */
@@ -183,7 +184,8 @@ static int64_t last_block(const struct node *node)
 
 static bool takes_part(const struct node *node)
 {
-    return node->ledger->applied && node->fault.kind != FAULT_NO_BLOCKS && !node->lacks_signer &&
+    return node->ledger->applied && node->fault.kind != FAULT_NO_BLOCKS &&
+           node->fault.kind != FAULT_HALF_PACE && !node->lacks_signer &&
            node->ledger->head < last_block(node) && !node_peers_is_cut_off(&node->rpc.peers);
 }
 
@@ -235,6 +237,19 @@ static void note_data(struct node *node, int64_t height)
         say(node, "%s", fault.text);
 }
 
+/* Signs a block that the chain has long committed, as a node does that lags. No one gets the vote. */
+static void sign_old_block(struct node *node, const struct stored_block *block)
+{
+    uint8_t signature[ED25519_SIGNATURE_SIZE];
+    struct fault fault;
+    struct devnet_ballot ballot = {.chain_id = node->dir->genesis.chain_id,
+                                   .height = block->header.height,
+                                   .id = block->id,
+                                   .time = now_stamp()};
+    if (!devnet_signer_sign(&node->signer, &ballot, signature, &fault))
+        say(node, "%s", fault.text);
+}
+
 static void on_block(void *context, const struct stored_block *block)
 {
     struct node *node = context;
@@ -242,6 +257,8 @@ static void on_block(void *context, const struct stored_block *block)
         note_data(node, block->header.height);
     if (node->replaying)
         return;
+    if (node->fault.kind == FAULT_HALF_PACE)
+        sign_old_block(node, block);
     node->new_block = true;
     node->rpc.round = 0;
     node->rpc.proposal.hash.none = true;
@@ -265,7 +282,7 @@ static int64_t upgrades_done(const struct node *node)
 
 static void end_replay(struct node *node)
 {
-    int64_t head = node->ledger->head;
+    int64_t head = node->replayed_to = node->ledger->head;
     node->replaying = false;
     app_program(node->ledger->app, node->program, false, upgrades_done(node));
     if (head == 0)
@@ -303,6 +320,8 @@ static int follow(struct node *node)
     bool exits = halt->kind == HALT_EXITS_AFTER && halt->last_block < last_block(node);
     int64_t wanted = exits ? halt->last_block : last_block(node);
     int64_t offered = node->rpc.peers.last_block;
+    if (node->fault.kind == FAULT_HALF_PACE && !node->replaying)
+        offered = (node->replayed_to + node->chain_height) / 2;
     int64_t left = (wanted < offered ? wanted : offered) - node->ledger->head;
     uint32_t slice = left > SLICE_BLOCKS ? SLICE_BLOCKS : left > 0 ? (uint32_t)left : 0;
     if (node->lacks_signer)
@@ -334,7 +353,8 @@ static int follow(struct node *node)
     }
     if (stuck)
         say_stuck(node);
-    if (node->rpc.other_hash) /* a real one has left its block sync, and never returns to it */
+    /* a real one has left its block sync, and never returns to it */
+    if (node->rpc.other_hash || node->fault.kind == FAULT_HALF_PACE)
         node->rpc.catching_up = false;
     return ended ? answer(node) : 0;
 }

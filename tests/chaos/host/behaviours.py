@@ -2,10 +2,13 @@
 BEHAVIOURS."""
 
 import asyncio
+import json
+import socket
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 
-from .node import Node, Panic
+from ..network import BASE_PORT, BLOCK_S
+from .node import Node, Panic, replace_file
 
 MIGRATION_STEP_S = 5
 
@@ -79,6 +82,25 @@ async def sign_a_third(node: Node) -> None:
     node.serve("-signs-a-third")
 
 
+async def lag(node: Node) -> None:
+    """It executes one block while the chain makes two, and signs each of those old heights."""
+    node.serve("-half-pace")
+
+
+async def lag_in_silence(node: Node) -> None:
+    """It is so overloaded that it answers no request. Each block takes it `seconds` longer than the
+    chain, and it signs each of those old heights."""
+    network, height = node.nodes.network, node.nodes.network.height
+    node.show_busy(True)
+    with socket.create_server(("127.0.0.1", BASE_PORT + network.own_number)):
+        while True:
+            await asyncio.sleep(BLOCK_S + node.version.seconds)
+            height = min(height + 1, network.height)
+            if height > node.disks.read_signing_state()[0]:
+                state = {"height": str(height), "round": 0, "step": 3}
+                replace_file(node.disks.state_file, json.dumps(state), node.disks.user)
+
+
 async def compute_wrong_hash(node: Node) -> None:
     node.serve("-other-hash")
 
@@ -98,7 +120,7 @@ class Behaviour:
     behave: Callable[[Node], Awaitable[None]]
     works: bool
     weight: int
-    seconds: tuple[int, ...] = (0,)
+    seconds: tuple[float, ...] = (0,)
     converts_data: bool = False  # always; any other version does by chance
 
 
@@ -119,4 +141,6 @@ BEHAVIOURS = {
     "comes early": Behaviour(work, False, 0),  # it has the handler of a plan that is not due
     "fills the disk": Behaviour(fill_disk, False, 1, (3, 40)),
     "lacks the handler": Behaviour(lack_handler, False, 0),  # of the switch that it is for
+    "lags": Behaviour(lag, False, 0),
+    "lags in silence": Behaviour(lag_in_silence, False, 0, (BLOCK_S, 2, 0.6)),
 }

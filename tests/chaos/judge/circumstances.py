@@ -29,6 +29,7 @@ FINAL_BLOCKS = 70  # after a halt, by which an attempt is final and the agent kn
 SETTLED_BLOCKS = 10  # that a validator has signed, by which its turn is over
 UPGRADE_STEP_S = 30 * 60  # for which a step of an upgrade counts as progress
 WORKING_BLOCKS = 10  # a node that has missed so many in a row does not work
+LATE_BLOCKS = 3  # by which a chain can fall behind its pace in a slow round
 UNITS_S = {"s": 1, "m": 60, "h": 3600}
 
 
@@ -330,6 +331,21 @@ def has_no_way_back(case: Case) -> bool:
     )
 
 
+def has_proxy_failed(history: History, since: float, until: float) -> bool:
+    return any(
+        trouble.part == "proxy" and trouble.since < until and since < trouble.until
+        for trouble in history.recurrences
+    )
+
+
+def is_pace_unknown(case: Case) -> bool:
+    """Returns whether nothing could tell a slow chain from a slow node: there is no other node, and
+    either the agent sees no signing state, or the chain has fallen behind its usual pace."""
+    blocks = len(case.history.find_blocks(case.since, case.until))
+    has_slowed = (case.until - case.since) / BLOCK_S - blocks >= LATE_BLOCKS
+    return not case.history.has_other_rpcs and (has_slowed or not case.history.knows_home)
+
+
 def may_have_used_budget(case: Case) -> bool:
     """KIRA's inactivation counts as jail, so a validator that was not paused for the change has a
     budget there too. A version that replaces a bad one, which cannot have passed its trial, gets
@@ -360,7 +376,10 @@ def may_have_used_budget(case: Case) -> bool:
     ):
         return False
     budget = (FORGIVEN_BLOCKS - count_missed(history, began_at)) / 2
-    return (until - began_at) / BLOCK_S - case.count_signed(began_at, until) > 0.7 * budget
+    signed = case.count_signed(began_at, until)
+    if has_proxy_failed(history, began_at, until) and is_pace_unknown(case):
+        signed = 0
+    return (until - began_at) / BLOCK_S - signed > 0.7 * budget
 
 
 def has_failed_by_accident(case: Case) -> bool:

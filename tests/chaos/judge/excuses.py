@@ -151,6 +151,9 @@ EXCUSES = {
     "budget-used": Excuse(
         "the budget can have run out, by the agent's estimate", when.may_have_used_budget
     ),
+    "pace-unknown": Excuse(
+        "no source can tell a slow chain from a slow node", when.is_pace_unknown
+    ),
     "failed-by-accident": Excuse(
         "repeated kills and damaged files look like a bad version", when.has_failed_by_accident
     ),

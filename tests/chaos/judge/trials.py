@@ -5,6 +5,7 @@ from itertools import pairwise
 
 from ..history import Actor, Command, Event, History, Run
 from ..network import UPGRADE_NAME
+from .circumstances import has_proxy_failed
 from .excuses import excuse
 from .facts import (
     FORGIVEN_BLOCKS,
@@ -197,16 +198,20 @@ def check_good_stays(history: History) -> Violations:
 
 
 def check_undone_on_evidence(history: History) -> Violations:
-    """`good-stays` forgives an estimate by the clock. That is fair only without a fresh source."""
+    """`good-stays` forgives an estimate by the clock. That is fair only without a fresh source, and
+    only if no signing state has kept the chain's usual pace."""
     for change, successor, commands, excuses in list_good_versions_given_up(history):
         since, until = change.began_at, successor.at
         missed = sum(block.missed for block in history.find_blocks(since, until))
         budget = (FORGIVEN_BLOCKS - count_missed(history, since)) / 2
         has_own_budget = change.previous.version.works
-        if not commands and excuses == ("budget-used",) and has_own_budget and missed < budget / 2:
+        is_by_clock = excuses == ("budget-used",) or (
+            not excuses and has_proxy_failed(history, since, until)
+        )
+        if not commands and is_by_clock and has_own_budget and missed < budget / 2:
             yield Violation(
                 until,
                 "undid a version for blocks that it has not missed",
                 f"{change.first.version.name} has missed {missed}",
-                excuse(history, since, until, "no-other-node"),
+                excuse(history, since, until, "pace-unknown"),
             )
