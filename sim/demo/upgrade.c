@@ -19,6 +19,7 @@
 #define SHOWN_BLOCKS 4
 #define PATIENCE_S 90 /* from the plan's time until the upgrade is final, apart from its blocks */
 #define STAGE_MS 250  /* between two points of the chart */
+#define BLOCK_MAX_MS 10000 /* that --block-time takes */
 #define GOOD "v0.4.14"
 #define BAD "v0.4.15-no-start"
 
@@ -279,6 +280,33 @@ static bool vote_for_plan(struct demo *demo, uint32_t validator)
     return demo_order(demo, validator, words);
 }
 
+/* Returns a block time with which the vote is open twice as long, within the option's range. */
+static uint64_t suggest_block_ms(const struct demo *demo)
+{
+    uint64_t ms = (uint64_t)(2 * demo_upgrade_get_vote_s(demo) * 1000 / VOTE_BLOCKS);
+    return ms < BLOCK_MAX_MS ? ms : BLOCK_MAX_MS;
+}
+
+/* Ends the voting once the plan's time has passed, since no vote counts any more. The demo
+ * continues if there were enough votes to halt the chain, and otherwise fails with the cause. */
+static bool end_late_vote(struct demo *demo)
+{
+    const struct demo_upgrade *upgrade = get_current_upgrade(demo);
+    if (time(NULL) < upgrade->due_s + ENACTMENT_S)
+        return false;
+    if (demo->chains[upgrade->from].halted) {
+        demo_forget_orders(demo);
+        demo->phase = DEMO_CROSSING;
+        return true;
+    }
+    (void)fault_set(&demo->fault,
+                    "the vote on %s has closed before all votes were in, as it can on a busy "
+                    "machine: pass --block-time %" PRIu64 "ms for a longer vote",
+                    demo_plans[demo->upgrade].version, suggest_block_ms(demo));
+    (void)demo_fail(demo);
+    return true;
+}
+
 /* Advances the voting phase by one step: submits the plan, then has all validators vote, and moves
  * on when all have. */
 void demo_upgrade_vote(struct demo *demo)
@@ -286,6 +314,8 @@ void demo_upgrade_vote(struct demo *demo)
     struct demo_upgrade *upgrade = get_current_upgrade(demo);
     bool all = true;
     refresh_progress(demo);
+    if (end_late_vote(demo))
+        return;
     if (!upgrade->submitted) {
         upgrade->submitted = submit_plan(demo);
         demo->nodes[0].asked = false;
@@ -451,6 +481,18 @@ static double measure_standstill_s(const struct demo_upgrade *upgrade)
     return to_ms < 0 ? 0 : (double)(to_ms - from_ms) / 1000;
 }
 
+/* Says why an upgrade has no outcome to show, or returns NULL if it has one. */
+static const char *explain_unfinished(const struct demo *demo, const struct demo_upgrade *upgrade)
+{
+    if (upgrade->stage_count == 0)
+        return "the demo has ended before this upgrade began";
+    if (!demo->chains[upgrade->from].halted)
+        return "nothing was upgraded, since the vote did not pass in time, as on a busy machine";
+    if (upgrade->stage.blocks && !upgrade->stage.proven)
+        return "the demo has ended before the upgrade was final, as on a busy machine";
+    return NULL;
+}
+
 /* Returns the outcome of one upgrade of the demo as a result row of the simulator. */
 static struct result make_result_row(const struct demo *demo, const struct demo_upgrade *upgrade)
 {
@@ -469,6 +511,12 @@ static struct result make_result_row(const struct demo *demo, const struct demo_
                                      .needed = demo->count * 2 / 3 + 1,
                                      .signed_twice = count_double_signed_heights(demo),
                                      .standstill_s = measure_standstill_s(upgrade)}};
+    const char *unfinished = explain_unfinished(demo, upgrade);
+    if (unfinished) {
+        (void)snprintf(row.verdict, sizeof row.verdict, "%s", unfinished);
+        row.chain_stopped_for_good = false;
+        row.upgrade.standstill_s = -1;
+    }
     return row;
 }
 
@@ -499,6 +547,11 @@ void demo_upgrade_findings(const struct demo *demo, const struct result rows[DEM
     for (uint32_t i = 0; i < DEMO_UPGRADES; i++) {
         const struct report_upgrade *u = &rows[i].upgrade;
         const struct demo_upgrade *upgrade = &demo->upgrades[i];
+        if (rows[i].verdict[0]) {
+            demo_finding(false, i == 0 ? "upgraded" : "returned", "%s: %s", demo_plans[i].version,
+                         rows[i].verdict);
+            continue;
+        }
         words_duration(length, words_ms(u->standstill_s));
         demo_finding(ended_as_expected(demo, rows, i), i == 0 ? "upgraded" : "returned",
                      "%s: %u of %u validators see blocks of %s, after %s without any",

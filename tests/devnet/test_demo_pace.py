@@ -5,7 +5,9 @@ python3 -m tests.support.on_clock /usr/bin/python3 -m pytest tests/devnet/test_d
 """
 
 import re
+import signal
 import subprocess
+import time
 from itertools import pairwise
 from pathlib import Path
 
@@ -36,7 +38,7 @@ def run_demo(folder: Path, *words: str) -> list[tuple[int, str]]:
 
 
 def find_time(lines: list[tuple[int, str]], words: str) -> int:
-    return next(time for time, text in lines if words in text)
+    return next(seconds for seconds, text in lines if words in text)
 
 
 def find_place(lines: list[tuple[int, str]], words: str) -> int:
@@ -102,3 +104,21 @@ def test_an_upgrade_keeps_a_block_time_that_was_chosen(tmp_path: Path) -> None:
 
 def test_an_emergency_is_not_silent(tmp_path: Path) -> None:
     run_demo(tmp_path, "--emergency", "--validators", "4")
+
+
+def test_a_vote_that_has_closed_ends_the_demo_with_its_cause(tmp_path: Path) -> None:
+    with subprocess.Popen(
+        [Path(STAGGER).resolve(), "demo", "--upgrade", "--validators", "4"],
+        cwd=tmp_path,
+        stdin=subprocess.DEVNULL,
+        stdout=subprocess.PIPE,
+        stderr=subprocess.PIPE,
+        text=True,
+    ) as demo:
+        assert demo.stdout and any("votes on" in line for line in demo.stdout)
+        demo.send_signal(signal.SIGSTOP)
+        time.sleep(30)
+        demo.send_signal(signal.SIGCONT)
+        said = demo.communicate()[1]
+    assert demo.returncode == 1 and re.search("has closed.*busy machine.*--block-time", said), said
+    assert not (tmp_path / "stagger-demo.html").exists()
