@@ -115,6 +115,7 @@ add_library(stagger_node STATIC
     backup/tree_compare.c
     backup/version_copy.c
     base/argv.c
+    base/aside.c
     base/disk.c
     base/durable.c
     base/errand.c
@@ -125,7 +126,9 @@ add_library(stagger_node STATIC
     base/json_value.c
     base/launch.c
     base/lean.c
+    base/light_save.c
     base/lock.c
+    base/log_writer.c
     base/marked.c
     base/name_text.c
     base/named.c
@@ -561,6 +564,7 @@ add_library(stagger_node STATIC
     notify/sender.c
     control/control.c
     control/control_client.c
+    control/control_wait.c
     web/day_chart.c
     notify/message.c
     notify/queue.c

@@ -8,12 +8,12 @@
 #include <fcntl.h>
 #include <fnmatch.h>
 #include <openssl/crypto.h>
-#include <pwd.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 #include <unistd.h>
 
+#include "node/base/aside.h"
 #include "node/base/disk.h"
 #include "node/base/identity.h"
 #include "node/base/json_value.h"
@@ -104,9 +104,9 @@ static bool find_unit_user(const struct settings *settings, uid_t *uid)
     struct unit unit;
     if (runtime_driver(settings)->keeper != KEEPER_UNIT || !name || !unit_read(&here, name, &unit))
         return false;
-    const struct passwd *user = getpwnam(unit_value(&unit, "User"));
-    const bool has_user = user != NULL;
-    *uid = user ? user->pw_uid : 0;
+    struct host_user user;
+    const bool has_user = host_user(&here, unit_value(&unit, "User"), &user);
+    *uid = has_user ? user.uid : 0;
     unit_clear(&unit);
     return has_user ||
            (node_is_root_in_unit(&here, name) && !home_has_owners_node(place_home(settings)));
@@ -385,25 +385,88 @@ static bool is_database_file(const char *name)
     return words_match_pattern(name, patterns);
 }
 
-/* Tries a database or the WAL, and reports it with `if_closed`. Their locks and journals are
- * written to; the other files are only read. */
-static void try_database(const struct file_trial *trial, const char *folder, enum result if_closed)
+/* Returns what the node needs of a database's file. Locks and journals are written to. */
+static int choose_access(const char *name)
+{
+    bool is_written =
+        strcmp(name, "LOCK") == 0 || strcmp(name, "LOG") == 0 || strcmp(name, "wal") == 0;
+    return is_written ? R_OK | W_OK : R_OK;
+}
+
+static void try_database_file(const struct file_trial *trial, const char *folder, const char *name,
+                              enum result if_closed)
 {
     char path[PLACE_MAX];
+    if (*name && strcmp(name, "lost+found") != 0)
+        (void)try_path(trial, join_path(path, folder, name), choose_access(name),
+                       is_database_file(name) ? if_closed : RESULT_WARNING);
+}
+
+struct database_walk {
+    struct rights_owner user;
+    bool is_in_other_service;
+    char folder[PLACE_MAX];
+};
+
+/* Writes the name of a file that the node's user cannot use, preferably a database's own. */
+static void find_closed_file(const void *question, void *found)
+{
+    const struct database_walk *walk = question;
+    const struct file_trial trial = {.user = walk->user};
+    char path[PLACE_MAX];
+    DIR *LISTED list = opendir(walk->folder);
+    for (const char *name; (name = disk_next(list)) != NULL;) {
+        if (strcmp(name, "lost+found") == 0 ||
+            can_use_path(&trial, join_path(path, walk->folder, name), choose_access(name)) ||
+            errno == ENOENT || (errno == EROFS && walk->is_in_other_service))
+            continue;
+        snprintf(found, NAME_MAX + 1, "%s", name);
+        if (is_database_file(name))
+            return;
+    }
+}
+
+static int64_t awaited_walk_ms; /* when a check last lacked the result of a walk; 0: never */
+
+/* Walks a big database next to the agent's loop. A quick check begins no walk, but takes the result
+ * of a late one. */
+static void try_big_database(const struct file_trial *trial, const char *folder,
+                             enum result if_closed)
+{
+    struct database_walk walk;
+    char name[NAME_MAX + 1] = "";
+    const struct aside_job job = {find_closed_file, &walk, sizeof walk, name, sizeof name, false};
+    memset(&walk, 0, sizeof walk);
+    walk.user.uid = trial->user.uid;
+    walk.user.is_shut_out = trial->user.is_shut_out;
+    walk.is_in_other_service = trial->is_in_other_service;
+    snprintf(walk.folder, sizeof walk.folder, "%s", folder);
+    if (trial->how.is_quick ? aside_peek(job) : !aside_ask(job).is_fresh)
+        awaited_walk_ms = zclock_mono();
+    try_database_file(trial, folder, name, if_closed);
+}
+
+bool check_awaits_databases(void)
+{
+    return awaited_walk_ms != 0 && zclock_mono() - awaited_walk_ms < CHECK_AWAITED_MS;
+}
+
+/* Tries a database or the WAL, and reports it with `if_closed`. */
+static void try_database(const struct file_trial *trial, const char *folder, enum result if_closed)
+{
     struct stat about;
     if (stat(folder, &about) == 0 && !S_ISDIR(about.st_mode)) {
         (void)try_path(trial, folder, R_OK | W_OK, if_closed);
         return;
     }
     DIR *LISTED list = try_path(trial, folder, USE_FOLDER, if_closed) ? opendir(folder) : NULL;
-    size_t left = trial->how.is_quick ? QUICK_FILES : SIZE_MAX;
-    for (const char *name; trial->finding->result != RESULT_FAILED && left-- > 0 &&
-                           (name = disk_next(list)) != NULL;) {
-        const bool is_written =
-            strcmp(name, "LOCK") == 0 || strcmp(name, "LOG") == 0 || strcmp(name, "wal") == 0;
-        if (strcmp(name, "lost+found") != 0)
-            (void)try_path(trial, join_path(path, folder, name), is_written ? R_OK | W_OK : R_OK,
-                           is_database_file(name) ? if_closed : RESULT_WARNING);
+    const char *name;
+    for (size_t i = 0; trial->finding->result != RESULT_FAILED && (name = disk_next(list)); i++) {
+        if (i == QUICK_FILES) {
+            try_big_database(trial, folder, if_closed);
+            return;
+        }
+        try_database_file(trial, folder, name, if_closed);
     }
 }
 

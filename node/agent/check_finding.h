@@ -36,6 +36,12 @@ struct file_check {
 /* Returns whether a hook or script of the operator's runs before the node's next start. */
 bool check_has_repairing_script(const struct settings *settings);
 
+#define CHECK_AWAITED_MS 1000
+
+/* Returns whether check_node_files() has lacked the result for a big database within the last
+ * CHECK_AWAITED_MS. Only the agent's loop does not wait for that, and repeats the check. */
+bool check_awaits_databases(void);
+
 /* Tries the files that the node opens at its start, as the node's user. */
 void check_node_files(struct finding *finding, const struct settings *settings,
                       struct file_check how);

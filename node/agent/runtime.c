@@ -1,6 +1,7 @@
 /* Creates the runtime, and passes on what it reports. A stop counts only once it is confirmed. */
 #include <string.h>
 
+#include "node/agent/check_finding.h"
 #include "node/agent/internal.h"
 #include "node/agent/precheck.h"
 #include "node/group/group.h"
@@ -158,6 +159,8 @@ static int64_t on_stop(void *owner)
         return 0;
     if (precheck_withdraws_stop(agent))
         return GROUP_STOP_WITHDRAWN;
+    if (check_awaits_databases())
+        return CHECK_AWAITED_MS / 4;
     int64_t again_ms = group_check_stop(agent);
     agent->node.lapsed_ms = 0;
     if (again_ms != 0)

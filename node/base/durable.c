@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "node/base/aside.h"
 #include "node/base/disk.h"
 
 #define DEPTH_MAX 8
@@ -77,4 +78,38 @@ bool durable_sync_disk(const char *path, struct fault *fault)
 {
     int OPENED fd = open_for_sync(path);
     return fd < 0 || check_synced(syncfs(fd), path, fault);
+}
+
+/* --- next to the loop --- */
+
+struct home_sync {
+    uint64_t ticket;
+    bool is_whole;
+    char path[PATH_MAX];
+};
+
+uint64_t durable_take_ticket(void)
+{
+    static uint64_t count;
+    return ++count;
+}
+
+static void sync_home(const void *question, void *fault)
+{
+    const struct home_sync *sync = question;
+    if (!sync->is_whole)
+        (void)!durable_sync_path(sync->path, fault);
+    else if (durable_sync_disk(sync->path, fault))
+        (void)!durable_sync_disk("/usr/local/bin", fault);
+}
+
+bool durable_sync_home(const char *home, bool is_whole, uint64_t ticket, struct fault *fault)
+{
+    struct home_sync sync;
+    memset(&sync, 0, sizeof sync);
+    sync.ticket = ticket;
+    sync.is_whole = is_whole;
+    snprintf(sync.path, sizeof sync.path, "%s%s", home, is_whole ? "" : "/config");
+    return aside_ask((struct aside_job){sync_home, &sync, sizeof sync, fault, sizeof *fault, true})
+        .is_known;
 }

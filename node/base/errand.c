@@ -367,8 +367,9 @@ static bool left_behind(struct errand *errand)
 {
     RIGHTS_OF(errand->files_user);
     struct identity identity;
-    int OPENED fd =
-        errand->config.mark ? open(errand->config.mark, O_RDONLY | O_CLOEXEC | O_NOFOLLOW) : -1;
+    int OPENED fd = errand->config.mark
+                        ? open(errand->config.mark, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK)
+                        : -1;
     int process = fd >= 0 && identity_read(&identity, fd) ? identity_open(&identity) : -1;
     if (process < 0)
         return false;

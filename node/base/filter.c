@@ -19,6 +19,7 @@
 #include "proto/base/shown.h"
 
 #define POLL_MAX_MS 1000
+#define KILLED_MS 1000 /* a process that is stuck in the kernel is left behind */
 
 /* Takes what is there. False: it is more than there is room for. */
 static bool output_take(struct filter *filter, int output)
@@ -54,7 +55,7 @@ static bool run_attend(struct filter *filter, pid_t pid, int process, int output
     }
     if (!ended || !fits)
         (void)kill(-pid, SIGKILL);
-    while (poll(watched, 1, -1) < 0)
+    while (poll(watched, 1, KILLED_MS) < 0)
         continue;
     if (!fits)
         return fault_set(fault, "printed more than %zu bytes", filter->room);

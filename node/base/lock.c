@@ -1,5 +1,6 @@
 #include "node/base/lock.h"
 
+#include <czmq.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
@@ -12,6 +13,7 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 
+#include "node/base/aside.h"
 #include "node/base/disk.h"
 #include "node/base/file.h"
 
@@ -23,7 +25,7 @@
 /* --- finding a lock's holder --- */
 
 /* How far a lock's holder is trusted. A later value outranks an earlier one. */
-enum holder_trust { NOT_SEEN, STRANGER, UNKNOWN, INSIDER };
+enum holder_trust { NOT_SEEN, STRANGER, UNKNOWN, INSIDER, NOT_READ_YET };
 
 struct holder {
     enum holder_trust standing;
@@ -148,23 +150,68 @@ static struct holder find_holder(const struct holder_query *question)
     return found;
 }
 
+static void answer_holder_query(const void *question, void *answer)
+{
+    *(struct holder *)answer = find_holder(question);
+}
+
 /* Runs find_holder() for an open file. `friend` is one more trusted user; with `alone`, only
- * exclusive locks count. A group-writable file with an access list counts as writable by anyone. */
+ * exclusive locks count. A group-writable file with an access list counts as writable by anyone.
+ * An earlier answer gives only its pid, since the lock can have changed hands. */
 static struct holder find_holder_of(int fd, uid_t friend, bool alone)
 {
-    struct holder_query question = {.friend = friend, .alone = alone};
-    if (fstat(fd, &question.about) != 0)
-        return (struct holder){NOT_SEEN, 0};
-    if ((question.about.st_mode & S_IWGRP) && fgetxattr(fd, "system.posix_acl_access", NULL, 0) > 0)
+    struct holder_query question;
+    struct holder found = {NOT_SEEN, 0};
+    struct stat about;
+    if (fstat(fd, &about) != 0)
+        return found;
+    memset(&question, 0, sizeof question); /* the file's times would make it a new one */
+    question.about.st_dev = about.st_dev;
+    question.about.st_ino = about.st_ino;
+    question.about.st_mode = about.st_mode;
+    question.about.st_uid = about.st_uid;
+    question.about.st_gid = about.st_gid;
+    question.friend = friend;
+    question.alone = alone;
+    if ((about.st_mode & S_IWGRP) && fgetxattr(fd, "system.posix_acl_access", NULL, 0) > 0)
         question.about.st_mode |= S_IWOTH;
-    return find_holder(&question);
+    const struct aside_job job = {answer_holder_query, &question, sizeof question, &found,
+                                  sizeof found,        false};
+    if (!aside_ask(job).is_fresh)
+        found.standing = NOT_READ_YET;
+    return found;
+}
+
+bool lock_is_on_descriptor(pid_t pid, int descriptor, const struct stat *file)
+{
+    char path[64], text[2048];
+    struct stat about;
+    snprintf(path, sizeof path, "/proc/%d/fd/%d", (int)pid, descriptor);
+    if (stat(path, &about) != 0 || about.st_dev != file->st_dev || about.st_ino != file->st_ino)
+        return false;
+    snprintf(path, sizeof path, "/proc/%d/fdinfo/%d", (int)pid, descriptor);
+    return disk_text(path, text, sizeof text) && strstr(text, "lock:");
+}
+
+int lock_find_descriptor(pid_t pid, const struct stat *file)
+{
+    char path[64];
+    snprintf(path, sizeof path, "/proc/%d/fd", (int)pid);
+    DIR *LISTED list = opendir(path);
+    for (const char *name; (name = disk_next(list)) != NULL;) {
+        int descriptor = (int)strtol(name, NULL, 10);
+        if (lock_is_on_descriptor(pid, descriptor, file))
+            return descriptor;
+    }
+    return -1;
 }
 
 /* --- taking turns --- */
 
 /* A probe holds the lock for a moment, and a second one would then take it for a running node. So
  * threads and processes take turns. A process shows its turn by a read lock on one byte of the root
- * folder, which anyone can open and no node needs. */
+ * folder, which anyone can open and no node needs. A thread never has this mutex while it reads
+ * /proc/locks, or the loop would wait for that. */
 static pthread_mutex_t probing = PTHREAD_MUTEX_INITIALIZER;
 
 /* Returns whether a different process shows its turn for this byte, and is known to be no
@@ -178,15 +225,15 @@ static bool has_other_process_turn(int root, struct flock byte, const struct sta
            classify_lock_holder(byte.l_pid, &question) == INSIDER;
 }
 
-/* Waits until no one else probes this file. Returns the argument for end_turn(). Processes that
- * meet both step back, for different times. */
+/* Waits until no other process probes this file. Returns a descriptor whose closing ends the turn.
+ * Processes that meet both step back, for different times. */
 static int begin_turn(const struct stat *file)
 {
     struct flock byte = {
         .l_whence = SEEK_SET, .l_start = (off_t)(file->st_ino % INT32_MAX), .l_len = 1};
-    pthread_mutex_lock(&probing);
+    const int64_t until_ms = aside_is_in_loop() ? zclock_mono() + ASIDE_WAIT_MS : INT64_MAX;
     int root = open("/", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    for (int i = 0; i < TURN_TRIES; i++) {
+    for (int i = 0; i < TURN_TRIES && zclock_mono() < until_ms; i++) {
         byte.l_type = F_RDLCK;
         if (fcntl(root, F_SETLK, &byte) != 0 || !has_other_process_turn(root, byte, file))
             break;
@@ -197,21 +244,26 @@ static int begin_turn(const struct stat *file)
     return root;
 }
 
-static void end_turn(int root)
-{
-    disk_close(&root);
-    pthread_mutex_unlock(&probing);
-}
-
 /* --- asking about a lock --- */
+
+/* Returns whether this process has a lock on the file that is no probe of one of its threads. */
+static bool has_own_lock(const struct stat *about)
+{
+    pthread_mutex_lock(&probing);
+    bool has_lock = lock_find_descriptor(getpid(), about) >= 0;
+    pthread_mutex_unlock(&probing);
+    return has_lock;
+}
 
 pid_t lock_find_holder(const struct stat *about, bool alone)
 {
     int turn = begin_turn(about);
     const struct holder found =
         find_holder(&(struct holder_query){.about = *about, .alone = alone});
-    end_turn(turn);
-    return found.standing > STRANGER ? found.pid : 0;
+    disk_close(&turn);
+    if (found.standing <= STRANGER || (found.pid == getpid() && !has_own_lock(about)))
+        return 0;
+    return found.pid;
 }
 
 void lock_read_summary(struct lock_summary *summary)
@@ -243,11 +295,13 @@ bool lock_is_held(int fd)
     if (fcntl(fd, F_OFD_GETLK, &writer) == 0 && writer.l_type != F_UNLCK)
         return true;
     (void)fstat(fd, &about);
+    pthread_mutex_lock(&probing);
     int turn = begin_turn(&about);
     bool is_locked = is_flock_refused(fd, LOCK_EX),
          is_alone = is_locked && is_flock_refused(fd, LOCK_SH);
     (void)flock(fd, LOCK_UN);
-    end_turn(turn);
+    disk_close(&turn);
+    pthread_mutex_unlock(&probing);
     if (is_locked)
         return find_holder_of(fd, 0, is_alone).standing != STRANGER;
     return fcntl(fd, F_OFD_GETLK, &anybody) == 0 && anybody.l_type != F_UNLCK &&
@@ -319,7 +373,7 @@ bool lock_take_folder(struct folder_lock *lock, const char *path, int kind, uid_
             return true;
         found = find_holder_of(lock->folder, friend, kind == LOCK_SH);
         if (!is_flock_refused(lock->folder, kind) || /* it has ended meanwhile */
-            found.standing == STRANGER || (found.standing != INSIDER && lock->file >= 0))
+            found.standing == STRANGER || (found.standing < INSIDER && lock->file >= 0))
             return true;
     } else {
         found = find_holder_of(lock->file, friend, false);

@@ -7,6 +7,9 @@
  *
  *     FOLDER/.stagger.lock    mode 0600, there only while it is held. Whoever holds it counts
  *     FOLDER itself           for earlier releases, and for those who cannot write to the folder. A stranger's is ignored
+ *
+ * Reading /proc/locks can take seconds on a busy host. The agent's loop does not wait for that
+ * (aside.h): a lock whose holder is not known in time counts as held.
  */
 #ifndef STAGGER_NODE_BASE_LOCK_H
 #define STAGGER_NODE_BASE_LOCK_H
@@ -40,12 +43,20 @@ bool lock_is_held(int fd);
 
 /* Returns the pid of a process that holds a lock on this file; 0 if none is seen, -1 if it has no
  * pid. It ignores a holder that is known to have no right to write to the file.
- * With `alone`, only an exclusive lock counts. */
+ * With `alone`, only an exclusive lock counts. It waits for /proc/locks, so the agent's loop calls
+ * it only through aside_ask(). */
 pid_t lock_find_holder(const struct stat *about, bool alone);
+
+/* Returns a descriptor by which the process has this file open with a lock, or -1. Only root can
+ * see those of other users. /proc/locks cannot tell, as it names the parent of an inherited one. */
+int lock_find_descriptor(pid_t pid, const struct stat *file);
+
+/* Returns whether that descriptor still has the lock. That is quick, however busy the host is. */
+bool lock_is_on_descriptor(pid_t pid, int descriptor, const struct stat *file);
 
 /* Tells roughly which files had a lock at one moment, in the same room however many there were.
  * Each lock_find_holder() reads all locks of the host, so a search among many files asks this
- * first. */
+ * first. That waits for /proc/locks too. */
 struct lock_summary {
     bool has_inode[LOCK_SUMMARY_SIZE]; /* by the remainder of its number */
 };

@@ -1,6 +1,8 @@
 #include "node/base/node_options.h"
 
+#include <assert.h>
 #include <ctype.h>
+#include <czmq.h>
 #include <limits.h>
 #include <pthread.h>
 #include <stdio.h>
@@ -9,6 +11,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "node/base/aside.h"
 #include "node/base/disk.h"
 #include "node/base/identity.h"
 #include "node/base/launch.h"
@@ -49,9 +52,16 @@ static struct {
     pthread_mutex_t lock; /* backups have threads */
     char home[PATH_MAX];
     time_t looked;
+    int64_t due_ms;        /* since when a late scan is awaited; 0: none is */
     values value, written; /* of what runs; of its unit */
     values of_container;
 } running = {.lock = PTHREAD_MUTEX_INITIALIZER};
+
+/* The options of a home's running node. */
+struct running_options {
+    bool is_seen;
+    values value;
+};
 
 static char start_program[VARIABLE_MAX / 2], start_unit[VARIABLE_MAX];
 static char *const *start_args;
@@ -264,7 +274,7 @@ static bool is_process_believed(pid_t pid, const char *home, const struct node_o
  * the command line can be read. This process is never the node, although it has the node's files
  * open during a backup. */
 static void read_process_options(const char *pid, const char *home, struct words *args,
-                                 struct words *more)
+                                 struct words *more, struct running_options *found)
 {
     char process[64];
     struct node_open_files files;
@@ -280,16 +290,17 @@ static void read_process_options(const char *pid, const char *home, struct words
     (void)read_proc_words(pid, "environ", more);
     if (!files.is_of_home && !is_started_with_home(process, program, args, more, home))
         return;
+    found->is_seen = true;
     for (size_t i = 0; i < NAMES; i++) {
         const char *open = "";
         if (i == 0)
             open = files.databases;
         else if (i == 1)
             open = files.wal;
-        snprintf(running.value[i], sizeof running.value[i], "%s", open);
+        snprintf(found->value[i], sizeof found->value[i], "%s", open);
         if (!*open)
             (void)node_options_find_in_command(program, args->list, more->list, names[i].whole,
-                                               running.value[i]);
+                                               found->value[i]);
     }
 }
 
@@ -302,20 +313,42 @@ static void on_unit_read(const char *program, char *const *args, char *const *en
             running.written[i][0] = '\0';
 }
 
-/* Reads the options of the node's unit and of its running process into the cache. */
-static void refresh_options(const char *home)
+static void scan_processes(const void *home, void *found)
 {
-    for (size_t i = 0; i < NAMES; i++)
-        if (names[i].passes)
-            running.value[i][0] = '\0';
-    if (*start_unit && unit_reader)
-        unit_reader(start_unit, on_unit_read);
     struct words *words = malloc(2 * sizeof *words);
-    DIR *LISTED list = words ? opendir("/proc") : NULL;
+    assert(words);
+    DIR *LISTED list = opendir("/proc");
     for (const char *name; (name = disk_next(list)) != NULL;)
         if (isdigit((unsigned char)*name))
-            read_process_options(name, home, &words[0], &words[1]);
+            read_process_options(name, home, &words[0], &words[1], found);
     free(words);
+}
+
+/* Reads the options of the node's unit and of its running process into the cache, whose lock it
+ * releases in the meantime. If the scan is late, the cache stays, and the next call asks again. */
+static void refresh_options(const char *home)
+{
+    struct running_options *found = calloc(1, sizeof *found);
+    const time_t now = time(NULL);
+    assert(found);
+    if (running.due_ms == 0) {
+        running.due_ms = zclock_mono();
+        if (*start_unit && unit_reader)
+            unit_reader(start_unit, on_unit_read);
+    }
+    pthread_mutex_unlock(&running.lock);
+    const struct aside_reply reply = aside_ask(
+        (struct aside_job){scan_processes, home, strlen(home) + 1, found, sizeof *found, false});
+    pthread_mutex_lock(&running.lock);
+    if ((reply.is_fresh || (reply.is_known && reply.began_ms >= running.due_ms)) &&
+        strcmp(running.home, home) == 0) {
+        for (size_t i = 0; i < NAMES; i++)
+            if (found->is_seen || names[i].passes)
+                memcpy(running.value[i], found->value[i], sizeof running.value[i]);
+        running.looked = now;
+        running.due_ms = 0;
+    }
+    free(found);
 }
 
 /* Returns whether a cached value is set and, for db_dir and wal_file, whether its path still
@@ -343,12 +376,11 @@ static bool find_cached_option(const char *home, size_t index, bool written,
         memset(running.value, 0, sizeof running.value);
         memset(running.written, 0, sizeof running.written);
         running.looked = 0;
+        running.due_ms = 0;
     }
     snprintf(running.home, sizeof running.home, "%s", real);
-    if (now < running.looked || now >= running.looked + LOOK_S) {
-        running.looked = now;
+    if (now < running.looked || now >= running.looked + LOOK_S)
         refresh_options(real);
-    }
     const char *found = written ? running.written[index] : running.value[index];
     if (written && !*found)
         found = running.of_container[index];
@@ -393,6 +425,7 @@ void node_options_forget(void)
 {
     pthread_mutex_lock(&running.lock);
     running.looked = 0;
+    running.due_ms = 0;
     pthread_mutex_unlock(&running.lock);
 }
 

@@ -4,12 +4,15 @@
  *
  * dpkg (with apt and unattended-upgrades), rpm (with dnf) and rpm-ostree lock a file for as long.
  * /proc/locks shows the locks to every user, where the files themselves can be opened by root
- * alone. */
+ * alone. In the agent's loop, the answer can be late (aside.h). Until it is there, both functions
+ * answer as if a lock were held, and the caller asks again each second. */
 #ifndef STAGGER_NODE_PACKAGES_H
 #define STAGGER_NODE_PACKAGES_H
 
 #include <stdbool.h>
 #include <sys/types.h>
+
+#define PACKAGES_NOT_KNOWN "a file that is not known yet"
 
 /* Returns the path of a package manager's lock file that is held now, or NULL. For tests,
  * $STAGGER_PACKAGES_LOCK replaces the usual paths. */

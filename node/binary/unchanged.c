@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "node/backup/tree_compare.h"
+#include "node/base/aside.h"
 #include "node/base/file.h"
 #include "node/base/launch.h"
 #include "node/binary/internal.h"
@@ -171,6 +172,36 @@ static bool begin_round(struct unchanged_watch *watch, uint64_t prepared)
     return prepared != 0;
 }
 
+struct comparison {
+    struct cosmovisor tree;
+    char binary[COSMOVISOR_PATH_MAX];
+    uint64_t prepared, running; /* fingerprints, so that a changed file is a new question */
+};
+
+static void compare_binary(const void *question, void *is_match)
+{
+    const struct comparison *comparison = question;
+    *(bool *)is_match = unchanged_matches_binary(&comparison->tree, comparison->binary);
+}
+
+/* Compares the files next to the loop. If that is late, the next round gets the result. */
+static void ask_for_comparison(struct unchanged_watch *watch, const struct cosmovisor *tree,
+                               const char *binary, uint64_t running)
+{
+    struct comparison asked;
+    memset(&asked, 0, sizeof asked);
+    text_fit(asked.tree.home, sizeof asked.tree.home, "%s", tree->home);
+    text_fit(asked.tree.name, sizeof asked.tree.name, "%s", tree->name);
+    asked.tree.recase = tree->recase;
+    text_fit(asked.binary, sizeof asked.binary, "%s", binary);
+    asked.prepared = watch->prepared;
+    asked.running = running;
+    const struct aside_job job = {compare_binary,         &asked, sizeof asked, &watch->is_match,
+                                  sizeof watch->is_match, true};
+    if (aside_ask(job).is_known)
+        watch->running = running;
+}
+
 void unchanged_poll_binary(struct unchanged_watch *watch, const struct cosmovisor *tree,
                            const char *name)
 {
@@ -183,8 +214,7 @@ void unchanged_poll_binary(struct unchanged_watch *watch, const struct cosmoviso
     uint64_t running = disk_fingerprint_file(current) +
                        disk_fingerprint_file(name_running_executable(tree, executable));
     if (running != watch->running)
-        watch->is_match = unchanged_matches_binary(tree, binary);
-    watch->running = running;
+        ask_for_comparison(watch, tree, binary, running);
 }
 
 void unchanged_poll_image(struct unchanged_watch *watch, const char *image)

@@ -184,7 +184,7 @@ static json_t *check_agent(struct host_check *check, const struct settings *sett
 {
     struct fault fault;
     json_t *status;
-    if (control_status(settings, COMMAND, &status, &fault) != CONTROL_HEARD) {
+    if (control_check_status(settings, COMMAND, &status, &fault) != CONTROL_HEARD) {
         add_finding(check, TOPIC_AGENT, RESULT_FAILED, "%s", fault.text);
         return NULL;
     }

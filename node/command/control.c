@@ -10,11 +10,10 @@
 #include "node/command/no_agent.h"
 #include "node/keys/account_open.h"
 #include "proto/base/bech32.h"
-#include "proto/base/input.h"
 #include "proto/base/text.h"
 
 #define WHO_MAX 200
-#define QUIET_MS 2000 /* after which an agent that says nothing is asked whether it still answers */
+#define SENDS_MAX 5
 #define READING_MS 60000
 #define READING_STEP_MS 15000 /* an agent that reports no progress for so long is not waited for */
 #define READING_AGAIN_MS 200
@@ -152,41 +151,42 @@ static bool is_ours(const struct control_talk *talk, const char *path, const jso
     return false;
 }
 
-static int agent_open(const struct settings *settings, const char *command, json_t *request,
-                      struct fault *fault)
+/* Asks for the status. If no agent can be reached, the fault says what to type for `command`. */
+static enum control_heard ask_status(struct control_wait *wait, const char *command,
+                                     json_t **status, struct fault *fault)
+{
+    enum control_heard heard =
+        control_wait_ask(wait, json_pack("{s:s}", "command", "status"), status, fault);
+    int why = errno;
+    if (heard != CONTROL_UNREAD)
+        return heard;
+    no_agent_explain_error(wait->settings, command, why, fault);
+    return why == EAGAIN ? CONTROL_TIMEOUT : CONTROL_ENDED;
+}
+
+static enum control_heard ask_status_once(struct control_wait wait, const char *command,
+                                          json_t **status, struct fault *fault)
 {
     char path[CONTROL_PATH_MAX];
-    if (!control_path(settings, path, fault)) {
-        json_decref(request);
-        return -1;
-    }
-    int descriptor = control_ask_agent(settings, path, request, fault);
-    if (descriptor < 0) {
-        int why = errno;
-        no_agent_explain_error(settings, command, why, fault);
-        errno = why;
-    }
-    return descriptor;
+    *status = NULL;
+    wait.path = path;
+    return control_path(wait.settings, path, fault) ? ask_status(&wait, command, status, fault)
+                                                    : CONTROL_ENDED;
 }
 
 enum control_heard control_status(const struct settings *settings, const char *command,
                                   json_t **status, struct fault *fault)
 {
-    *status = NULL;
-    int OPENED descriptor =
-        agent_open(settings, command, json_pack("{s:s}", "command", "status"), fault);
-    if (descriptor < 0)
-        return errno == EAGAIN ? CONTROL_TIMEOUT : CONTROL_ENDED;
-    return control_read(descriptor, CONTROL_ANSWER_MS, status, fault);
+    const struct control_wait wait = {
+        .settings = settings, .command = command, .limit_ms = CONTROL_SILENCE_MS};
+    return ask_status_once(wait, command, status, fault);
 }
 
-/* What is only asked begins nothing. */
-static bool is_question(const json_t *request)
+enum control_heard control_check_status(const struct settings *settings, const char *command,
+                                        json_t **status, struct fault *fault)
 {
-    static const char questions[] = " status ok-to-stop turns explain wait prepare ";
-    char word[INPUT_WORD_MAX];
-    (void)snprintf(word, sizeof word, " %.36s ", in_text(request, "command"));
-    return strstr(questions, word) != NULL || in_bool(request, "dry_run");
+    const struct control_wait wait = {.settings = settings, .limit_ms = CONTROL_ANSWER_MS};
+    return ask_status_once(wait, command, status, fault);
 }
 
 /* Returns whether the agent takes no commands only because it is still reading blocks. */
@@ -198,51 +198,71 @@ static bool is_only_reading(const struct control_talk *talk, const json_t *statu
            text_starts_with(in_text(status, "waiting_for"), CONTROL_READING);
 }
 
-/* Replaces *status by newer ones for as long as the agent is only reading blocks, within limits.
- * Nothing is requested yet, so Ctrl-C must not claim that. */
-static enum control_heard await_reading(const struct control_talk *talk, json_t **status,
-                                        struct fault *fault)
+/* Returns whether the agent will soon take a request that it would refuse now. One that has replaced
+ * a slow agent gets its time to start. */
+static bool is_getting_ready(const struct control_talk *talk, const struct control_wait *wait,
+                             const json_t *status)
+{
+    return (talk->awaits_reading && is_only_reading(talk, status)) ||
+           (wait->lost_ms != 0 && status && !*in_text(status, "state"));
+}
+
+/* Replaces *status by newer ones for as long as the agent is getting ready, within limits. */
+static enum control_heard await_reading(const struct control_talk *talk, struct control_wait *wait,
+                                        json_t **status, struct fault *fault)
 {
     bool is_hurried = talk->timeout_ms > 0 && talk->timeout_ms < READING_MS;
     int64_t moved_ms = zclock_mono();
     int64_t until_ms = moved_ms + (is_hurried ? talk->timeout_ms : READING_MS);
     enum control_heard heard = CONTROL_HEARD;
-    struct sigaction before;
-    (void)sigaction(SIGINT, &(struct sigaction){.sa_handler = SIG_DFL}, &before);
-    stderr_say(talk->command, "note: waiting, since the agent is still reading blocks");
-    while (is_only_reading(talk, *status) && zclock_mono() < until_ms &&
+    stderr_say(talk->command, "note: waiting, since the agent is still %s",
+               is_only_reading(talk, *status) ? CONTROL_READING : "starting");
+    while (is_getting_ready(talk, wait, *status) && zclock_mono() < until_ms &&
            zclock_mono() - moved_ms < READING_STEP_MS) {
         json_t *earlier = *status;
         zclock_sleep(READING_AGAIN_MS);
-        heard = control_status(talk->settings, talk->command, status, fault);
+        heard = ask_status(wait, talk->command, status, fault);
         if (strcmp(in_text(earlier, "waiting_for"), in_text(*status, "waiting_for")) != 0)
             moved_ms = zclock_mono();
         json_decref(earlier);
     }
+    return heard;
+}
+
+/* Returns the status of the agent that is to get the request. Nothing is requested yet, so Ctrl-C
+ * must not claim that. */
+static enum control_heard await_agent(const struct control_talk *talk, struct control_wait *wait,
+                                      json_t **status, struct fault *fault)
+{
+    struct sigaction before;
+    (void)sigaction(SIGINT, NULL, &before);
+    if (before.sa_handler != SIG_IGN)
+        (void)sigaction(SIGINT, &(struct sigaction){.sa_handler = SIG_DFL}, NULL);
+    enum control_heard heard = ask_status(wait, talk->command, status, fault);
+    if (heard == CONTROL_HEARD && is_getting_ready(talk, wait, *status))
+        heard = await_reading(talk, wait, status, fault);
     (void)sigaction(SIGINT, &before, NULL);
     return heard;
 }
 
 /* Asks who is there first, so that no command is obeyed by the wrong agent, or days later by one that hangs now. */
-static enum command_status meet(const struct control_talk *talk, const char *path,
-                                const json_t *request, char who[WHO_MAX])
+static enum command_status meet(const struct control_talk *talk, struct control_wait *wait,
+                                bool is_question, char who[WHO_MAX])
 {
     json_t *status;
     struct fault fault;
-    enum control_heard heard = control_status(talk->settings, talk->command, &status, &fault);
-    if (heard == CONTROL_HEARD && talk->awaits_reading && is_only_reading(talk, status))
-        heard = await_reading(talk, &status, &fault);
+    enum control_heard heard = await_agent(talk, wait, &status, &fault);
     if (heard != CONTROL_HEARD) {
-        bool hangs = heard == CONTROL_TIMEOUT && !is_question(request);
+        bool hangs = heard == CONTROL_TIMEOUT && !is_question;
         stderr_say(talk->command, "%s%s", fault.text, hangs ? "; nothing was started" : "");
         return COMMAND_NO_NETWORK;
     }
-    bool good = is_ours(talk, path, status);
+    bool good = is_ours(talk, wait->path, status);
     *who = '\0';
     if (good && *in_text(status, "address"))
         snprintf(who, WHO_MAX, "%s (%.8s) on %s", in_text(status, "moniker"),
                  in_text(status, "address"), in_text(status, "chain_id"));
-    if (talk->before)
+    if (talk->before && !*talk->before)
         *talk->before = json_incref(status);
     json_decref(status);
     return good ? COMMAND_DONE : COMMAND_USAGE;
@@ -250,33 +270,41 @@ static enum command_status meet(const struct control_talk *talk, const char *pat
 
 /* --- the answer --- */
 
-/* The next object. While the agent says nothing, it is asked whether it still answers. */
-static enum control_heard hear_next(const struct control_talk *talk, int descriptor,
-                                    int64_t until_ms, json_t **object, struct fault *fault)
+/* Says why no more comes, and what has become of the request. `is_taken` is whether the agent has
+ * answered it at all. Returns the exit status. */
+static enum command_status report_end(const struct control_talk *talk, const struct fault *why,
+                                      bool is_timed_out, bool is_question, bool is_taken)
 {
-    for (;;) {
-        int64_t left_ms = talk->timeout_ms == 0 ? INT64_MAX : until_ms - zclock_mono();
-        if (control_await(descriptor, left_ms < QUIET_MS ? left_ms : QUIET_MS))
-            return control_read(descriptor, CONTROL_ANSWER_MS, object, fault) == CONTROL_HEARD
-                       ? CONTROL_HEARD
-                       : CONTROL_ENDED;
-        if (left_ms <= QUIET_MS)
-            return CONTROL_TIMEOUT;
-        json_t *status;
-        if (control_status(talk->settings, talk->command, &status, fault) != CONTROL_HEARD)
-            return CONTROL_ENDED;
-        json_decref(status);
+    const char *fate = is_taken || is_question
+                           ? ", but the request is still active"
+                           : "; `stagger status` shows later whether it was started";
+    if (is_timed_out) {
+        stderr_say(talk->command, "not within --timeout%s", fate);
+        return COMMAND_FAILED;
     }
+    stderr_say(talk->command, "%s%s", why->text, is_question ? "" : fate);
+    return COMMAND_NO_NETWORK;
 }
 
-static enum command_status hear_all(const struct control_talk *talk, int descriptor,
-                                    const char *who, bool question)
+/* A request that is on its way. */
+struct sent_request {
+    int descriptor;
+    bool is_question;
+    int64_t until_ms; /* when --timeout ends */
+    bool is_unread;   /* the agent has dropped it unread, and nothing was printed about that */
+};
+
+static enum command_status hear_all(const struct control_talk *talk, struct control_wait *wait,
+                                    struct sent_request *sent, const char *who)
 {
-    int64_t until_ms = zclock_mono() + talk->timeout_ms;
     struct fault fault;
     json_t *object;
     for (bool taken = false;; taken = true) {
-        enum control_heard heard = hear_next(talk, descriptor, until_ms, &object, &fault);
+        enum control_heard heard =
+            control_wait_read(wait, sent->descriptor, sent->until_ms, &object, &fault);
+        sent->is_unread = heard == CONTROL_UNREAD && !taken;
+        if (sent->is_unread)
+            return COMMAND_NO_NETWORK;
         if (!taken && talk->taken && (heard != CONTROL_HEARD || in_bool(object, "ok")))
             talk->taken();
         if (heard == CONTROL_HEARD && talk->is_asking && in_bool(object, "asking")) {
@@ -284,17 +312,10 @@ static enum command_status hear_all(const struct control_talk *talk, int descrip
             json_decref(object);
             return COMMAND_REFUSED;
         }
-        if (heard == CONTROL_TIMEOUT) {
-            stderr_say(talk->command, "not within --timeout, but the request is still active");
-            return COMMAND_FAILED;
-        }
-        if (heard == CONTROL_ENDED) {
-            stderr_say(talk->command, "%s%s", fault.text,
-                       question ? ""
-                       : taken  ? ", but the request is still active"
-                                : "; `stagger status` shows later whether it was started");
-            return COMMAND_NO_NETWORK;
-        }
+        if (heard != CONTROL_HEARD)
+            return report_end(talk, &fault,
+                              heard == CONTROL_TIMEOUT && zclock_mono() >= sent->until_ms,
+                              sent->is_question, taken);
         bool last = !in_bool(object, "more");
         enum command_status status = status_of(object);
         bool names = talk->names && *who;
@@ -312,26 +333,64 @@ static enum command_status hear_all(const struct control_talk *talk, int descrip
     }
 }
 
+/* Returns when --timeout ends, for a request that is sent now. The wait for a slow agent since
+ * `began_ms` counts too, but the agent gets a moment to answer. */
+static int64_t find_deadline_ms(const struct control_talk *talk, const struct control_wait *wait,
+                                int64_t began_ms)
+{
+    int64_t now_ms = zclock_mono(), left_ms = talk->timeout_ms;
+    if (talk->timeout_ms == 0)
+        return INT64_MAX;
+    if (wait->said_ms != 0)
+        left_ms -= now_ms - began_ms;
+    return now_ms +
+           (left_ms < talk->timeout_ms && left_ms < CONTROL_SLOW_MS ? CONTROL_SLOW_MS : left_ms);
+}
+
+/* Meets the agent, sends the request and prints the answer. It begins again if the agent drops the
+ * request unread, since a different agent can be there by then. */
+static enum command_status send_until_read(const struct control_talk *talk,
+                                           struct control_wait *wait, json_t *request)
+{
+    struct sent_request sent = {.is_question = control_is_question(request)};
+    const int64_t began_ms = zclock_mono();
+    char who[WHO_MAX];
+    struct fault fault;
+    for (int i = 0; i < SENDS_MAX; i++) {
+        enum command_status status = meet(talk, wait, sent.is_question, who);
+        if (status != COMMAND_DONE)
+            return status;
+        int OPENED descriptor = control_wait_send(wait, request, &fault);
+        if (descriptor < 0) {
+            no_agent_explain_error(talk->settings, talk->command, errno, &fault);
+            stderr_say(talk->command, "%s", fault.text);
+            return COMMAND_NO_NETWORK;
+        }
+        sent.descriptor = descriptor;
+        sent.until_ms = find_deadline_ms(talk, wait, began_ms);
+        status = hear_all(talk, wait, &sent, who);
+        if (!sent.is_unread)
+            return status;
+    }
+    stderr_say(talk->command, "the agent keeps dropping the request unread; check its log");
+    return COMMAND_NO_NETWORK;
+}
+
 enum command_status control_talk(const struct control_talk *talk, json_t *request)
 {
     char path[CONTROL_PATH_MAX];
     struct fault fault;
-    if (!control_path(talk->settings, path, &fault)) {
-        json_decref(request);
+    struct control_wait wait = {.settings = talk->settings,
+                                .path = path,
+                                .command = talk->command,
+                                .limit_ms = CONTROL_SILENCE_MS};
+    enum command_status status = COMMAND_USAGE;
+    if (talk->timeout_ms > 0)
+        wait.limit_ms = talk->timeout_ms > CONTROL_ANSWER_MS ? talk->timeout_ms : CONTROL_ANSWER_MS;
+    if (control_path(talk->settings, path, &fault))
+        status = send_until_read(talk, &wait, request);
+    else
         stderr_say(talk->command, "%s", fault.text);
-        return COMMAND_USAGE;
-    }
-    char who[WHO_MAX];
-    bool question = is_question(request);
-    enum command_status met = meet(talk, path, request, who);
-    if (met != COMMAND_DONE) {
-        json_decref(request);
-        return met;
-    }
-    int OPENED descriptor = agent_open(talk->settings, talk->command, request, &fault);
-    if (descriptor < 0) {
-        stderr_say(talk->command, "%s", fault.text);
-        return COMMAND_NO_NETWORK;
-    }
-    return hear_all(talk, descriptor, who, question);
+    json_decref(request);
+    return status;
 }

@@ -8,7 +8,7 @@
 
 #include "node/base/json_value.h"
 #include "node/command/commands.h"
-#include "node/control/control.h"
+#include "node/control/control_wait.h"
 
 /* What every one of them takes: agent.dir and agent.control. */
 extern const enum setting control_settings[];
@@ -36,9 +36,14 @@ struct control_talk {
  * of another validator than the settings name. */
 enum command_status control_talk(const struct control_talk *talk, json_t *request);
 
-/* What the agent of these settings says of itself (json_decref). The fault says what to type; CONTROL_TIMEOUT: it hangs. */
+/* What the agent of these settings says of itself (json_decref). The fault says what to type; CONTROL_TIMEOUT: it hangs.
+ * It waits for a slow agent, and says so. */
 enum control_heard control_status(const struct settings *settings, const char *command,
                                   json_t **status, struct fault *fault);
+
+/* Does the same for monitoring, which has to end: it waits for CONTROL_ANSWER_MS, and prints nothing. */
+enum control_heard control_check_status(const struct settings *settings, const char *command,
+                                        json_t **status, struct fault *fault);
 
 /* `stagger turns --agent` */
 int control_turns(struct command_call *call, bool json);

@@ -6,6 +6,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "node/base/aside.h"
+#include "node/base/log_writer.h"
 #include "node/base/wake.h"
 #include "node/chain/session.h"
 #include "node/command/no_agent.h"
@@ -25,6 +27,7 @@
 #include "node/base/rights.h"
 #include "node/settings/print.h"
 
+#define LOG_AGAIN_MS 200
 #define COMMAND "run"
 #define LEAN_FIRST_MS 5000 /* when the start is over, as a rule */
 #define LEAN_MS 60000
@@ -41,22 +44,36 @@ struct run {
     zloop_t *loop;
     struct signals *signals;
     struct agent *agent;
-    bool anew; /* it is to begin once more */
+    bool is_log_due; /* a timer is set for lines that standard error has not taken */
+    bool anew;       /* it is to begin once more */
 };
 
 /* --- the log --- */
+
+static int on_log_due(zloop_t *loop, int timer, void *owner)
+{
+    struct run *run = owner;
+    (void)timer;
+    run->is_log_due = !log_writer_flush(false);
+    if (run->is_log_due)
+        zloop_timer(loop, LOG_AGAIN_MS, 1, on_log_due, run);
+    return 0;
+}
 
 static void on_say(void *owner, enum coord_level level, const char *text)
 {
     static const int syslog[] = {
         [LEVEL_DEBUG] = 7, [LEVEL_INFO] = 6, [LEVEL_UNUSUAL] = 4, [LEVEL_BROKEN] = 3};
-    const struct run *run = owner;
-    char now[UTC_TEXT_MAX];
+    struct run *run = owner;
+    char now[UTC_TEXT_MAX], line[PIPE_BUF];
     if (run->journal)
-        fprintf(stderr, "<%d>%s\n", syslog[level], text);
+        snprintf(line, sizeof line, "<%d>%s", syslog[level], text);
     else
-        fprintf(stderr, "%s %s: %s\n", utc_text(zclock_time(), now),
-                setting_row(SETTING_AGENT_LOG)->choices[level], text);
+        snprintf(line, sizeof line, "%s %s: %s", utc_text(zclock_time(), now),
+                 setting_row(SETTING_AGENT_LOG)->choices[level], text);
+    log_writer_put(line);
+    if (run->loop && !run->is_log_due)
+        (void)on_log_due(run->loop, 0, run);
 }
 
 /* Ends the loop; serve() begins another one. */
@@ -75,7 +92,7 @@ static void on_notify(void *owner, const char *state)
 
 /* --- signals --- */
 
-static void say_the_rest(const struct run *run, const struct settings *fresh)
+static void say_the_rest(struct run *run, const struct settings *fresh)
 {
     char line[200];
     for (enum setting i = 0; i < SETTING_COUNT; i++) {
@@ -85,7 +102,7 @@ static void say_the_rest(const struct run *run, const struct settings *fresh)
         snprintf(line, sizeof line,
                  "%s.%s has changed: it takes effect when the agent is restarted",
                  setting_row(i)->section, setting_row(i)->key);
-        on_say((void *)run, LEVEL_UNUSUAL, line);
+        on_say(run, LEVEL_UNUSUAL, line);
     }
 }
 
@@ -201,6 +218,7 @@ static void close_all(struct run *run)
     agent_destroy(&run->agent);
     signals_destroy(&run->signals);
     zloop_destroy(&run->loop);
+    run->is_log_due = false;
 }
 
 /* No file, and nobody who signs: it was typed before anything was set up. */
@@ -236,16 +254,20 @@ static enum command_status serve(struct run *run, struct fault *fault)
             (void)on_node_user_due(run->loop, 0, run);
             if (rights_can_be_root())
                 zloop_timer(run->loop, NODE_USER_MS, 0, on_node_user_due, run);
+            aside_mark_loop(true);
             (void)zloop_start(run->loop);
+            aside_mark_loop(false);
         }
         /* closing may run the loop once more: what it asks for then comes too late */
         anew = run->anew;
         close_all(run);
     } while (good && anew);
+    (void)log_writer_flush(true);
     if (!good)
         return COMMAND_USAGE;
     *fault->text = '\0'; /* what the agent has tried as it began */
     say_what_is_left(run);
+    (void)log_writer_flush(true);
     return run->way->ended ? run->way->ended(run->call->wishes) : COMMAND_DONE;
 }
 

@@ -115,7 +115,7 @@ static int check(const struct command_call *call)
     struct fault fault;
     json_t *status;
     bool heard =
-        control_status(call->settings, call->command->name, &status, &fault) == CONTROL_HEARD;
+        control_check_status(call->settings, call->command->name, &status, &fault) == CONTROL_HEARD;
     enum check_level level =
         heard && in_bool(status, "ok")
             ? status_check(stdout, status)

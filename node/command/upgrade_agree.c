@@ -39,16 +39,17 @@ static json_t *send_plan(struct command_call *call, const struct upgrade_agreeme
     *is_absent = false;
     if (!control_path(call->settings, path, &call->fault))
         return NULL;
-    int OPENED descriptor =
-        control_ask_agent(call->settings, path,
-                          json_pack("{s:s, s:o, s:I, s:b, s:b}", "command", "agree", "name",
-                                    json_text(wish->name), "height", (json_int_t)wish->height,
-                                    "stays_down", wish->stays_down, "check", only_checks),
-                          &call->fault);
-    *is_absent = descriptor < 0 && (errno == ENOENT || errno == ECONNREFUSED);
-    if (descriptor >= 0 &&
-        control_read(descriptor, CONTROL_ANSWER_MS, &answer, &call->fault) != CONTROL_HEARD &&
-        !only_checks)
+    struct control_wait wait = {.settings = call->settings,
+                                .path = path,
+                                .command = COMMAND,
+                                .limit_ms = CONTROL_SILENCE_MS};
+    json_t *request = json_pack("{s:s, s:o, s:I, s:b, s:b}", "command", "agree", "name",
+                                json_text(wish->name), "height", (json_int_t)wish->height,
+                                "stays_down", wish->stays_down, "check", only_checks);
+    enum control_heard heard = control_wait_ask(&wait, request, &answer, &call->fault);
+    *is_absent =
+        heard == CONTROL_UNREAD && wait.lost_ms == 0 && (errno == ENOENT || errno == ECONNREFUSED);
+    if (heard != CONTROL_HEARD && heard != CONTROL_UNREAD && !only_checks)
         (void)patch_settle(true); /* the agent might have taken the plan */
     return answer;
 }

@@ -16,7 +16,7 @@
 #include "node/base/wake.h"
 #include "node/base/rights.h"
 
-#define BACKLOG 16
+#define BACKLOG 128
 #define BEAT_MS 1000
 #define ACCEPTED_PER_TURN 8
 
@@ -312,7 +312,9 @@ static void add_client(struct control *control, int descriptor)
     control->clients = client;
     if (control->count++ == 0)
         wake_set(control->beat, BEAT_MS);
-    poll_client(client);
+    /* After a stall many are waiting, and would take all places before the first is answered. */
+    read_client(client);
+    settle(client);
 }
 
 /* --- the door --- */
@@ -382,13 +384,22 @@ static int on_listener(zloop_t *loop, zmq_pollitem_t *item, void *argument)
     return 0;
 }
 
+static bool is_overdue(const struct control_client *client)
+{
+    return client->stage != STAGE_LOST && client->due_ms > 0 && zclock_mono() >= client->due_ms;
+}
+
 static void on_beat(void *owner)
 {
     struct control *control = owner;
-    int64_t now = zclock_mono();
     for (struct control_client *client = control->clients, *next; client; client = next) {
         next = client->next;
-        if (client->due_ms > 0 && now >= client->due_ms)
+        /* After a stall of the agent, the client can have done its part long ago. */
+        if (is_overdue(client) && client->stage == STAGE_READING)
+            read_client(client);
+        if (is_overdue(client) && client->out_size > 0)
+            flush_out(client);
+        if (is_overdue(client))
             lose(client);
         settle(client);
     }

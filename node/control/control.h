@@ -13,7 +13,8 @@
  * that answers is another agent's: a fault. Its file is removed in the end only if it is still ours.
  *
  *   C1 nothing here waits: who does not read costs memory up to CONTROL_BACKLOG_MAX, and is dropped when ten seconds pass
- *      without a byte taken; who does not finish its request in ten seconds is dropped too.
+ *      without a byte taken; who does not finish its request in ten seconds is dropped too. The agent's own stall
+ *      drops no one: it tries each client once more.
  *   C2 requests are at most CONTROL_REQUEST_MAX bytes, CONTROL_CLIENTS_MAX clients at once; the next one is told so.
  *   C3 for each request() there is one control_answer() or one gone(), never both, unless the control is destroyed.
  *   C4 a client is destroyed only from the loop, never from within a call of ours: pointers hold until gone() or the
@@ -66,17 +67,25 @@ json_t *control_parse(const char *text, size_t size, struct fault *fault);
 MUST_CHECK bool control_path(const struct settings *settings, char path[CONTROL_PATH_MAX],
                              struct fault *fault);
 
-/* --- the other side, for commands; these wait --- */
+/* --- the other side, for commands; these wait, and control_wait.h for longer --- */
 
 /* Connects and sends; takes the request. Returns a descriptor, or -1 with a fault and an errno that say why nobody
- * answers; errno 0: the request cannot be sent. */
+ * answers; errno 0: the request cannot be sent. EAGAIN and ECONNRESET mean that the agent or the command is slow. */
 int control_ask(const char *path, json_t *request, struct fault *fault);
 
 /* The same, but only if root, our own user or that of the agent in these settings listens there. */
 int control_ask_agent(const struct settings *settings, const char *path, json_t *request,
                       struct fault *fault);
 
-enum control_heard { CONTROL_HEARD, CONTROL_ENDED, CONTROL_TIMEOUT };
+enum control_heard {
+    CONTROL_HEARD,
+    CONTROL_ENDED,
+    CONTROL_TIMEOUT,
+    CONTROL_UNREAD, /* it has ended, and the agent has certainly not read the request */
+};
+
+/* Says why the agent at the other end does not answer, as far as that can be seen. */
+void control_explain_silence(int descriptor, struct fault *fault);
 
 /* Whether something can be read before the time is over. */
 bool control_await(int descriptor, int64_t timeout_ms);

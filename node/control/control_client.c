@@ -4,23 +4,25 @@
 /* The side of the control socket that asks and waits. */
 #include <assert.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <libgen.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/pidfd.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/time.h>
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "node/base/disk.h"
 #include "node/control/control.h"
 #include "proto/base/process.h"
 #include "node/base/rights.h"
 
 #define LINE_MAX_BYTES ((size_t)64 << 20) /* no answer is as long */
 #define LOOK_BYTES 65536
-#define CONNECT_S 10 /* in which an agent whose loop turns accepts */
+#define EXIT_MS 2000 /* from the end of its connections to that of the agent's process */
 
 bool control_path(const struct settings *settings, char path[CONTROL_PATH_MAX], struct fault *fault)
 {
@@ -48,7 +50,9 @@ static bool nobody(const char *path, int why, struct fault *fault)
     case EPERM:
         return fault_set(fault, "%s: the agent answers only its own user and root", path);
     case EAGAIN:
-        return fault_set(fault, "the agent of %s hangs: it accepts no commands; check its log",
+        return fault_set(fault,
+                         "the agent of %s accepts no commands: it is too busy, or hangs; "
+                         "check its log",
                          path);
     default:
         return fault_set(fault, "%s: %s", path, strerror(why));
@@ -61,8 +65,13 @@ static bool send_all(int descriptor, const char *text, size_t size)
         ssize_t n = send(descriptor, text, size, MSG_NOSIGNAL);
         if (n < 0 && errno == EINTR)
             continue;
+        if (n < 0 && errno == EPIPE) { /* if it was turned away, the reason can be read */
+            bool has_reason = recv(descriptor, &(char){0}, 1, MSG_PEEK | MSG_DONTWAIT) > 0;
+            errno = ECONNRESET;
+            return has_reason;
+        }
         if (n < 0)
-            return errno == EPIPE; /* it was turned away: why is there to be read */
+            return false;
         text += n;
         size -= (size_t)n;
     }
@@ -73,13 +82,12 @@ static int connect_to(const char *path, struct fault *fault)
 {
     RIGHTS_FOR(path);
     struct sockaddr_un address = {.sun_family = AF_UNIX};
-    const struct timeval patience = {.tv_sec = CONNECT_S};
     assert(strlen(path) < sizeof address.sun_path);
     memcpy(address.sun_path, path, strlen(path));
-    int descriptor = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    int descriptor = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (descriptor < 0 ||
-        setsockopt(descriptor, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience) != 0 ||
-        connect(descriptor, (const struct sockaddr *)&address, sizeof address) != 0) {
+        connect(descriptor, (const struct sockaddr *)&address, sizeof address) != 0 ||
+        fcntl(descriptor, F_SETFL, 0) != 0) {
         int why = errno;
         nobody(path, why, fault);
         if (descriptor >= 0)
@@ -170,8 +178,10 @@ int control_ask_agent(const struct settings *settings, const char *path, json_t 
     if (descriptor >= 0) {
         line[size] = '\n'; /* in place of its terminator */
         if (!send_all(descriptor, line, size + 1)) {
-            nobody(path, errno, fault);
+            int why = errno;
+            nobody(path, why, fault);
             close(descriptor);
+            errno = why;
             descriptor = -1;
         }
     }
@@ -234,33 +244,41 @@ bool control_await(int descriptor, int64_t timeout_ms)
     return rc != 0;
 }
 
-/* What the kernel says of the process that listens: 'T', stopped; 'D', in a call to a disk. */
-static char process_state(pid_t pid)
-{
-    char path[64];
-    struct process_stat about;
-    (void)snprintf(path, sizeof path, "/proc/%ld/stat", (long)pid);
-    return process_stat(path, &about) ? about.state : '\0';
-}
-
-static void hang_explain(int descriptor, struct fault *fault)
+/* Returns the process that listens at the other end, or 0 if it cannot be seen from here. */
+static pid_t find_listener(int descriptor)
 {
     struct ucred who = {.pid = 0};
     socklen_t size = sizeof who;
-    bool known = getsockopt(descriptor, SOL_SOCKET, SO_PEERCRED, &who, &size) == 0 && who.pid > 0;
-    char state = known ? process_state(who.pid) : '\0';
-    if (state == 'T' || state == 't')
+    return getsockopt(descriptor, SOL_SOCKET, SO_PEERCRED, &who, &size) == 0 ? who.pid : 0;
+}
+
+/* The state 'D' is no sign of a disk: a process has it in many waits within the kernel. */
+void control_explain_silence(int descriptor, struct fault *fault)
+{
+    char path[64];
+    struct process_stat about;
+    long pid = find_listener(descriptor);
+    (void)snprintf(path, sizeof path, "/proc/%ld/stat", pid);
+    if (process_stat(path, &about) && (about.state == 'T' || about.state == 't'))
         (void)fault_set(
             fault,
             "the agent does not answer: its process has been stopped; `kill -CONT %ld` lets it "
             "continue",
-            (long)who.pid);
-    else if (state == 'D')
-        (void)fault_set(
-            fault, "the agent does not answer: it is waiting for a disk; `dmesg` may show which");
+            pid);
     else
         (void)fault_set(fault,
                         "the agent does not answer: it hangs, or is too busy; check its log");
+}
+
+/* Says that the agent has exited only if that is seen. It also closes its connections to begin
+ * again within its process, and drops a command that does not read. */
+static void explain_end(int descriptor, struct fault *fault)
+{
+    pid_t pid = find_listener(descriptor);
+    int OPENED process = pid > 0 ? pidfd_open(pid, 0) : -1;
+    bool has_exited = process >= 0 ? control_await(process, EXIT_MS) : pid > 0 && errno == ESRCH;
+    (void)fault_set(fault, "the agent %s before it answered; check its log",
+                    has_exited ? "exited" : "closed the connection");
 }
 
 static enum control_heard line_parse(const struct line *line, json_t **object, struct fault *fault)
@@ -285,17 +303,19 @@ enum control_heard control_read(int descriptor, int64_t timeout_ms, json_t **obj
     *object = NULL;
     while (!line.whole && heard == CONTROL_HEARD) {
         if (!control_await(descriptor, until_ms - zclock_mono())) {
-            hang_explain(descriptor, fault);
+            control_explain_silence(descriptor, fault);
             heard = CONTROL_TIMEOUT;
             break;
         }
         ssize_t n = line_read(descriptor, &line, &too_long);
         if (n < 0 && errno == EINTR)
             continue;
-        if (n <= 0 || too_long) {
-            fault_set(fault, too_long ? "the agent's answer is too long"
-                                      : "the agent exited before it answered; check its log");
+        if (too_long) {
+            fault_set(fault, "the agent's answer is too long");
             heard = CONTROL_ENDED;
+        } else if (n <= 0) { /* the kernel resets a connection that is closed with unread bytes */
+            heard = n < 0 && errno == ECONNRESET && line.size == 0 ? CONTROL_UNREAD : CONTROL_ENDED;
+            explain_end(descriptor, fault);
         }
     }
     if (heard == CONTROL_HEARD)

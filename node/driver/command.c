@@ -19,6 +19,7 @@
 #define HEALTH_START_MS 1000 /* while a start is waited for */
 #define GONE_MS 20000 /* without a process on the databases, after which a start has failed */
 #define PACKAGES_MS 1000
+#define HOLDER_MS 250
 #define BOOT_PREFIX "boot:"
 
 enum doing {
@@ -28,6 +29,7 @@ enum doing {
     DOING_HEALTH,
     DOING_PACKAGES, /* the reboot waits for them */
     DOING_REBOOT,
+    DOING_HOLDER, /* it is not known yet which process has the databases */
 };
 
 struct command {
@@ -41,8 +43,8 @@ struct command {
     bool stale;          /* and what it will say is of the time before the step */
     enum runtime_health health;
     int64_t deadline_ms;
-    int outdated_pid; /* of the node that was to be stopped, or ran before a version was installed; 0: none */
-    int first_pid; /* of the first node that has locked the databases after the start; 0: none */
+    int outdated_pid; /* of the node that was to be stopped, or ran before a version was installed; 0: none, -1: not known */
+    int first_pid;    /* of the first node that has locked the databases after the start; 0: none */
     struct node_progress progress; /* of that node, at an upgrade's height */
     bool expects_node; /* since an installation or a start, until command.health succeeds */
     bool was_running;  /* a process held the databases before this step's start */
@@ -50,6 +52,7 @@ struct command {
     int64_t held_ms;   /* when the node was started, or last seen on its databases */
     bool hurried;      /* nobody waits for this step's end */
     bool stopped;      /* by the step before: there is nothing left to stop */
+    void (*after_holder)(struct command *command);
     struct wake *wake;
 };
 
@@ -86,11 +89,23 @@ static void health_ask(struct command *command);
 static void start(struct command *command);
 static void start_unless_running(struct command *command);
 
-/* Returns the pid of the node that holds the databases, or 0. That takes none of the commands. */
+/* Returns the pid of the node that holds the databases, or 0, or DATABASES_HOLDER_NOT_KNOWN. That takes none of the commands. */
 static int find_node_pid(const struct command *command)
 {
     const char *home = place_home(command->settings);
-    return home ? node_progress_find_lock_holder(home) : 0;
+    return home ? databases_look_for_holder(home) : 0;
+}
+
+/* Returns true if it is not known yet which process has the databases, and then calls `again` in a
+ * moment. What a command is to do, or must have done, depends on that process. */
+static bool awaits_holder(struct command *command, void (*again)(struct command *command))
+{
+    if (find_node_pid(command) != DATABASES_HOLDER_NOT_KNOWN)
+        return false;
+    command->doing = DOING_HOLDER;
+    command->after_holder = again;
+    wake_set(command->wake, HOLDER_MS);
+    return true;
 }
 
 /* While a node is expected or on trial, the process that holds the databases is that node: even if a
@@ -101,7 +116,7 @@ static bool holds_databases(void *driver)
     const struct command *command = driver;
     int pid = find_node_pid(command);
     return (command->expects_node || life_keeps_previous(command->facts->life)) && pid > 0 &&
-           pid != command->outdated_pid;
+           pid != command->outdated_pid && command->outdated_pid != DATABASES_HOLDER_NOT_KNOWN;
 }
 
 /* Returns whether the new version is busy and has not opened its RPC yet. In a turn its trial
@@ -262,6 +277,8 @@ static void on_started(void *driver, bool ok, const char *text)
 
 static void start(struct command *command)
 {
+    if (awaits_holder(command, start))
+        return;
     if (runtime_confirm_start(command->runtime))
         run(command, SETTING_COMMAND_START, on_started);
     else
@@ -272,6 +289,8 @@ static void start(struct command *command)
  * installation or a reboot of the host it runs all the same, as it can have more to start than the node. */
 static void start_unless_running(struct command *command)
 {
+    if (awaits_holder(command, start_unless_running))
+        return;
     bool has_booted = command->health == RUNTIME_UNKNOWN &&
                       settings_bool(command->settings, SETTING_COMMAND_REBOOTS_HOST);
     bool runs =
@@ -370,17 +389,15 @@ static void reinit(struct command *command)
         run(command, SETTING_COMMAND_REINIT, on_reinstalled);
 }
 
-static void step(void *driver, const struct runtime_job *job)
+/* The stop for a second signer waits for nothing. */
+static void begin_step(struct command *command)
 {
-    struct command *command = driver;
+    const struct runtime_job *job = command->job;
+    if (!job->is_urgent && awaits_holder(command, begin_step))
+        return;
     bool stopped = command->stopped;
-    assert(!command->job && job->step != STEP_NONE);
-    command->job = job;
     command->stopped = false;
     command->stale = command->asking;
-    command->hurried = command->was_running = false;
-    command->packages_ms = 0;
-    wake_stop(command->wake);
     if (job->step == STEP_STOP)
         run(command, SETTING_COMMAND_STOP, on_stopped);
     else if (job->step == STEP_START && command->health == RUNTIME_UP)
@@ -399,10 +416,25 @@ static void step(void *driver, const struct runtime_job *job)
         reinit(command);
 }
 
+static void step(void *driver, const struct runtime_job *job)
+{
+    struct command *command = driver;
+    assert(!command->job && job->step != STEP_NONE);
+    command->job = job;
+    command->hurried = command->was_running = false;
+    command->packages_ms = 0;
+    wake_stop(command->wake);
+    begin_step(command);
+}
+
 static void on_wake(void *owner)
 {
     struct command *command = owner;
     char text[RUNTIME_TEXT_MAX], time[INPUT_DURATION_MAX];
+    if (command->doing == DOING_HOLDER) {
+        command->after_holder(command);
+        return;
+    }
     if (command->doing == DOING_PACKAGES) {
         reinit(command);
         return;

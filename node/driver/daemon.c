@@ -18,7 +18,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "node/base/aside.h"
 #include "node/base/disk.h"
+#include "node/base/lock.h"
 #include "node/base/spawn.h"
 #include "node/base/wake.h"
 #include "node/driver/node_output.h"
@@ -55,40 +57,38 @@ static int lock_open(const struct daemon *daemon, bool *locked)
     return -1;
 }
 
-/* Whether /proc/PID/fdinfo/FD tells of a lock of the kind that we take. */
-static bool holds_lock(const char *pid, const char *fd)
+/* Finds the oldest process that holds the lock of the file with these numbers of device and inode.
+ * It reads the descriptors of all processes. */
+static void scan_for_holder(const void *numbers, void *answer)
 {
-    char path[PATH_ROOM], text[2048];
-    snprintf(path, sizeof path, "/proc/%s/fdinfo/%s", pid, fd);
-    return disk_text(path, text, sizeof text) && strstr(text, "FLOCK");
-}
-
-static bool is_holder(const char *pid, const struct stat *locked)
-{
-    char path[PATH_ROOM];
-    struct stat about;
-    snprintf(path, sizeof path, "/proc/%s/fd", pid);
-    DIR *LISTED folder = opendir(path);
-    for (const char *name; (name = disk_next(folder)) != NULL;)
-        if (fstatat(dirfd(folder), name, &about, 0) == 0 && about.st_dev == locked->st_dev &&
-            about.st_ino == locked->st_ino && holds_lock(pid, name))
-            return true;
-    return false;
-}
-
-/* The oldest process that holds the lock of this open file; false: none that we can see. */
-static bool holder_find(int fd, struct identity *oldest)
-{
-    struct stat locked;
-    struct identity one;
-    DIR *LISTED folder = fstat(fd, &locked) == 0 ? opendir("/proc") : NULL;
-    *oldest = (struct identity){0};
+    const uint64_t *number = numbers;
+    const struct stat locked = {.st_dev = number[0], .st_ino = number[1]};
+    struct identity one, *oldest = answer;
+    DIR *LISTED folder = opendir("/proc");
     for (const char *name; (name = disk_next(folder)) != NULL;) {
-        long pid = strtol(name, NULL, 10);
-        if (pid > 0 && pid != getpid() && is_holder(name, &locked) &&
-            identity_of((pid_t)pid, &one) && (oldest->pid == 0 || one.start < oldest->start))
+        pid_t pid = (pid_t)strtol(name, NULL, 10);
+        if (pid > 0 && pid != getpid() && lock_find_descriptor(pid, &locked) >= 0 &&
+            identity_of(pid, &one) && (oldest->pid == 0 || one.start < oldest->start))
             *oldest = one;
     }
+}
+
+/* The oldest process that holds the lock of this open file; false: none that we can see. Unless it `waits`, that can be
+ * for now. */
+static bool holder_find(int fd, bool waits, struct identity *oldest)
+{
+    struct stat locked;
+    *oldest = (struct identity){0};
+    if (fstat(fd, &locked) != 0)
+        return false;
+    const uint64_t numbers[] = {locked.st_dev, locked.st_ino};
+    if (waits)
+        scan_for_holder(numbers, oldest);
+    else if (!aside_ask((struct aside_job){scan_for_holder, numbers, sizeof numbers, oldest,
+                                           sizeof *oldest, false})
+                  .is_fresh &&
+             lock_find_descriptor(oldest->pid, &locked) < 0)
+        return false;
     return oldest->pid != 0;
 }
 
@@ -166,8 +166,8 @@ static void look(struct daemon *daemon)
     bool locked;
     struct identity identity;
     int fd = lock_open(daemon, &locked), process = -1;
-    if (fd < 0 ||
-        (!locked && (!holder_find(fd, &identity) || (process = identity_open(&identity)) < 0)))
+    if (fd < 0 || (!locked && (!holder_find(fd, false, &identity) ||
+                               (process = identity_open(&identity)) < 0)))
         wake_set(daemon->due, UNSEEN_MS);
     disk_close(&fd); /* whoever hears of the end may start the next one at once */
     if (locked) {
@@ -210,7 +210,7 @@ static bool adopt(struct daemon *daemon, struct fault *fault)
     if (fd < 0)
         return fault_set(fault, "%.250s: cannot be locked: %s", daemon->lock_path, strerror(errno));
     int process = identity_read(&identity, fd) ? identity_open(&identity) : -1;
-    if (process < 0 && !locked && holder_find(fd, &identity))
+    if (process < 0 && !locked && holder_find(fd, true, &identity))
         process = identity_open(&identity);
     if (process >= 0) {
         watch(daemon, &identity, process);
@@ -372,7 +372,7 @@ int daemon_find(const char *home)
     struct identity identity;
     char path[PATH_MAX];
     snprintf(path, sizeof path, "%.4000s/stagger.pid", home ? home : "");
-    int OPENED fd = home ? open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW) : -1;
+    int OPENED fd = home ? open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK) : -1;
     int OPENED process = fd >= 0 && identity_read(&identity, fd) ? identity_open(&identity) : -1;
     return process < 0 ? 0 : (int)identity.pid;
 }

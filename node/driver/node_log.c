@@ -90,7 +90,7 @@ static void scan_journal_output(struct node_log *log)
     assert(text);
     snprintf(path, sizeof path, "%s/" JOURNAL_OUTPUT, log->dir);
     RIGHTS_OF_AGENT(log->dir);
-    int OPENED file = open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+    int OPENED file = open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK);
     for (ssize_t at = file < 0 ? 0 : read(file, text, TAIL_BYTES); at-- > 0;) {
         if (text[at] == '\n')
             text[at] = '\0';

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "node/base/disk.h"
+#include "node/base/log_writer.h"
 #include "node/base/phrase.h"
 #include "node/base/reason.h"
 #include "node/base/secret.h"
@@ -79,7 +80,7 @@ static void load_sent_offset(struct node_output *output)
 }
 
 /* Copies new whole lines of node.log to standard error, a limited amount at a time. Returns whether
- * more are waiting. */
+ * more can follow at once. Lines for which the journal has no room wait in the file. */
 static bool forward_lines(struct node_output *output, int file, int64_t size)
 {
     char piece[PIECE_BYTES];
@@ -87,7 +88,7 @@ static bool forward_lines(struct node_output *output, int file, int64_t size)
     int pieces = 0;
     if (size - at > BACKLOG_MAX)
         at = size - BACKLOG_MAX;
-    for (; at < size && pieces < PIECES_AT_ONCE; pieces++) {
+    for (; at < size && pieces < PIECES_AT_ONCE && log_writer_has_room(); pieces++) {
         ssize_t got = pread(file, piece, sizeof piece, at);
         const char *last = got > 0 ? memrchr(piece, '\n', (size_t)got) : NULL;
         if (!last && got != sizeof piece)

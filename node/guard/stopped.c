@@ -116,7 +116,7 @@ static bool shows_running_node(const struct stopped_signs *signs, int64_t now_ms
 static int find_process(const struct agent *agent, bool runs)
 {
     const char *home = place_home(agent->settings);
-    int pid = home ? databases_find_holder(home) : 0;
+    int pid = home ? databases_look_for_holder(home) : 0;
     if (pid == 0 && runtime_sees_node(agent->runtime))
         pid = runtime_pid(agent->runtime);
     return pid == 0 && runs && home ? holder_find_by_command(home) : pid;
@@ -144,7 +144,10 @@ static void look_at_node(struct agent *agent, int64_t now_ms)
         watch->ticket = rpc_call(agent->rpc, "status", NULL, 0, on_status_answered, agent);
     if (agent->guard.key.state_path)
         follow_signing_state(signs, agent->guard.key.state_path, now_ms);
-    signs->holder = holder_describe(find_process(agent, shows_running_node(signs, now_ms)));
+    int pid = find_process(agent, shows_running_node(signs, now_ms));
+    if (pid == DATABASES_HOLDER_NOT_KNOWN && !shows_running_node(signs, now_ms))
+        return; /* neither a stop nor a node is seen */
+    signs->holder = holder_describe(pid);
     signs->has_process = signs->holder.is_node || runtime_sees_node(agent->runtime);
     enum stopped_verdict verdict = judge_signs(signs, now_ms);
     if (verdict == signs->verdict)

@@ -35,7 +35,7 @@
 static bool read_file_header(const char *path, unsigned char head[HEAD], struct fault *fault)
 {
     memset(head, 0, HEAD);
-    int OPENED fd = open(path, O_RDONLY | O_CLOEXEC);
+    int OPENED fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     ssize_t size = fd < 0 ? -1 : read(fd, head, HEAD);
     return size > 0 || fault_set(fault, "%s", size == 0 ? "it is empty" : strerror(errno));
 }
@@ -69,7 +69,7 @@ bool binary_is_cut_short(const char *path)
     Elf64_Ehdr head;
     Elf64_Phdr part;
     struct stat about;
-    int OPENED fd = open(path, O_RDONLY | O_CLOEXEC);
+    int OPENED fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     if (fd < 0 || fstat(fd, &about) != 0 || read(fd, &head, sizeof head) != sizeof head ||
         memcmp(head.e_ident, ELFMAG, SELFMAG) != 0 || head.e_ident[EI_CLASS] != ELFCLASS64 ||
         head.e_phentsize != sizeof part)
@@ -93,7 +93,7 @@ bool binary_lacks_command(const char *path, const char *command)
     char piece[PIECE];
     bool has_cobra = false;
     ssize_t size = sizeof piece;
-    int OPENED fd = open(path, O_RDONLY | O_CLOEXEC);
+    int OPENED fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     assert(strlen(command) <= OVERLAP);
     for (off_t at = 0; size == sizeof piece; at += PIECE - OVERLAP) {
         size = pread(fd, piece, sizeof piece, at);

@@ -69,7 +69,11 @@ static bool holds_deleted_lock(int pid)
 
 static void begin_watch(struct data_watch *watch, const char *home, int first_pid)
 {
-    const int holder = databases_find_holder(home), pid = holder > 0 ? holder : first_pid;
+    const int holder = databases_look_for_holder(home), pid = holder > 0 ? holder : first_pid;
+    if (holder == DATABASES_HOLDER_NOT_KNOWN) { /* a later poll begins it */
+        *watch = (struct data_watch){.have_vanished = false};
+        return;
+    }
     *watch = (struct data_watch){.is_lock_holder = holder > 0, .searched_s = time(NULL)};
     if (pid <= 0 || !identity_of(pid, &watch->process)) {
         watch->process.pid = 0;
@@ -100,6 +104,6 @@ void data_watch_poll(struct data_watch *watch, const char *home, int first_pid, 
     watch->have_vanished =
         watch->process.pid > 0 && (watch->was_seen_late || has_changed_mark(watch, home));
     if (watch->have_vanished && !watch->is_lock_holder && !watch->was_seen_late &&
-        databases_find_holder(home) > 0)
+        databases_look_for_holder(home) != 0)
         begin_watch(watch, home, first_pid);
 }

@@ -1,14 +1,20 @@
 /* Finds the node's databases, and who has locked them (databases.h). */
 #include "node/home/databases.h"
 
+#include <czmq.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <fnmatch.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "node/base/aside.h"
 #include "node/base/disk.h"
+#include "node/base/identity.h"
 #include "node/base/lock.h"
 #include "node/home/places.h"
+
+#define RECENT_MS 1500 /* a caller that asks again gets a late list within this time */
 
 /* Patterns for the node's databases, below HOME/data or db_dir. */
 static const char *const databases[] = {
@@ -24,8 +30,8 @@ static const char nested_blocks[] = "*/blockstore.db";
 struct lock_probe {
     /* Examines a file or folder that a database might lock. Returns a positive number to end the
      * search. */
-    int (*examine)(const char *path, const struct lock_summary *summary);
-    const struct lock_summary *summary;
+    int (*examine)(const char *path, void *context);
+    void *context;
 };
 
 static int probe_database(const char *database, const struct lock_probe *probe)
@@ -35,7 +41,7 @@ static int probe_database(const char *database, const struct lock_probe *probe)
     int found = 0;
     for (size_t i = 0; found <= 0 && i < sizeof endings / sizeof *endings; i++) {
         snprintf(path, sizeof path, "%s%s", database, endings[i]);
-        found = probe->examine(path, probe->summary);
+        found = probe->examine(path, probe->context);
     }
     return found;
 }
@@ -94,18 +100,13 @@ static int probe_home(const char *home, const struct lock_probe *probe)
     return found > 0 ? found : 0;
 }
 
-static int try_lock(const char *path, const struct lock_summary *summary)
+/* Sets the bool at `is_any_closed` if a file is there and cannot be tried. */
+static int try_lock(const char *path, void *is_any_closed)
 {
-    (void)summary; /* it lacks the locks of other containers */
     int OPENED fd = open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK);
+    if (fd < 0 && errno != ENOENT && errno != ENOTDIR)
+        *(bool *)is_any_closed = true;
     return fd >= 0 && lock_is_held(fd);
-}
-
-static int look_up_holder(const char *path, const struct lock_summary *summary)
-{
-    struct stat about;
-    bool may_be_locked = stat(path, &about) == 0 && lock_summary_may_have(summary, &about);
-    return may_be_locked ? lock_find_holder(&about, false) : 0;
 }
 
 bool databases_is_of_node(const char *name)
@@ -118,12 +119,119 @@ bool databases_is_of_node(const char *name)
 
 bool databases_are_locked(const char *home)
 {
-    return probe_home(home, &(struct lock_probe){try_lock, NULL}) > 0;
+    bool unused;
+    return probe_home(home, &(struct lock_probe){try_lock, &unused}) > 0;
+}
+
+/* --- the holder --- */
+
+/* A process with the file that it has locked. */
+struct database_holder {
+    struct identity process; /* pid 0: none */
+    int descriptor;          /* by which it has the lock; -1: that cannot be seen */
+    struct stat file;
+    char path[PLACE_MAX + 8];
+};
+
+struct holder_search {
+    bool has_summary;
+    struct lock_summary summary;
+    struct database_holder *found;
+};
+
+/* What this thread has last learnt. */
+static _Thread_local struct {
+    char home[PLACE_MAX];
+    struct database_holder holder;
+    int64_t unnamed_ms; /* since when the databases might be locked, by no one known; 0: not so */
+} known;
+
+static int look_up_holder(const char *path, void *context)
+{
+    struct holder_search *search = context;
+    struct database_holder *found = search->found;
+    if (stat(path, &found->file) != 0)
+        return 0;
+    if (!search->has_summary)
+        lock_read_summary(&search->summary);
+    search->has_summary = true;
+    int pid = lock_summary_may_have(&search->summary, &found->file)
+                  ? lock_find_holder(&found->file, false)
+                  : 0;
+    if (pid <= 0)
+        return 0;
+    (void)identity_of(pid, &found->process);
+    found->process.pid = pid;
+    found->descriptor = lock_find_descriptor(pid, &found->file);
+    snprintf(found->path, sizeof found->path, "%s", path);
+    return pid;
+}
+
+static void search_holder(const void *home, void *answer)
+{
+    struct holder_search search = {.found = answer};
+    (void)probe_home(home, &(struct lock_probe){look_up_holder, &search});
+}
+
+/* Returns whether a holder that was found earlier still has its lock. If its descriptors cannot be
+ * seen, it returns whether the process still runs. */
+static bool does_still_hold(const struct database_holder *holder)
+{
+    struct stat now;
+    if (holder->process.pid <= 0 || stat(holder->path, &now) != 0 ||
+        now.st_dev != holder->file.st_dev || now.st_ino != holder->file.st_ino)
+        return false;
+    if (holder->descriptor >= 0)
+        return lock_is_on_descriptor(holder->process.pid, holder->descriptor, &now);
+    int OPENED process = identity_open(&holder->process);
+    return process >= 0;
+}
+
+/* Returns the holder's pid, or 0 together with the age of that answer. A running node is found
+ * again by its descriptor, so that /proc/locks is read only once for each start. */
+static int recall_or_search_holder(const char *home, struct aside_reply *reply)
+{
+    struct database_holder *holder = &known.holder;
+    if (strcmp(known.home, home) != 0) {
+        memset(&known, 0, sizeof known);
+        snprintf(known.home, sizeof known.home, "%s", home);
+    }
+    if (holder->descriptor < 0 || !does_still_hold(holder)) {
+        *reply = aside_ask((struct aside_job){search_holder, home, strlen(home) + 1, holder,
+                                              sizeof *holder, false});
+        if (holder->process.pid <= 0 || (!reply->is_fresh && !does_still_hold(holder)))
+            return 0;
+    }
+    known.unnamed_ms = 0;
+    return holder->process.pid;
 }
 
 int databases_find_holder(const char *home)
 {
-    struct lock_summary summary;
-    lock_read_summary(&summary);
-    return probe_home(home, &(struct lock_probe){look_up_holder, &summary});
+    struct aside_reply unused;
+    return home ? recall_or_search_holder(home, &unused) : 0;
+}
+
+int databases_look_for_holder(const char *home)
+{
+    struct aside_reply reply = {.is_known = false};
+    bool is_any_closed = false;
+    if (!home)
+        return 0;
+    int pid = recall_or_search_holder(home, &reply);
+    if (pid > 0)
+        return pid;
+    if (reply.is_fresh ||
+        (probe_home(home, &(struct lock_probe){try_lock, &is_any_closed}) == 0 && !is_any_closed)) {
+        known.unnamed_ms = 0;
+        return 0;
+    }
+    /* The list never shows some holders, such as those of other containers. So one that was begun
+     * after this doubt, and has just ended, settles it as a fresh one would. */
+    if (known.unnamed_ms == 0)
+        known.unnamed_ms = zclock_mono();
+    bool is_settled = reply.is_known && known.holder.process.pid == 0 &&
+                      reply.began_ms >= known.unnamed_ms &&
+                      zclock_mono() - reply.ended_ms < RECENT_MS;
+    return is_settled ? 0 : DATABASES_HOLDER_NOT_KNOWN;
 }

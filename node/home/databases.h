@@ -24,7 +24,14 @@ bool databases_is_of_node(const char *name);
 bool databases_are_locked(const char *home);
 
 /* Returns the pid of a process that has locked one of the node's databases, or 0 if /proc/locks
- * shows none. It opens no database, so it needs no right to read them. */
+ * shows none. It opens no database, so it needs no right to read them. The agent's loop also gets 0
+ * while it waits for that list, so this only names a process, and never shows that none runs. */
 int databases_find_holder(const char *home);
+
+#define DATABASES_HOLDER_NOT_KNOWN (-1)
+
+/* Does the same for a decision. While the list is late, it tries the locks themselves, and returns
+ * DATABASES_HOLDER_NOT_KNOWN unless they are free. The caller then asks again. */
+int databases_look_for_holder(const char *home);
 
 #endif

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "node/base/aside.h"
 #include "node/base/disk.h"
 #include "node/base/launch.h"
 #include "node/base/node_options.h"
@@ -50,8 +51,8 @@ struct holder holder_describe(int pid)
     struct holder holder = {.pid = pid};
     struct process_stat about;
     char path[PROC_PATH_MAX], line[COMMAND_MAX];
-    if (pid == 0)
-        return holder;
+    if (pid <= 0)
+        return (struct holder){.pid = 0};
     read_process_file(pid, "cmdline", line);
     holder.is_node = launch_is_node(line);
     find_unit(pid, holder.unit);
@@ -62,7 +63,7 @@ struct holder holder_describe(int pid)
     return holder;
 }
 
-int holder_find_by_command(const char *home)
+static int scan_commands(const char *home)
 {
     char line[COMMAND_MAX];
     DIR *LISTED processes = opendir("/proc");
@@ -80,6 +81,19 @@ int holder_find_by_command(const char *home)
             return pid;
     }
     return 0;
+}
+
+static void answer_command_scan(const void *home, void *pid)
+{
+    *(int *)pid = scan_commands(home);
+}
+
+int holder_find_by_command(const char *home)
+{
+    int pid = 0;
+    const struct aside_reply reply = aside_ask(
+        (struct aside_job){answer_command_scan, home, strlen(home) + 1, &pid, sizeof pid, false});
+    return reply.is_fresh || (pid > 0 && getsid(pid) >= 0) ? pid : 0;
 }
 
 static bool descends_from(long pid, long ancestor)

@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "node/base/aside.h"
 #include "node/base/disk.h"
 #include "node/base/file.h"
 #include "node/base/identity.h"
@@ -22,24 +23,6 @@
 #define ENTRIES_MAX 200 /* that are checked in each folder; a database can have a million */
 
 /* --- the node's process --- */
-
-/* Returns whether a process has this file open with a lock. /proc/locks cannot tell, as it names
- * the parent of an inherited one. */
-static bool holds_lock(pid_t pid, const struct stat *file)
-{
-    char path[PATH_MAX], text[2048];
-    struct stat about;
-    snprintf(path, sizeof path, "/proc/%ld/fd", (long)pid);
-    DIR *LISTED list = opendir(path);
-    for (const char *name; (name = disk_next(list)) != NULL;) {
-        snprintf(path, sizeof path, "/proc/%ld/fdinfo/%s", (long)pid, name);
-        if (fstatat(dirfd(list), name, &about, 0) == 0 && about.st_dev == file->st_dev &&
-            about.st_ino == file->st_ino && disk_text(path, text, sizeof text) &&
-            strstr(text, "lock:"))
-            return true;
-    }
-    return false;
-}
 
 /* Returns whether the process is a command of stagger, which locks the node's file too while it
  * works on the data. */
@@ -60,7 +43,8 @@ static pid_t find_started_node(int home)
     struct stat about;
     int OPENED file = openat(home, "stagger.pid", O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
     bool is_held = fstat(file, &about) == 0 && about.st_nlink == 1 &&
-                   identity_read(&identity, file) && holds_lock(identity.pid, &about);
+                   identity_read(&identity, file) &&
+                   lock_find_descriptor(identity.pid, &about) >= 0;
     return is_held && !is_stagger_command(identity.pid) ? identity.pid : 0;
 }
 
@@ -97,7 +81,7 @@ static pid_t find_locking_node(int home, uid_t owner)
 
 /* Returns as whom the node of a user's home runs right now. It is NODE_USER_AUTO if none runs, or
  * if the home is root's anyway. */
-static enum node_user observe_node_user(const char *home)
+static enum node_user find_running_user(const char *home)
 {
     RIGHTS_AS(0);
     struct stat about;
@@ -114,6 +98,23 @@ static enum node_user observe_node_user(const char *home)
     if (user == 0)
         return NODE_USER_ROOT;
     return user == owner ? NODE_USER_OWNER : NODE_USER_AUTO;
+}
+
+static void answer_running_user(const void *home, void *user)
+{
+    *(enum node_user *)user = find_running_user(home);
+}
+
+/* Does the same without holding up the agent's loop. A late answer is what the node's user was
+ * within the last minutes; without one, nothing is known to run as root. */
+static enum node_user observe_node_user(const char *home)
+{
+    RIGHTS_AS(0);
+    enum node_user user = NODE_USER_AUTO;
+    if (home && home_find_owner(home).uid != 0)
+        (void)aside_ask((struct aside_job){answer_running_user, home, strlen(home) + 1, &user,
+                                           sizeof user, false});
+    return user;
 }
 
 bool home_has_root_node(const char *home)

@@ -6,6 +6,7 @@
 
 #include "node/base/file.h"
 #include "node/base/json_value.h"
+#include "node/base/light_save.h"
 
 #define VERSION 1
 #define FILE_NAME_MAX 40
@@ -52,7 +53,7 @@ void delivery_save(const char *dir, const struct receivers *receivers, enum rece
         json_pack("{s:i, s:o, s:I, s:b, s:o}", "version", VERSION, "receiver",
                   make_fingerprint(&receivers->list[type]), "time_ms", (json_int_t)zclock_time(),
                   "taken", answer->outcome == SENDER_DELIVERED, "text", json_text(answer->text));
-    if (!json_save(dir, write_file_name(type, name), record, &unused))
+    if (!light_save_json(dir, write_file_name(type, name), record, &unused))
         (void)file_remove(dir, name);
 }
 

@@ -5,6 +5,8 @@
 #include <systemd/sd-daemon.h>
 #include <time.h>
 
+#define WATCHDOG_MS 5000 /* so that a stall of the agent can use nearly all of systemd's limit */
+
 void notify_tell(const char *state)
 {
     struct timespec now;
@@ -29,7 +31,9 @@ void notify_watch(zloop_t *loop)
     uint64_t limit_us;
     if (sd_watchdog_enabled(0, &limit_us) <= 0)
         return;
-    size_t half_ms = (size_t)(limit_us / 2000);
-    zloop_timer(loop, half_ms ? half_ms : 1, 0, on_watchdog, NULL);
+    size_t period_ms = (size_t)(limit_us / 2000);
+    if (period_ms > WATCHDOG_MS)
+        period_ms = WATCHDOG_MS;
+    zloop_timer(loop, period_ms ? period_ms : 1, 0, on_watchdog, NULL);
     notify_tell("WATCHDOG=1");
 }

@@ -1,5 +1,5 @@
-/* What systemd is told of a service of Type=notify: READY=1, STATUS=..., RELOADING=1, STOPPING=1, and WATCHDOG=1 twice as
- * often as WatchdogSec asks for. That comes from the event loop, so it stops when the loop does.
+/* What systemd is told of a service of Type=notify: READY=1, STATUS=..., RELOADING=1, STOPPING=1, and WATCHDOG=1 every five
+ * seconds, or twice as often as WatchdogSec asks for. That comes from the event loop, so it stops when the loop does.
  *
  * Without $NOTIFY_SOCKET nothing is told.
  */

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "node/base/json_value.h"
+#include "node/base/light_save.h"
 #include "node/rollcall/internal.h"
 #include "proto/base/encoding.h"
 #include "proto/base/json_file.h"
@@ -72,7 +73,7 @@ bool names_learn(struct names *names, const struct chain_facts *facts)
     }
     /* If that fails, the next start shows addresses until a node tells the names. */
     if (has_news && names->folder)
-        (void)!json_save(names->folder, NAMES_FILE, json_incref(names->monikers), NULL);
+        (void)!light_save_json(names->folder, NAMES_FILE, json_incref(names->monikers), NULL);
     return has_news;
 }
 

@@ -67,6 +67,7 @@ struct runtime {
     bool is_unrestored; /* the operator's restore command has failed in this step */
     int64_t refused_ms; /* since when it waits for another node to leave the data; 0: it does not */
     bool ended_ok;
+    uint64_t sync_ticket; /* of the step that has ended */
     char ended_text[RUNTIME_TEXT_MAX];
 
     void (*checked)(void *owner, bool ok, const char *text);

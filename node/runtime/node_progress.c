@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "node/base/aside.h"
 #include "node/base/disk.h"
 #include "node/home/databases.h"
 #include "node/home/places.h"
@@ -80,10 +81,17 @@ int node_progress_find_lock_holder(const char *home)
     return databases_find_holder(home);
 }
 
+/* What is not known yet counts as locked. */
 bool node_progress_has_locked_databases(const char *home)
 {
-    return node_progress_find_lock_holder(home) > 0;
+    return databases_look_for_holder(home) != 0;
 }
+
+/* Which node is sampled. */
+struct node_place {
+    int pid;
+    char home[PLACE_MAX]; /* "": not known */
+};
 
 /* Returns the CPU ticks of the process that has locked the databases. It counts alone, since it
  * might share its session with anything. */
@@ -95,19 +103,33 @@ static uint64_t read_lock_holder_ticks(const char *home)
     return process_stat(path, &about) ? about.ticks : 0;
 }
 
+/* Reads all of /proc, and lists each database, so it runs next to the loop. */
+static void take_sample(const void *question, void *answer)
+{
+    const struct node_place *node = question;
+    struct node_progress *sample = answer;
+    const char *home = *node->home ? node->home : NULL;
+    sample->ticks = node->pid > 0 ? sum_session_ticks(node->pid) : read_lock_holder_ticks(home);
+    sample->written_ns = node_progress_find_last_write_ns(home);
+    sample->sampled_ms = zclock_mono();
+}
+
 bool node_progress_is_active(struct node_progress *progress, int pid, const char *home)
 {
-    int64_t now_ms = zclock_mono(), passed_ms = now_ms - progress->sampled_ms;
+    struct node_place node = {.pid = pid};
+    struct node_progress sample = {.sampled_ms = 0};
     bool first = progress->sampled_ms == 0;
-    if (!first && passed_ms < LOOK_MS)
+    if (!first && zclock_mono() - progress->sampled_ms < LOOK_MS)
         return progress->is_active;
-    uint64_t ticks = pid > 0 ? sum_session_ticks(pid) : read_lock_holder_ticks(home);
-    int64_t written = node_progress_find_last_write_ns(home);
-    int64_t used_ms = (int64_t)(ticks - progress->ticks) * 1000 / sysconf(_SC_CLK_TCK);
-    progress->is_active = first || written != progress->written_ns ||
-                          (ticks > progress->ticks && used_ms * SHARE > passed_ms);
-    progress->sampled_ms = now_ms;
-    progress->ticks = ticks;
-    progress->written_ns = written;
+    snprintf(node.home, sizeof node.home, "%s", home ? home : "");
+    const struct aside_reply reply = aside_ask(
+        (struct aside_job){take_sample, &node, sizeof node, &sample, sizeof sample, false});
+    int64_t passed_ms = sample.sampled_ms - progress->sampled_ms;
+    if (!reply.is_known || (!first && passed_ms < LOOK_MS)) /* a late sample shows no standstill */
+        return first || progress->is_active;
+    int64_t used_ms = (int64_t)(sample.ticks - progress->ticks) * 1000 / sysconf(_SC_CLK_TCK);
+    sample.is_active = first || sample.written_ns != progress->written_ns ||
+                       (sample.ticks > progress->ticks && used_ms * SHARE > passed_ms);
+    *progress = sample;
     return progress->is_active;
 }

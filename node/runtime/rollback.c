@@ -629,24 +629,21 @@ static bool is_hook_set(const struct rollback *rollback, enum setting hook)
 /* A binary's `pre-upgrade` changes the settings. The operator's commands and hooks can write
  * anywhere, so the likely disks are synced whole. The step has succeeded already, so a failure is
  * only reported. */
-void rollback_sync_step(const struct rollback *rollback, enum coord_step_kind step)
+bool rollback_sync_step(const struct rollback *rollback, enum coord_step_kind step, uint64_t ticket)
 {
     const char *home = get_home(rollback);
-    char config[PLACE_MAX];
     struct fault fault;
     if (!home || (step != STEP_REINIT && step != STEP_RESTORE))
-        return;
-    snprintf(config, sizeof config, "%s/config", home);
+        return true;
     enum setting reinit = rollback->runtime->driver->reinit;
     bool has_run_commands = rollback->runtime->driver->runs_commands ||
                             (reinit != 0 && settings_given(rollback->config->settings, reinit)) ||
                             is_hook_set(rollback, runtime_step_hooks[step].pre) ||
                             is_hook_set(rollback, runtime_step_hooks[step].post);
-    bool good = has_run_commands
-                    ? durable_sync_disk(home, &fault) && durable_sync_disk("/usr/local/bin", &fault)
-                    : durable_sync_path(config, &fault);
-    if (!good)
+    bool is_over = durable_sync_home(home, has_run_commands, ticket, &fault);
+    if (is_over && *fault.text)
         runtime_note(rollback->runtime, "%s", fault.text);
+    return is_over;
 }
 
 /* --- creation and destruction --- */

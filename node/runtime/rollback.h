@@ -40,8 +40,10 @@ void rollback_step(struct rollback *rollback, const struct runtime_job *job);
 bool rollback_ended(struct rollback *rollback, bool ok, char *text, size_t room);
 
 /* Syncs what other programs have written in a step that changes the version. Call it after the
- * step's hooks, before it is recorded as done. */
-void rollback_sync_step(const struct rollback *rollback, enum coord_step_kind step);
+ * step's hooks, before it is recorded as done, and again with the same ticket of
+ * durable_take_ticket() until it returns true. */
+bool rollback_sync_step(const struct rollback *rollback, enum coord_step_kind step,
+                        uint64_t ticket);
 
 /* Cancels a backup in progress, and ends its step as failed. A restore continues. */
 void rollback_hurry(struct rollback *rollback);

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "node/backup/version_copy.h"
+#include "node/base/durable.h"
 #include "node/base/record_file.h"
 #include "node/base/wake.h"
 #include "node/runtime/hook_check.h"
@@ -16,12 +17,13 @@
 #include "node/home/cosmovisor.h"
 #include "node/runtime/internal.h"
 
+#define SYNC_AGAIN_MS 100
+
 /* --- steps --- */
 
 void runtime_end_step(struct runtime *runtime, bool ok, const char *text)
 {
-    if (ok && runtime->rollback)
-        rollback_sync_step(runtime->rollback, runtime->job.step);
+    runtime->sync_ticket = durable_take_ticket();
     runtime->phase = PHASE_ENDED;
     runtime->ended_ok = ok;
     if (text != runtime->ended_text)
@@ -354,10 +356,16 @@ bool runtime_is_unrestored(const struct runtime *runtime)
     return runtime->is_unrestored;
 }
 
+/* Tells the owner of the step's end, once what the step has written is durable. */
 static void tell_ended(struct runtime *runtime)
 {
     char text[RUNTIME_TEXT_MAX];
     enum coord_step_kind step = runtime->job.step;
+    if (runtime->ended_ok && runtime->rollback &&
+        !rollback_sync_step(runtime->rollback, step, runtime->sync_ticket)) {
+        wake_set(runtime->wake, SYNC_AGAIN_MS);
+        return;
+    }
     memcpy(text, runtime->ended_text, sizeof text);
     runtime->phase = PHASE_IDLE;
     runtime->pre_start = PRE_START_DUE;

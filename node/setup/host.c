@@ -14,6 +14,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "node/base/aside.h"
 #include "node/base/disk.h"
 #include "node/base/json_value.h"
 #include "node/setup/unit.h"
@@ -167,13 +168,45 @@ static bool copy_passwd_entry(const struct passwd *entry, struct host_user *user
     return true;
 }
 
+struct user_answer {
+    bool exists;
+    struct host_user user;
+};
+
+static void look_up_user(const void *name, void *answer)
+{
+    struct user_answer *result = answer;
+    struct passwd entry, *found = NULL;
+    char texts[16384];
+    uint64_t number;
+    if (input_whole(name, &number))
+        (void)getpwuid_r((uid_t)number, &entry, texts, sizeof texts, &found);
+    else
+        (void)getpwnam_r(name, &entry, texts, sizeof texts, &found);
+    result->exists = copy_passwd_entry(found, &result->user);
+}
+
+/* Asks this system, which can ask a server. If that is late, the agent's loop takes the previous
+ * answer. It waits only if it has none, since an unknown user must not pass for root. */
+static bool ask_for_user(const char *name, struct host_user *user)
+{
+    struct user_answer answer = {.exists = false};
+    const struct aside_job job = {look_up_user, name,          strlen(name) + 1,
+                                  &answer,      sizeof answer, false};
+    if (!aside_ask(job).is_known)
+        look_up_user(name, &answer);
+    if (answer.exists)
+        *user = answer.user;
+    return answer.exists;
+}
+
 bool host_user(const struct host *host, const char *name, struct host_user *user)
 {
     char path[HOST_PATH_MAX];
     uint64_t number;
     bool numeric = input_whole(name, &number);
     if (host->root_fd < 0 && !host->outside)
-        return copy_passwd_entry(numeric ? getpwuid((uid_t)number) : getpwnam(name), user);
+        return ask_for_user(name, user);
     host_resolve_path(host, "/etc/passwd", path);
     FILE *STREAMED file = fopen(path, "re");
     const struct passwd *entry = NULL;

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "node/base/file.h"
+#include "node/base/light_save.h"
 
 #define FILE_NAME "day"
 #define FILE_HEADER "stagger day 1 "
@@ -189,8 +190,8 @@ bool day_chart_save(const struct day_chart *chart, const char *folder, struct fa
         }
         fclose(out);
     }
-    bool ok =
-        text ? file_save(folder, FILE_NAME, text, size, fault) : fault_set(fault, "out of memory");
+    bool ok = text ? light_save_text(folder, FILE_NAME, text, size, fault)
+                   : fault_set(fault, "out of memory");
     free(text);
     return ok;
 }

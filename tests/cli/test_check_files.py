@@ -280,3 +280,15 @@ def test_double_sign_check_height_is_noted_with_any_driver(home):
     with (home.parent / "agent.conf").open("a") as file:
         file.write("[runtime]\ndriver = command\n[command]\nstop = true\nstart = true\n")
     assert "set it to 0 before an upgrade by height" in check(home, "upgrade")
+
+
+@needs_root
+def test_the_last_file_of_a_big_database_is_tried(home):
+    database = home / "data/state.db"
+    for number in range(2, 300):
+        (database / f"{number:06}.ldb").touch(0o644)
+    assert check(home, "files").startswith("ok")
+    last = [file for file in database.iterdir() if file.suffix == ".ldb"][-1]
+    last.chmod(0)
+    line = check(home, "files")
+    assert line.startswith("FAILED") and f"{last.name} (Permission denied)" in line

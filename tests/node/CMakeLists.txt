@@ -113,6 +113,8 @@ if(NOT CMAKE_INTERPROCEDURAL_OPTIMIZATION) # the clock is set forward by wrappin
         stagger_test(${name} SOURCES ${name}.c control_server.c control_probe.c LIBS stagger_node)
         target_link_options(${name} PRIVATE -Wl,--wrap=zclock_mono)
     endforeach()
+    stagger_test(test_aside SOURCES test_aside.c LIBS stagger_node)
+    target_link_options(test_aside PRIVATE -Wl,--wrap=zclock_mono,--wrap=fopen,--wrap=syncfs)
     stagger_test(test_node_progress SOURCES test_node_progress.c LIBS stagger_node)
     target_link_options(test_node_progress PRIVATE -Wl,--wrap=zclock_mono)
     stagger_test(test_agent_store SOURCES test_agent_store.c idle_guard.c journal_sim.c ../coord/member_world.c

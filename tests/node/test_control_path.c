@@ -53,7 +53,7 @@ static int asks_and_hears(const char *path)
     bool ok = json_is_true(json_object_get(object, "ok"));
     json_decref(object);
     return ok && control_read(fd, 60000, &object, &fault) == CONTROL_ENDED && !object &&
-                   strstr(fault.text, "exited before it answered")
+                   strstr(fault.text, "closed the connection before it answered")
                ? 0
                : 2;
 }
