@@ -12,6 +12,7 @@
 #include <string.h>
 #include <sys/pidfd.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "node/base/disk.h"
@@ -40,6 +41,25 @@ bool identity_of(pid_t pid, struct identity *identity)
     identity->start = about.start;
     boot_id_read(identity->boot);
     return true;
+}
+
+/* The process's ticks count from the boot. In a container with clocks of its own, ours might not,
+ * and then the folder in /proc serves, which is never older than its process. */
+int64_t identity_find_start_ms(const struct identity *identity)
+{
+    char path[PROC_PATH_MAX], uptime[PROC_PATH_MAX] = "";
+    struct timespec now, since_boot;
+    struct stat about;
+    (void)clock_gettime(CLOCK_REALTIME, &now);
+    (void)clock_gettime(CLOCK_BOOTTIME, &since_boot);
+    (void)disk_text("/proc/uptime", uptime, sizeof uptime);
+    if (llabs(strtoll(uptime, NULL, 10) - since_boot.tv_sec) <= 1)
+        return (now.tv_sec - since_boot.tv_sec) * INT64_C(1000) +
+               (now.tv_nsec - since_boot.tv_nsec) / 1000000 +
+               (int64_t)identity->start * 1000 / sysconf(_SC_CLK_TCK);
+    snprintf(path, sizeof path, "/proc/%ld", (long)identity->pid);
+    const struct timespec start = stat(path, &about) == 0 ? about.st_ctim : now;
+    return start.tv_sec * INT64_C(1000) + start.tv_nsec / 1000000;
 }
 
 /* Reads the real and the effective id after `label` in the text of /proc/PID/status. */

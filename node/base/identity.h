@@ -29,6 +29,10 @@ void boot_id_read(char boot[BOOT_ID_MAX]);
 /* Who has that number now; false: nobody. */
 bool identity_of(pid_t pid, struct identity *identity);
 
+/* Returns when a running process has started, in Unix milliseconds. If that is in doubt, the result
+ * is later than the truth. */
+int64_t identity_find_start_ms(const struct identity *identity);
+
 /* Finds the user whose process this is. Returns false if it has ended, or is not one user's alone: anyone can start a set-user-ID
  * program with arguments and open files of their choice. */
 bool identity_find_user(pid_t pid, uid_t *user);

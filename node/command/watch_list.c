@@ -350,7 +350,7 @@ static bool is_link_to_data(const char *link)
 }
 
 /* Returns whether a link looks like an explorer's page, such as /validators/ADDRESS. An agent
- * behind a proxy has a token, or a path that is at most one part longer than those of the others. */
+ * behind a proxy has a token, or a path at most one part longer than those of the others. */
 static bool is_link_to_page(const struct table *table, const char *link)
 {
     return count_path_parts(link) > table->path_parts + 1 && !strchr(link, '@') &&

@@ -58,6 +58,12 @@ static bool read_config(const char *home, struct config *config, struct fault *f
 
 /* --- the interface --- */
 
+const char *mempool_find_original_line(const char *line)
+{
+    const char *mark = strstr(line, MARK), *original = mark ? strstr(mark, THEN) : NULL;
+    return original ? original + strlen(THEN) : line;
+}
+
 struct height mempool_read_closed_until(const char *home)
 {
     struct config config;

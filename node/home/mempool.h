@@ -25,4 +25,7 @@ MUST_CHECK bool mempool_close(const char *home, struct height until, struct faul
  * mempool. */
 MUST_CHECK bool mempool_open(const char *home, struct fault *fault);
 
+/* Returns the operator's own line within one that mempool_close() has written, and else `line`. */
+const char *mempool_find_original_line(const char *line);
+
 #endif

@@ -11,6 +11,7 @@
 #include "node/base/wake.h"
 #include "node/notify/delivery.h"
 #include "node/notify/heartbeat.h"
+#include "node/notify/reported.h"
 #include "node/notify/sender.h"
 #include "node/notify/queue_file.h"
 #include "proto/base/shown.h"
@@ -124,9 +125,9 @@ static int count_heading_words(const struct message_queue *queue, const struct m
 
 /* Gives a message its id, time and sender, and queues it for those receivers `among` these that get
  * its kind, if any. The id of the first message about a problem is kept in `reported`, and later
- * ones refer to it. */
-static void enqueue_message(struct message_queue *queue, struct message *message,
-                            struct reported_concern *reported, uint32_t among)
+ * ones refer to it. Returns NULL if no receiver gets it. */
+static struct queued_message *enqueue_message(struct message_queue *queue, struct message *message,
+                                              struct reported_concern *reported, uint32_t among)
 {
     struct queue_file *file = &queue->file;
     message->time_ms = zclock_time();
@@ -139,11 +140,12 @@ static void enqueue_message(struct message_queue *queue, struct message *message
     message_sanitize(message);
     uint32_t due = receivers_select_for_message(&queue->receivers, message) & among;
     if (due == 0)
-        return;
+        return NULL;
     drop_oldest_if_full(queue);
     struct queued_message *queued = file->queue[file->count++] = malloc(sizeof *queued);
     assert(queued);
     *queued = (struct queued_message){.message = *message, .due = due};
+    return queued;
 }
 
 /* Queues the message about a problem's start for the receivers `due`. A single event also gets its
@@ -151,25 +153,27 @@ static void enqueue_message(struct message_queue *queue, struct message *message
 static void enqueue_beginning(struct message_queue *queue, struct message *message,
                               struct reported_concern *reported, uint32_t due)
 {
-    enqueue_message(queue, message, reported, due);
+    (void)enqueue_message(queue, message, reported, due);
     reported->sent_to |= due;
     uint32_t opened = due & KEEPING_INCIDENTS;
     if (!reported->once || opened == 0)
         return;
     struct message end = {.kind = message->kind, .level = MESSAGE_INFO, .over = true};
-    enqueue_message(queue, &end, reported, opened);
+    (void)enqueue_message(queue, &end, reported, opened);
 }
 
 /* Returns the oldest queued message that can be sent to this receiver now, or NULL. Lowers *wait_ms
- * to the time until quiet hours release a held message. */
+ * to the time until quiet hours release a held message. An all-clear that a new outage has
+ * overtaken waits for the end of that (N8). */
 static struct queued_message *find_next_message(const struct message_queue *queue,
                                                 enum receiver_type type, int64_t *wait_ms)
 {
     const struct queue_file *file = &queue->file;
     int64_t now_ms = zclock_time();
+    bool is_paged = reported_list_paged_receivers(file) >> type & 1;
     for (uint32_t i = 0; i < file->count; i++) {
         struct queued_message *queued = file->queue[i];
-        if (!((queued->due & ~queued->refused) >> type & 1))
+        if (!((queued->due & ~queued->refused) >> type & 1) || (queued->is_all_clear && is_paged))
             continue;
         int64_t quiet_ms =
             receivers_get_quiet_delay_ms(&queue->receivers, &queued->message, now_ms);
@@ -317,6 +321,21 @@ static struct reported_concern *find_reported(struct queue_file *file,
     return NULL;
 }
 
+/* Returns the receivers at which the alert about a problem waits for the end of quiet hours. */
+static uint32_t find_sleeping_receivers(const struct message_queue *queue,
+                                        const struct reported_concern *reported)
+{
+    uint32_t sleeping = 0;
+    for (uint32_t i = 0; i < queue->file.count; i++) {
+        const struct queued_message *queued = queue->file.queue[i];
+        if (strcmp(queued->message.began, reported->id) == 0 &&
+            queued->message.level == reported->level &&
+            receivers_get_quiet_delay_ms(&queue->receivers, &queued->message, zclock_time()) > 0)
+            sleeping |= queued->due;
+    }
+    return sleeping;
+}
+
 /* Returns the receivers that are to get an alert about a concern. It leaves out those that have
  * one about the same outage (N3), and for a receiver's failure those that fail (N7). */
 static uint32_t select_receivers(const struct message_queue *queue, const struct concern *concern)
@@ -324,10 +343,13 @@ static uint32_t select_receivers(const struct message_queue *queue, const struct
     const struct queue_file *file = &queue->file;
     const struct message alert = {.kind = concern->kind, .level = concern->level};
     uint32_t due = receivers_select_for_message(&queue->receivers, &alert);
+    bool is_urgent = receivers_get_quiet_delay_ms(&queue->receivers, &alert, zclock_time()) == 0;
     for (uint32_t i = 0; i < file->reported_count; i++) {
         const struct reported_concern *earlier = &file->reported[i];
-        if (earlier->is_outage && (concern->same_outage_as >> earlier->kind & 1))
-            due &= ~(earlier->sent_to & queue->receivers.routes[earlier->kind]);
+        if (!earlier->is_outage || !(concern->same_outage_as >> earlier->kind & 1))
+            continue;
+        uint32_t sleeping = is_urgent ? find_sleeping_receivers(queue, earlier) : 0;
+        due &= ~(earlier->sent_to & ~sleeping & queue->receivers.routes[earlier->kind]);
     }
     if (concern->kind != MESSAGE_CARE || strcmp(concern->about, MESSAGE_ABOUT_RECEIVER) != 0)
         return due;
@@ -350,15 +372,17 @@ static bool track_worsening(struct reported_concern *reported, const struct conc
 }
 
 /* Queues a message for a problem that is new and has lasted long enough, or has become more urgent,
- * and records it as reported. Returns whether it did, which needs a receiver that is to get it. */
+ * and records it as reported. An outage also goes to each receiver that has no alert about it.
+ * Returns whether it did, which needs a receiver that is to get it. */
 static bool report_begin_if_due(struct message_queue *queue, const struct concern *concern)
 {
     struct queue_file *file = &queue->file;
     struct reported_concern *reported = find_reported(file, concern);
     int64_t settle_ms = concern->settle_ms > 0 ? concern->settle_ms : MESSAGE_SETTLE_MS;
     uint32_t due = select_receivers(queue, concern);
-    if (concern->is_recovering || (reported && !track_worsening(reported, concern)) || due == 0 ||
-        (!reported && file->reported_count == REPORTED_MAX) ||
+    if (reported && !concern->is_recovering && !track_worsening(reported, concern))
+        due &= concern->is_outage ? ~reported->sent_to : 0;
+    if (concern->is_recovering || due == 0 || (!reported && file->reported_count == REPORTED_MAX) ||
         (!concern->once && concern->listed_ms < settle_ms))
         return false;
     if (!reported) {
@@ -368,6 +392,7 @@ static bool report_begin_if_due(struct message_queue *queue, const struct concer
     reported->once = concern->once;
     reported->relapse_ms = concern->relapse_ms; /* the concern can be gone at the next look */
     reported->is_outage |= concern->is_outage;
+    reported->worse_ms = 0;
     if (concern->level > reported->level)
         reported->level = concern->level;
     snprintf(reported->about, sizeof reported->about, "%s", concern->about);
@@ -380,78 +405,43 @@ static bool report_begin_if_due(struct message_queue *queue, const struct concer
     return true;
 }
 
-/* Returns the concern of the same case as a reported problem, or NULL if the list has none. */
-static const struct concern *find_concern(const struct concerns *all,
-                                          const struct reported_concern *reported)
-{
-    for (uint32_t i = 0; i < all->count; i++)
-        if (all->list[i].kind == reported->kind &&
-            message_is_same_case(all->list[i].about, reported->about))
-            return &all->list[i];
-    return NULL;
-}
-
-/* Returns whether a reported outage continues, with its first symptom or a different one. */
-static bool does_outage_continue(const struct concerns *all,
-                                 const struct reported_concern *reported)
-{
-    const struct concern *first = find_concern(all, reported);
-    for (uint32_t i = 0; reported->is_outage && i < all->count; i++) {
-        const struct concern *concern = &all->list[i];
-        bool is_serious = concern->level >= MESSAGE_ERROR || concern->is_recovering;
-        if ((concern == first && concern->is_outage) ||
-            (is_serious && (concern->same_outage_as >> reported->kind & 1)))
-            return true;
-    }
-    return false;
-}
-
-/* Keeps in *since_ms since when `is_so` has held without a break, and returns for how long, or -1
- * if it does not hold. */
-static int64_t track_duration_ms(int64_t *since_ms, bool is_so)
-{
-    if (!is_so)
-        *since_ms = 0;
-    else if (*since_ms == 0)
-        *since_ms = zclock_mono();
-    return is_so ? zclock_mono() - *since_ms : -1;
-}
-
-/* Lets an alert stand for no further outage once its own has long been over. It can stay open for
- * days after that, as a lesser concern or for lack of news. Returns whether it has changed. */
-static bool retire_outage_if_due(struct reported_concern *reported, const struct concerns *all)
-{
-    const struct concern *rest = find_concern(all, reported);
-    bool is_calm = reported->is_outage && !does_outage_continue(all, reported);
-    if (track_duration_ms(&reported->calm_ms, is_calm) < MESSAGE_RELAPSE_MS)
-        return false;
-    reported->is_outage = false;
-    if (rest)
-        reported->level = rest->level;
-    return true;
-}
-
-/* Queues the "over" message for a reported problem once it has been gone for long enough (N6). A
- * one-time event gets none. Returns true if the entry can be removed. */
-static bool report_end_if_due(struct message_queue *queue, struct reported_concern *reported,
-                              const struct concerns *all)
+/* Queues the end of a reported problem. Only if the validator `is_well` does it show the
+ * validator's status, which makes it an all-clear (N8). */
+static void enqueue_end(struct message_queue *queue, struct reported_concern *reported,
+                        bool is_well)
 {
     struct message message = {.kind = reported->kind, .level = MESSAGE_INFO, .over = true};
-    const struct concern *concern = find_concern(all, reported);
-    bool is_gone =
-        !concern && (all->known >> reported->kind & 1) && !does_outage_continue(all, reported);
-    if (concern)
-        reported->relapse_ms = concern->relapse_ms;
-    int64_t least_ms = reported->relapse_ms > 0 ? reported->relapse_ms : MESSAGE_SETTLE_MS;
-    if (reported->is_outage && reported->kind != MESSAGE_HALTED && all->is_relapse_likely)
-        least_ms = MESSAGE_RELAPSE_MS;
-    if (reported->once)
-        return is_gone;
-    if (track_duration_ms(&reported->gone_ms, is_gone) < least_ms)
-        return false;
-    (void)queue->config.ended(queue->config.owner, reported->kind, reported->about, message.text);
-    enqueue_message(queue, &message, reported, reported->sent_to);
-    return true;
+    (void)queue->config.ended(queue->config.owner, reported->kind, reported->about, is_well,
+                              message.text);
+    struct queued_message *queued = enqueue_message(queue, &message, reported, reported->sent_to);
+    if (queued)
+        queued->is_all_clear = is_well;
+}
+
+/* Removes the reported problems that are over, and queues their ends. A single event has none.
+ * Returns whether the file has changed. */
+static bool report_ends(struct message_queue *queue, const struct concerns *all)
+{
+    struct queue_file *file = &queue->file;
+    bool changed = false;
+    for (uint32_t i = 0; i < file->reported_count; i++)
+        changed |= reported_track(&file->reported[i], all);
+    bool is_well = reported_is_outage_over(file, all);
+    for (uint32_t i = 0; i < file->reported_count; i++) {
+        struct reported_concern *reported = &file->reported[i];
+        if (!reported->is_over)
+            continue;
+        if (!is_well && reported_ends_with_outage(reported)) {
+            changed |= reported_withhold_end(reported);
+            continue;
+        }
+        if (!reported->once)
+            enqueue_end(queue, reported, is_well);
+        memmove(reported, reported + 1, (--file->reported_count - i) * sizeof *reported);
+        i--;
+        changed = true;
+    }
+    return changed;
 }
 
 /* Returns whether a critical concern is meant for receivers, and all of them are misconfigured. */
@@ -470,23 +460,12 @@ static bool has_stranded_concern(const struct message_queue *queue, const struct
 void message_queue_report_changes(struct message_queue *queue, const char *moniker,
                                   const char *chain_id, const struct concerns *all)
 {
-    struct queue_file *file = &queue->file;
-    bool changed = false;
     queue->moniker = moniker;
     queue->chain_id = chain_id;
-    for (uint32_t i = 0; i < file->reported_count; i++) {
-        struct reported_concern *reported = &file->reported[i];
-        if (!report_end_if_due(queue, reported, all)) {
-            changed |= retire_outage_if_due(reported, all);
-            continue;
-        }
-        memmove(reported, reported + 1, (--file->reported_count - i) * sizeof *reported);
-        i--;
-        changed = true;
-    }
+    bool changed = report_ends(queue, all);
     for (uint32_t i = 0; i < all->count; i++)
         changed |= report_begin_if_due(queue, &all->list[i]);
-    (void)track_duration_ms(&queue->stranded_ms, has_stranded_concern(queue, all));
+    (void)reported_track_duration_ms(&queue->stranded_ms, has_stranded_concern(queue, all));
     if (changed) {
         save_queue(queue);
         send_due_messages(queue);

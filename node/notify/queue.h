@@ -16,13 +16,18 @@
  *      one is accepted at once: until then the key or the URL might be wrong.
  *   N3 A concern that becomes more urgent is reported again, as the same case. One that becomes
  *      less urgent is not. A further symptom of an outage goes only to the receivers that have no
- *      alert about that outage, and each receiver gets an end only for what it was sent.
+ *      alert about that outage, and each receiver gets an end only for what it was sent. An alert
+ *      that waits for the end of quiet hours stands for no urgent one.
  *   N4 Every incident that is opened at PagerDuty is resolved. That of a single event, which has no
  *      end, is resolved at once.
  *   N5 Nothing here blocks, and nothing here decides anything for the agent.
  *   N6 The alert of an outage ends when no symptom is left. While many of the latest blocks are
  *      missed, that has to last for MESSAGE_RELAPSE_MS.
  *   N7 A receiver's failure is not reported through a receiver that fails.
+ *   N8 An all-clear ends the whole outage (`last-word-true`). Until then, the end of a problem of
+ *      the node or the validator waits, and any other end says nothing about the validator. So no
+ *      alert is left that could stand for a relapse. An all-clear that is still queued when a new
+ *      outage pages is sent after that has ended.
  */
 #ifndef STAGGER_NODE_NOTIFY_QUEUE_H
 #define STAGGER_NODE_NOTIFY_QUEUE_H
@@ -44,8 +49,9 @@ struct message_queue_config {
     const struct settings *settings;
     void *owner;
     void (*say)(void *owner, enum coord_level level, const char *text); /* a line of the log */
-    /* Writes how a concern has ended into `text`, or "" if that is not known. Returns `text`. */
-    const char *(*ended)(void *owner, enum message_kind kind, const char *about,
+    /* Writes how a concern has ended into `text`, or "" if that is not known. `with_status` adds
+     * the validator's status. Returns `text`. */
+    const char *(*ended)(void *owner, enum message_kind kind, const char *about, bool with_status,
                          char text[MESSAGE_TEXT_MAX]);
 };
 

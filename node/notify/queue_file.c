@@ -87,6 +87,8 @@ static void load_queued_message(struct queue_file *file, const json_t *object)
     message->kind = kind;
     message->level = message_parse_level(in_text(object, "level"));
     message->over = in_bool(object, "over");
+    /* Earlier releases lack the key, and each of their ends shows the validator's status. */
+    queued->is_all_clear = message->over && !json_is_false(json_object_get(object, "all_clear"));
     message->time_ms = in_number(object, "time_ms");
     copy_string_member(object, "id", message->id, sizeof message->id);
     copy_string_member(object, "began", message->began, sizeof message->began);
@@ -160,12 +162,13 @@ static json_t *make_receiver_list(uint32_t bits)
 static json_t *make_queued_message_json(const struct queued_message *queued)
 {
     const struct message *m = &queued->message;
-    return json_pack("{s:s, s:s, s:s, s:s, s:b, s:I, s:s, s:s, s:s, s:o, s:o, s:b}", "kind",
+    return json_pack("{s:s, s:s, s:s, s:s, s:b, s:I, s:s, s:s, s:s, s:o, s:o, s:b, s:b}", "kind",
                      message_kind_name(m->kind), "id", m->id, "began", m->began, "level",
                      message_level_name(m->level), "over", m->over, "time_ms",
                      (json_int_t)m->time_ms, "who", m->moniker, "chain_id", m->chain_id, "text",
                      m->text, "due", make_receiver_list(queued->due), "begun",
-                     make_receiver_list(queued->begun), "arrived", queued->has_arrived);
+                     make_receiver_list(queued->begun), "arrived", queued->has_arrived, "all_clear",
+                     queued->is_all_clear);
 }
 
 static json_t *make_file_json(const struct queue_file *file)

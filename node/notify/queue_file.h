@@ -1,5 +1,5 @@
 /* The file DIR/messages, which stores what has been reported and what waits for delivery
- * (node/journal/code.h has its format). Only queue.c uses it. */
+ * (node/journal/code.h has its format). Only the queue uses it. */
 #ifndef STAGGER_NODE_NOTIFY_QUEUE_FILE_H
 #define STAGGER_NODE_NOTIFY_QUEUE_FILE_H
 
@@ -10,8 +10,9 @@
 /* A concern that has been reported and is not over. */
 struct reported_concern {
     enum message_kind kind;
-    enum message_level level; /* the highest that was reported */
+    enum message_level level; /* the highest that was reported, and that still stands */
     bool once, is_outage;
+    bool is_over;       /* it has been gone for long enough; not stored */
     uint32_t sent_to;   /* a bit for each receiver that has got its alert, or will get it */
     int64_t relapse_ms; /* that of its concern; not stored */
     int64_t calm_ms;    /* since when nothing is left of its outage, or 0; not stored */
@@ -23,10 +24,11 @@ struct reported_concern {
 
 struct queued_message {
     struct message message;
-    uint32_t due;     /* a bit for each receiver that has yet to get it */
-    uint32_t begun;   /* those of them that might have it, with no answer yet */
-    uint32_t refused; /* those that refused it, and get the next one first; not stored */
-    bool has_arrived; /* at any receiver */
+    uint32_t due;      /* a bit for each receiver that has yet to get it */
+    uint32_t begun;    /* those of them that might have it, with no answer yet */
+    uint32_t refused;  /* those that refused it, and get the next one first; not stored */
+    bool has_arrived;  /* at any receiver */
+    bool is_all_clear; /* an end that says or suggests that the validator signs */
 };
 
 struct queue_file {

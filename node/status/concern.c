@@ -47,6 +47,7 @@ struct concerns *concerns_collect(const struct agent *agent)
     concerns_check_group(agent, all);
     concerns_check_draw(agent, all);
     concerns_check_outage(agent, all);
+    concerns_check_loaded(agent, all);
     concerns_check_proposals(agent, all);
     for (uint32_t i = 0; i < all->count; i++)
         concern_restore_start_time(agent, &all->list[i]);
@@ -62,7 +63,9 @@ static void write_headline(const struct agent *agent, const struct concerns *all
                            size_t size)
 {
     const struct concern *first = all->count > 0 ? &all->list[0] : NULL;
-    if (first && (first->level > MESSAGE_INFO || first->whose != CONCERN_NETWORK))
+    bool is_aside =
+        first && (first->whose == CONCERN_NETWORK || strcmp(first->about, CONCERN_CHANGED) == 0);
+    if (first && (first->level > MESSAGE_INFO || !is_aside))
         snprintf(text, size, "%.*s", (int)message_measure_first_clause(first->text), first->text);
     else
         concerns_describe_status(agent, text, size);

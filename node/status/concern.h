@@ -8,6 +8,7 @@
  *     this validator and its host  concern_validator.c --+                         |    --check,
  *     the next upgrade             concern_upgrade.c   --+--> concerns_collect() --+    metrics, page
  *     an agreed height             concern_agreed.c    --+                         |
+ *     what the node has not loaded concern_loaded.c    --+                         |
  *     the chain, the others        concern_network.c   --+                         +--> notifications
  *     this node's group            concern_group.c     --+
  *     a draw that gives no turn    draw_wait.c         --+
@@ -38,6 +39,7 @@
 #define CONCERNS_PAST 6
 #define CONCERN_ELSEWHERE "elsewhere" /* what the concern about a second signer is about */
 #define CONCERN_JAIL "jail"           /* what the concern about the approach of jail is about */
+#define CONCERN_CHANGED "changed"     /* what the note on changed settings or binaries is about */
 #define CONCERN_BEHIND_BLOCKS 10      /* a node that lags by fewer is only slow */
 
 /* The kinds that an outage of this node or validator can have, for concern->same_outage_as. */
@@ -58,12 +60,14 @@ void concerns_load_memory(struct agent *agent);
 /* Stores the present concerns in the memory, and saves it if it has changed. One that is no longer
  * listed counts as ended only if its kind could be checked (concern_mark_known()). */
 void concerns_remember(struct agent *agent, const struct concerns *all);
+/* Compares the node's settings and binary with those that it has loaded (guard/loaded.h). */
+void concerns_poll_loaded(struct agent *agent);
 /* Frees the memory of concerns. */
 void concerns_destroy(struct agent *agent);
-/* Describes how the concern ended, and the validator's status now. Returns `text`, which is ""
- * if it did not end recently. */
+/* Describes how the concern ended, and `with_status` the validator's status now. Returns `text`,
+ * which is "" if it did not end recently. */
 const char *concerns_describe_end(void *agent, enum message_kind kind, const char *about,
-                                  char text[MESSAGE_TEXT_MAX]);
+                                  bool with_status, char text[MESSAGE_TEXT_MAX]);
 /* Returns the `about` key of a remembered concern of this kind that is active, or whose cause was
  * fixed less than a minute ago. Returns NULL if there is none. */
 const char *concern_find_recent(const struct agent *agent, enum message_kind kind);
@@ -114,6 +118,9 @@ void concerns_check_upgrade(const struct agent *agent, struct concerns *all);
 /* Adds to `all` what stands against an upgrade at an agreed height: the node cannot be armed, no
  * turn comes in time, or the height was missed. */
 void concerns_check_agreed(const struct agent *agent, struct concerns *all);
+/* Adds to `all` settings or a binary that have changed since the node's start, and a halt that is
+ * only in its settings, or only in the node. */
+void concerns_check_loaded(const struct agent *agent, struct concerns *all);
 /* Adds to `all` what is wrong with the network: no blocks, too few live validators, gossip. */
 void concerns_check_network(const struct agent *agent, struct concerns *all);
 /* Adds to `all` a note for each upgrade that a Cosmos SDK chain is voting on, and a warning if a

@@ -308,7 +308,7 @@ static const char *describe_concern_end(const struct known_concern *past,
 }
 
 const char *concerns_describe_end(void *owner, enum message_kind kind, const char *about,
-                                  char text[MESSAGE_TEXT_MAX])
+                                  bool with_status, char text[MESSAGE_TEXT_MAX])
 {
     const struct agent *agent = owner;
     char stands[300];
@@ -317,6 +317,8 @@ const char *concerns_describe_end(void *owner, enum message_kind kind, const cha
         if (past->kind == kind && message_is_same_case(past->about, about) &&
             agent_now().ms - past->ended_ms < PAST_MS) {
             (void)describe_concern_end(past, text);
+            if (!with_status)
+                return text;
             concerns_describe_status(agent, stands, sizeof stands);
             snprintf(text + strlen(text), MESSAGE_TEXT_MAX - strlen(text), "; now %s", stands);
             return text;

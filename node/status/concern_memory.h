@@ -2,6 +2,7 @@
 #ifndef STAGGER_NODE_STATUS_CONCERN_MEMORY_H
 #define STAGGER_NODE_STATUS_CONCERN_MEMORY_H
 
+#include "node/guard/loaded.h"
 #include "node/status/concern.h"
 
 #define GIST_MAX 120
@@ -23,6 +24,7 @@ struct known_concern {
 };
 
 struct concern_memory {
+    struct loaded loaded;                   /* it has a file of its own */
     struct known_concern now[CONCERNS_MAX]; /* the listed ones first */
     uint32_t count;
     struct known_concern past[CONCERNS_PAST]; /* the latest first */

@@ -132,6 +132,7 @@ if(NOT CMAKE_INTERPROCEDURAL_OPTIMIZATION) # the clock is set forward by wrappin
     # An agent in a world of its own: what is not made there is the product's.
     stagger_test(test_incidents SOURCES test_incidents.c incidents_validator.c incidents_network.c incidents_upgrade.c incident_world.c incident_binary.c ../coord/member_world.c ../coord/member_chain.c
         LIBS stagger_node)
+    target_link_options(test_incidents PRIVATE "-Wl,--wrap=runtime_pid")
     stagger_test(test_alarm_facts SOURCES test_alarm_facts.c incident_world.c incident_binary.c ../coord/member_world.c ../coord/member_chain.c LIBS stagger_node)
     target_link_options(test_alarm_facts PRIVATE "-Wl,--wrap=runtime_pid,--wrap=runtime_step,--wrap=node_progress_is_active")
     stagger_test(test_planned SOURCES test_planned.c incident_world.c incident_binary.c ../coord/member_world.c ../coord/member_chain.c LIBS stagger_node)

@@ -30,6 +30,14 @@ static uint32_t failures;
 static const char *const moments[] = {"after a minute", "ten minutes later",
                                       "as a new agent has it"};
 
+int __wrap_runtime_pid(const struct runtime *runtime);
+
+int __wrap_runtime_pid(const struct runtime *runtime)
+{
+    (void)runtime;
+    return 0;
+}
+
 /* Prints `status`, the line of `status --check` and all messages that were sent. */
 static void print_outputs(FILE *out, const struct night_outputs *outputs)
 {

@@ -290,6 +290,184 @@ static void an_alert_that_is_meant_for_no_one_is_not_unheard(void **state)
     assert_false(is_alert_unheard());
 }
 
+/* --- the last word --- */
+
+static bool is_all_clear(const struct message *message)
+{
+    char line[MESSAGE_TEXT_MAX];
+    message_format_line(message, line, sizeof line);
+    return message->over && (message->kind == MESSAGE_FAILED || strstr(line, "signs again") ||
+                             strstr(line, "work again") || strstr(line, "and signing"));
+}
+
+static void assert_last_word(const struct message *messages, uint32_t count, bool is_clear)
+{
+    if (count == 0 || is_all_clear(&messages[count - 1]) != is_clear)
+        print_messages(messages, count);
+    assert_true(count > 0);
+    assert_int_equal(is_all_clear(&messages[count - 1]), is_clear);
+}
+
+/* A full journal is a problem of the kind `node` that is no outage. */
+static void set_second_problem(enum message_kind kind, bool is_on)
+{
+    if (kind == MESSAGE_NODE)
+        night.journal_error = is_on ? "the journal cannot be written" : "";
+    else if (kind == MESSAGE_FAILED)
+        night.chain.core.memory.failed = is_on;
+    else
+        text_fit(night.agent->log.host_trouble, sizeof night.agent->log.host_trouble, "%s",
+                 is_on ? "the host has not rebooted" : "");
+}
+
+static uint32_t count_sent(enum message_kind kind, bool over)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < night.sent_count; i++)
+        count += night.sent[i].kind == kind && night.sent[i].over == over;
+    return count;
+}
+
+static void the_end_of_a_second_problem_hides_no_relapse(void **state)
+{
+    static const enum message_kind kinds[] = {MESSAGE_NODE, MESSAGE_FAILED, MESSAGE_CARE};
+    for (size_t i = 0; i < 2 * LISTED(kinds); i++) {
+        set_second_problem(kinds[i / 2], true);
+        pass_time(MINUTE_MS);
+        assert_int_equal(count_sent(kinds[i / 2], false), 1);
+        fail_once(MUTE, 3 * MINUTE_MS, 6000);
+        set_second_problem(kinds[i / 2], false);
+        pass_time(45000);
+        if (i % 2 == 1)
+            restart_agent();
+        set_symptom(FROZEN, true);
+        pass_time(2 * MINUTE_MS);
+        assert_last_word(night.sent, night.sent_count, false);
+        assert_int_equal(count_sent(MESSAGE_CARE, true), kinds[i / 2] == MESSAGE_CARE);
+        set_symptom(FROZEN, false);
+        pass_time(6 * MINUTE_MS);
+        assert_last_word(night.sent, night.sent_count, true);
+        for (enum message_kind kind = 0; kind < MESSAGE_TEST; kind++)
+            assert_int_equal(count_sent(kind, true), count_sent(kind, false));
+        (void)end_test(state);
+        (void)begin_test(state);
+    }
+}
+
+static void a_problem_whose_end_was_withheld_is_news_when_it_returns(void **state)
+{
+    (void)state;
+    set_symptom(MUTE, true);
+    pass_time(2 * MINUTE_MS);
+    for (uint32_t round = 1; round <= 2; round++) {
+        set_second_problem(MESSAGE_FAILED, true);
+        pass_time(MINUTE_MS);
+        set_second_problem(MESSAGE_FAILED, false);
+        pass_time(MINUTE_MS);
+        assert_int_equal(count_sent(MESSAGE_FAILED, false), round);
+        assert_int_equal(count_sent(MESSAGE_FAILED, true), 0);
+    }
+}
+
+static void a_relapse_reaches_a_receiver_that_a_different_alert_has_covered(void **state)
+{
+    (void)state;
+    add_pagerduty("0123456789abcdef0123456789abcdef", "all: all, node: webhook");
+    for (int64_t up_ms = 30000; up_ms <= 4 * MINUTE_MS; up_ms += 30000) {
+        fail_once(EXITED, 2 * MINUTE_MS, up_ms);
+        set_symptom(MUTE, true);
+        pass_time(2 * MINUTE_MS);
+        assert_last_word(night.sent, night.sent_count, false);
+        assert_last_word(night.paged, night.paged_count, false);
+        set_symptom(MUTE, false);
+        pass_time(6 * MINUTE_MS);
+        assert_last_word(night.sent, night.sent_count, true);
+        assert_last_word(night.paged, night.paged_count, true);
+        night.sent_count = night.paged_count = 0;
+    }
+}
+
+static void a_new_receiver_learns_of_the_outage(void **state)
+{
+    (void)state;
+    set_symptom(MUTE, true);
+    pass_time(2 * MINUTE_MS);
+    add_pagerduty("0123456789abcdef0123456789abcdef", "all: all");
+    pass_time(2 * MINUTE_MS);
+    assert_one_outage(night.sent, night.sent_count, false);
+    assert_one_outage(night.paged, night.paged_count, false);
+}
+
+static void the_alert_of_a_halt_hides_no_node_that_misses_the_blocks_after_it(void **state)
+{
+    (void)state;
+    night.chain_stopped = true;
+    pass_time(5 * MINUTE_MS);
+    assert_int_equal(count_sent(MESSAGE_HALTED, false), 1);
+    night.agent->alarm.work.is_repair = true;
+    set_symptom(EXITED, true);
+    pass_time(MINUTE_MS);
+    night.chain_stopped = false;
+    pass_time(3 * MINUTE_MS);
+    assert_int_equal(count_sent(MESSAGE_NODE, false) + count_sent(MESSAGE_SIGNING, false), 1);
+    assert_last_word(night.sent, night.sent_count, false);
+}
+
+/* Lets quiet hours begin now, or after `from_min` minutes, and end after `to_min`. */
+static void set_quiet_hours(int from_min, int to_min, const char *urgent)
+{
+    char hours[32];
+    int now = (int)(zclock_time() / MINUTE_MS % (24 * 60));
+    int from = (now + from_min) % (24 * 60), to = (now + to_min) % (24 * 60);
+    text_fit(hours, sizeof hours, "%02d:%02d-%02d:%02d", from / 60, from % 60, to / 60, to % 60);
+    change_setting(SETTING_NOTIFY_QUIET, hours);
+    change_setting(SETTING_NOTIFY_URGENT, urgent);
+    restart_agent();
+}
+
+static void an_alert_that_waits_for_the_morning_stands_for_no_urgent_one(void **state)
+{
+    (void)state;
+    set_quiet_hours(0, 30, "signing");
+    fail_once(EXITED, 2 * MINUTE_MS, 0);
+    set_symptom(MUTE, true);
+    pass_time(2 * MINUTE_MS);
+    assert_one_outage(night.sent, night.sent_count, false);
+    assert_int_equal(night.sent[0].kind, MESSAGE_SIGNING);
+}
+
+static void an_alert_that_was_sent_before_the_quiet_hours_stands(void **state)
+{
+    (void)state;
+    set_quiet_hours(3, 30, "signing");
+    fail_once(EXITED, 4 * MINUTE_MS, 0);
+    set_symptom(MUTE, true);
+    pass_time(2 * MINUTE_MS);
+    assert_one_outage(night.sent, night.sent_count, false);
+}
+
+static void an_all_clear_from_the_night_waits_for_the_end_of_a_later_outage(void **state)
+{
+    (void)state;
+    set_quiet_hours(0, 10, "signing");
+    set_second_problem(MESSAGE_CARE, true);
+    pass_time(MINUTE_MS);
+    set_second_problem(MESSAGE_CARE, false);
+    pass_time(MINUTE_MS);
+    set_symptom(MUTE, true);
+    pass_time(5 * MINUTE_MS);
+    restart_agent();
+    pass_time(10 * MINUTE_MS);
+    set_second_problem(MESSAGE_CARE, true); /* no timer runs here, so this wakes the queue */
+    pass_time(MINUTE_MS);
+    assert_int_equal(count_sent(MESSAGE_CARE, false), 2);
+    assert_int_equal(count_sent(MESSAGE_CARE, true), 0);
+    assert_last_word(night.sent, night.sent_count, false);
+    set_symptom(MUTE, false);
+    pass_time(6 * MINUTE_MS);
+    assert_int_equal(count_sent(MESSAGE_CARE, true), 1);
+}
+
 /* Each attempt builds its data, starts a node that keeps exiting, and is given up. */
 static void failed_attempts_of_a_return_are_one_outage(void **state)
 {
@@ -331,6 +509,14 @@ int main(void)
         TEST(one_receiver_is_enough_to_hear_an_alert),
         TEST(an_alert_for_a_misconfigured_receiver_is_unheard),
         TEST(an_alert_that_is_meant_for_no_one_is_not_unheard),
+        TEST(the_end_of_a_second_problem_hides_no_relapse),
+        TEST(a_problem_whose_end_was_withheld_is_news_when_it_returns),
+        TEST(a_relapse_reaches_a_receiver_that_a_different_alert_has_covered),
+        TEST(the_alert_of_a_halt_hides_no_node_that_misses_the_blocks_after_it),
+        TEST(a_new_receiver_learns_of_the_outage),
+        TEST(an_alert_that_waits_for_the_morning_stands_for_no_urgent_one),
+        TEST(an_alert_that_was_sent_before_the_quiet_hours_stands),
+        TEST(an_all_clear_from_the_night_waits_for_the_end_of_a_later_outage),
         TEST(failed_attempts_of_a_return_are_one_outage),
     };
 #undef TEST

@@ -47,6 +47,28 @@ def start_devnet_with_clock(world: World, *options: str) -> Callable[[], None]:
     return advance_clock
 
 
+def edit_settings(world: World, name: str, line: str) -> None:
+    """Puts a line into a settings file of the running node, and restarts only the agent."""
+    agent = world.ready(0, world.in_its_hands())
+    agent.asked((agent.dir / "loaded").exists, "the agent knows the node's process")
+    path = world.net.home_of(0) / "config" / name
+    key = line.partition(" ")[0]
+    kept = [one for one in path.read_text().splitlines() if not one.startswith(key)]
+    path.write_text("\n".join([line, *kept, ""]))
+    agent.stop()
+    agent.start()
+
+
+@scene("check_changed_files", says="latest change of config.toml", chains=("cosmos",))
+def changed_settings(world: World) -> None:
+    edit_settings(world, "config.toml", 'log_format = "plain"')
+
+
+@scene("check_halt_setting", says="has not loaded halt-height", chains=("cosmos",))
+def unloaded_halt_height(world: World) -> None:
+    edit_settings(world, "app.toml", "halt-height = 90000")
+
+
 def send_coins(source: Account, target: Account, amount: int) -> None:
     coin = field(1, "ukex") + field(2, str(amount))
     done = source.run(

@@ -1,0 +1,148 @@
+/* Finds the concerns about what is on the disk, and not in the running node (guard/loaded.h). */
+#include <inttypes.h>
+#include <string.h>
+
+#include "node/guard/guard.h"
+#include "node/home/places.h"
+#include "node/state/pace.h"
+#include "node/status/concern_memory.h"
+#include "node/status/status.h"
+#include "node/upgrade/agreed.h"
+
+#define SOON_MS 3600000
+#define NAMES_MAX 120
+#define NEVER_MS INT64_MAX
+
+void concerns_poll_loaded(struct agent *agent)
+{
+    if (!agent->runtime || !place_home(agent->settings))
+        return;
+    int first_pid = runtime_sees_node(agent->runtime) ? runtime_pid(agent->runtime) : 0;
+    loaded_poll(&agent->concerns->loaded, agent->settings, agent_dir(agent), first_pid,
+                status_node_answers(agent));
+}
+
+/* --- a halt --- */
+
+/* Returns the time until the node reaches a halt: 0 if it has, and NEVER_MS if there is none, or
+ * the node's height is not known. */
+static int64_t measure_time_to_halt_ms(const struct agent *agent, enum loaded_halt halt,
+                                       uint64_t value)
+{
+    uint64_t own = agent->guard.progress.height, head = guard_chain_height(agent);
+    uint64_t now = halt == LOADED_HALT_TIME ? (uint64_t)agent_now().ms / 1000 : own;
+    if (value == 0 || now == 0 || (value > now && value - now > INT32_MAX))
+        return NEVER_MS;
+    if (value <= now)
+        return 0;
+    if (halt == LOADED_HALT_TIME)
+        return (int64_t)(value - now) * 1000;
+    int64_t blocks = value > head ? (int64_t)(value - (head > own ? head : own)) : 1;
+    return blocks * pace_expect_block_ms(pace_measure(agent), blocks);
+}
+
+/* Says what follows from a halt that is in the settings, and not in the node. */
+static struct advice advise_on_unloaded_halt(const char *name, uint64_t value, bool is_certain,
+                                             int64_t left_ms)
+{
+    struct advice advice = {.text = ""};
+    char left[INPUT_DURATION_MAX], when[INPUT_DURATION_MAX + 20] = "";
+    if (left_ms == 0) {
+        text_fit(advice.text, sizeof advice.text,
+                 "its node has run past %s %" PRIu64 ", which it had not loaded: take that out of "
+                 "its settings, or it cannot start again; if the network has upgraded there, then "
+                 "install the new version with `stagger reboot --to`",
+                 name, value);
+        return advice;
+    }
+    if (left_ms != NEVER_MS)
+        text_fit(when, sizeof when, " in about %s", concern_format_duration(left_ms, left));
+    advice.remedy = SHELL_LINE("stagger", "reboot");
+    text_fit(advice.text, sizeof advice.text,
+             "its node %s %s %" PRIu64 ", and %s run past it%s: `stagger reboot` restarts the node "
+             "with it; a restart of the agent does not",
+             is_certain ? "has not loaded" : "might not have loaded", name, value,
+             is_certain ? "will" : "could", when);
+    return advice;
+}
+
+static struct advice advise_on_withdrawn_halt(const char *name, uint64_t value)
+{
+    struct advice advice = {.remedy = SHELL_LINE("stagger", "reboot")};
+    text_fit(advice.text, sizeof advice.text,
+             "its node still halts at %s %" PRIu64 ", which its settings no longer have: `stagger "
+             "reboot` restarts the node with them; a restart of the agent does not",
+             name, value);
+    return advice;
+}
+
+/* Reports that the node will not halt where its settings say. The earlier of the two halts decides
+ * how urgent that is. The concern stays when it is too late, since its end would be good news. */
+static void check_halt_setting(const struct agent *agent, enum loaded_halt halt,
+                               struct concerns *all)
+{
+    const struct loaded *loaded = &agent->concerns->loaded;
+    const char *name = loaded_name_halt(halt);
+    uint64_t running = loaded->running.halts[halt], wanted = loaded->on_disk.halts[halt];
+    bool is_certain = running != LOADED_UNKNOWN;
+    bool halts_early = is_certain && running != 0 && (wanted == 0 || running < wanted);
+    if (running == wanted || (wanted == 0 && !halts_early))
+        return;
+    int64_t left_ms = measure_time_to_halt_ms(agent, halt, halts_early ? running : wanted);
+    if (halts_early && (left_ms == 0 || agent->node.halted))
+        return; /* it has halted, and a restart might take the old version past that */
+    bool is_urgent = left_ms < SOON_MS && (is_certain || left_ms > 0);
+    const struct advice advice = halts_early
+                                     ? advise_on_withdrawn_halt(name, running)
+                                     : advise_on_unloaded_halt(name, wanted, is_certain, left_ms);
+    concern_set_remedy(agent,
+                       concern_add(all, MESSAGE_UNREADY,
+                                   is_urgent ? MESSAGE_CRITICAL : MESSAGE_WARNING, name, 0, "%s",
+                                   advice.text),
+                       advice.remedy);
+}
+
+/* --- all else --- */
+
+static void append_name(char names[NAMES_MAX], const char *name)
+{
+    size_t used = strlen(names);
+    text_fit(names + used, NAMES_MAX - used, "%s%s", used > 0 ? " and " : "", name);
+}
+
+static void check_changed_files(const struct agent *agent, struct concerns *all)
+{
+    const struct loaded *loaded = &agent->concerns->loaded;
+    char names[NAMES_MAX] = "";
+    if (loaded_has_changed(loaded, LOADED_CONFIG))
+        append_name(names, "config.toml");
+    if (loaded_has_changed(loaded, LOADED_APP))
+        append_name(names, "app.toml");
+    if (loaded_has_changed(loaded, LOADED_ARGUMENTS))
+        append_name(names, "process.args");
+    if (loaded_has_changed(loaded, LOADED_VERSION) || loaded_has_changed(loaded, LOADED_PROGRAM))
+        append_name(names, "its binary");
+    if (!*names)
+        return;
+    struct concern *concern =
+        concern_add(all, MESSAGE_CARE, MESSAGE_INFO, CONCERN_CHANGED, 0,
+                    "its node was started before the latest change of %s: `stagger reboot` "
+                    "restarts the node in its turn; a restart of the agent does not",
+                    names);
+    if (concern_set_remedy(agent, concern, SHELL_LINE("stagger", "reboot")))
+        concern->settle_ms = CONCERN_NEVER_SENT;
+}
+
+/* The halt-height of an agreed upgrade has concerns of its own. A turn or an upgrade is about to
+ * load whatever has changed, but a turn can come too late for a halt. */
+void concerns_check_loaded(const struct agent *agent, struct concerns *all)
+{
+    const struct agreed_record *agreed = agreed_summarize(agent).record;
+    if (!agent->concerns || agent_upgrade_has_node(agent))
+        return;
+    if (agreed->stage != AGREED_PLANNED && agreed->written == 0 && agreed->loaded == 0)
+        check_halt_setting(agent, LOADED_HALT_HEIGHT, all);
+    check_halt_setting(agent, LOADED_HALT_TIME, all);
+    if (agent->turn.started && agent_is_idle(agent) && !agent_node_or_chain_is_upgrading(agent))
+        check_changed_files(agent, all);
+}
