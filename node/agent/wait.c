@@ -10,6 +10,7 @@
 #include "node/rollcall/rollcall.h"
 #include "node/status/concern_stopped.h"
 #include "node/status/follower.h"
+#include "node/status/symptoms.h"
 #include "node/guard/guard.h"
 
 #define MOVED_MS 60000
@@ -81,15 +82,27 @@ static json_t *judge_out(const struct agent *agent, const struct agent_waiter *w
                                 : NULL;
 }
 
-static json_t *judge_back(const struct agent *agent)
+/* Returns whether an `unpause` has done all that it can, and the validator stays out of the set. On
+ * a chain without a pause, the agent sends nothing that would bring it back. */
+static bool stays_outside(const struct agent *agent, const struct agent_waiter *waiter)
+{
+    return waiter->commanded && settings_watches_only(agent->settings) &&
+           coord_between_turns(agent->core.memory.state);
+}
+
+static json_t *judge_back(const struct agent *agent, const struct agent_waiter *waiter)
 {
     bool between = coord_between_turns(agent->core.memory.state);
     if (agent_is_follower(agent))
         return between && follower_is_in_sync(agent) ? reached("back", "in sync") : NULL;
     if (!agent_is_ready(agent))
         return NULL;
-    return between && agent_in_set(agent) ? reached("back", "done: the validator is in the set")
-                                          : barred(agent);
+    if (between && agent_in_set(agent))
+        return reached("back", "done: the validator is in the set");
+    json_t *stuck = barred(agent);
+    if (!stuck && stays_outside(agent, waiter))
+        return failed("barred", advise_on_core_reason(agent, REASON_NOT_MEMBER).text);
+    return stuck;
 }
 
 /* It has signed a few blocks, and has exited before or after them: the previous version may return. */
@@ -185,7 +198,7 @@ static json_t *judge_goal(const struct agent *agent, const struct agent_waiter *
     case GOAL_OUT:
         return judge_out(agent, waiter);
     case GOAL_BACK:
-        return judge_back(agent);
+        return judge_back(agent, waiter);
     case GOAL_DONE:
         return judge_done(agent, waiter);
     case GOAL_IDLE:
@@ -205,6 +218,21 @@ static json_t *judge(const struct agent *agent, const struct agent_waiter *waite
         return answer;
     json_decref(answer);
     return restart_judge_released_node(agent);
+}
+
+/* Returns whether the restart of an `unpause` has succeeded, and leaves its goal open: the
+ * validator is out of the set, or the agent has yet to read whether it is. */
+static bool is_return_still_open(const struct agent *agent, const struct agent_waiter *waiter)
+{
+    if (waiter->goal != GOAL_BACK || agent_is_follower(agent) || agent->instance.suspended)
+        return false;
+    json_t *outcome = restart_judge_outcome(agent);
+    bool has_restarted = in_bool(outcome, "ok");
+    json_decref(outcome);
+    bool is_unread = !agent_hears_commands(agent) && agent->alarm.answer != ALARM_RECENT;
+    return has_restarted && (is_unread || status_is_known_out_of_set(agent) ||
+                             agent->alarm.answer == ALARM_OUT_OF_SET ||
+                             !coord_between_turns(agent->core.memory.state));
 }
 
 /* --- telling --- */
@@ -259,6 +287,8 @@ static void look(struct agent *agent, struct agent_waiter *waiter, const struct 
     const struct request *request = requests_find(&agent->owner.requests, waiter->request.id);
     if (request)
         waiter->request = *request;
+    if (waiter->awaits_restart && is_return_still_open(agent, waiter))
+        waiter->awaits_restart = false;
     json_t *answer = judge(agent, waiter);
     json_t *object = answer ? answer : is_news(waiter, now) ? news_of(agent, waiter) : NULL;
     if (!object)

@@ -609,6 +609,31 @@ class Snapshot(SupervisedCase):
         self.assertGreaterEqual(read_signed_height(self.home), self.world.head() - 1, said)
 
 
+class SnapshotWithPause(unittest.TestCase):
+    """The snapshot is from before a pause, so the agent does not know why its validator is out."""
+
+    def test_unpause_waits_for_the_return_to_the_set(self):
+        world = self.enterContext(World("kira"))
+        net = world.devnet()
+        agent = world.ready(0, world.in_its_hands(**{"chain.others": net.urls[1]}))
+        path = net.home_of(0) / STATE
+        agent.asked((agent.dir / "signing-state.json").exists, "the node signs")
+        state = path.read_text()
+        snapshot = shutil.copytree(agent.dir, net.home / "snapshot", ignore=IS_SOCKET)
+        net.next_blocks(20, 1)
+        status, said = agent.command("pause", "--stop", "--reason", "work", "--wait")
+        self.assertEqual(status, 0, said)
+        agent.kill()
+        shutil.rmtree(agent.dir)
+        shutil.copytree(snapshot, agent.dir)
+        path.write_text(state)
+        agent.start()
+        agent.until(lambda status: "is silent now" in str(status["concerns"]), "it is kept down")
+        status, said = agent.command("unpause", "--wait")
+        self.assertEqual(status, 0, said)
+        self.assertIn("the validator is in the set", said.splitlines()[-1])
+
+
 class WrongHome(SupervisedCase):
     """It needs the virtual clock. If the node's first answer takes two seconds, its signatures
     above the unused file count as foreign."""
