@@ -313,6 +313,8 @@ class History:
     losses: list[Loss] = field(default_factory=list)
     events: list[tuple[float, Event]] = field(default_factory=list)
     messages: list[Message] = field(default_factory=list)  # that the pager has got
+    webhook_messages: list[Message] = field(default_factory=list)  # a second receiver's
+    webhook_failures: list[Period] = field(default_factory=list)  # in which that has refused them
     # at which the agent could have been killed: moments.py
     moments: list[str] = field(default_factory=list)
     end_state: EndState = field(default_factory=dict)

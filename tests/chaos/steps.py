@@ -12,7 +12,16 @@ from collections.abc import Awaitable, Callable, Coroutine, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from . import catching_up, idle_steps, mishaps, pace_steps, recurring, slow_steps, troubles
+from . import (
+    catching_up,
+    idle_steps,
+    mishaps,
+    pace_steps,
+    recurring,
+    relapses,
+    slow_steps,
+    troubles,
+)
 from .ending import follow_advice, repair_by_hand
 from .handover import steps as handover
 from .history import FOREVER, Actor, Event, Version
@@ -659,6 +668,20 @@ STEPS = {
         recurring.fail_again_and_again,
         0,
         {"part": recurring.PARTS, "down_s": recurring.DOWNS_S, "up_s": (9,), "seconds": (300,)},
+        is_awaited=True,
+    ),
+    "add a receiver": StepKind(
+        relapses.add_receiver, 0, {"rules": relapses.RULES, "quiet_minutes": relapses.QUIET_MINUTES}
+    ),
+    "relapse after an end": StepKind(
+        relapses.relapse_after_end,
+        0,
+        {
+            "second": relapses.SECOND_PROBLEMS,
+            "fault": relapses.FAULTS,
+            "relapse": relapses.FAULTS,
+            "pause_s": relapses.PAUSES_S,
+        },
         is_awaited=True,
     ),
     "start the old unit": StepKind(troubles.start_old_unit, 0, {"seconds": (120,)}),

@@ -20,6 +20,7 @@ from .handover import check_handed_whole
 from .heights import check_halts_at_height
 from .installs import check_runs_installed
 from .key import check_key_watched, check_own_is_own
+from .last_word import check_last_word_true
 from .misses import check_misses_page
 from .outcome import check_no_crash, check_recovers, check_replays
 from .requests import check_can_restart, check_converges, check_requests_end
@@ -72,6 +73,7 @@ INVARIANTS: dict[str, Callable[[History], Violations] | None] = {
     "checked-before-stop": check_checked_before_stop,
     "undone-on-evidence": check_undone_on_evidence,
     "misses-page": check_misses_page,
+    "last-word-true": check_last_word_true,
     "handed-whole": check_handed_whole,
     "turn-or-proof": check_turn_or_proof,
     "recovers": check_recovers,

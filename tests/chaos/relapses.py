@@ -1,0 +1,90 @@
+"""Steps for `last-word-true`: a second problem ends between an outage and its relapse. The operator
+has a webhook next to his pager, and can have rules and quiet hours."""
+
+import asyncio
+import contextlib
+import json
+import re
+import time
+from pathlib import Path
+
+from .history import Message, Period
+from .host.agent import CONFIG
+from .host.host import Host
+from .host.outages import freeze_node
+from .machine.clock import now
+from .network import BASE_PORT, BLOCK_S, format_url
+from .troubles import break_node
+
+WEBHOOK_NUMBER = 33
+WEBHOOK_FILE = Path("/etc/stagger/webhook")
+RULES = (
+    "all: all",
+    "all: all, node: webhook",
+    "all: all, node: command",
+    "all: all, failed: command",
+)
+QUIET_MINUTES = (0, 9, 60)  # nine end in the relapse
+SECOND_PROBLEMS = ("a failed turn", "a failing receiver")
+FAULTS = ("frozen", "hangs", "signs nothing")
+PAUSES_S = (66, 90, 114, 150, 200)  # an alert ends 30 or 120 seconds after its outage
+OUTAGE_S, RELAPSE_S = 130, 240
+ENDS_AFTER_S = 24  # the second problem, after the first outage
+
+
+async def serve_webhook(
+    host: Host, reader: asyncio.StreamReader, writer: asyncio.StreamWriter
+) -> None:
+    with contextlib.suppress(OSError, asyncio.IncompleteReadError), contextlib.closing(writer):
+        header = await reader.readuntil(b"\r\n\r\n")
+        length = re.search(rb"(?i)content-length: *(\d+)", header)
+        news = json.loads(await reader.readexactly(int(length[1]) if length else 0))
+        fails = any(period.until > now() for period in host.history.webhook_failures)
+        status = b"503 Service Unavailable" if fails else b"200 OK"
+        writer.write(b"HTTP/1.1 %s\r\nContent-Length: 0\r\nConnection: close\r\n\r\n" % status)
+        if not fails:
+            host.recorder.log("webhook", f"{news['level']}, {news['state']}: {news['line']}")
+            host.history.webhook_messages.append(
+                Message(now(), news["kind"], news["level"], news["line"], news["state"] == "over")
+            )
+
+
+async def add_receiver(host: Host, rules: str, quiet_minutes: int) -> None:
+    """In the quiet hours, which begin at once, only missed blocks are urgent."""
+    await asyncio.start_server(
+        lambda reader, writer: serve_webhook(host, reader, writer),
+        "127.0.0.1",
+        BASE_PORT + WEBHOOK_NUMBER,
+    )
+    WEBHOOK_FILE.touch(0o600)
+    WEBHOOK_FILE.write_text(f"{format_url(WEBHOOK_NUMBER)}\n")
+    settings = f"\n[notify]\nwebhook = {WEBHOOK_FILE}\nrules = {rules}\n"
+    if quiet_minutes:
+        begin, end = (
+            time.strftime("%H:%M", time.gmtime(time.time() + 60 * minutes))
+            for minutes in (0, quiet_minutes)
+        )
+        settings += f"quiet = {begin}-{end}\nurgent = signing away\n"
+    CONFIG.write_text(CONFIG.read_text() + settings)
+    await host.type("systemctl restart stagger")
+    await asyncio.sleep(5 * BLOCK_S)
+
+
+async def fail_node(host: Host, fault: str, seconds: float) -> None:
+    await (freeze_node(host, seconds) if fault == "frozen" else break_node(host, fault, seconds))
+
+
+async def relapse_after_end(
+    host: Host, second: str, fault: str, relapse: str, pause_s: float
+) -> None:
+    """A failed turn is an earlier step's. A webhook that fails is reported through the pager."""
+    failure = Period(now())
+    if second == "a failing receiver":
+        host.history.webhook_failures.append(failure)
+    await fail_node(host, fault, OUTAGE_S)
+    await asyncio.sleep(ENDS_AFTER_S)
+    failure.until = now()
+    if second == "a failed turn":
+        await host.type("stagger cancel")
+    await asyncio.sleep(pause_s - ENDS_AFTER_S)
+    await fail_node(host, relapse, RELAPSE_S)
