@@ -374,6 +374,7 @@ add_library(stagger_node STATIC
     guard/key_scan.c
     guard/key_start.c
     guard/life.c
+    guard/loaded.c
     guard/maintenance.c
     guard/needed_upgrade.c
     guard/new_chain.c
@@ -527,6 +528,7 @@ add_library(stagger_node STATIC
     status/concern_agreed.c
     status/concern_alarm.c
     status/concern_care.c
+    status/concern_loaded.c
     status/concern_down.c
     status/concern_follower.c
     status/concern_group.c
@@ -569,6 +571,7 @@ add_library(stagger_node STATIC
     notify/message.c
     notify/queue.c
     notify/queue_file.c
+    notify/reported.c
     web/metrics.c
     notify/notify.c
     web/page.c

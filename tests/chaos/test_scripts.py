@@ -67,6 +67,8 @@ SCRIPTS = {
     "chaos_slow": PLAY_SEEDS + "3000003,3000008",
     "chaos_old_stalls": PLAY_SEEDS + "3000008 --released 1847fea --expect turn-or-proof",
     "chaos_catching_up": PLAY_SEEDS + "4901-4932",
+    "chaos_relapses": PLAY_SEEDS + "4701-4706,4713,4725,4750",
+    "chaos_old_relapses": PLAY_SEEDS + "4713,4725,4750 --released 1847fea --expect last-word-true",
     "chaos_idle": PLAY_SEEDS + "3953,3955,3956,3957,3960",
     "chaos_pace": PLAY_SEEDS + "4601-4632",
     "chaos_old_pace": PLAY_SEEDS + "4601-4604 --released 1847fea --expect never-jailed",
