@@ -37,7 +37,8 @@ static int64_t measure_time_to_halt_ms(const struct agent *agent, enum loaded_ha
         return 0;
     if (halt == LOADED_HALT_TIME)
         return (int64_t)(value - now) * 1000;
-    int64_t blocks = value > head ? (int64_t)(value - (head > own ? head : own)) : 1;
+    head = head > own ? head : own;
+    int64_t blocks = value > head ? (int64_t)(value - head) : 1;
     return blocks * pace_expect_block_ms(pace_measure(agent), blocks);
 }
 

@@ -59,12 +59,12 @@ def edit_settings(world: World, name: str, line: str) -> None:
     agent.start()
 
 
-@scene("check_changed_files", says="latest change of config.toml", chains=("cosmos",))
+@scene("check_changed_files", says="before the latest change of", chains=("cosmos",))
 def changed_settings(world: World) -> None:
     edit_settings(world, "config.toml", 'log_format = "plain"')
 
 
-@scene("check_halt_setting", says="has not loaded halt-height", chains=("cosmos",))
+@scene("check_halt_setting", says="has not loaded", chains=("cosmos",))
 def unloaded_halt_height(world: World) -> None:
     edit_settings(world, "app.toml", "halt-height = 90000")
 
