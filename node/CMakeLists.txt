@@ -61,6 +61,7 @@ add_library(stagger_node STATIC
     agent/extension.c
     agent/host.c
     agent/key.c
+    agent/look.c
     agent/mended_version.c
     agent/metrics.c
     agent/node_state.c
@@ -149,6 +150,7 @@ add_library(stagger_node STATIC
     base/shell.c
     base/signals.c
     base/spawn.c
+    base/stall.c
     base/stderr.c
     base/table.c
     base/thread.c
@@ -389,6 +391,7 @@ add_library(stagger_node STATIC
     guard/trial.c
     guard/trial_file.c
     guard/running.c
+    guard/unseen.c
     guard/version_name.c
     guard/witness.c
     home/binary_check.c
@@ -508,6 +511,7 @@ add_library(stagger_node STATIC
     setup/unit_links.c
     state/damage.c
     state/log.c
+    state/look.c
     state/pace.c
     state/permit.c
     state/queries.c

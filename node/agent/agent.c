@@ -30,15 +30,14 @@
 #include "node/guard/guard.h"
 #include "node/rpc/spare.h"
 
-#define BEAT_MS 1000
-
 /* --- creation --- */
 
 /* Something that is seen from outside has changed: who waits for it, and systemd. */
 static void on_changed(struct agent *agent)
 {
     char status[200];
-    agent_control_changed(agent);
+    if (!look_is_awaited(&agent->look))
+        agent_control_changed(agent);
     agent_notifications_poll(agent);
     if (!agent->config.notify)
         return;
@@ -54,6 +53,12 @@ static void on_changed(struct agent *agent)
         return;
     memcpy(agent->instance.notified, status, sizeof status);
     agent->config.notify(agent->config.owner, status);
+}
+
+static void on_event(struct agent *agent, struct coord_event *event)
+{
+    if (!agent_look_holds_event(agent, event->kind))
+        agent_step(agent, event);
 }
 
 /* Requests a turn, as an operator would by `stagger reboot --to`. */
@@ -150,21 +155,10 @@ static void update_withholding(struct agent *agent)
     agent_offer_permit_to_follower(agent);
 }
 
-static void on_beat(void *owner)
+/* Lets each part draw its conclusions from what the agent has seen, and act on them. */
+static void judge_facts(struct agent *agent)
 {
-    struct agent *agent = owner;
     struct fault fault;
-    wake_set(agent->instance.beat, BEAT_MS);
-    if (has_new_key(agent)) {
-        agent_request_restart(agent);
-        return;
-    }
-    agent_sync_beat(agent);
-    sight_poll_version(agent, agent->rpc && status_node_answers(agent));
-    guard_poll(agent);
-    if (agent->instance
-            .suspended) /* the guard judges nothing then, but the alarm needs the heights */
-        guard_poll_progress(agent);
     agent_poll_key_mark(agent);
     agent_resume_key_releases(agent);
     precheck_poll(agent);
@@ -182,6 +176,7 @@ static void on_beat(void *owner)
     alarm_poll(agent);
     status_track_node_downtime(agent);
     agent_decide(agent);
+    agent_take_held_requests(agent);
     agent_page_poll(agent);
     agent_control_changed(agent);
     agent_notifications_poll(agent);
@@ -192,6 +187,30 @@ static void on_beat(void *owner)
         !journal_rotate(agent->journal, agent_view(agent),
                         agent->turn.started ? &agent->core : NULL, agent_now(), &fault))
         agent_say(agent, LEVEL_UNUSUAL, "%s", fault.text);
+}
+
+static void on_beat(void *owner)
+{
+    struct agent *agent = owner;
+    wake_set(agent->instance.beat, STALL_BEAT_MS);
+    stall_watch();
+    if (has_new_key(agent)) {
+        agent_request_restart(agent);
+        return;
+    }
+    agent_sync_beat(agent);
+    sight_poll_version(agent, agent->rpc && status_node_answers(agent));
+    guard_poll(agent);
+    if (agent->instance
+            .suspended) /* the guard judges nothing then, but the alarm needs the heights */
+        guard_poll_progress(agent);
+    agent_look_poll(agent);
+    if (look_is_pending(&agent->look))
+        wake_set(agent->instance.beat, LOOK_POLL_MS);
+    if (look_is_awaited(&agent->look))
+        agent_decide(agent); /* a second signer is killed at once */
+    else
+        judge_facts(agent);
 }
 
 /* Names the setting as well. */
@@ -308,7 +327,7 @@ struct agent *agent_create(const struct agent_config *config, struct fault *faul
     const char *die_at = getenv("STAGGER_TEST_DIE_AT"); /* agent_mark_crash_point() */
     assert(agent);
     agent->config = *config;
-    agent->callbacks = (struct agent_callbacks){.step = agent_step,
+    agent->callbacks = (struct agent_callbacks){.step = on_event,
                                                 .changed = on_changed,
                                                 .block = agent_page_record_block,
                                                 .accepts = agent_accepts,
@@ -323,13 +342,13 @@ struct agent *agent_create(const struct agent_config *config, struct fault *faul
     agent->settings = config->settings;
     agent->log.clock_base_ms = zclock_time() - zclock_mono();
     agent->node.percent = -1;
-    agent->follow.unheard_ms = zclock_mono();
+    agent->follow.unheard_ms = agent->look.done_ms = zclock_mono();
     agent->log.die_at = die_at ? strtoull(die_at, NULL, 10) : 0;
     if (!open_all(agent, fault)) {
         agent_destroy(&agent);
         return NULL;
     }
-    wake_set(agent->instance.beat, BEAT_MS);
+    wake_set(agent->instance.beat, STALL_BEAT_MS);
     agent_connect(agent);
     return agent;
 }
@@ -350,6 +369,7 @@ void agent_destroy(struct agent **a)
     struct agent *agent = *a;
     if (!agent)
         return;
+    stall_end_watch();
     concerns_destroy(agent); /* what is taken apart here is no news */
     message_queue_destroy(
         &agent->messages); /* may run the loop, whose handlers need all of the agent */

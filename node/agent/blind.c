@@ -61,13 +61,9 @@ void agent_suspend_for_upgrade(struct agent *agent)
     agent->follow.stage = AGENT_CONNECTING;
 }
 
-/* Passes the node's state, as the comparison of endpoints shows it, to the core that runs without
- * blocks. */
-static void on_endpoints_compared(void *owner)
+void agent_blind_tell_node(struct agent *agent)
 {
-    struct agent *agent = owner;
-    agent->follow.blind_ticket = 0;
-    if (!agent->follow.blind)
+    if (!agent->follow.blind || look_is_pending(&agent->look))
         return;
     struct coord_event event = {.kind = EVENT_NODE, .node = agent_derive_node_state(agent)};
     if (!agent_judge_upgrade(agent, &event.node))
@@ -79,6 +75,13 @@ static void on_endpoints_compared(void *owner)
     if (is_down && agent->core.memory.state == COORD_WAITING &&
         settings_watches_only(agent->settings) && !agent_is_follower(agent))
         agent_event(agent, &(struct coord_event){.kind = EVENT_PERMIT});
+}
+
+static void on_endpoints_compared(void *owner)
+{
+    struct agent *agent = owner;
+    agent->follow.blind_ticket = 0;
+    agent_blind_tell_node(agent);
 }
 
 void agent_blind_poll(struct agent *agent)

@@ -194,7 +194,7 @@ static bool has_core_missed_down_node(const struct coord *core)
 
 void agent_tell_node(struct agent *agent)
 {
-    if (!agent->turn.started || agent->follow.blind)
+    if (!agent->turn.started || agent->follow.blind || look_is_pending(&agent->look))
         return;
     look_closed(agent); /* first, as the core might start the node, which would hide its exit */
     struct coord_event event = {.kind = EVENT_NODE, .node = agent_derive_node_state(agent)};

@@ -171,9 +171,8 @@ static json_t *answer(struct agent *agent, struct control_client *client,
     }
 }
 
-static void on_request(void *owner, struct control_client *client, const json_t *object)
+static void take_request(struct agent *agent, struct control_client *client, const json_t *object)
 {
-    struct agent *agent = owner;
     struct agent_request request;
     struct fault fault;
     assert(!agent->turn.stepping);
@@ -186,9 +185,43 @@ static void on_request(void *owner, struct control_client *client, const json_t 
         control_answer(client, answered);
 }
 
+/* Holds a request that comes after a stall: its answer must not rest on what was seen before. */
+static void on_request(void *owner, struct control_client *client, const json_t *object)
+{
+    struct agent *agent = owner;
+    struct agent_desk *desk = agent->desk;
+    if (desk->held_count == 0 && !look_is_awaited(&agent->look)) {
+        take_request(agent, client, object);
+        return;
+    }
+    assert(desk->held_count < CONTROL_CLIENTS_MAX);
+    desk->held[desk->held_count++] = (struct held_request){client, json_deep_copy(object)};
+}
+
+/* Takes a request out of those that are held. The caller owns its object. */
+static struct held_request remove_held_request(struct agent_desk *desk, uint32_t index)
+{
+    const struct held_request held = desk->held[index];
+    desk->held_count--;
+    memmove(&desk->held[index], &desk->held[index + 1], (desk->held_count - index) * sizeof held);
+    return held;
+}
+
+void agent_take_held_requests(struct agent *agent)
+{
+    while (agent->desk->held_count > 0 && !look_is_awaited(&agent->look)) {
+        const struct held_request held = remove_held_request(agent->desk, 0);
+        take_request(agent, held.client, held.object);
+        json_decref(held.object);
+    }
+}
+
 static void on_gone(void *owner, struct control_client *client)
 {
     struct agent_desk *desk = ((struct agent *)owner)->desk;
+    for (uint32_t i = 0; i < desk->held_count; i++)
+        if (desk->held[i].client == client)
+            json_decref(remove_held_request(desk, i).object);
     for (int i = 0; i < CONTROL_CLIENTS_MAX; i++)
         if (desk->waiters[i].client == client)
             desk->waiters[i].client = NULL;
@@ -220,6 +253,8 @@ void agent_control_stop(struct agent *agent)
     if (!agent->desk)
         return;
     agent_wait_end(agent);
+    while (agent->desk->held_count > 0)
+        json_decref(remove_held_request(agent->desk, 0).object);
     backup_run_stop(&agent->desk->measuring);
     backup_run_stop(&agent->node.held_room.run);
     backup_run_await_stopped();

@@ -111,8 +111,16 @@ struct agent_waiter {
     struct agent_shown shown;
 };
 
+/* A request that waits for the fresh look after a stall (state/look.h). */
+struct held_request {
+    struct control_client *client;
+    json_t *object;
+};
+
 struct agent_desk {
     struct control *control;
+    struct held_request held[CONTROL_CLIENTS_MAX]; /* in their order */
+    uint32_t held_count;
     struct agent_waiter waiters[CONTROL_CLIENTS_MAX];
     /* a reboot whose target is being looked at */
     struct control_client *checking; /* NULL: none, or it has gone */
@@ -138,6 +146,8 @@ struct agent_desk {
 
 MUST_CHECK bool agent_control_start(struct agent *agent, struct fault *fault);
 void agent_control_stop(struct agent *agent);
+/* Carries out the requests that have come after a stall, once the agent has looked again. */
+void agent_take_held_requests(struct agent *agent);
 
 /* --- rehearsal.c --- */
 

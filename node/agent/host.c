@@ -85,7 +85,8 @@ static bool must_wait_for_trial(const struct agent *agent)
 {
     const struct coord_memory *m = &agent->core.memory;
     int64_t well_ms = agent->guard.trial.evidence.period.ms;
-    bool young = m->attempts > 0 || well_ms == 0 || zclock_mono() - well_ms < TRIAL_YOUNG_MS;
+    bool young =
+        m->attempts > 0 || well_ms == 0 || stall_read_awake_ms() - well_ms < TRIAL_YOUNG_MS;
     bool returns = m->state >= COORD_OFFLINE && m->state <= COORD_SETTLING;
     return agent->turn.started && m->trial && young && !agent->guard.trial.was_paused &&
            (returns || agent_is_follower(agent) || (agent_is_ready(agent) && agent_in_set(agent)));
@@ -533,8 +534,8 @@ static void expire_fleet_lock_lease(struct agent *agent)
     if (agent->core.memory.errand != ERRAND_MAINTENANCE ||
         strncmp(agent->turn.reason, REASON_PREFIX CLIENT, length) != 0)
         return;
-    if (host->heard_ms == 0)
-        host->heard_ms = zclock_mono(); /* counted from the agent's start */
+    if (host->heard_ms == 0 || stall_has_come_since(host->heard_ms))
+        host->heard_ms = zclock_mono(); /* counted from the agent's start, or its last stall */
     int64_t silent_ms = zclock_mono() - host->heard_ms;
     bool gone = host->gone || (host->held && silent_ms >= HELD_MS);
     if (!gone && silent_ms < LEASE_MS)

@@ -56,6 +56,9 @@ void agent_blind_end(struct agent *agent);
 /* Starts the core on an empty view if it has had no blocks for BLIND_MS. While it runs like that,
  * queries the node's and the validator's state for it every POLL_MS. Call it each second. */
 void agent_blind_poll(struct agent *agent);
+/* Passes the node's state, as the comparison of endpoints shows it, to a core that runs without
+ * blocks. */
+void agent_blind_tell_node(struct agent *agent);
 
 /* Stops turns and the reading of blocks until the agent is replaced, because an upgrade takes over
  * the node. */
@@ -149,6 +152,17 @@ struct coord_node agent_derive_node_state(struct agent *agent);
 /* Adds to `node` the verdict on a newly installed version (guard_judge_trial()). Sets node->halted
  * if a restart costs no signature now, because the chain or the node has stopped. */
 void agent_judge_trial(struct agent *agent, struct coord_node *node);
+
+/* Returns whether a turn's stop has lost its reason since it was decided: the node signs, and its
+ * validator is in the set. The turn is given back then. */
+bool agent_has_stop_lost_proof(const struct agent *agent);
+
+/* --- look.c --- */
+
+/* Begins, continues or ends the fresh look, if the agent has stalled. Call it at each beat. */
+void agent_look_poll(struct agent *agent);
+/* Returns whether the core must not get this event now. The end of the look repeats it. */
+bool agent_look_holds_event(const struct agent *agent, enum coord_event_kind kind);
 
 /* --- notifications.c: notifications to the operator --- */
 

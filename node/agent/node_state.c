@@ -5,6 +5,7 @@
 #include "node/guard/absence.h"
 #include "node/guard/guard.h"
 #include "node/guard/stopped.h"
+#include "node/guard/unseen.h"
 #include "node/status/alarm.h"
 #include "node/guard/witness.h"
 
@@ -16,14 +17,18 @@
 
 /* Returns whether the chain makes no blocks, or the node has missed an upgrade and so signs
  * nothing. In a halt for an upgrade it is false: the upgrade decides. The agent must have followed
- * the chain for a while, as blocks that were just read can end long before the chain does. */
+ * the chain for a while, as blocks that were just read can end long before the chain does. A node
+ * that keeps voting, or a fresh signature, shows that only the agent gets no blocks. */
 static bool has_chain_stopped(const struct agent *agent, const struct coord_node *node)
 {
     bool asked = agent->turn.asked_ms > agent->follow.block_seen_ms;
     int64_t least_ms = asked || !node->reachable ? HALTED_MS : UNATTENDED_HALT_MS;
     bool followed = zclock_mono() - agent->follow.ready_ms >= HALTED_MS;
+    bool is_disproved =
+        unseen_is_node_voting(agent) || alarm_measure_evidence_ms(agent) < HALTED_MS;
     return agent_is_ready(agent) && !agent_node_or_chain_is_upgrading(agent) &&
-           (*agent->node.missed || (followed && agent_silent_ms(agent, least_ms) > 0));
+           (*agent->node.missed ||
+            (followed && !is_disproved && agent_silent_ms(agent, least_ms) > 0));
 }
 
 /* Returns whether the node runs with a different key, while the validator signs nothing. It cannot
@@ -53,7 +58,8 @@ static bool is_restart_harmless(const struct agent *agent, const struct coord_no
     bool is_stuck = guard_is_node_stuck(agent);
     bool crashes = (guard_is_crashing(agent) || agent_turn_cannot_start(agent)) && !node->reachable;
     bool is_asked = agent->turn.asked_ms > agent->alarm.evidence.made_ms;
-    bool is_overdue = is_asked && agent->alarm.answer_for_restart == ALARM_RINGS;
+    bool is_overdue = is_asked && agent->alarm.answer_for_restart == ALARM_RINGS &&
+                      !unseen_is_node_signing(agent);
     if (agent->core.memory.errand != ERRAND_REBOOT)
         return false;
     if (agent_node_is_upgrading(agent))
@@ -92,6 +98,25 @@ void agent_judge_trial(struct agent *agent, struct coord_node *node)
     guard_judge_trial(agent, node);
     node->halted = has_chain_stopped(agent, node) || is_restart_harmless(agent, node) ||
                    is_start_in_vain(agent, node) || is_maintenance_a_repair(agent);
+    /* The core takes no turn for a node that is down and missing from its last blocks. */
+    if (!node->reachable && coord_between_turns(agent->core.memory.state) &&
+        agent->core.memory.errand != ERRAND_NONE && unseen_is_node_signing(agent))
+        node->reachable = node->catching_up = node->key_matches = true;
+}
+
+/* The open draw checks its permit before each stop, and waits for the next one (permit.h). */
+bool agent_has_stop_lost_proof(const struct agent *agent)
+{
+    const struct coord *core = &agent->core;
+    if (agent->owner.doing.cause != CAUSE_TURN || core->memory.step != STEP_STOP ||
+        core->memory.forced || agent_is_follower(agent) || !agent_is_ready(agent) ||
+        !agent_in_set(agent))
+        return false;
+    if (unseen_is_node_signing(agent))
+        return true;
+    return agent->look.done_ms > agent->node.step_ms && !agent->follow.boundaries &&
+           agent_get_own_node(agent)->answers && !core->node.halted &&
+           coord_is_missed(core, agent_view(agent));
 }
 
 /* --- evidence that the node works ---

@@ -36,7 +36,8 @@ void agent_notifications_poll(struct agent *agent)
 {
     struct agent_log *log = &agent->log;
     bool urgent = log->urgent != log->urgent_seen;
-    if (!agent->concerns || (!urgent && zclock_mono() - log->notified_ms < CHECK_MS))
+    if (!agent->concerns || look_is_awaited(&agent->look) ||
+        (!urgent && zclock_mono() - log->notified_ms < CHECK_MS))
         return;
     log->notified_ms = zclock_mono();
     log->urgent_seen = log->urgent;

@@ -377,7 +377,8 @@ void agent_end_step(struct agent *agent, bool ok, const char *text)
     const struct owner_change done = agent->owner.doing;
     enum coord_step_kind step = agent->node.step;
     bool is_withdrawn = step == STEP_STOP && done.cause != CAUSE_RESTART && group_end_stop(agent);
-    is_withdrawn |= step == STEP_STOP && !ok && agent->node.findings.holds_turn;
+    is_withdrawn |= step == STEP_STOP && !ok &&
+                    (agent->node.findings.holds_turn || agent_has_stop_lost_proof(agent));
     bool is_upgrade = owner_is_upgrade(&done);
     bool was_restarting = agent->owner.owes_start;
     uint32_t failed_starts = agent->owner.failed_starts;

@@ -7,6 +7,7 @@
 #include "node/base/json_value.h"
 #include "node/group/group.h"
 #include "node/guard/guard.h"
+#include "node/guard/unseen.h"
 #include "node/state/permit.h"
 #include "node/upgrade/steps.h"
 #include "node/upgrade/upgrade.h"
@@ -39,7 +40,8 @@ bool restart_takes_request(const struct agent *agent, const struct agent_request
         return true;
     bool is_in_halt = agent->follow.halted && !agent->instance.suspended && !agent->node.halted;
     bool is_down = agent->runtime && runtime_health(agent->runtime) == RUNTIME_DOWN;
-    bool is_useless = agent->alarm.is_silent || is_down || agent->guard.signing.needs_restart;
+    bool is_silent = agent->alarm.is_silent && !unseen_is_node_signing(agent);
+    bool is_useless = is_silent || is_down || agent->guard.signing.needs_restart;
     return (is_in_halt || (is_useless && is_core_unable(agent))) &&
            !group_explain_no_stop(agent).code;
 }

@@ -55,6 +55,10 @@ static void look_silent(struct agent *agent)
     const struct feed_own *own = agent_get_own_node(agent);
     int64_t since_ms = zclock_mono() - agent->node.stopped_ms;
     bool speaks = own->answers, none = !runtime_traits(agent->runtime)->starts;
+    if (look_is_pending(&agent->look)) {
+        wake_set(agent->node.wake, LOOK_POLL_MS);
+        return;
+    }
     if (speaks && since_ms < (none ? BY_HAND_MS : SILENT_MS)) {
         feed_look(agent->feed);
         wake_set(agent->node.wake, SILENT_LOOK_MS);
@@ -157,7 +161,9 @@ static int64_t on_stop(void *owner)
     struct agent *agent = owner;
     if (agent->owner.doing.cause == CAUSE_RESTART)
         return 0;
-    if (precheck_withdraws_stop(agent))
+    if (look_is_pending(&agent->look))
+        return LOOK_POLL_MS;
+    if (precheck_withdraws_stop(agent) || agent_has_stop_lost_proof(agent))
         return GROUP_STOP_WITHDRAWN;
     if (check_awaits_databases())
         return CHECK_AWAITED_MS / 4;

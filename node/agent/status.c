@@ -231,7 +231,8 @@ static void write_missing_proof(const struct agent *agent, char *text, size_t si
     const struct verdict_evidence *evidence = &agent->guard.trial.evidence;
     int64_t began_ms =
         evidence->period.ms > evidence->counting.ms ? evidence->period.ms : evidence->counting.ms;
-    int64_t left_ms = VERDICT_PERIOD_MS - (evidence->period.ms ? zclock_mono() - began_ms : 0);
+    int64_t left_ms =
+        VERDICT_PERIOD_MS - (evidence->period.ms ? stall_read_awake_ms() - began_ms : 0);
     bool signs = !agent_is_follower(agent) && (!agent_is_ready(agent) || agent_in_set(agent));
     char left[INPUT_DURATION_MAX];
     concern_format_duration(left_ms > 0 ? left_ms : 0, left);

@@ -313,7 +313,7 @@ static bool begin(struct errand *errand, struct fault *fault)
         return good && fault_set(fault, "%.200s: cannot be run: %s", errand->config.argv[0],
                                  strerror(wrong));
     errand->pid = identity.pid;
-    wake_set(errand->deadline, errand->config.timeout_ms);
+    wake_set_without_stalls(errand->deadline, errand->config.timeout_ms);
     return watch(errand, process) || fault_set(fault, "out of memory");
 }
 
@@ -358,7 +358,7 @@ static void on_deadline(void *owner)
         return;
     signal_group(errand, errand->late ? SIGKILL : SIGTERM);
     if (!errand->late)
-        wake_set(errand->deadline, ERRAND_GRACE_MS);
+        wake_set_without_stalls(errand->deadline, ERRAND_GRACE_MS);
     errand->late = true;
 }
 
@@ -375,7 +375,7 @@ static bool left_behind(struct errand *errand)
         return false;
     errand->pid = identity.pid;
     errand->waiting = true;
-    wake_set(errand->deadline, errand->config.timeout_ms);
+    wake_set_without_stalls(errand->deadline, errand->config.timeout_ms);
     if (watch(errand, process))
         return true;
     watch_end(errand, &errand->process);

@@ -6,6 +6,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "node/base/stall.h"
+
 #define NS_PER_S INT64_C(1000000000)
 #define NS_PER_MS INT64_C(1000000)
 #define NEVER INT64_MAX
@@ -23,6 +25,7 @@ struct timer {
 struct wake {
     struct timer *timer;
     int64_t due_ns;
+    int64_t awake_due_ms; /* by stall_read_awake_ms(); 0: stalls count */
     struct wake *next;
     void (*due)(void *owner);
     void *owner;
@@ -69,7 +72,11 @@ static int on_time(zloop_t *loop, zmq_pollitem_t *item, void *argument)
     timer->waiting = wake->next;
     timer->armed_ns = NEVER;
     arm_timer(timer);
-    wake->due(wake->owner);
+    int64_t left_ms = wake->awake_due_ms != 0 ? wake->awake_due_ms - stall_read_awake_ms() : 0;
+    if (left_ms > 0)
+        wake_set_without_stalls(wake, left_ms);
+    else
+        wake->due(wake->owner);
     return 0;
 }
 
@@ -152,6 +159,7 @@ void wake_set(struct wake *wake, int64_t after_ms)
     int64_t now_ns = read_clock_ns();
     bool is_in_range = after_ms < (NEVER - now_ns) / NS_PER_MS;
     unlist_wake(wake);
+    wake->awake_due_ms = 0;
     wake->due_ns = is_in_range ? now_ns + after_ms * NS_PER_MS : NEVER;
     struct wake **place = &wake->timer->waiting;
     while (*place && (*place)->due_ns <= wake->due_ns)
@@ -159,6 +167,14 @@ void wake_set(struct wake *wake, int64_t after_ms)
     wake->next = *place;
     *place = wake;
     arm_timer(wake->timer);
+}
+
+void wake_set_without_stalls(struct wake *wake, int64_t after_ms)
+{
+    int64_t awake_ms = stall_read_awake_ms();
+    wake_set(wake, after_ms);
+    if (wake->due_ns != NEVER)
+        wake->awake_due_ms = awake_ms + after_ms;
 }
 
 void wake_stop(struct wake *wake)

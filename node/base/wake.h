@@ -22,6 +22,8 @@ void wake_destroy(struct wake **wake);
 
 /* Calls due() once, after this time, never from within the call; replaces what was set before. */
 void wake_set(struct wake *wake, int64_t after_ms);
+/* Does the same for a timeout: the time in which the agent stalls does not count (stall.h). */
+void wake_set_without_stalls(struct wake *wake, int64_t after_ms);
 void wake_stop(struct wake *wake);
 
 /* A timer of zloop whose loop ends. */

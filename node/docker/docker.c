@@ -228,6 +228,10 @@ static void on_answer(void *owner, void *subject, const struct rpc_http_answer *
     struct fault fault;
     json_t *body = NULL;
     call->transfer = NULL;
+    if (answer->is_outdated && answer->failure == RPC_FAILURE_TIMED_OUT && !is_stream(call)) {
+        begin(call); /* the agent has not listened; at worst the Engine says that it is done */
+        return;
+    }
     reply.ok = (answer->status >= 200 && answer->status < 300) || answer->status == 304;
     if (answer->status == 0) {
         explain_silence(docker->socket, answer->error, &fault);

@@ -8,6 +8,7 @@
 
 #include "node/base/json_value.h"
 #include "node/base/launch.h"
+#include "node/base/stall.h"
 
 #define SAVED_FILE "docker-start"
 #define PROCESSES_MAX 4096     /* bounds the walk up a chain of parents */
@@ -341,7 +342,7 @@ static void run_exec(struct docker_inside *inside, bool begins, json_t *body)
         .method = "POST", .body = body, .owner = inside, .done = on_exec_created};
     inside->begun = begins;
     inside->ended = !begins;
-    inside->sent_ms = zclock_mono();
+    inside->sent_ms = stall_read_awake_ms();
     docker_send(inside->docker, &inside->call, &request, "/containers/%s/exec", inside->name);
 }
 
@@ -416,7 +417,8 @@ void docker_inside_copy_state(const struct docker_inside *inside, struct docker_
     seen->process = inside->process;
     seen->ended = inside->ended;
     seen->begun = inside->begun;
-    seen->late = (inside->begun || inside->ended) && zclock_mono() - inside->sent_ms >= patience_ms;
+    seen->late =
+        (inside->begun || inside->ended) && stall_read_awake_ms() - inside->sent_ms >= patience_ms;
 }
 
 int64_t docker_inside_pid(const struct docker_inside *inside)

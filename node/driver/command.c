@@ -7,6 +7,7 @@
 #include "node/base/disk.h"
 #include "node/base/identity.h"
 #include "node/base/packages.h"
+#include "node/base/stall.h"
 #include "node/base/wake.h"
 #include "node/driver/binary_command.h"
 #include "node/home/places.h"
@@ -42,7 +43,7 @@ struct command {
     bool asking;         /* command.health is being run, */
     bool stale;          /* and what it will say is of the time before the step */
     enum runtime_health health;
-    int64_t deadline_ms;
+    int64_t deadline_ms; /* by stall_read_awake_ms(), as held_ms */
     int outdated_pid; /* of the node that was to be stopped, or ran before a version was installed; 0: none, -1: not known */
     int first_pid;    /* of the first node that has locked the databases after the start; 0: none */
     struct node_progress progress; /* of that node, at an upgrade's height */
@@ -145,19 +146,19 @@ static bool has_started_node_exited(struct command *command)
 {
     const char *home = place_home(command->settings);
     if (!home || find_node_pid(command) > 0 || databases_are_locked(home))
-        command->held_ms = zclock_mono();
-    return zclock_mono() - command->held_ms >= GONE_MS &&
+        command->held_ms = stall_read_awake_ms();
+    return stall_read_awake_ms() - command->held_ms >= GONE_MS &&
            (command->first_pid > 0 || command->facts->has_logged_failure || command->job->upgrade);
 }
 
 static void on_health_start(struct command *command, bool ok, const char *text)
 {
     if (is_still_migrating(command))
-        command->deadline_ms = zclock_mono() + timeout_ms(command);
+        command->deadline_ms = stall_read_awake_ms() + timeout_ms(command);
     if (ok) {
         health_set(command, RUNTIME_UP, "the node runs");
         end(command, true, "started, and command.health reports that it is running");
-    } else if (command->hurried || zclock_mono() >= command->deadline_ms ||
+    } else if (command->hurried || stall_read_awake_ms() >= command->deadline_ms ||
                has_started_node_exited(command)) {
         health_set(command, RUNTIME_DOWN, text);
         end(command, false, text);
@@ -268,9 +269,9 @@ static void on_started(void *driver, bool ok, const char *text)
     }
     command->doing = DOING_HEALTH;
     command->first_pid = 0;
-    command->held_ms = zclock_mono();
+    command->held_ms = stall_read_awake_ms();
     command->progress = (struct node_progress){.sampled_ms = 0};
-    command->deadline_ms = zclock_mono() + timeout_ms(command);
+    command->deadline_ms = stall_read_awake_ms() + timeout_ms(command);
     health_set(command, RUNTIME_STARTING, "the node was started; waiting for command.health");
     health_ask(command);
 }

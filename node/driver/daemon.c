@@ -147,7 +147,7 @@ static void stop_begin(struct daemon *daemon)
     daemon->killed = daemon->must_die || daemon->config.grace_ms == 0;
     signal_send(daemon, daemon->killed ? SIGKILL : SIGTERM);
     if (!daemon->killed)
-        wake_set(daemon->due, daemon->config.grace_ms);
+        wake_set_without_stalls(daemon->due, daemon->config.grace_ms);
 }
 
 static void gone(struct daemon *daemon)

@@ -3,6 +3,7 @@
 
 #include "node/group/internal.h"
 #include "node/guard/guard.h"
+#include "node/guard/unseen.h"
 
 #define LOOK_AGAIN_MS 20
 #define SLOT_AGAIN_MS 1000
@@ -31,7 +32,8 @@ static bool is_validator_mute(const struct agent *agent)
 {
     const struct agent_alarm *alarm = &agent->alarm;
     bool is_asked = agent->group->wanted.ms == 0 || agent->turn.asked_ms > alarm->evidence.made_ms;
-    if (agent->guard.signing.needs_restart || (alarm->answer == ALARM_RINGS && is_asked))
+    bool is_overdue = alarm->answer == ALARM_RINGS && is_asked && !unseen_is_node_signing(agent);
+    if (agent->guard.signing.needs_restart || is_overdue)
         return true;
     /* The core judges at its own block. The view can be ahead, with the validator back in the
      * set. */

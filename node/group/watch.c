@@ -191,8 +191,10 @@ static void on_answered(void *owner, void *subject, const struct rpc_http_answer
     struct group_probe *probe = subject;
     struct fault fault = {""};
     json_t *reply;
-    const json_t *result = read_result(answer, &reply, &fault);
     probe->is_in_flight = false;
+    if (answer->is_outdated) /* the next tick asks again */
+        return;
+    const json_t *result = read_result(answer, &reply, &fault);
     if (probe->kind == PROBE_STATUS)
         take_status(group, probe, answer, result, &fault);
     else if (probe->kind == PROBE_PEERS)

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "coord/source.h"
+#include "node/base/stall.h"
 #include "node/rpc/refusal.h"
 #include "node/rpc/spare.h"
 
@@ -580,8 +581,9 @@ struct key_sight key_scan_summarize(const struct key_scan *scan, uint64_t foreig
         const struct source *source = &scan->sources[i];
         const struct source_memory *seen = &source->seen;
         bool is_fresh = seen->finished_ms != 0 && zclock_mono() - seen->finished_ms < FRESH_MS;
+        bool is_awaited = !is_fresh && zclock_mono() - seen->asked_ms < KEY_WAIT_MS;
         sight.is_answer_due |=
-            source->called && !is_fresh && zclock_mono() - seen->asked_ms < KEY_WAIT_MS;
+            source->called && (is_awaited || stall_has_come_since(seen->asked_ms));
         sight.is_unasked |= seen->finished_ms == 0;
         sight.has_twin |= seen->is_twin;
         if (seen->signed_ms > sight.signed_ms)

@@ -45,8 +45,10 @@ void guard_add_key_facts(struct agent *agent, struct start_facts *facts)
     int64_t now_ms = zclock_mono();
     enum start_answer before = agent->guard.answer;
     key_identify(agent);
-    /* One start asks several times, before and after its hooks, and waits only once. */
+    /* One start asks several times, before and after its hooks, and waits only once. A spare can
+     * have begun during a stall, so the wait begins again after one. */
     bool is_same_start = key->gate_since_ms != 0 && now_ms - key->gate_asked_ms < SAME_START_MS &&
+                         !stall_has_come_since(key->gate_asked_ms) &&
                          (start_is_allowed(before) || start_is_delayed(before));
     if (!is_same_start)
         key->gate_since_ms = now_ms;

@@ -198,25 +198,18 @@ static int64_t choose_asking_interval_ms(const struct agent *agent)
     return idles ? ASK_WHILE_IDLE_MS : ASK_MS;
 }
 
-static bool has_missed_polls(const struct guard_progress *progress)
-{
-    return progress->polled_at.ms != 0 &&
-           instant_since(agent_now(), progress->polled_at) >= SOURCES_MS;
-}
-
 bool guard_awaits_sources(const struct agent *agent)
 {
     const struct guard_progress *progress = &agent->guard.progress;
-    return has_missed_polls(progress) || is_recent(progress->awake_ms, SOURCES_MS);
+    return look_is_pending(&agent->look) || is_recent(progress->awake_ms, SOURCES_MS);
 }
 
 void guard_poll_progress(struct agent *agent)
 {
     struct guard_progress *progress = &agent->guard.progress;
     const char *home = place_home(agent->settings);
-    if (progress->awake_ms == 0 || has_missed_polls(progress))
+    if (progress->awake_ms == 0)
         progress->awake_ms = zclock_mono();
-    progress->polled_at = agent_now();
     record_own_height(agent);
     witness_poll_peer_count(agent);
     if (progress->answers && is_recent(progress->height_ms, compute_late_threshold_ms(agent)) &&

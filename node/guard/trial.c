@@ -268,7 +268,7 @@ static struct verdict_sight gather_verdict_facts(struct agent *agent, const stru
     bool is_behind = guard_is_left_behind(agent) || (is_follower && guard_is_far_behind(agent)) ||
                      has_failed_alone || guard_is_behind_resting_chain(agent);
     return (struct verdict_sight){
-        .now = {zclock_mono()},
+        .now = {stall_read_awake_ms()},
         .limit_ms = settings_ms(agent->settings, SETTING_LIMITS_TRIAL),
         .chain = guard_judge_chain(agent),
         .unseen = guard_awaits_sources(agent) ? 0 : guard_count_unseen_misses(agent),
@@ -367,8 +367,6 @@ static enum verdict judge_version(struct agent *agent, const struct verdict_sigh
     if (trial->falls != agent->node.falls && !agent->guard.cause.signer.has_caused_exit)
         reset_evidence(agent);
     trial->falls = agent->node.falls;
-    if (guard_awaits_sources(agent)) /* the node might have stood still with the agent */
-        trial->evidence.progress.ms = trial->evidence.mute.ms = 0;
     return trial->is_proven ? VERDICT_PASSED : verdict_judge(&account, &trial->evidence, sight);
 }
 
@@ -486,7 +484,7 @@ enum verdict guard_judge_upgrade(struct agent *agent, bool runs)
     bool has_migrated = own->answers && own->latest.n > agent->owner.life.upgrade.height;
     bool is_behind = guard_is_left_behind(agent);
     const struct verdict_sight sight = {
-        .now = {zclock_mono()},
+        .now = {stall_read_awake_ms()},
         .limit_ms = settings_ms(agent->settings, SETTING_LIMITS_TRIAL),
         .chain = agent_silent_ms(agent, HALTED_MS) == 0 || is_behind ? VERDICT_CHAIN_MOVES
                                                                      : VERDICT_CHAIN_HALTED,

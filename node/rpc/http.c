@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "node/base/stall.h"
 #include "node/base/wake.h"
 #include "proto/base/trust.h"
 #include "node/base/rights.h"
@@ -46,6 +47,7 @@ struct rpc_transfer {
     struct curl_slist *headers; /* of its own; NULL: the usual ones */
     char *body;
     size_t size, room, received, headers_size;
+    int64_t sent_ms;
     struct sieve sieve; /* if its limit is not 0 */
     bool is_direct, was_delayed, is_too_large;
     struct fault refusal;              /* why the body is not wanted; "": it is */
@@ -394,9 +396,11 @@ static void finish(struct rpc_http *http, CURL *easy, CURLcode code)
     (void)curl_easy_getinfo(easy, CURLINFO_PRETRANSFER_TIME_T, &sent_us);
     answer.unreached = answer.status == 0 && sent_us == 0;
     answer.was_delayed = answer.status == 0 && transfer->was_delayed;
+    answer.is_outdated = stall_has_come_since(transfer->sent_ms);
     if (take_detour(http, transfer, &answer))
         return;
-    learn_names(http, easy, code);
+    if (!answer.is_outdated)
+        learn_names(http, easy, code);
     answer.error = answer.status != 0 ? "" : explain(transfer, code, text);
     answer.cause = name_cause(code, answer.error);
     detach(http, transfer);
@@ -612,6 +616,7 @@ struct rpc_transfer *rpc_http_send(struct rpc_http *http, const struct rpc_http_
     struct rpc_transfer *transfer = take_transfer(http);
     CURL *easy = transfer->easy;
     transfer->subject = subject;
+    transfer->sent_ms = zclock_mono();
     transfer->part = request->part;
     transfer->leaves = request->leaves;
     transfer->is_direct = request->is_direct;

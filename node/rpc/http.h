@@ -45,6 +45,8 @@ struct rpc_http_answer {
     int64_t date_s;        /* the reply's Date, in Unix time; 0: it has none */
     bool
         was_delayed; /* status 0: it has waited for the seat or lost it, so the server might be well */
+    /* The agent has stalled since the request. The reply can be old, and a timeout its own fault. */
+    bool is_outdated;
 };
 
 /* The transfer is over and no longer the caller's. */

@@ -21,7 +21,7 @@
 #define LARGE_BLOCK_MEMORY (3 * REPLY_MAX + RPC_MEMORY_USUAL)
 #define TRIM_BYTES                                                                                 \
     ((size_t)256 << 10) /* after a larger reply, its memory goes back to the system */
-#define DELAYS_MAX 8    /* tries of one call that other large replies can spoil */
+#define DELAYS_MAX 8    /* tries of one call that large replies or stalls can spoil */
 #define REST_FIRST_MS 1000
 #define REST_MAX_MS 60000
 /* How long a stand-in for /status is asked first: a node that has just started tells it in a moment. */
@@ -553,6 +553,18 @@ static enum verdict read_answer(const struct call *call, const struct rpc_http_a
     return is_of_node(envelope) ? ANSWERED : NO_ANSWER;
 }
 
+/* Returns whether a try does not count, because this client has spoilt it. After a stall of the
+ * agent, that is a timeout, and the first answer about the latest state. A transaction's answer
+ * holds, and so does one that might show a second signer. */
+static bool is_try_spoilt(const struct call *call, const struct rpc_http_answer *reply)
+{
+    if (reply->was_delayed || !reply->is_outdated)
+        return reply->was_delayed;
+    return rpc_failure_is_timeout(reply->failure) ||
+           (call->delays == 0 && call->subject.height == 0 && !call->is_urgent &&
+            !call->needs.is_for_key);
+}
+
 static void on_answer(void *owner, void *subject, const struct rpc_http_answer *reply)
 {
     struct rpc *rpc = owner;
@@ -567,7 +579,7 @@ static void on_answer(void *owner, void *subject, const struct rpc_http_answer *
     if (fault.text[0] != '\0' && (call->head == 0 || call->error[0] == '\0'))
         (void)snprintf(call->error, sizeof call->error, "%s: %s: %s", endpoint->url.shown,
                        call->method, fault.text);
-    if (reply->was_delayed && call->delays++ < DELAYS_MAX) {
+    if (is_try_spoilt(call, reply) && call->delays++ < DELAYS_MAX) {
         repeat_try(rpc, call);
     } else if (verdict != ANSWERED) {
         spare_take_failure(rpc, call, reply);

@@ -41,10 +41,9 @@ struct guard_progress {
     int64_t asked_ms;
     /* since when the node has left the question about its peers open; or 0 */
     int64_t unanswered_ms;
-    int64_t idle_ms;          /* how long its config.toml lets the chain wait for transactions */
-    int64_t config_ms;        /* when that was read */
-    struct instant polled_at; /* by the wall clock, which also runs while the host is suspended */
-    int64_t awake_ms;         /* since when the polls have had no gap */
+    int64_t idle_ms;   /* how long its config.toml lets the chain wait for transactions */
+    int64_t config_ms; /* when that was read */
+    int64_t awake_ms;  /* of the first poll */
 };
 
 /* The signing errors in the node's log, counted by stretches of blocks. */

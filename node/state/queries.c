@@ -258,7 +258,7 @@ static int64_t longest_normal_gap_ms(const struct agent *agent)
     int64_t refused_ms = submit_get_refused_ms(agent->chain, agent->send.ticket);
     int64_t pending_since_ms = refused_ms > 0 ? refused_ms : agent->send.sent_ms;
     if (agent->send.ticket != 0 && !might_be_refused &&
-        zclock_mono() - pending_since_ms > TX_BLOCK_MS)
+        stall_measure_awake_ms(pending_since_ms) > TX_BLOCK_MS)
         return TX_BLOCK_MS; /* the agent's pending transaction should cause a block */
     const struct view *view = agent_view(agent);
     bool has_empty_blocks =

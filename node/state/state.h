@@ -6,6 +6,7 @@
  *     turn      the core, and its transactions          agent/step.c, agent/send.c
  *     owner     the requests, and the node's next step  agent/owner.c, state/record.c
  *     node      what the driver does and sees           agent/runtime.c
+ *     look      the fresh look after a stall            agent/look.c
  *     guard     what keeps the validator safe           guard/guard.h
  *     witnesses what others report of the chain         guard/witness.h
  *     alarm     the evidence that the node works        status/alarm.h
@@ -39,6 +40,7 @@
 #include "proto/base/shown.h"
 #include "node/state/alarm_state.h"
 #include "node/state/guard_state.h"
+#include "node/state/look.h"
 #include "node/state/sight.h"
 #include "node/base/shell.h"
 
@@ -364,6 +366,7 @@ struct agent {
     struct runtime *runtime;
     struct agent_node node;
     struct node_sight sight;
+    struct look look;
     struct guard_state guard; /* guard/guard.h */
     struct agent_witnesses witnesses;
     struct agent_alarm alarm;

@@ -166,8 +166,8 @@ static bool is_just_started(const struct agent *agent)
 {
     int64_t started_ms = agent->queries.node_started_ms;
     int64_t in_sync_ms = guard_is_on_trial(agent) ? agent->guard.trial.evidence.counting.ms : 0;
-    int64_t latest_ms = in_sync_ms > started_ms ? in_sync_ms : started_ms;
-    return (latest_ms > 0 && zclock_mono() - latest_ms < FIRST_SIGNATURE_MS) ||
+    return (started_ms > 0 && zclock_mono() - started_ms < FIRST_SIGNATURE_MS) ||
+           (in_sync_ms > 0 && stall_read_awake_ms() - in_sync_ms < FIRST_SIGNATURE_MS) ||
            status_measure_start_ms(agent) < FIRST_SIGNATURE_MS;
 }
 

@@ -143,13 +143,18 @@ static void report_signing_state(struct halt *halt)
 }
 
 /* Passes an event to the state machine and performs its effects, as long as the journal can be
- * written. */
+ * written. After a stall, its deadline and the news of others wait for the fresh look. */
 static void dispatch_event(struct halt *halt, struct ladder_event event)
 {
     struct agent *agent = halt->agent;
     struct ladder_effects effects;
     if (!halt->begun && event.kind != LADDER_START)
         return;
+    if ((event.kind == LADDER_TIME || event.kind == LADDER_HEARD) &&
+        look_is_pending(&agent->look)) {
+        wake_set(halt->time, LOOK_POLL_MS); /* or the stall would count as a lack of blocks */
+        return;
+    }
     event.now = agent_clock(agent);
     event.roll = &halt->voters.roll;
     event.self = halt->voters.self;

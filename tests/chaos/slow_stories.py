@@ -60,7 +60,10 @@ def draw_request_story(seed: int) -> Story:
     step = draw_step(chance, "", True, {name: 1})
     step.pop("kill", None)
     request = chance.choice(("reboot", "a patch"))
-    return Story(draw_plain_host(seed), [step | {"request": request}])
+    host = draw_plain_host(seed)
+    if name == "stall the agent" and seed % 2:  # no signing state shows that the node works
+        host["configuration"] = "no home"
+    return Story(host, [step | {"request": request}])
 
 
 def draw_patch_story(seed: int) -> Story:

@@ -117,6 +117,8 @@ if(NOT CMAKE_INTERPROCEDURAL_OPTIMIZATION) # the clock is set forward by wrappin
     target_link_options(test_aside PRIVATE -Wl,--wrap=zclock_mono,--wrap=fopen,--wrap=syncfs)
     stagger_test(test_node_progress SOURCES test_node_progress.c LIBS stagger_node)
     target_link_options(test_node_progress PRIVATE -Wl,--wrap=zclock_mono)
+    stagger_test(test_stall SOURCES test_stall.c LIBS stagger_node)
+    target_link_options(test_stall PRIVATE "-Wl,--wrap=zclock_mono,--wrap=zclock_time")
     stagger_test(test_agent_store SOURCES test_agent_store.c idle_guard.c journal_sim.c ../coord/member_world.c
         ../coord/member_chain.c LIBS stagger_node)
     foreach(name IN ITEMS zclock_mono coord_step feed_head feed_view feed_pace feed_look feed_own feed_validator)

@@ -1,0 +1,95 @@
+/* Takes the fresh look after a stall, and then lets the core act on it (node/state/look.h). */
+#include "node/agent/internal.h"
+#include "node/status/alarm.h"
+
+static void on_endpoints_compared(void *owner)
+{
+    struct agent *agent = owner;
+    agent->look.ticket = 0;
+}
+
+/* Has each part that watches the node ask it again. The node of an attempt is asked only for its
+ * blocks, since its application answers nothing while it migrates. */
+static void ask_node_again(struct agent *agent)
+{
+    struct look *look = &agent->look;
+    look->asked_ms = zclock_mono();
+    if (look->ticket == 0)
+        look->ticket = chain_compare(agent->chain, on_endpoints_compared, agent);
+    if (agent->feed)
+        feed_look(agent->feed);
+    alarm_ask_node(agent);
+    if (agent->instance.suspended)
+        sight_request_stored(agent);
+    else
+        sight_request(agent);
+}
+
+static bool has_node_shown_its_head(const struct agent *agent)
+{
+    const struct feed_own *own = agent_get_own_node(agent);
+    return own->answers && own->seen_ms >= agent->look.asked_ms;
+}
+
+/* Returns whether the sources have said all that they can about a node without a new block. A
+ * version on trial gets the whole timeout for that block: its node might have stood still too. */
+static bool is_stillness_confirmed(const struct agent *agent)
+{
+    const struct guard_progress *progress = &agent->guard.progress;
+    if (agent->look.ticket != 0 || progress->others_ticket != 0 || progress->peers_ticket != 0)
+        return false;
+    if (!agent->follow.ready)
+        return true;
+    if (!chain_comparison(agent->chain)->witnesses[0].answered)
+        return !agent_get_own_node(agent)->answers;
+    return has_node_shown_its_head(agent) && !life_is_changing(&agent->owner.life);
+}
+
+/* Returns whether each question has its answer or has failed, and all known blocks are read. */
+static bool is_look_complete(const struct agent *agent)
+{
+    bool is_sight_due = agent->sight.ticket != 0 && agent->sight.answered_ms < agent->look.asked_ms;
+    bool has_unread_blocks =
+        agent->follow.ready && feed_head(agent->feed).n > view_head(feed_view(agent->feed)).n;
+    bool has_new_block = agent->follow.ready && has_node_shown_its_head(agent) &&
+                         !stall_has_come_since(agent->follow.block_seen_ms);
+    if (is_sight_due || agent->alarm.sight.ticket != 0 || has_unread_blocks)
+        return false;
+    return has_new_block || is_stillness_confirmed(agent);
+}
+
+/* Ends the look, and gives the core what it has not heard. The alarm comes first, since the node's
+ * state depends on its answer. */
+static void end_look(struct agent *agent)
+{
+    agent->look = (struct look){.done_ms = zclock_mono(), .ticket = agent->look.ticket};
+    alarm_poll(agent);
+    if (agent_is_ready(agent))
+        agent_show_head(agent);
+    agent_tell_node(agent);
+    agent_blind_tell_node(agent);
+    agent_time(agent);
+    agent_offer_permit(agent);
+}
+
+void agent_look_poll(struct agent *agent)
+{
+    struct look *look = &agent->look;
+    int64_t timeout_ms = settings_ms(agent->settings, SETTING_CHAIN_TIMEOUT);
+    if (!look_is_pending(look))
+        return;
+    if (look->due_ms == 0) {
+        look->due_ms = zclock_mono() + timeout_ms;
+        look->awake_due_ms = stall_read_awake_ms() + timeout_ms;
+    }
+    if (stall_has_come_since(look->asked_ms))
+        ask_node_again(agent);
+    else if (is_look_complete(agent) || stall_read_awake_ms() >= look->awake_due_ms)
+        end_look(agent);
+}
+
+bool agent_look_holds_event(const struct agent *agent, enum coord_event_kind kind)
+{
+    bool is_repeated = kind == EVENT_TIME || kind == EVENT_BLOCK || kind == EVENT_PERMIT;
+    return is_repeated && look_is_pending(&agent->look);
+}

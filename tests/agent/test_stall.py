@@ -1,0 +1,127 @@
+"""Tests what an agent makes of a time in which it was frozen, and of a node that answers late. Each
+stop that has to wait is next to its opposite, which must not."""
+
+import contextlib
+import os
+import signal
+import subprocess
+import threading
+import time
+
+import pytest
+
+from tests.runbook.world import World
+from tests.support.agent_case import Proxy
+from tests.support.net import STAGGER
+
+STALL_S = 35  # longer than a chain takes to count as halted
+TIMEOUT_S = 10  # chain.timeout
+STEPS_S = 5  # for a node to be stopped or started
+
+
+@pytest.fixture(name="world")
+def start_world():
+    """Three of four validators are live, so no turn comes."""
+    with World() as world:
+        world.devnet("kira", 4, "--block-time", "2s", "--timeout-propose", "1s")
+        world.net.node("kill", 3)
+        yield world
+
+
+def start_agent(world, **settings):
+    settings = {"chain__others": None, "charter__block_time": "2s"} | settings
+    agent = world.ready(0, world.in_its_hands(0, **settings))
+    time.sleep(STALL_S)  # an agent that has just started sees no halt
+    return agent
+
+
+@contextlib.contextmanager
+def freeze(pid):
+    os.kill(pid, signal.SIGSTOP)
+    try:
+        yield
+    finally:
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(pid, signal.SIGCONT)
+
+
+def request_restart_in_stall(agent):
+    """Returns when the agent has time again, and has accepted the restart."""
+    with freeze(agent.process.pid):
+        time.sleep(STALL_S)
+        command = subprocess.Popen([STAGGER, "reboot", "--config", agent.conf])
+        time.sleep(1)
+    assert command.wait() == 0
+
+
+def assert_node_keeps_signing(world, pid):
+    time.sleep(TIMEOUT_S + STEPS_S)
+    world.net.next_blocks(1, 1)
+    assert world.net.pid(0) == pid, world.agents[0].tail()
+
+
+def test_a_stall_is_no_halt_and_pages_no_one(world):
+    pages = world.net.home / "pages"
+    pages.touch()
+    world.tool("page", f'echo "$STAGGER_NEWS_LEVEL $STAGGER_NEWS_LINE" >>{pages}')
+    agent, pid = start_agent(world, notify__command=world.tools / "page"), world.net.pid(0)
+    request_restart_in_stall(agent)
+    assert_node_keeps_signing(world, pid)
+    assert "critical" not in pages.read_text() and "no new blocks" not in agent.log()
+
+
+def test_a_halt_still_needs_no_turn_after_a_stall(world):
+    agent, pid = start_agent(world), world.net.pid(0)
+    world.net.node("kill", 2)
+    time.sleep(STEPS_S)
+    request_restart_in_stall(agent)
+    time.sleep(STEPS_S)
+    assert world.net.pid(0) != pid, agent.tail()
+
+
+def test_a_hung_node_is_restarted_one_timeout_after_a_stall(world):
+    agent, pid = start_agent(world), world.net.pid(0)
+    with freeze(pid):
+        request_restart_in_stall(agent)
+        time.sleep(STEPS_S)  # the command has waited for the look
+        assert "without a turn" in agent.log(), agent.tail()
+
+
+def test_a_stop_is_given_back_if_the_chain_continues_during_a_stall(world):
+    """The hook ends in time, and its timeout passes while the agent is frozen."""
+    began, ends = world.net.home / "began", world.net.home / "ends"
+    world.tool("before", f"touch {began}; until [ -e {ends} ]; do sleep 1; done")
+    agent = start_agent(world, hooks__pre_stop=world.tools / "before", hooks__timeout="20s")
+    pid = world.net.pid(0)
+    world.net.node("kill", 2)
+    time.sleep(STALL_S)
+    assert agent.command("reboot")[0] == 0
+    world.until(began.exists, "the stop begins without a turn")
+    with freeze(agent.process.pid):
+        world.net.node("start", 2)
+        time.sleep(STALL_S)
+        ends.touch()
+    assert_node_keeps_signing(world, pid)
+    assert "the node was not stopped" in agent.log() and "took longer" not in agent.log()
+    assert agent.status()["errand"] == "reboot"
+
+
+def test_timeouts_stop_no_node_until_it_ceases_to_sign(world):
+    answers = threading.Event()
+    answers.set()
+
+    def hold_back(_, answer):
+        answers.wait()
+        return answer
+
+    methods = ("status", "block", "commit", "header", "blockchain", "abci_info")
+    proxy = world.stack.enter_context(Proxy(world.net.urls[0], dict.fromkeys(methods, hold_back)))
+    world.stack.callback(answers.set)
+    agent, pid = start_agent(world, chain__node=proxy.here), world.net.pid(0)
+    answers.clear()
+    time.sleep(STALL_S)
+    assert agent.command("reboot")[0] == 0
+    time.sleep(STALL_S)  # the last alarm rings
+    assert_node_keeps_signing(world, pid)
+    with freeze(pid):
+        agent.says("without a turn")
