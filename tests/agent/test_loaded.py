@@ -96,6 +96,9 @@ class ByHand(Edits):
         self.addCleanup(node.kill)
         self.agent.start()
 
+    def await_signing(self) -> None:
+        self.agent.until(lambda status: status.get("signing"), "the node signs")
+
     def test_a_halt_height_is_noticed(self) -> None:
         self.set_value("app.toml", "halt-height", 900000)
         self.restart_agent()
