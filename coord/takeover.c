@@ -11,6 +11,8 @@ static struct takeover_step make_step(enum takeover_step_kind kind, uint32_t uni
 /* Returns the step that leaves the unit unable to start and able to stop, or TAKEOVER_FINISH. */
 static enum takeover_step_kind choose_step_before_stop(const struct takeover_unit *unit)
 {
+    if (unit->is_transient)
+        return TAKEOVER_FINISH;
     if (unit->bar == TAKEOVER_UNBARRED || (unit->is_active && unit->bar == TAKEOVER_WHOLLY_BARRED))
         return TAKEOVER_BAR_START;
     return unit->is_enabled && !unit->is_static ? TAKEOVER_DISABLE_UNIT : TAKEOVER_FINISH;
@@ -25,7 +27,8 @@ static struct takeover_step choose_step_to_agent(const struct takeover_facts *fa
             return make_step(choose_step_before_stop(&facts->units[i]), i);
     while (active < facts->unit_count && !facts->units[active].is_active)
         active++;
-    while (open < facts->unit_count && facts->units[open].bar == TAKEOVER_WHOLLY_BARRED)
+    while (open < facts->unit_count &&
+           (facts->units[open].bar == TAKEOVER_WHOLLY_BARRED || facts->units[open].is_transient))
         open++;
     bool has_rival = active < facts->unit_count || facts->runs_otherwise;
     if (!facts->is_agent_enabled)
@@ -164,10 +167,10 @@ static enum takeover_outcome judge_node(const struct takeover_past *past,
     if (progress->is_in_sync && !past->had_steady_blocks &&
         progress->still_ms >= TAKEOVER_RESTING_MS)
         return TAKEOVER_RESTS;
-    /* A node that loads its data gets any time, unless it was silent before too. */
-    bool is_mute = past->has_run && !past->has_answered && progress->silent_ms >= TAKEOVER_STUCK_MS;
-    if (is_mute || progress->still_ms >= TAKEOVER_STUCK_MS ||
-        progress->in_sync_ms >= TAKEOVER_STUCK_MS)
+    /* A node that loads its data gets more time, unless it was silent before too. */
+    bool was_silent = past->has_run && !past->has_answered;
+    if (progress->silent_ms >= (was_silent ? TAKEOVER_STUCK_MS : TAKEOVER_SILENT_MS) ||
+        progress->still_ms >= TAKEOVER_STUCK_MS || progress->in_sync_ms >= TAKEOVER_STUCK_MS)
         return TAKEOVER_STUCK;
     return TAKEOVER_WAITS;
 }
@@ -181,7 +184,9 @@ enum takeover_outcome takeover_judge_progress(const struct takeover_past *past,
         progress->awaits_node ? judge_node(past, progress) : TAKEOVER_WORKS;
     bool is_agent_due = progress->awaits_agent && progress->agent_answering_ms < TAKEOVER_READY_MS;
     bool is_good = outcome == TAKEOVER_WORKS || outcome == TAKEOVER_RESTS;
-    return is_good && is_agent_due ? TAKEOVER_WAITS : outcome;
+    if (!is_good || !is_agent_due)
+        return outcome;
+    return progress->agent_silent_ms < TAKEOVER_STUCK_MS ? TAKEOVER_WAITS : TAKEOVER_STUCK;
 }
 
 bool takeover_is_undone(const struct takeover_past *past, enum takeover_outcome outcome)

@@ -13,6 +13,7 @@
  *   T1 a service is started only while no node of the other one runs.
  *   T2 the agent's service is enabled only while the unit is barred, and the bar is lifted only
  *      while that service is disabled. So a boot at any moment starts one node at most.
+ *      A transient unit gets no bar: no boot starts it, and its name can go to any other command.
  *   T3 the unit knows no start gate, so it is started only if the gate (start.h) has allowed it.
  *   T4 the unit's stop is barred only while it is inactive, and never when it has to be stopped.
  */
@@ -23,11 +24,12 @@
 #include <stdint.h>
 
 #define TAKEOVER_UNITS_MAX 8
-#define TAKEOVER_EXITS_MAX 3      /* after so many, a node or a service "keeps exiting" */
-#define TAKEOVER_DOWN_MS 90000    /* longer than any wait of the start gate, or after an exit */
-#define TAKEOVER_STUCK_MS 300000  /* for a node that answers, and makes no progress */
-#define TAKEOVER_RESTING_MS 10000 /* for the next block of a chain that rests */
-#define TAKEOVER_READY_MS 60000   /* for an agent that answers, and has not read the chain yet */
+#define TAKEOVER_EXITS_MAX 3       /* after so many, a node or a service "keeps exiting" */
+#define TAKEOVER_DOWN_MS 90000     /* longer than any wait of the start gate, or after an exit */
+#define TAKEOVER_STUCK_MS 300000   /* for a node that answers, and makes no progress */
+#define TAKEOVER_SILENT_MS 1800000 /* for a node that loads its data */
+#define TAKEOVER_RESTING_MS 10000  /* for the next block of a chain that rests */
+#define TAKEOVER_READY_MS 60000    /* for an agent that answers, and has not read the chain yet */
 
 enum takeover_goal { TAKEOVER_TO_AGENT, TAKEOVER_TO_UNIT };
 
@@ -41,7 +43,8 @@ struct takeover_unit {
     enum takeover_bar bar;
     bool is_active; /* or it is about to start, or waits for a retry */
     bool is_enabled;
-    bool is_static; /* its file does not say how to enable it */
+    bool is_static;    /* its file does not say how to enable it */
+    bool is_transient; /* `systemd-run` has created it, and it is gone after its stop */
 };
 
 struct takeover_facts {
@@ -115,11 +118,12 @@ struct takeover_progress {
     int64_t agent_answering_ms;
     bool awaits_node;  /* it was started, or has not answered before */
     int64_t down_ms;   /* no node has run */
-    int64_t silent_ms; /* a node has run, and has not answered */
+    int64_t silent_ms; /* a node has run without a new height, and does not answer now */
     bool is_in_sync;   /* it answers, and does not catch up */
     int64_t in_sync_ms;
     int64_t still_ms; /* it has answered with the same height */
     bool has_taken_block, has_signed;
+    int64_t agent_silent_ms; /* its service is active, and it has not answered */
 };
 
 enum takeover_outcome {

@@ -241,6 +241,7 @@ add_library(stagger_node STATIC
     command/setup.c
     command/setup_ask.c
     command/setup_move.c
+    command/setup_obstacle.c
     command/setup_output.c
     command/setup_role.c
     command/setup_takeover.c

@@ -12,6 +12,7 @@
 
 #include "node/driver/remedy.h"
 #include "node/base/rights.h"
+#include "node/setup/dropin.h"
 #include "node/setup/handover.h"
 #include "proto/base/shown.h"
 
@@ -179,14 +180,20 @@ bool no_agent_explain_bar(const struct settings *settings, struct fault *fault)
     char service[SETTINGS_SERVICE_MAX], unit[HOST_WORD_MAX], path[HOST_PATH_MAX];
     char line[SHELL_TEXT_MAX];
     const char *config = remedy_find_service(settings, service);
-    if (!config || handover_read_bar(&here, text_fit(unit, sizeof unit, "%s.service", service)) ==
-                       TAKEOVER_UNBARRED)
+    if (!config)
+        return false;
+    text_fit(unit, sizeof unit, "%s.service", service);
+    bool has_own_bar = handover_read_bar(&here, unit) != TAKEOVER_UNBARRED;
+    if (has_own_bar)
+        (void)handover_name_bar(unit, path);
+    else if (dropin_has_bar(&here, service))
+        text_fit(path, sizeof path, SERVICE_DROPINS "/setup.conf", service);
+    else
         return false;
     const struct shell_line start = remedy_make_setup_command(config, "--start");
-    (void)fault_set(fault,
-                    "%s keeps the agent's own service from starting: `%s%s` removes that file",
-                    handover_name_bar(unit, path), rights_find_caller() == 0 ? "" : "sudo ",
-                    shell_write_line(&start, line));
+    (void)fault_set(fault, "%s keeps the agent's own service from starting: `%s%s` %s that file",
+                    path, rights_find_caller() == 0 ? "" : "sudo ", shell_write_line(&start, line),
+                    has_own_bar ? "removes" : "corrects");
     return true;
 }
 

@@ -14,14 +14,11 @@
 #include "node/home/node_user.h"
 #include "node/settings/limits.h"
 #include "node/setup/access.h"
-#include "node/setup/handover.h"
 #include "node/setup/instances.h"
 #include "node/setup/auto_updates.h"
 #include "node/setup/jobs.h"
-#include "node/setup/node_binary.h"
 #include "node/setup/program.h"
 #include "node/setup/protect.h"
-#include "node/setup/systemctl.h"
 #include "node/upgrade/versions.h"
 #include "proto/base/shown.h"
 
@@ -156,15 +153,12 @@ static bool read_existing_config(struct setup *setup, struct fault *fault)
 static bool choose_config_file(struct setup *setup, struct fault *fault)
 {
     const struct settings *before = setup->before;
-    bool taken = false;
     if (setup->config_is_named || !setup->node ||
         (before && instances_config_matches_node(before, setup->node)))
         return true;
-    for (uint32_t i = 0; before && i < setup->nodes.count; i++)
-        taken = taken || instances_config_matches_node(before, &setup->nodes.list[i]);
     if (!instances_find_config(&setup->host, setup->config, setup->node, setup->chosen) &&
         !setup_find_config_of_moved_node(setup)) {
-        if (!taken)
+        if (!before || !setup_is_config_taken(setup))
             return true;
         instances_choose_config_path(&setup->host, setup->config, setup->node, setup->chosen);
         setup_note_second_agent(setup);
@@ -349,29 +343,6 @@ static bool keep_node_root(struct setup *setup, struct fault *fault)
     return !is_root || settings_read_flag(setup->after, SETTING_PROCESS_USER, "root", fault);
 }
 
-/* Returns whether a unit runs the node, and a boot would start that unit again. */
-static bool is_run_by_open_unit(const struct setup *setup)
-{
-    const struct host_node *node = setup->node;
-    if (!node || !node->runs || !*node->unit)
-        return false;
-    json_t *links = systemctl_list_boot_links(&setup->host, node->unit);
-    bool is_enabled = json_array_size(links) > 0;
-    json_decref(links);
-    return is_enabled && handover_read_bar(&setup->host, node->unit) == TAKEOVER_UNBARRED;
-}
-
-/* Checks that an agent that takes the node over starts the same binary. One that was set up to run
- * this node before can have installed newer versions since, unless it has given the node back. */
-static bool check_takeover(struct setup *setup, struct fault *fault)
-{
-    const struct host_node *node = setup->node;
-    bool was_agents = setup->same_node && runtime_driver(setup->before)->keeps_tree &&
-                      !(setup->starts && is_run_by_open_unit(setup));
-    return !node || node->by_agent || was_agents || !runtime_driver(setup->after)->keeps_tree ||
-           node_binary_check_takeover(&setup->host, node, setup->notes, fault);
-}
-
 /* Builds the new settings and their text, lists how they differ from the old ones, and adds the
  * notes about them. */
 static bool build_new_config(struct setup *setup, struct fault *fault)
@@ -393,7 +364,7 @@ static bool build_new_config(struct setup *setup, struct fault *fault)
                           propose_height_switch(setup, fault) && keep_node_root(setup, fault)
                       ? conf_format_settings(setup->after, setup->config, fault)
                       : NULL;
-    if (!setup->text || !check_takeover(setup, fault))
+    if (!setup->text || !setup_check_binary(setup, fault))
         return false;
     conf_list_differences(setup->before_move ? setup->before_move : setup->before, setup->after,
                           setup->differences);
@@ -525,8 +496,13 @@ static bool run_setup_steps(struct setup *setup, struct fault *fault)
         return false;
     setup_choose_paths(setup);
     setup_find_role(setup);
-    if (!build_new_config(setup, fault) || !setup_choose_user(setup, fault) ||
-        !setup_ask_key(setup, fault))
+    if (!build_new_config(setup, fault) || !setup_choose_user(setup, fault))
+        return false;
+    if (!setup_check_obstacles(setup, fault)) {
+        setup->status = setup->starts ? COMMAND_REFUSED : COMMAND_USAGE;
+        return true;
+    }
+    if (!setup_ask_key(setup, fault))
         return false;
     if (setup->starts && !setup_check_driver_can_change(setup, fault)) {
         setup->status = COMMAND_REFUSED;

@@ -4,6 +4,7 @@
  *     setup_ask.c    questions to the person at the terminal
  *     setup_move.c   follows a home that has moved
  *     setup_unit.c   settles which unit is the node's
+ *     setup_obstacle.c  what prevents the set-up, or --start
  *     setup_write.c  writes the files, and checks them as the agent's user
  *     setup_output.c the output, as text or JSON, and the next commands to run
  *     setup_takeover.c  --start and --give-back (takeover.h)
@@ -56,7 +57,9 @@ struct setup {
     /* results */
     bool key_missing;
     uint32_t faults;
-    json_t *changes; /* lines: what was written, made, or would be */
+    struct fault obstacle; /* why --start is refused; "": it is not */
+    bool is_key_in_use;    /* by a different node of this host */
+    json_t *changes;       /* lines: what was written, made, or would be */
     json_t *differences, *notes, *next;
     json_t *steps;              /* of --start or --give-back */
     enum command_status status; /* of those steps */
@@ -87,10 +90,20 @@ void setup_look_for_move(struct setup *setup);
 /* Writes the configuration of the node that has moved to the chosen home into `setup->chosen`.
  * Returns false if there is none. */
 bool setup_find_config_of_moved_node(struct setup *setup);
-/* Adds a warning if the node for which `setup->chosen` is created might be one that is moving. */
+/* Returns whether `setup->before` belongs to a different node that this host still has. */
+bool setup_is_config_taken(const struct setup *setup);
+/* Adds a note if the node for which `setup->chosen` is created might be one that is moving. */
 void setup_note_second_agent(struct setup *setup);
 /* Gives `setup->before` the new home, if the node has moved. Fails if its home is gone. */
 MUST_CHECK bool setup_follow_move(struct setup *setup, struct fault *fault);
+
+/* --- setup_obstacle.c: both need `setup->after`, and come before anything is written --- */
+
+/* Checks that an agent that takes the node over starts the same binary. */
+MUST_CHECK bool setup_check_binary(struct setup *setup, struct fault *fault);
+/* Checks that the driver could start the node again. Then sets `setup->obstacle`, which fails the
+ * check with --start, and is a warning without it. */
+MUST_CHECK bool setup_check_obstacles(struct setup *setup, struct fault *fault);
 
 /* --- setup_role.c --- */
 

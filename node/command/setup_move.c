@@ -37,7 +37,7 @@ static bool is_left_behind(const struct settings *settings, const void *context)
         host_is_same_folder(host, home, found->node->home))
         return false;
     if (!move_is_home_gone(host, found->node->home))
-        return move_have_same_node_key(host, home, found->node->home);
+        return move_is_earlier_copy(host, settings, found->node->home);
     dropin_find_old_unit(host, home, unit);
     return *unit && strcmp(unit, found->node->unit) == 0;
 }
@@ -132,13 +132,26 @@ void setup_note_second_agent(struct setup *setup)
     for (size_t i = 0; i < sizeof words / sizeof *words; i++)
         shell_add_word(&move, words[i]);
     setup_add_line(setup->notes,
-                   "warning: this is a second agent, since the node of %s %s. If that node is "
-                   "moving here, do not start this agent: %srun `%s`",
+                   "this is a second agent, since the node of %s %s. If that node is "
+                   "moving here, %srun `%s`",
                    first,
                    is_copy ? "has the same node key and still runs"
                            : "has a different key or chain, although its home is gone",
-                   is_copy ? "stop the node, copy its home again, and " : "",
+                   is_copy ? "stop it, copy its home again, and " : "",
                    shell_write_line(&move, line));
+}
+
+bool setup_is_config_taken(const struct setup *setup)
+{
+    const char *home = settings_text(setup->before, SETTING_PROCESS_HOME);
+    const enum runtime_keeper keeper = runtime_driver(setup->before)->keeper;
+    for (uint32_t i = 0; i < setup->nodes.count; i++)
+        if (instances_config_matches_node(setup->before, &setup->nodes.list[i]))
+            return true;
+    /* Without a unit or a container, only its home shows a node that is stopped. */
+    return home && (keeper == KEEPER_PROCESS || keeper == KEEPER_COMMANDS) && *setup->node->home &&
+           !move_is_home_gone(&setup->host, home) &&
+           !host_is_same_folder(&setup->host, home, setup->node->home);
 }
 
 /* --- updating the configuration --- */
@@ -181,7 +194,7 @@ static void find_move(struct setup *setup)
         set_home_path(setup->move.to, setup->node->home);
     } else if (*argument && !host_is_same_folder(&setup->host, argument, old) &&
                (move_is_home_gone(&setup->host, argument) ||
-                move_have_same_node_key(&setup->host, argument, old))) {
+                move_is_earlier_copy(&setup->host, setup->before, argument))) {
         set_home_path(setup->move.from, argument);
     }
 }
@@ -217,6 +230,10 @@ static void note_supervisors_of_old_home(struct setup *setup)
 static void note_leftovers(struct setup *setup)
 {
     static const char *const files[] = {"config/config.toml", "config/app.toml"};
+    static const char *const of_key[] = {
+        [MOVE_OLD_KEY_COPIED] = "is a second copy of the key: remove it once the node works",
+        [MOVE_OLD_KEY_IN_USE] = "is the very file that the new home uses as its key: keep it",
+        [MOVE_OLD_KEY_DIFFERS] = "has a key that the new home lacks: keep it"};
     const struct home_move *move = &setup->move;
     char path[HOST_PATH_MAX];
     setup_add_line(setup->notes, "the node's home has moved from %s to %s", move->from, move->to);
@@ -233,10 +250,10 @@ static void note_leftovers(struct setup *setup)
         free(text);
     }
     note_supervisors_of_old_home(setup);
-    text_fit(path, sizeof path, "%s/config/priv_validator_key.json", move->from);
-    if (host_has_path(&setup->host, path))
-        setup_add_line(setup->notes,
-                       "%s is a second copy of the key: remove it once the node works", path);
+    const enum move_old_key key = move_compare_old_key(&setup->host, move, path);
+    if (key != MOVE_OLD_KEY_NONE)
+        setup_add_line(setup->notes, "%s%s %s", key == MOVE_OLD_KEY_COPIED ? "" : "warning: ", path,
+                       of_key[key]);
 }
 
 /* Gives a node that was found by its new home alone the unit or container that it has had. */

@@ -196,8 +196,9 @@ static bool is_agent_running(const struct setup *setup)
 static void add_handover_commands(struct setup *setup, const char *unit)
 {
     char bar[HANDOVER_LINE_MAX], word[SHELL_TEXT_MAX];
-    setup_add_line(setup->next, "%s    # keeps the old unit from starting",
-                   handover_format_bar(unit, TAKEOVER_START_BARRED, bar));
+    if (!unit_is_transient(&setup->host, unit))
+        setup_add_line(setup->next, "%s    # keeps the old unit from starting",
+                       handover_format_bar(unit, TAKEOVER_START_BARRED, bar));
     setup_add_line(setup->next,
                    "systemctl disable --now %s    # the agent starts the node from now on",
                    shell_quote_word(unit, word));
@@ -322,6 +323,8 @@ static void list_next_steps(struct setup *setup)
     if (setup->starts && setup_is_ready(setup))
         return;
     add_preparing_commands(setup);
+    if (setup->is_key_in_use)
+        return;
     size_t count = json_array_size(setup->next);
     add_service_commands(setup);
     if (setup->json || !can_use_start(setup) || json_array_size(setup->next) == count)
@@ -367,6 +370,8 @@ static void print_json_result(const struct setup *setup)
                   setup->changes, "notes", setup->notes, "next", setup->next);
     if (setup->role.kind != FOUND_ROLE_UNKNOWN && setup->role.kind != FOUND_IN_DOUBT)
         json_set(object, "validator", json_boolean(setup->role.kind == FOUND_VALIDATOR));
+    if (*setup->obstacle.text)
+        json_set(object, "obstacle", json_text(setup->obstacle.text));
     if (setup->starts)
         json_set(object, "steps", json_incref(setup->steps));
     json_line(object, stdout);
@@ -386,7 +391,7 @@ void setup_print_result(struct setup *setup)
     char line[SHELL_TEXT_MAX];
     if (news && agent_takes_over(setup) && *setup->node->unit) {
         old_unit_explain_switch(&plan, stdout);
-        if (can_use_start(setup))
+        if (can_use_start(setup) && !unit_is_transient(&setup->host, setup->node->unit))
             printf("\nTo return to the old unit later: %s\n",
                    format_setup_command(setup, "--give-back", line));
     }

@@ -20,6 +20,7 @@
 #include "node/setup/node_binary.h"
 #include "node/setup/node_unit.h"
 #include "node/setup/shell_words.h"
+#include "node/setup/systemctl.h"
 #include "proto/base/shown.h"
 
 #define STEPS_MAX 64
@@ -83,7 +84,7 @@ static void note_past(struct handing *handing, enum takeover_goal goal)
     takeover->has_past = true;
     takeover->past = takeover_read_past(takeover);
     for (uint32_t i = 0; goal == TAKEOVER_TO_AGENT && i < facts->unit_count; i++)
-        if (facts->units[i].is_active &&
+        if (facts->units[i].is_active && !facts->units[i].is_transient &&
             (!*handing->old_unit || strcmp(in_list(takeover->units, i), takeover->node.unit) == 0))
             text_fit(handing->old_unit, sizeof handing->old_unit, "%s",
                      in_list(takeover->units, i));
@@ -329,6 +330,7 @@ static void name_moving_node(struct handing *handing)
     const char *name = settings_text(takeover->settings, SETTING_PROCESS_NAME);
     if (found)
         takeover->node = *found; /* Its arguments and variables stay borrowed. */
+    takeover->has_transient_unit = unit_is_transient(takeover->host, takeover->node.unit);
     if (home)
         text_fit(takeover->node.home, sizeof takeover->node.home, "%s", home);
     if (name)
@@ -349,6 +351,7 @@ static bool open_handing(struct handing *handing, struct setup *setup, const str
                                              .is_dry = setup->dry_run,
                                              .is_quiet = setup->json,
                                              .steps = setup->steps,
+                                             .started_s = time(NULL),
                                              .past_file = -1}};
     takeover->settings = read_agents_settings(handing, known);
     memcpy(takeover->service, setup->service_name, sizeof takeover->service);
@@ -491,6 +494,11 @@ static bool check_old_unit(const struct takeover *takeover, const char *name, st
     if (node_unit_runs_agent(takeover->host, name))
         return fault_set(fault, "%.100s runs an agent: name the node's unit with --systemd-unit",
                          name);
+    if (unit_is_transient(takeover->host, name))
+        return fault_set(fault,
+                         "%.100s is transient, and is gone after its next stop: write a unit "
+                         "that starts the node, and name it with --systemd-unit NAME",
+                         name);
     if (!unit_read(takeover->host, name, &unit))
         return fault_set(
             fault,
@@ -551,8 +559,22 @@ static void note_what_is_lost(struct handing *handing)
                        "the node's settings keep halt-height %llu, and no agent will install a "
                        "version there",
                        (unsigned long long)height);
-    for (size_t i = 0; i < json_array_size(notes); i++)
-        takeover_say(takeover, "note: %s", in_list(notes, i));
+}
+
+/* Names the services that stop with the agent's. */
+static void note_dependants_of_agent(struct handing *handing)
+{
+    const struct takeover *takeover = &handing->takeover;
+    if (!host_has_systemd(takeover->host))
+        return;
+    json_t *agent = json_pack("[s]", takeover->agent_unit);
+    json_t *names = systemctl_list_dependants(agent);
+    for (size_t i = 0; i < json_array_size(names); i++)
+        setup_add_line(handing->setup->notes,
+                       "%s stops with %s: remove that tie before you start it again",
+                       in_list(names, i), takeover->agent_unit);
+    json_decref(names);
+    json_decref(agent);
 }
 
 enum command_status setup_give_back(struct setup *setup, struct fault *fault)
@@ -563,5 +585,8 @@ enum command_status setup_give_back(struct setup *setup, struct fault *fault)
     if (*handing.takeover.node.home && !choose_old_unit(&handing, fault))
         return close_handing(&handing, COMMAND_REFUSED);
     note_what_is_lost(&handing);
+    note_dependants_of_agent(&handing);
+    for (size_t i = 0; i < json_array_size(setup->notes); i++)
+        takeover_say(&handing.takeover, "note: %s", in_list(setup->notes, i));
     return close_handing(&handing, hand_node_over(&handing, TAKEOVER_TO_UNIT, fault));
 }

@@ -472,14 +472,16 @@ static bool settle_in_home(struct setup *setup, struct fault *fault)
 {
     const struct conf_owner owner = make_agent_ownership(setup, 0600);
     const char *home = settings_text(setup->after, SETTING_PROCESS_HOME);
+    const char *name = settings_text(setup->after, SETTING_PROCESS_NAME);
     struct host host = get_host_with_path_rights(
         setup, settings_text(setup->after, SETTING_AGENT_DIR), setup->state);
     struct fault why;
     if (!move_record_node_key(&host, setup->after, &owner, &why))
         setup_add_line(setup->notes, "a move of the home might not be recognised: %s", why.text);
     host = get_host_with_path_rights(setup, home ? home : "", setup->node ? setup->node->home : "");
-    return !home || move_repair_current_link(&host, &setup->move, home, choose_link_repair(setup),
-                                             setup->changes, fault);
+    return !home ||
+           move_repair_current_link(&host, &setup->move, home, name, choose_link_repair(setup),
+                                    setup->changes, setup->notes, fault);
 }
 
 /* Creates the agent's folder and gives it to the agent's user. Without a service that happens only

@@ -23,6 +23,7 @@ struct takeover {
     json_t *units; /* owned; the names of takeover_facts.units */
     /* The node that moves. Its home is "" if it stays where it is. */
     struct host_node node;
+    bool has_transient_unit; /* node.unit is one, or was until it was stopped */
     bool is_dry, is_quiet;
     json_t *steps;           /* borrowed; gains a sentence for each step */
     struct settings *asked;  /* owned; those of the session */
@@ -34,13 +35,13 @@ struct takeover {
     bool is_restart_on_trial; /* a trial without a new version, which no status shows */
     enum start_answer answer;
     pid_t other_pid;            /* of a node that no agent has started; 0: none runs */
-    char binary[HOST_PATH_MAX]; /* the unit's, if it is to become a link */
+    char binary[HOST_PATH_MAX]; /* the unit's, if it is to be replaced */
 
     bool signs_elsewhere; /* by the blocks of other nodes */
     bool has_looked;
     bool has_changed_files;   /* since systemd last read them */
     bool has_restarted_agent; /* so it has the present settings, whatever the clock says */
-    int64_t started_s;        /* Unix time of the latest step that has started a service */
+    int64_t started_s;        /* Unix time of the latest start of a service, or of this command */
     struct takeover_past past;
     int past_file; /* keeps `past` across a kill, and is the lock of both commands; -1: none */
     bool has_past; /* a step has stopped or started the node, in this command or a killed one */

@@ -106,12 +106,14 @@ static bool look_at_service(struct takeover *takeover, const char *name, struct 
     const struct host *host = takeover->host;
     json_t *links = systemctl_list_boot_links(host, name);
     struct systemctl_state state;
+    bool is_nodes = strcmp(name, takeover->node.unit) == 0;
     *unit = (struct takeover_unit){.bar = handover_read_bar(host, name),
                                    .is_enabled = json_array_size(links) > 0,
-                                   .is_static = systemctl_is_static(host, name)};
+                                   .is_static = systemctl_is_static(host, name),
+                                   .is_transient = is_nodes && takeover->has_transient_unit};
     json_decref(links);
     if (!host_has_systemd(host)) {
-        unit->is_active = takeover->other_pid != 0 && strcmp(name, takeover->node.unit) == 0;
+        unit->is_active = takeover->other_pid != 0 && is_nodes;
         return true;
     }
     if (!systemctl_read_state(name, &state, fault))

@@ -16,6 +16,7 @@
 #include "node/command/takeover.h"
 #include "node/driver/daemon.h"
 #include "node/setup/access.h"
+#include "node/setup/install.h"
 #include "node/setup/node_binary.h"
 #include "node/setup/systemctl.h"
 #include "proto/base/input.h"
@@ -91,12 +92,38 @@ static struct shell_line make_disable_command(const struct takeover *takeover, c
     return command;
 }
 
+/* Returns whether the unit's binary can become a link into the node's home. That is so only in a
+ * folder of the home's user, since anyone else's command would run that user's file. */
+static bool can_link_version(const struct takeover *takeover)
+{
+    char current[HOST_PATH_MAX], folder[HOST_PATH_MAX];
+    node_binary_name_current(&takeover->node, current);
+    host_split_path(takeover->binary, folder);
+    uid_t user = access_find_controller(takeover->host, folder).uid;
+    return user != 0 && user == access_find_controller(takeover->host, current).uid;
+}
+
+static const char *name_draft(const struct takeover *takeover, char path[HOST_PATH_MAX])
+{
+    return text_fit(path, HOST_PATH_MAX, "%s.stagger-new", takeover->binary);
+}
+
+/* Returns the command that replaces the unit's binary by a link, or by the draft of a copy. */
+static struct shell_line make_version_command(const struct takeover *takeover)
+{
+    char path[HOST_PATH_MAX];
+    if (!can_link_version(takeover))
+        return SHELL_LINE("mv", "-T", "--backup=numbered", name_draft(takeover, path),
+                          takeover->binary);
+    node_binary_name_current(&takeover->node, path);
+    return SHELL_LINE("ln", "-sT", "--backup=numbered", path, takeover->binary);
+}
+
 /* Returns the command of a step that is no more than that; otherwise an empty one. A start does not
  * block, since the agent's service is "activating" until its node answers. */
 static struct shell_line make_command(const struct takeover *takeover, struct takeover_step step)
 {
     const char *name = name_service(takeover, step);
-    char current[HOST_PATH_MAX];
     switch (step.kind) {
     case TAKEOVER_RELOAD:
         return SHELL_LINE("systemctl", "daemon-reload");
@@ -121,8 +148,7 @@ static struct shell_line make_command(const struct takeover *takeover, struct ta
                    ? SHELL_LINE("systemctl", "stop", name)
                    : SHELL_LINE("systemctl", "disable", "--now", name);
     case TAKEOVER_LINK_VERSION:
-        node_binary_name_current(&takeover->node, current);
-        return SHELL_LINE("ln", "-sT", "--backup=numbered", current, takeover->binary);
+        return make_version_command(takeover);
     default:
         return (struct shell_line){.count = 0};
     }
@@ -149,20 +175,52 @@ static bool find_bar_of_step(struct takeover_step step, enum takeover_bar *bar)
     return facts.needs_reload;
 }
 
+/* Writes what precedes a command that this user is to run; "" for root. */
+static const char *format_runuser(const struct host *host, struct rights_owner owner,
+                                  char text[SHELL_TEXT_MAX])
+{
+    char word[SHELL_TEXT_MAX], number[16];
+    struct host_user user;
+    snprintf(number, sizeof number, "%u", (unsigned)owner.uid);
+    if (owner.uid == 0)
+        return "";
+    if (!host_user(host, number, &user))
+        return text_fit(text, SHELL_TEXT_MAX, "setpriv --reuid %s --regid %u --clear-groups ",
+                        number, (unsigned)owner.gid);
+    return text_fit(text, SHELL_TEXT_MAX, "runuser -u %s -- ", shell_quote_word(user.name, word));
+}
+
+/* Writes the line that copies the present version. The home's user reads it, since that user can
+ * make it a link to a secret. It is one command, so that it also works after `sudo`. */
+static const char *format_copy(const struct takeover *takeover, struct takeover_step step,
+                               char line[TAKEOVER_TEXT_MAX])
+{
+    char current[HOST_PATH_MAX], texts[4][SHELL_TEXT_MAX];
+    const struct host *host = takeover->host;
+    node_binary_name_current(&takeover->node, current);
+    const char *reader = format_runuser(host, access_find_controller(host, current), texts[0]);
+    const char *writer = format_runuser(host, choose_user(takeover, step), texts[1]);
+    return text_fit(line, TAKEOVER_TEXT_MAX,
+                    "bash -o pipefail -c '%scat \"$0\" | %sdd of=\"$1\".stagger-new status=none && "
+                    "%schmod 755 \"$1\".stagger-new && "
+                    "%smv -T --backup=numbered \"$1\".stagger-new \"$1\"' %s %s",
+                    reader, writer, writer, writer, shell_quote_word(current, texts[2]),
+                    shell_quote_word(takeover->binary, texts[3]));
+}
+
 const char *takeover_format_step(const struct takeover *takeover, struct takeover_step step,
                                  char line[TAKEOVER_TEXT_MAX])
 {
-    char word[SHELL_TEXT_MAX], path[HOST_PATH_MAX], number[16], as_user[SHELL_TEXT_MAX + 20] = "";
+    char word[SHELL_TEXT_MAX], path[HOST_PATH_MAX], runuser[SHELL_TEXT_MAX];
     const struct shell_line command = make_command(takeover, step);
-    struct host_user user;
     enum takeover_bar bar;
     if (find_bar_of_step(step, &bar))
         return handover_format_bar(name_service(takeover, step), bar, line);
     if (step.kind == TAKEOVER_STOP_OTHER_NODE)
         return text_fit(line, TAKEOVER_TEXT_MAX, "kill %ld", (long)takeover->other_pid);
-    snprintf(number, sizeof number, "%u", (unsigned)choose_user(takeover, step).uid);
-    if (strcmp(number, "0") != 0 && host_user(takeover->host, number, &user))
-        snprintf(as_user, sizeof as_user, "runuser -u %s -- ", shell_quote_word(user.name, word));
+    if (step.kind == TAKEOVER_LINK_VERSION && !can_link_version(takeover))
+        return format_copy(takeover, step, line);
+    const char *as_user = format_runuser(takeover->host, choose_user(takeover, step), runuser);
     if (step.kind != TAKEOVER_STOP_AGENTS_NODE)
         return text_fit(line, TAKEOVER_TEXT_MAX, "%s%s", as_user, shell_write_line(&command, word));
     /* The number in the file is the node's for as long as the file is locked. */
@@ -255,7 +313,7 @@ static void stop_other_node(const struct takeover *takeover)
 
 bool takeover_run_step(struct takeover *takeover, struct takeover_step step, struct fault *fault)
 {
-    char output[SYSTEMCTL_OUTPUT_MAX];
+    char draft[HOST_PATH_MAX];
     const struct shell_line command = make_command(takeover, step);
     struct takeover_facts after = {.needs_reload = takeover->has_changed_files};
     enum takeover_bar bar;
@@ -272,6 +330,10 @@ bool takeover_run_step(struct takeover *takeover, struct takeover_step step, str
         stop_other_node(takeover);
         return true;
     }
+    if (step.kind == TAKEOVER_LINK_VERSION && !can_link_version(takeover) &&
+        !install_copy_current_binary(takeover->host, &takeover->node, name_draft(takeover, draft),
+                                     fault))
+        return false;
     RIGHTS_OF(choose_user(takeover, step));
-    return systemctl_run_command(&command, output, fault);
+    return systemctl_run_command(&command, fault);
 }

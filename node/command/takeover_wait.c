@@ -1,10 +1,12 @@
 /* Watches the node and its new service, until takeover_judge_progress() has an outcome. */
+#include <stdlib.h>
 #include <string.h>
 
 #include "node/base/disk.h"
 #include "node/base/identity.h"
 #include "node/base/json_value.h"
 #include "node/base/node_options.h"
+#include "node/base/reason.h"
 #include "node/command/takeover.h"
 #include "node/driver/node_output.h"
 #include "node/runtime/start_gate.h"
@@ -22,7 +24,7 @@ struct watch {
     const char *unit; /* the service that is watched */
     struct takeover_progress progress;
     int64_t excused_until_ms; /* the node exits on purpose until then */
-    int64_t down_ms, silent_ms, in_sync_ms, still_ms, agent_ms;
+    int64_t began_ms, down_ms, same_height_ms, in_sync_ms, still_ms, agent_ms, no_agent_ms;
     bool has_counted;
     uint32_t restarts;
     char exited[IDENTITY_TEXT_MAX]; /* stagger.pid of the latest node that has exited */
@@ -69,6 +71,7 @@ static void look_at_agent(struct watch *watch)
     const char *report = in_text(json_object_get(status, "runtime"), "text");
     watch->progress.awaits_agent = strcmp(in_text(status, "stage"), "running") != 0;
     watch->progress.agent_answering_ms = measure_ms(&watch->agent_ms, status != NULL);
+    watch->progress.agent_silent_ms = measure_ms(&watch->no_agent_ms, status == NULL);
     if (*report && !takeover_runs_agents_node(watch->takeover))
         text_fit(watch->report, sizeof watch->report, "%s", report);
     json_decref(status);
@@ -111,7 +114,10 @@ static void look_at_node(struct watch *watch)
     progress->node_exits += is_agents && has_node_exited(watch) && !is_excused(watch);
     progress->is_held_down = !runs && progress->agent_answering_ms > 0 && is_held_down(watch);
     progress->down_ms = measure_ms(&watch->down_ms, !runs && !is_excused(watch));
-    progress->silent_ms = measure_ms(&watch->silent_ms, runs && !answers);
+    /* An answer now and then is no progress. */
+    int64_t same_ms = measure_ms(&watch->same_height_ms,
+                                 runs && !(answers && status.latest_height != watch->height));
+    progress->silent_ms = answers ? 0 : same_ms;
     progress->is_in_sync = answers && !status.catching_up;
     progress->in_sync_ms = measure_ms(&watch->in_sync_ms, progress->is_in_sync);
     progress->still_ms =
@@ -147,24 +153,39 @@ static const char *quote_line(char *line, char text[FAULT_MAX])
     return text_fit(text, FAULT_MAX, "%s%.200s", *line ? ": " : "", line);
 }
 
-/* Quotes the last line that the service has printed since its start. Older lines are about a
- * different run. Without one it quotes systemd, which says why it could not run the program. */
+/* Returns the entries of the journal since the service's start that match both words, or NULL.
+ * Older ones are about a different run. With --since, --lines would keep the first lines. */
+static char *read_journal(const struct watch *watch, const char *match, const char *priority)
+{
+    char since[40];
+    snprintf(since, sizeof since, "--since=@%lld", (long long)watch->takeover->started_s);
+    const struct shell_line command =
+        SHELL_LINE("journalctl", "--quiet", "--no-pager", "--output=cat", since, priority, match);
+    return systemctl_read_output(&command, NULL);
+}
+
+/* Quotes the line of the service's output that best explains its exit. Without one it quotes
+ * systemd's first error, which says why it could not run the program, or else its last warning. */
 static const char *quote_journal(const struct watch *watch, char text[FAULT_MAX])
 {
-    char match[HOST_WORD_MAX + 20], since[40], output[SYSTEMCTL_OUTPUT_MAX];
-    snprintf(match, sizeof match, "_SYSTEMD_UNIT=%s", watch->unit);
-    snprintf(since, sizeof since, "--since=@%lld", (long long)watch->takeover->started_s);
-    const struct shell_line own = SHELL_LINE("journalctl", "--quiet", "--no-pager", "--output=cat",
-                                             since, "--lines=1", match);
-    const struct shell_line systemds =
-        SHELL_LINE("journalctl", "--quiet", "--no-pager", "--output=cat", since,
-                   "--priority=warning", "--unit", watch->unit);
-    if (systemctl_run_command(&own, output, NULL) && *output)
-        return quote_line(output, text);
-    if (!systemctl_run_command(&systemds, output, NULL))
-        *output = '\0';
-    output[strcspn(output, "\n")] = '\0';
-    return quote_line(output, text);
+    char own[HOST_WORD_MAX + 20], about[HOST_WORD_MAX + 20], line[FAULT_MAX] = "";
+    snprintf(own, sizeof own, "_SYSTEMD_UNIT=%s", watch->unit);
+    snprintf(about, sizeof about, "--unit=%s", watch->unit);
+    const struct {
+        const char *match, *priority;
+        bool takes_first;
+    } sources[] = {{own, "--priority=debug", false},
+                   {about, "--priority=err", true},
+                   {about, "--priority=warning", false}};
+    for (size_t i = 0; i < sizeof sources / sizeof *sources && !*line; i++) {
+        char *output = read_journal(watch, sources[i].match, sources[i].priority);
+        if (output && sources[i].takes_first)
+            output[strcspn(output, "\n")] = '\0';
+        if (output)
+            reason_find(line, sizeof line, output);
+        free(output);
+    }
+    return quote_line(line, text);
 }
 
 /* Quotes why the agent's node has exited. The agent reports only a start that has failed at
@@ -200,8 +221,11 @@ static void explain_outcome(const struct watch *watch, enum takeover_outcome out
     if (outcome >= TAKEOVER_SERVICE_FAILS)
         explain_failure(watch, outcome, why);
     else if (outcome == TAKEOVER_STUCK)
-        (void)fault_set(why, "%.100s runs the node, but five minutes have passed while %s",
-                        watch->unit, describe_wait(watch));
+        (void)fault_set(
+            why,
+            "%.60s is running, but %lld minutes have passed while %s; `journalctl -u %.60s -n 30` shows more",
+            watch->unit, (long long)((zclock_mono() - watch->began_ms) / 60000),
+            describe_wait(watch), watch->unit);
     else if (outcome == TAKEOVER_HELD_DOWN)
         (void)fault_set(why, "the agent keeps the node down: %s",
                         start_is_allowed(takeover->answer) ? "the chain has halted for an upgrade"
@@ -233,6 +257,7 @@ enum takeover_outcome takeover_wait(struct takeover *takeover, enum takeover_goa
     struct watch watch = {.takeover = takeover,
                           .goal = goal,
                           .unit = is_agents ? takeover->agent_unit : in_list(takeover->units, 0),
+                          .began_ms = zclock_mono(),
                           .excused_until_ms = zclock_mono() + measure_excuse_ms(takeover),
                           .first_height = -1,
                           .height = -1};

@@ -8,12 +8,14 @@
 #include "node/setup/confine.h"
 #include "node/setup/old_unit.h"
 #include "node/setup/environment.h"
+#include "node/setup/handover.h"
 #include "node/setup/shell_words.h"
 #include "node/setup/unit_links.h"
 #include "proto/base/shown.h"
 
 #define SECTION "[Service]"
 #define FROM_UNIT "# " SERVICE_MARK ": the agent starts the node, with what this had of "
+#define FROM_NO_UNIT "# " SERVICE_MARK ": the agent starts the node, as its user."
 
 char *dropin_read_text(const struct host *host, const char *service)
 {
@@ -149,14 +151,17 @@ static void add_process_lines(const struct service_plan *plan, json_t *lines, js
 {
     struct unit unit = {.name = ""};
     if (*plan->node->unit && unit_read(plan->host, plan->node->unit, &unit)) {
-        words_add_once(lines, FROM_UNIT "%s.", unit.name);
+        if (unit_is_transient(plan->host, unit.name))
+            words_add(lines, FROM_NO_UNIT); /* There will be none to go back to. */
+        else
+            words_add_once(lines, FROM_UNIT "%s.", unit.name);
         unit_links_copy(plan, unit.name, lines);
         unit_links_note_dependants(plan, unit.name);
         words_add(lines, SECTION);
         old_unit_copy_settings(plan, &unit, lines, secrets);
         old_unit_copy_confinement(plan, &unit, lines);
     } else {
-        words_add(lines, "# " SERVICE_MARK ": the agent starts the node, as its user.");
+        words_add(lines, FROM_NO_UNIT);
         words_add(lines, SECTION);
     }
     bool has_all = true;
@@ -318,6 +323,26 @@ static bool keeps_first_part(const struct service_plan *plan, const json_t *firs
     return json_array_size(first) > 0 && plan->continues && (!plan->names_user || is_only_source);
 }
 
+/* Removes the old unit's bar, which release 0.6.0 could copy. Returns whether it was there. */
+static bool remove_bar_lines(json_t *lines)
+{
+    const size_t count = json_array_size(lines);
+    for (size_t i = count; i-- > 0;)
+        if (handover_is_bar_line(in_list(lines, i)))
+            (void)json_array_remove(lines, i);
+    return json_array_size(lines) < count;
+}
+
+bool dropin_has_bar(const struct host *host, const char *service)
+{
+    char *text = dropin_read_text(host, service);
+    json_t *lines = dropin_list_first_part(text);
+    bool has = remove_bar_lines(lines);
+    json_decref(lines);
+    free(text);
+    return has;
+}
+
 void dropin_write_texts(const struct service_plan *plan, struct service_file *dropin,
                         struct service_file *variables)
 {
@@ -325,6 +350,7 @@ void dropin_write_texts(const struct service_plan *plan, struct service_file *dr
     json_t *lines = dropin_list_first_part(there), *secrets = json_object();
     bool keeps = keeps_first_part(plan, lines), is_ours = there && strstr(there, SERVICE_MARK);
     char *hidden = keeps ? host_read_text(plan->host, variables->path) : NULL;
+    (void)remove_bar_lines(lines);
     if (!keeps) {
         (void)json_array_clear(lines);
         if (!runtime_driver(plan->settings)->is_parent)

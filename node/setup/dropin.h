@@ -28,6 +28,9 @@ bool dropin_is_current(const struct service_plan *plan, const char *text);
  * variable there. */
 void dropin_hide_secrets(const struct service_plan *plan, json_t *lines, json_t *secrets);
 
+/* Returns whether the service's drop-in has a line of an old unit's bar, so that it never starts. */
+bool dropin_has_bar(const struct host *host, const char *service);
+
 /* Sets the texts of the service's drop-in, setup.conf, and of its file of secret variables; NULL
  * for one that is not needed. It writes no file. The caller frees them. */
 void dropin_write_texts(const struct service_plan *plan, struct service_file *dropin,

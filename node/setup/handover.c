@@ -18,8 +18,10 @@
 
 #define FOLDER "/etc/systemd/system/%s.d"
 #define BAR_NAME "stagger.conf"
+#define START_LINE "RefuseManualStart=yes"
+#define CONDITION_LINE "ConditionPathExists=!/"
 #define STOP_LINE "RefuseManualStop=yes"
-#define FORMAT_BAR(end) "[Unit]" end "RefuseManualStart=yes" end "ConditionPathExists=!/" end
+#define FORMAT_BAR(end) "[Unit]" end START_LINE end CONDITION_LINE end
 
 const char *handover_name_bar(const char *unit, char path[HOST_PATH_MAX])
 {
@@ -32,10 +34,16 @@ enum takeover_bar handover_read_bar(const struct host *host, const char *unit)
     char *text = host_read_text(host, handover_name_bar(unit, path));
     enum takeover_bar bar = TAKEOVER_UNBARRED;
     /* One that root's umask has hidden from this user counts. An empty one is a failed write. */
-    if (text ? strstr(text, "RefuseManualStart=yes") != NULL : host_has_path(host, path))
+    if (text ? strstr(text, START_LINE) != NULL : host_has_path(host, path))
         bar = text && strstr(text, STOP_LINE) ? TAKEOVER_WHOLLY_BARRED : TAKEOVER_START_BARRED;
     free(text);
     return bar;
+}
+
+bool handover_is_bar_line(const char *line)
+{
+    static const char *const lines[] = {START_LINE, CONDITION_LINE, STOP_LINE, NULL};
+    return words_match_pattern(line, lines);
 }
 
 bool handover_write_bar(const struct host *host, const char *unit, enum takeover_bar bar,

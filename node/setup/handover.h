@@ -18,6 +18,9 @@ const char *handover_name_bar(const char *unit, char path[HOST_PATH_MAX]);
 
 enum takeover_bar handover_read_bar(const struct host *host, const char *unit);
 
+/* Returns whether a line of a unit is one of a bar's. The agent's service must get none. */
+bool handover_is_bar_line(const char *line);
+
 /* Gives the unit this bar in one step, or removes its bar. */
 MUST_CHECK bool handover_write_bar(const struct host *host, const char *unit, enum takeover_bar bar,
                                    struct fault *fault);

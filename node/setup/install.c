@@ -203,6 +203,26 @@ static bool copy_binary(const struct host *host, int from, const char *path,
     return false;
 }
 
+bool install_copy_current_binary(const struct host *host, const struct host_node *node,
+                                 const char *path, struct fault *fault)
+{
+    char current[HOST_PATH_MAX], above[HOST_PATH_MAX];
+    struct rights_owner writer;
+    const char *name = host_split_path(path, above);
+    const struct rights_owner user = access_find_controller(host, above);
+    const struct conf_owner owner = {user.uid, user.gid, 0755, 0};
+    node_binary_name_current(node, current);
+    int OPENED binary = access_open_file(host, current);
+    if (binary < 0)
+        return disk_fault(current, fault);
+    int OPENED folder = access_open_parent(host, path, &writer, fault);
+    if (folder < 0)
+        return false;
+    RIGHTS_OF(writer);
+    (void)unlinkat(folder, name, 0); /* A killed command can have left it. */
+    return copy_binary(host, binary, path, &owner, fault);
+}
+
 /* Creates `path` as a link to cosmovisor's folder `tree`. The link is the user's, so anyone who
  * follows it does so with that user's rights. */
 static bool link_cosmovisor_folder(const struct host *host, const char *tree, const char *path,

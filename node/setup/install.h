@@ -43,4 +43,9 @@ MUST_CHECK bool install_cosmovisor_tree(const struct host *host, const struct ho
                                         const struct conf_owner *owner, bool *changed,
                                         struct fault *fault);
 
+/* Copies the node's present version to `path`, for the owner of that folder. It is read with the
+ * rights of the user who controls it. */
+MUST_CHECK bool install_copy_current_binary(const struct host *host, const struct host_node *node,
+                                            const char *path, struct fault *fault);
+
 #endif

@@ -12,30 +12,40 @@
 #include <unistd.h>
 
 #include "node/base/disk.h"
+#include "node/base/file.h"
 #include "node/home/databases.h"
 #include "node/setup/access.h"
 #include "node/setup/old_unit.h"
+#include "node/setup/program.h"
 #include "node/setup/role.h"
 #include "node/setup/shell_words.h"
 #include "proto/base/encoding.h"
 #include "proto/base/shown.h"
 
 #define RECORD_NAME "node-key.sha256"
+#define KEY_FILE "config/priv_validator_key.json"
 #define HASH_TEXT HEX_TEXT(SHA256_DIGEST_LENGTH)
+#define MARK_MAX 64
 #define PATH_ENDS "\"' \t\n:,;"
 #define TREE "/cosmovisor/"
 #define LINK_DRAFT ".current.stagger"
 
 /* --- which node a home belongs to --- */
 
-/* Returns the text of the file that a key of the node's config.toml names, or NULL. */
-static char *read_named_file(const struct host *host, const char *home, const char *key,
-                             const char *usual)
+/* Writes the path of the file that a key of the node's config.toml names, and returns it. */
+static const char *name_node_file(const struct host *host, const char *home, const char *key,
+                                  const char *usual, char path[HOST_PATH_MAX])
 {
-    char name[HOST_PATH_MAX], path[HOST_PATH_MAX];
+    char name[HOST_PATH_MAX];
     role_read_node_setting(host, home, key, usual, name);
-    return host_read_text(host,
-                          *name == '/' ? name : text_fit(path, sizeof path, "%s/%s", home, name));
+    return *name == '/' ? text_fit(path, HOST_PATH_MAX, "%s", name)
+                        : text_fit(path, HOST_PATH_MAX, "%s/%s", home, name);
+}
+
+static const char *name_validator_key(const struct host *host, const char *home,
+                                      char path[HOST_PATH_MAX])
+{
+    return name_node_file(host, home, "priv_validator_key_file", KEY_FILE, path);
 }
 
 static void wipe_text(char *text)
@@ -49,7 +59,9 @@ static void wipe_text(char *text)
 static void hash_node_key(const struct host *host, const char *home, char hash[HASH_TEXT])
 {
     uint8_t bytes[SHA256_DIGEST_LENGTH];
-    char *text = read_named_file(host, home, "node_key_file", "config/node_key.json");
+    char path[HOST_PATH_MAX];
+    char *text = host_read_text(
+        host, name_node_file(host, home, "node_key_file", "config/node_key.json", path));
     size_t size = 0;
     for (const char *at = text; at && *at; at++)
         if (!strchr(" \t\r\n", *at))
@@ -69,36 +81,66 @@ static char *read_agent_file(const struct host *host, const struct settings *set
     return host_read_text(host, text_fit(path, sizeof path, "%s/%s", dir, name));
 }
 
-/* Writes the hash of the configured node's key, from its home or else from the record; or "". */
-static void recall_node_key(const struct host *host, const struct settings *settings,
-                            char hash[HASH_TEXT])
+/* Returns the JSON of a text, or NULL. Wipes and frees the text. */
+static json_t *parse_and_wipe(char *text)
 {
-    hash_node_key(host, settings_text(settings, SETTING_PROCESS_HOME), hash);
-    char *record = *hash ? NULL : read_agent_file(host, settings, RECORD_NAME);
-    if (record && strcspn(record, "\r\n") == HASH_TEXT - 1)
-        text_fit(hash, HASH_TEXT, "%.*s", HASH_TEXT - 1, record);
-    free(record);
+    json_t *value = text ? json_loads(text, 0, NULL) : NULL;
+    wipe_text(text);
+    return value;
 }
 
-/* Returns whether the agent knows a validator, and the home signs with the key of another. */
-static bool has_other_validator(const struct host *host, const struct settings *settings,
-                                const char *home)
+/* What tells one node from another. Each text is "" if it is not known. */
+struct node_marks {
+    char node_key[HASH_TEXT], chain_id[MARK_MAX];
+    char validator[MARK_MAX]; /* its address */
+};
+
+/* A node with a remote signer does not use its key file. */
+static struct node_marks read_marks_of_home(const struct host *host, const char *home)
 {
-    char signer[HOST_PATH_MAX];
-    char *texts[] = {
-        read_agent_file(host, settings, "agent.json"),
-        read_named_file(host, home, "priv_validator_key_file", "config/priv_validator_key.json")};
-    json_t *agent = texts[0] ? json_loads(texts[0], 0, NULL) : NULL;
-    json_t *key = texts[1] ? json_loads(texts[1], 0, NULL) : NULL;
-    const char *known = in_text(agent, "validator"), *found = in_text(key, "address");
+    char path[HOST_PATH_MAX], signer[HOST_PATH_MAX];
+    struct node_marks marks = {.chain_id = ""};
+    hash_node_key(host, home, marks.node_key);
+    node_read_chain_id(host,
+                       name_node_file(host, home, "genesis_file", "config/genesis.json", path),
+                       marks.chain_id, sizeof marks.chain_id);
     role_read_node_setting(host, home, "priv_validator_laddr", "", signer);
-    bool differs = *known && *found && !*signer && !in_bool(agent, "follower") &&
-                   strcasecmp(known, found) != 0;
-    json_decref(agent);
+    json_t *key =
+        *signer ? NULL : parse_and_wipe(host_read_text(host, name_validator_key(host, home, path)));
+    text_fit(marks.validator, sizeof marks.validator, "%s", in_text(key, "address"));
     json_decref(key);
-    free(texts[0]);
-    wipe_text(texts[1]);
-    return differs;
+    return marks;
+}
+
+static bool do_marks_differ(const char *one, const char *other)
+{
+    return *one && *other && strcmp(one, other) != 0;
+}
+
+static bool is_same_address(const char *one, const char *other)
+{
+    return *one && strcasecmp(one, other) == 0;
+}
+
+/* Returns whether a home signs with a key that is neither that of the agent's validator nor the one
+ * in the configured home, which can be a throwaway key. `agent` is agent.json, or NULL. */
+static bool has_other_validator(const json_t *agent, const struct node_marks *own,
+                                const struct node_marks *found)
+{
+    const char *known = in_bool(agent, "follower") ? "" : in_text(agent, "validator");
+    return *found->validator && (*known || *own->validator) &&
+           !is_same_address(found->validator, known) &&
+           !is_same_address(found->validator, own->validator);
+}
+
+/* Returns the agent's present chain id, or "". After a fork, chain.id still has the earlier one. */
+static const char *recall_chain_id(const json_t *agent, const struct settings *settings,
+                                   const struct node_marks *own)
+{
+    const char *configured = settings_text(settings, SETTING_CHAIN_ID);
+    if (*in_text(agent, "chain_id"))
+        return in_text(agent, "chain_id");
+    return configured ? configured : own->chain_id;
 }
 
 static bool is_missing(const struct host *host, const char *folder, const char *name)
@@ -113,30 +155,69 @@ bool move_is_home_gone(const struct host *host, const char *home)
     return is_missing(host, home, "/config") && is_missing(host, home, "/cosmovisor");
 }
 
-bool move_have_same_node_key(const struct host *host, const char *home, const char *other_home)
+static bool is_same_node(const struct host *host, const struct settings *settings, const char *home)
 {
-    char one[HASH_TEXT], other[HASH_TEXT];
-    hash_node_key(host, home, one);
-    hash_node_key(host, other_home, other);
-    return *one && strcmp(one, other) == 0;
+    const char *old = settings_text(settings, SETTING_PROCESS_HOME);
+    const struct node_marks found = read_marks_of_home(host, home);
+    struct node_marks own = read_marks_of_home(host, old);
+    json_auto_t *agent = parse_and_wipe(read_agent_file(host, settings, "agent.json"));
+    char *record = *own.node_key ? NULL : read_agent_file(host, settings, RECORD_NAME);
+    if (record && strcspn(record, "\r\n") == HASH_TEXT - 1)
+        text_fit(own.node_key, HASH_TEXT, "%.*s", HASH_TEXT - 1, record);
+    free(record);
+    if (do_marks_differ(recall_chain_id(agent, settings, &own), found.chain_id) ||
+        has_other_validator(agent, &own, &found))
+        return false;
+    return *own.node_key && *found.node_key ? strcmp(own.node_key, found.node_key) == 0
+                                            : move_is_home_gone(host, old);
 }
 
-static bool is_same_node(const struct host *host, const struct settings *settings,
-                         const struct host_node *node)
+bool move_is_earlier_copy(const struct host *host, const struct settings *settings,
+                          const char *old_home)
 {
-    char known[HASH_TEXT], found[HASH_TEXT];
-    const char *chain_id = settings_text(settings, SETTING_CHAIN_ID);
-    recall_node_key(host, settings, known);
-    hash_node_key(host, node->home, found);
-    if (*known && *found)
-        return strcmp(known, found) == 0;
-    return move_is_home_gone(host, settings_text(settings, SETTING_PROCESS_HOME)) &&
-           (!chain_id || !*node->chain_id || strcmp(chain_id, node->chain_id) == 0) &&
-           !has_other_validator(host, settings, node->home);
+    const struct node_marks own =
+        read_marks_of_home(host, settings_text(settings, SETTING_PROCESS_HOME));
+    const struct node_marks found = read_marks_of_home(host, old_home);
+    json_auto_t *agent = parse_and_wipe(read_agent_file(host, settings, "agent.json"));
+    bool has_other_chain = do_marks_differ(own.chain_id, found.chain_id) &&
+                           strcmp(found.chain_id, in_text(agent, "before")) != 0 &&
+                           strcmp(found.chain_id, in_text(agent, "configured")) != 0;
+    return *own.node_key && strcmp(own.node_key, found.node_key) == 0 && !has_other_chain &&
+           !has_other_validator(agent, &own, &found);
 }
 
-static bool does_node_run_in(const struct host *host, const struct host_nodes *nodes,
-                             const char *home)
+enum move_shared_key move_find_shared_key(const struct host *host, const char *home,
+                                          const char *other_home)
+{
+    const struct node_marks one = read_marks_of_home(host, home);
+    const struct node_marks other = read_marks_of_home(host, other_home);
+    if (do_marks_differ(one.chain_id, other.chain_id) || has_other_validator(NULL, &one, &other))
+        return MOVE_SHARES_NO_KEY;
+    if (*one.node_key && strcmp(one.node_key, other.node_key) == 0)
+        return MOVE_SHARES_NODE_KEY;
+    return is_same_address(one.validator, other.validator) ? MOVE_SHARES_VALIDATOR_KEY
+                                                           : MOVE_SHARES_NO_KEY;
+}
+
+enum move_old_key move_compare_old_key(const struct host *host, const struct home_move *move,
+                                       char path[HOST_PATH_MAX])
+{
+    char used[HOST_PATH_MAX];
+    /* A key that is kept outside of the old home is not left behind. */
+    if (!move_is_old_home_in(move, name_validator_key(host, move->from, path)))
+        text_fit(path, HOST_PATH_MAX, "%s/" KEY_FILE, move->from);
+    if (!host_has_path(host, path))
+        return MOVE_OLD_KEY_NONE;
+    name_validator_key(host, move->to, used);
+    if (host_is_same_folder(host, path, used))
+        return MOVE_OLD_KEY_IN_USE;
+    json_auto_t *old_key = parse_and_wipe(host_read_text(host, path));
+    json_auto_t *new_key = parse_and_wipe(host_read_text(host, used));
+    return json_equal(old_key, new_key) ? MOVE_OLD_KEY_COPIED : MOVE_OLD_KEY_DIFFERS;
+}
+
+bool move_does_node_run_in(const struct host *host, const struct host_nodes *nodes,
+                           const char *home)
 {
     for (uint32_t i = 0; i < nodes->count; i++)
         if (nodes->list[i].runs && host_is_same_folder(host, nodes->list[i].home, home))
@@ -155,9 +236,9 @@ enum move_verdict move_judge_home(const struct host *host, const struct host_nod
     /* A link in the old place still works, but this driver knows its node by the path. */
     if (host_is_same_folder(host, old, node->home))
         return runtime_driver(settings)->is_parent ? MOVE_SAME_NODE : MOVE_NONE;
-    if (!is_same_node(host, settings, node))
+    if (!is_same_node(host, settings, node->home))
         return MOVE_NONE;
-    return does_node_run_in(host, nodes, old) ? MOVE_STILL_RUNS : MOVE_SAME_NODE;
+    return move_does_node_run_in(host, nodes, old) ? MOVE_STILL_RUNS : MOVE_SAME_NODE;
 }
 
 bool move_record_node_key(const struct host *host, const struct settings *settings,
@@ -323,9 +404,20 @@ static bool is_link_wrong(const struct host *host, const struct home_move *move,
            (repair == MOVE_LINK_INTO_OLD_HOME && move_is_old_home_in(move, target));
 }
 
+/* Returns whether the first version has a binary of this name, and the second one has no copy. */
+static bool do_versions_differ(const struct host *host, const char *first, const char *second,
+                               const char *name)
+{
+    char path[HOST_PATH_MAX];
+    int OPENED one = access_open_file(host, text_fit(path, sizeof path, "%s/bin/%s", first, name));
+    int OPENED other =
+        access_open_file(host, text_fit(path, sizeof path, "%s/bin/%s", second, name));
+    return one >= 0 && !file_have_same_bytes(one, other);
+}
+
 bool move_repair_current_link(const struct host *host, const struct home_move *move,
-                              const char *home, enum move_link_repair repair, json_t *changes,
-                              struct fault *fault)
+                              const char *home, const char *name, enum move_link_repair repair,
+                              json_t *changes, json_t *notes, struct fault *fault)
 {
     char link[HOST_PATH_MAX], target[HOST_PATH_MAX], own[HOST_PATH_MAX];
     struct rights_owner writer;
@@ -340,6 +432,13 @@ bool move_repair_current_link(const struct host *host, const struct home_move *m
     if (!host_has_path(host, own) || host_is_same_folder(host, target, own) ||
         !is_link_wrong(host, move, target, repair))
         return true;
+    if (name && do_versions_differ(host, target, own, name)) {
+        words_add_once(notes,
+                       "warning: %s still points to %s, since %s has a different binary: copy the "
+                       "node's version there, and point the link to it",
+                       link, target, own);
+        return true;
+    }
     if (writer.uid == 0) /* the link is the user's, like the folder */
         writer = (struct rights_owner){.uid = about.st_uid, .gid = about.st_gid};
     RIGHTS_OF(writer);

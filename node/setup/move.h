@@ -2,8 +2,9 @@
  *
  * A home is that of a configured node if it has the same node key, and no node runs in the old
  * place. The old home is often gone by then, so `stagger setup` keeps a hash of that key in
- * agent.dir. Where a key is not known, the old home must be gone, and neither the chain id nor the
- * validator's address may differ. */
+ * agent.dir. Where a node key is not known, the old home must be gone. A node key is easily copied
+ * with the other settings, so neither the agent's present chain id nor the validator's key may be
+ * known to differ. */
 #ifndef STAGGER_NODE_SETUP_MOVE_H
 #define STAGGER_NODE_SETUP_MOVE_H
 
@@ -23,8 +24,24 @@ enum move_verdict move_judge_home(const struct host *host, const struct host_nod
 /* Returns whether a home has neither a node's settings nor its versions any more. */
 bool move_is_home_gone(const struct host *host, const char *home);
 
-/* Returns whether both homes have a node key, and it is the same. */
-bool move_have_same_node_key(const struct host *host, const char *home, const char *other_home);
+/* Returns whether `old_home` still exists, and is a copy that the node of `settings` has left
+ * behind on its way to process.home. The chain can have forked since. */
+bool move_is_earlier_copy(const struct host *host, const struct settings *settings,
+                          const char *old_home);
+
+/* Returns whether a node runs in this home: it is among `nodes`, or has locked its databases. */
+bool move_does_node_run_in(const struct host *host, const struct host_nodes *nodes,
+                           const char *home);
+
+enum move_shared_key {
+    MOVE_SHARES_NO_KEY,
+    MOVE_SHARES_VALIDATOR_KEY, /* but not the node key */
+    MOVE_SHARES_NODE_KEY,      /* and the validator's key is not known to differ */
+};
+
+/* Returns what the nodes of two homes would both use. On different chains that is nothing. */
+enum move_shared_key move_find_shared_key(const struct host *host, const char *home,
+                                          const char *other_home);
 
 /* Keeps the hash of the node key in agent.dir, if both exist. */
 MUST_CHECK bool move_record_node_key(const struct host *host, const struct settings *settings,
@@ -33,6 +50,17 @@ MUST_CHECK bool move_record_node_key(const struct host *host, const struct setti
 struct home_move {
     char from[HOST_PATH_MAX], to[HOST_PATH_MAX]; /* `from` is "" if nothing has moved */
 };
+
+enum move_old_key {
+    MOVE_OLD_KEY_NONE,
+    MOVE_OLD_KEY_COPIED,  /* the new home has the same key in a file of its own */
+    MOVE_OLD_KEY_IN_USE,  /* the new home leads to this very file */
+    MOVE_OLD_KEY_DIFFERS, /* the new home has a different key, or none */
+};
+
+/* Compares the validator's key in the old home with that of the new one, and writes its path. */
+enum move_old_key move_compare_old_key(const struct host *host, const struct home_move *move,
+                                       char path[HOST_PATH_MAX]);
 
 /* Returns new settings whose paths and commands have the new home in place of the old one. A path
  * that exists only in the old home stays. Returns NULL with a fault. */
@@ -55,9 +83,11 @@ enum move_link_repair {
 };
 
 /* Points the home's link cosmovisor/current to the version of the same name in its own folders, if
- * it is such a link. Adds a line to `changes` then. */
+ * it is such a link. Adds a line to `changes` then. If the binaries `name` of the two versions
+ * differ, the link stays, and `notes` gets a warning. */
 MUST_CHECK bool move_repair_current_link(const struct host *host, const struct home_move *move,
-                                         const char *home, enum move_link_repair repair,
-                                         json_t *changes, struct fault *fault);
+                                         const char *home, const char *name,
+                                         enum move_link_repair repair, json_t *changes,
+                                         json_t *notes, struct fault *fault);
 
 #endif

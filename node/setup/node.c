@@ -67,13 +67,13 @@ FILE *node_open_genesis(const struct host *host, const struct host_node *node)
     return fd < 0 ? NULL : fdopen(fd, "r");
 }
 
-/* Sets the node's chain id from the first GENESIS_LOOK bytes of its genesis.json. */
-static void read_chain_id(const struct host *host, struct host_node *node)
+void node_read_chain_id(const struct host *host, const char *genesis, char *id, size_t room)
 {
-    FILE *STREAMED file = node_open_genesis(host, node);
+    int fd = access_open_file(host, genesis);
+    FILE *STREAMED file = fd < 0 ? NULL : fdopen(fd, "r");
     char *text = file ? calloc(1, GENESIS_LOOK + 1) : NULL;
     if (text && fread(text, 1, GENESIS_LOOK, file) > 0)
-        find_top_level_string(text, "chain_id", node->chain_id, sizeof node->chain_id);
+        find_top_level_string(text, "chain_id", id, room);
     free(text);
 }
 
@@ -102,7 +102,8 @@ bool node_home_read(const struct host *host, struct host_node *node)
     if (!*node->listens)
         read_rpc_address(host, path, node);
     node_format_rpc_url(node->listens, node->rpc);
-    read_chain_id(host, node);
+    snprintf(path, sizeof path, "%.4000s/config/genesis.json", node->home);
+    node_read_chain_id(host, path, node->chain_id, sizeof node->chain_id);
     return true;
 }
 

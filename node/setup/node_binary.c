@@ -222,12 +222,17 @@ static enum node_binary_return compare_with_unit(const struct host *host,
 {
     char tree[HOST_PATH_MAX];
     text_fit(tree, sizeof tree, "%s/cosmovisor", node->home);
-    if (of_unit->cosmovisor || strstr(of_unit->program, "/cosmovisor/current/"))
-        return NODE_BINARY_KEPT;
-    int OPENED binary = node_binary_open(host, of_unit, path);
+    /* After a move, the unit can still have the folders of the old home. */
+    int OPENED binary = install_find_external_tree(host, of_unit, path)
+                            ? open_version(host, node, path, "current")
+                            : -1;
     int OPENED current = open_version(host, node, tree, "current");
-    if (binary >= 0 && file_have_same_bytes(binary, current))
+    if (!of_unit->cosmovisor)
+        binary = node_binary_open(host, of_unit, path);
+    if (file_have_same_bytes(binary, current))
         return NODE_BINARY_KEPT;
+    if (of_unit->cosmovisor || strstr(of_unit->program, "/cosmovisor/current/"))
+        return binary >= 0 && current >= 0 ? NODE_BINARY_LOST : NODE_BINARY_KEPT;
     bool is_certain = (binary >= 0 || *of_unit->program == '/') && current >= 0 &&
                       strcmp(launch_base_name(path), node->name) == 0 &&
                       !might_be_wrapper(current, binary, path);

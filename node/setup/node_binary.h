@@ -25,13 +25,13 @@ MUST_CHECK bool node_binary_check_takeover(const struct host *host, const struct
 
 enum node_binary_return {
     NODE_BINARY_KEPT,       /* the unit starts the agent's current version */
-    NODE_BINARY_NEEDS_LINK, /* it does so once its own binary is a link to that */
+    NODE_BINARY_NEEDS_LINK, /* it does so once its own binary is a copy of that, or a link */
     NODE_BINARY_LOST,
 };
 
 /* Finds out whether the node keeps its version if this unit runs it again. `node` has the home and
- * the binary's name of the agent. Writes the path of the unit's binary for a link, and a fault if
- * the version would be lost. */
+ * the binary's name of the agent. Writes the path of the unit's binary, and a fault if the version
+ * would be lost. */
 enum node_binary_return node_binary_judge_return(const struct host *host,
                                                  const struct host_node *node, const char *unit,
                                                  char path[HOST_PATH_MAX], struct fault *fault);

@@ -26,17 +26,32 @@ struct lineage {
 
 void node_unit_read_cgroup(const char *cgroup, char unit[HOST_WORD_MAX])
 {
-    static const char *const general[] = {"user@",      "cron",       "ssh",     "docker",
-                                          "containerd", "supervisor", "stagger", "getty@"};
-    const char *end = strstr(cgroup, ".service"), *begin = end;
-    *unit = '\0';
-    while (begin && begin > cgroup && begin[-1] != '/')
-        begin--;
-    for (size_t i = 0; begin && i < sizeof general / sizeof general[0]; i++)
-        if (strncmp(begin, general[i], strlen(general[i])) == 0)
+    static const char *const general[] = {"user@*",
+                                          "getty@*",
+                                          "cron.service",
+                                          "crond.service",
+                                          "cronie.service",
+                                          "ssh.service",
+                                          "sshd.service",
+                                          "ssh@*",
+                                          "sshd@*",
+                                          "docker.service",
+                                          "containerd.service",
+                                          "supervisor.service",
+                                          "supervisord.service",
+                                          "stagger.service",
+                                          "stagger@*",
+                                          NULL};
+    for (const char *part = cgroup; *part; part += *part != '\0') {
+        size_t length = strcspn(part, "/\n");
+        snprintf(unit, HOST_WORD_MAX, "%.*s", (int)length, part);
+        if (unit_is_name(unit) && words_match_pattern(unit, general))
+            break;
+        if (unit_is_name(unit))
             return;
-    if (begin)
-        snprintf(unit, HOST_WORD_MAX, "%.*s.service", (int)(end - begin), begin);
+        part += length;
+    }
+    *unit = '\0';
 }
 
 bool node_unit_runs_agent(const struct host *host, const char *name)

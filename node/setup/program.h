@@ -58,4 +58,7 @@ void node_format_rpc_url(const char *listens, char out[HOST_WORD_MAX]);
 /* Opens the genesis.json in the node's home for reading; NULL if that fails. */
 FILE *node_open_genesis(const struct host *host, const struct host_node *node);
 
+/* Writes the chain id at the beginning of a genesis file. `id` stays if that cannot be read. */
+void node_read_chain_id(const struct host *host, const char *genesis, char *id, size_t room);
+
 #endif

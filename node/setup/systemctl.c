@@ -1,6 +1,7 @@
 /* Talks to systemd through its own command, so that a dry run prints what a real one does. */
 #include "node/setup/systemctl.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
@@ -18,6 +19,7 @@
 
 #define FOLDER "/etc/systemd/system"
 #define WORDS_MAX 32
+#define OUTPUT_MAX (256L * 1024)
 
 /* Runs the command with its output in this file, and returns its status as spawn_status() does. */
 static int run_to_end(const struct shell_line *command, int output)
@@ -40,24 +42,52 @@ static int run_to_end(const struct shell_line *command, int output)
     return spawn_status(started.pid);
 }
 
-bool systemctl_run_command(const struct shell_line *command, char output[SYSTEMCTL_OUTPUT_MAX],
-                           struct fault *fault)
+char *systemctl_read_output(const struct shell_line *command, struct fault *fault)
 {
     char line[SHELL_TEXT_MAX];
     int OPENED file = memfd_create("output", MFD_CLOEXEC);
-    *output = '\0';
-    if (file < 0)
-        return disk_fault("no file for a command's output", fault);
-    if (!shell_has_command(command))
-        return fault_set(fault, "a name or a path is too long for a command");
+    if (file < 0) {
+        (void)disk_fault("no file for a command's output", fault);
+        return NULL;
+    }
+    if (!shell_has_command(command)) {
+        (void)fault_set(fault, "a name or a path is too long for a command");
+        return NULL;
+    }
     int status = run_to_end(command, file);
-    ssize_t size = pread(file, output, SYSTEMCTL_OUTPUT_MAX - 1, 0);
-    output[size > 0 ? size : 0] = '\0';
+    off_t size = lseek(file, 0, SEEK_END);
+    char *output = calloc(1, OUTPUT_MAX + 1);
+    assert(output);
+    (void)!pread(file, output, OUTPUT_MAX, size > OUTPUT_MAX ? size - OUTPUT_MAX : 0);
     if (status == 0)
-        return true;
+        return output;
     const char *said = text_trim(output), *last = strrchr(said, '\n');
-    return fault_set(fault, "\"%.150s\" has failed: %.200s", shell_write_line(command, line),
-                     last ? last + 1 : said);
+    (void)fault_set(fault, "\"%.150s\" has failed: %.200s", shell_write_line(command, line),
+                    last ? last + 1 : said);
+    free(output);
+    return NULL;
+}
+
+bool systemctl_run_command(const struct shell_line *command, struct fault *fault)
+{
+    char *output = systemctl_read_output(command, fault);
+    bool has_worked = output != NULL;
+    free(output);
+    return has_worked;
+}
+
+/* Returns a new object with the properties that the option names, or NULL with a fault. */
+static json_t *show_properties(const char *unit, const char *option, struct fault *fault)
+{
+    const struct shell_line show = SHELL_LINE("systemctl", "show", option, unit);
+    char *output = systemctl_read_output(&show, fault), *rest = NULL;
+    if (!output)
+        return NULL;
+    json_t *told = json_object();
+    for (char *line = strtok_r(output, "\n", &rest); line; line = strtok_r(NULL, "\n", &rest))
+        (void)words_assign(told, line);
+    free(output);
+    return told;
 }
 
 static bool has_value(const json_t *properties, const char *name, const char *value)
@@ -65,25 +95,26 @@ static bool has_value(const json_t *properties, const char *name, const char *va
     return strcmp(in_text(properties, name), value) == 0;
 }
 
+static bool is_active(const json_t *properties)
+{
+    bool is_down = has_value(properties, "ActiveState", "inactive") ||
+                   has_value(properties, "ActiveState", "failed");
+    return !is_down || strtoul(in_text(properties, "Job"), NULL, 10) > 0;
+}
+
 bool systemctl_read_state(const char *unit, struct systemctl_state *state, struct fault *fault)
 {
-    char output[SYSTEMCTL_OUTPUT_MAX], *rest = NULL;
-    const struct shell_line show =
-        SHELL_LINE("systemctl", "show",
-                   "--property=LoadState,ActiveState,Job,MainPID,NRestarts,NeedDaemonReload,"
-                   "RefuseManualStart,RefuseManualStop",
-                   unit);
-    if (!systemctl_run_command(&show, output, fault))
+    json_t *told =
+        show_properties(unit,
+                        "--property=LoadState,ActiveState,Job,MainPID,NRestarts,NeedDaemonReload,"
+                        "RefuseManualStart,RefuseManualStop",
+                        fault);
+    if (!told)
         return false;
-    json_t *told = json_object();
-    for (char *line = strtok_r(output, "\n", &rest); line; line = strtok_r(NULL, "\n", &rest))
-        (void)words_assign(told, line);
-    bool is_down =
-        has_value(told, "ActiveState", "inactive") || has_value(told, "ActiveState", "failed");
     bool is_told = *in_text(told, "ActiveState");
     *state = (struct systemctl_state){
         .is_loaded = has_value(told, "LoadState", "loaded"),
-        .is_active = !is_down || strtoul(in_text(told, "Job"), NULL, 10) > 0,
+        .is_active = is_active(told),
         .refuses_start = has_value(told, "RefuseManualStart", "yes"),
         .refuses_stop = has_value(told, "RefuseManualStop", "yes"),
         .needs_reload = has_value(told, "NeedDaemonReload", "yes"),
@@ -91,6 +122,43 @@ bool systemctl_read_state(const char *unit, struct systemctl_state *state, struc
         .main_pid = (pid_t)strtol(in_text(told, "MainPID"), NULL, 10)};
     json_decref(told);
     return is_told || fault_set(fault, "systemctl does not show the state of %.200s", unit);
+}
+
+/* Adds the units to which systemd passes on the stop of the one with these properties. systemctl
+ * puts a name with a backslash in quotes. */
+static void add_tied_units(const json_t *properties, json_t *units)
+{
+    static const char *const ties[] = {"RequiredBy", "RequisiteOf", "BoundBy", "ConsistsOf",
+                                       "PropagatesStopTo"};
+    for (size_t i = 0; i < sizeof ties / sizeof *ties; i++) {
+        json_t *names = words_split(in_text(properties, ties[i]));
+        for (size_t k = 0; k < json_array_size(names); k++)
+            if (words_is_name(in_list(names, k), ":-_.@\\"))
+                words_add_once(units, "%s", in_list(names, k));
+        json_decref(names);
+    }
+}
+
+json_t *systemctl_list_dependants(const json_t *stopped)
+{
+    static const char *const without_process[] = {"*.target", NULL};
+    json_t *units = json_deep_copy(stopped), *running = json_array();
+    for (size_t i = 0; i < json_array_size(units); i++) {
+        const char *name = in_list(units, i);
+        bool is_stopped = i < json_array_size(stopped);
+        json_t *told = show_properties(name,
+                                       "--property=ActiveState,Job,RequiredBy,RequisiteOf,"
+                                       "BoundBy,ConsistsOf,PropagatesStopTo",
+                                       NULL);
+        bool runs = *in_text(told, "ActiveState") && is_active(told);
+        if (runs || !is_stopped)
+            add_tied_units(told, units);
+        if (runs && !is_stopped && !words_match_pattern(name, without_process))
+            words_add(running, name);
+        json_decref(told);
+    }
+    json_decref(units);
+    return running;
 }
 
 static bool is_link(const struct host *host, const char *path)

@@ -5,12 +5,13 @@
 #include "node/base/shell.h"
 #include "node/setup/host.h"
 
-#define SYSTEMCTL_OUTPUT_MAX 2048
+/* Runs a command to its end. It has no terminal, so it outlasts ours. The fault quotes the command
+ * and its last line. */
+MUST_CHECK bool systemctl_run_command(const struct shell_line *command, struct fault *fault);
 
-/* Runs a command to its end, and writes what it has printed. The command has no terminal, so it
- * outlasts ours. The fault quotes the command and its last line. */
-MUST_CHECK bool systemctl_run_command(const struct shell_line *command,
-                                      char output[SYSTEMCTL_OUTPUT_MAX], struct fault *fault);
+/* Does the same, and returns what the command has printed, or the end of it if that is long. The
+ * caller frees it. Returns NULL if the command fails. */
+char *systemctl_read_output(const struct shell_line *command, struct fault *fault);
 
 struct systemctl_state {
     bool is_loaded;
@@ -23,6 +24,10 @@ struct systemctl_state {
 /* Asks the running systemd about a service. */
 MUST_CHECK bool systemctl_read_state(const char *unit, struct systemctl_state *state,
                                      struct fault *fault);
+
+/* Returns a new list of the active units that systemd would stop with those in `stopped`, even by
+ * way of others. It has no targets, and nothing for a unit in `stopped` that is inactive. */
+json_t *systemctl_list_dependants(const json_t *stopped);
 
 /* Returns a new list of the links in /etc by which a boot starts this unit. */
 json_t *systemctl_list_boot_links(const struct host *host, const char *unit);

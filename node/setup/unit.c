@@ -15,6 +15,7 @@
 #include "proto/base/text.h"
 
 #define SUFFIX ".service"
+#define TRANSIENT_FOLDER "/run/systemd/transient"
 #define BLANKS " \t"
 #define ROOT "/root"   /* whose home %h is */
 #define MARKS "@-:+!|" /* before the program of ExecStart */
@@ -53,10 +54,26 @@ static void get_template_name(const char *name, char out[HOST_WORD_MAX])
         snprintf(out, HOST_WORD_MAX, "%s", name);
 }
 
+/* Writes where `systemd-run` would have put the service's file, and returns whether it has. */
+static bool find_transient_file(const struct host *host, const char *name, char path[HOST_PATH_MAX])
+{
+    snprintf(path, HOST_PATH_MAX, TRANSIENT_FOLDER "/%.300s%s", name,
+             is_service(name) ? "" : SUFFIX);
+    return *name && host_has_path(host, path);
+}
+
+bool unit_is_transient(const struct host *host, const char *name)
+{
+    char path[HOST_PATH_MAX];
+    return find_transient_file(host, name, path);
+}
+
 /* Writes the path of the unit's file. Returns false if there is none, or it is masked. */
 static bool find_unit_file(const struct host *host, const char *name, char path[HOST_PATH_MAX])
 {
     char from[HOST_WORD_MAX], seen[HOST_PATH_MAX], target[HOST_PATH_MAX];
+    if (is_service(name) && find_transient_file(host, name, path))
+        return true;
     get_template_name(name, from);
     for (size_t i = 0; i < FOLDER_COUNT; i++) {
         snprintf(path, HOST_PATH_MAX, "%s/%s", folders[i], from);

@@ -40,6 +40,10 @@ json_t *unit_read_section(const struct host *host, const char *name, const char 
  * say. */
 int64_t unit_find_stop_timeout_ms(const struct unit *unit);
 
+/* Returns whether `systemd-run` has created this service, whose name can lack ".service". It can be
+ * read like any other, but is gone after its first stop. */
+bool unit_is_transient(const struct host *host, const char *name);
+
 /* Returns whether systemd accepts this as the name of a service. */
 bool unit_is_name(const char *name);
 
@@ -57,7 +61,8 @@ json_t *unit_build_environment(const struct host *host, const struct unit *unit)
  * nothing about any one. */
 bool unit_is_default_variable(const struct host *host, const char *variable);
 
-/* Returns a new sorted list of all services: unit files, and enabled instances of templates. */
+/* Returns a new sorted list of all lasting services: unit files, and enabled instances of
+ * templates. */
 json_t *unit_list_services(const struct host *host);
 
 #endif

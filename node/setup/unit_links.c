@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "node/base/launch.h"
+#include "node/setup/handover.h"
 #include "node/setup/shell_words.h"
 #include "proto/base/shown.h"
 
@@ -16,8 +17,9 @@
  * report that one of them has failed, so a requirement becomes a wish. */
 static void copy_awaited_units(const char *line, json_t *copied)
 {
-    static const char *const agents_own[] = {"network.target", "network-online.target",
-                                             "multi-user.target", "stagger*", NULL};
+    static const char *const agents_own[] = {"network.target",    "network-online.target",
+                                             "multi-user.target", "stagger.service",
+                                             "stagger@*",         NULL};
     static const char *const orders[] = {"After=*", NULL};
     json_t *names = words_split(strchr(line, '=') + 1);
     for (size_t i = 0; i < json_array_size(names); i++) {
@@ -41,6 +43,8 @@ void unit_links_copy(const struct service_plan *plan, const char *unit, json_t *
     char text[HOST_PATH_MAX];
     for (size_t i = 0; i < json_array_size(all); i++) {
         const char *line = in_list(all, i);
+        if (handover_is_bar_line(line))
+            continue;
         if (words_match_pattern(line, awaits)) {
             copy_awaited_units(line, copied);
         } else if (words_match_pattern(line, guards) && words_can_show(line) &&

@@ -9,7 +9,7 @@
 #include "node/setup/service.h"
 
 /* Appends a [Unit] section with what the old unit waits for to the drop-in's `lines`, if it waits
- * for more than the network. Its other ties are named in a note. */
+ * for more than the network. Its other ties are named in a note, and its bar is left out. */
 void unit_links_copy(const struct service_plan *plan, const char *unit, json_t *lines);
 
 /* Adds a note for each unit that needs the old one, starts it, or is started with it. */

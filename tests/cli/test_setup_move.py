@@ -12,6 +12,7 @@ from tests.cli.test_setup import CONF, DROPIN, Host
 OLD, NEW = "/var/lib/dcl/.node", "/mnt/big/node"
 RECEIVER = "/etc/alerts.url"
 MOUNTED = "/node/cosmovisor/genesis"  # in a container, or a unit with BindPaths=
+KEY = "config/priv_validator_key.json"
 RECORD = "var/lib/stagger/node-key.sha256"
 
 
@@ -39,6 +40,17 @@ class Moving(Host):
 
     def put_node_key(self, home, value):
         self.put(f"{home}/config/node_key.json", json.dumps({"priv_key": {"value": value}}))
+
+    def put_key(self, home, letter):
+        self.put(f"{home}/{KEY}", json.dumps({"address": letter * 40, "priv_key": letter}))
+
+    def put_chain(self, home, chain):
+        self.put(f"{home}/config/genesis.json", json.dumps({"chain_id": chain}))
+
+    def put_identity(self, **more):
+        identity = {"version": 1, "chain_id": "test-1", "account": "A" * 40, "validator": "A" * 40}
+        self.put("var/lib/stagger/agent.json", json.dumps(identity | more), 0o600)
+        self.own("var/lib/stagger/agent.json", "dcl")
 
     def point_unit_to(self, home):
         self.unit(
@@ -157,11 +169,147 @@ class AgentRunsNode(Moving):
 
     def test_such_an_agent_of_a_different_validator(self):
         self.path(RECORD).unlink()
-        identity = {"version": 1, "chain_id": "test-1", "account": "A" * 40, "validator": "A" * 40}
-        self.put("var/lib/stagger/agent.json", json.dumps(identity))
+        self.put_identity()
         self.move()
         self.put(f"{NEW}/config/priv_validator_key.json", json.dumps({"address": "B" * 40}))
         self.assert_gets_own_agent()
+
+
+class SameNodeKey(Moving):
+    """The new home has begun as a copy of the validator's."""
+
+    def setUp(self):
+        super().setUp()
+        self.put_key(OLD, "A")
+        self.put_identity()
+        self.copy()
+
+    def assert_is_different_node(self):
+        self.assertNotIn("copy", self.assert_gets_own_agent())
+
+    def test_a_different_chain(self):
+        self.put_chain(NEW, "other-1")
+        self.assert_is_different_node()
+
+    def test_a_different_chain_in_a_genesis_that_the_settings_name(self):
+        self.put("/srv/genesis.json", json.dumps({"chain_id": "other-1"}))
+        self.put(f"{NEW}/config/config.toml", 'genesis_file = "/srv/genesis.json"\n')
+        self.assert_is_different_node()
+
+    def test_a_different_validator_by_the_agents_memory(self):
+        self.put_key(NEW, "B")
+        shutil.rmtree(self.path(OLD))
+        self.assert_is_different_node()
+
+    def test_a_different_validator_by_the_old_home(self):
+        self.put_key(NEW, "B")
+        self.path("var/lib/stagger/agent.json").unlink()
+        self.assert_is_different_node()
+
+    def test_a_stopped_node_without_a_unit_keeps_its_agent(self):
+        self.put_key(NEW, "B")
+        self.point_unit_to(NEW)
+        self.assert_is_different_node()
+
+    def test_a_different_node_is_not_taken_for_one_that_was_left_behind(self):
+        self.put_chain(NEW, "other-1")
+        self.unit("other.service", f"[Service]\nExecStart=/usr/bin/noded start --home {NEW}\n")
+        self.assertIn("is a second node", "".join(self.setup_host()["notes"]))
+
+    def test_a_move_after_a_fork(self):
+        self.put_identity(chain_id="test-2", before="test-1", configured="test-1")
+        self.put_chain(NEW, "test-2")
+        self.assert_follows("--node-home", NEW)
+
+    def test_a_copy_from_before_a_fork(self):
+        self.put_identity(chain_id="test-2", before="test-1", configured="test-1")
+        self.put_chain(OLD, "test-2")
+        self.assert_is_different_node()
+
+    def test_a_move_with_a_throwaway_key(self):
+        self.put_key(OLD, "C")
+        self.put_key(NEW, "C")
+        self.assert_follows("--node-home", NEW)
+
+    def assert_old_key_is_to_stay(self, *words):
+        notes = self.assert_follows(*words or ("--node-home", NEW))
+        self.assertRegex(notes, f"(?m)^warning: {OLD}/{KEY} .*: keep it$")
+        self.assertNotIn("remove", notes)
+
+    def test_a_key_that_was_not_copied(self):
+        self.path(f"{NEW}/{KEY}").unlink()
+        self.assert_old_key_is_to_stay()
+
+    def test_a_key_that_is_a_link_to_the_old_one(self):
+        self.path(f"{NEW}/{KEY}").unlink()
+        self.path(f"{NEW}/{KEY}").symlink_to(f"{OLD}/{KEY}")
+        self.assert_old_key_is_to_stay()
+
+    def test_a_key_that_the_settings_have_in_the_old_home(self):
+        self.put(f"{NEW}/config/config.toml", f'priv_validator_key_file = "{OLD}/{KEY}"\n')
+        self.assert_old_key_is_to_stay()
+
+    def test_a_key_of_which_only_the_address_is_the_same(self):
+        self.put(f"{NEW}/{KEY}", json.dumps({"address": "A" * 40, "priv_key": "B"}))
+        self.assert_old_key_is_to_stay()
+
+    def test_a_different_key_next_to_a_remote_signer(self):
+        self.put_key(NEW, "B")
+        self.put(f"{NEW}/config/config.toml", 'priv_validator_laddr = "tcp://127.0.0.1:2"\n')
+        self.assert_old_key_is_to_stay()
+
+    def test_a_different_key_in_a_home_that_the_operator_sets(self):
+        self.put_key(NEW, "B")
+        self.assert_old_key_is_to_stay("--process-home", NEW)
+
+    def test_a_link_is_not_turned_to_a_different_binary(self):
+        self.path(f"{NEW}/cosmovisor/current").symlink_to(f"{OLD}/cosmovisor/genesis")
+        self.put(f"{OLD}/cosmovisor/genesis/bin/noded", "#!/bin/sh\necho patched\n", 0o755)
+        notes = "".join(self.setup_host("--node-home", NEW, status=1)["notes"])
+        self.assertIn("has a different binary", notes)
+        self.assertEqual(self.read_link(NEW), f"{OLD}/cosmovisor/genesis")
+
+
+class OldNodeStillRuns(Moving):
+    def setUp(self):
+        super().setUp()
+        self.put_key(OLD, "A")
+        self.copy()
+        self.put("proc/77/cmdline", f"/usr/bin/noded\0start\0--home\0{OLD}\0")
+
+    def start(self, *words, status):
+        return self.setup_host("--chain", "cosmos", "--start", "--dry-run", *words, status=status)
+
+    def assert_start_is_refused(self):
+        """The refusal holds before and after a plain setup has written the second agent's file."""
+        for _ in range(2):
+            said = self.start("--node-home", NEW, status=2).err
+            self.assertIn(f"is in use by the node in {OLD}", said)
+            result = self.setup_host("--chain", "cosmos", "--node-home", NEW)
+            self.assertIn(result["obstacle"], said)
+            self.assertIn("do not start this agent", "".join(result["notes"]))
+            self.assertEqual(result["next"], [])
+
+    def test_a_whole_copy(self):
+        self.assert_start_is_refused()
+
+    def test_a_copy_with_a_node_key_of_its_own(self):
+        self.put_node_key(NEW, "second")
+        self.assert_start_is_refused()
+
+    def test_a_home_that_the_operator_sets(self):
+        self.assertIn("is in use", self.start("--process-home", NEW, status=2).err)
+
+    def test_the_advice_leads_to_the_move(self):
+        self.start("--node-home", NEW, status=2)
+        shutil.rmtree(self.path("proc/77"))
+        self.assertEqual(self.start("--node-home", NEW, status=0)["config"], f"/{CONF}")
+
+    def test_a_different_validator_or_chain_starts(self):
+        for letter, chain in (("B", "test-1"), ("A", "other-1")):
+            self.put_key(NEW, letter)
+            self.put_chain(NEW, chain)
+            self.assertTrue(self.start("--node-home", NEW, status=0)["steps"])
 
 
 class UnitRunsNode(Moving):

@@ -5,9 +5,10 @@ out.
 pytest tests/cli/test_setup_start.py
 """
 
+import os
 import shutil
 
-from tests.cli.test_setup import CONF, Host
+from tests.cli.test_setup import CONF, DROPIN, Host
 
 HOME = "/var/lib/dcl/.node"
 NODE = f"/usr/bin/noded start --home {HOME}"
@@ -65,6 +66,23 @@ class WhichUnit(NodeHost):
         self.assertEqual(self.configure("--systemd-unit", "wrapped")["runtime"], "systemd")
         self.assertFalse(self.configure()["changed"])
 
+    def test_a_general_service_is_known_by_its_whole_name(self):
+        for unit in (
+            "cronosd",
+            "sshnode",
+            "dockerized",
+            "staggered",
+            "supervisor-node",
+            "a.services",
+        ):
+            with self.subTest(unit):
+                self.add_process(77, NODE, f"{unit}.service")
+                self.assertEqual(self.configure("--dry-run")["node"]["unit"], f"{unit}.service")
+        for unit in ("cron", "crond", "ssh", "sshd@7-host", "docker", "supervisord", "stagger@b"):
+            with self.subTest(unit):
+                self.add_process(77, NODE, f"{unit}.service")
+                self.assertEqual(self.configure("--dry-run")["node"]["unit"], "")
+
     def test_a_remote_shell_is_no_unit(self):
         self.unit("remote.service", "[Service]\nExecStart=/usr/sbin/remote\n")
         self.add_process(60, "/usr/sbin/remote", "remote.service")
@@ -95,6 +113,39 @@ class WhichUnit(NodeHost):
             self.assertEqual(said["node"]["unit"], "visor.service")
             printed = " ".join(said["notes"] + said["next"] + self.list_commands("--start"))
             self.assertNotRegex(printed, r"(agent|backup|stagger)\.service\.d|kill ")
+
+
+class TransientUnit(NodeHost):
+    def setUp(self):
+        super().setUp()
+        self.put(
+            "run/systemd/transient/run-u7.service",
+            f"[Service]\nLimitNOFILE=50000\nExecStart=\nExecStart={NODE}\n",
+        )
+        self.add_process(77, NODE, "run-u7.service")
+
+    def test_the_driver_systemd_is_refused(self):
+        for words in ([], ["--runtime", "systemd", "--systemd-unit", "run-u7"]):
+            self.assertIn("`stagger setup --runtime process`", self.configure(*words, status=1).err)
+        self.assertFalse((self.root / CONF).exists())
+
+    def test_the_take_over_bars_nothing_and_promises_no_way_back(self):
+        said = self.succeeds(self.words("--yes", "--chain", "cosmos", "--runtime", "process")).out
+        self.assertIn("no unit to go back to", said)
+        self.assertNotIn("--give-back", said)
+        self.assertIn("LimitNOFILE=50000", (self.root / DROPIN).read_text())
+        self.assertNotIn("RefuseManual", " ".join(self.configure()["next"]))
+        self.assertEqual(
+            self.list_commands("--start"),
+            [
+                "systemctl enable stagger.service",
+                "systemctl stop run-u7.service",
+                "systemctl start --no-block stagger.service",
+            ],
+        )
+        back = ("--give-back", "--dry-run")
+        self.assertIn("no unit starts the node", self.setup_host(*back, status=2).err)
+        self.assertIn("transient", self.setup_host(*back, "--systemd-unit", "run-u7", status=2).err)
 
 
 class Steps(NodeHost):
@@ -192,9 +243,65 @@ class Steps(NodeHost):
         )
         self.assertFalse(bar.exists())
 
+    def test_the_agents_service_gets_nothing_of_the_old_units_bar(self):
+        self.unit(
+            "noded.service",
+            f"[Unit]\nAfter=stagger-signer.service\nConditionPathExists={HOME}\n"
+            f"[Service]\nExecStart={NODE}\n{INSTALL}",
+        )
+        self.hand_over(START_BAR + "RefuseManualStop=yes\n")
+        before = (self.root / DROPIN).read_text()
+        self.assertIn(f"After=stagger-signer.service\nConditionPathExists={HOME}\n", before)
+        (self.root / CONF).unlink()
+        self.assertNotIn("RefuseManual", " ".join(self.configure("--runtime", "process")["notes"]))
+        self.assertEqual((self.root / DROPIN).read_text(), before)
+
+    def test_setup_removes_a_bar_that_the_last_release_has_copied(self):
+        self.hand_over()
+        before = (self.root / DROPIN).read_text()
+        self.put(DROPIN, before.replace("\n", "\n[Unit]\nConditionPathExists=!/\n", 1))
+        self.assertTrue(self.configure()["changed"])
+        self.assertEqual((self.root / DROPIN).read_text().replace("[Unit]\n", ""), before)
+
+    def test_a_unit_that_was_given_back_and_stopped_keeps_its_newer_binary(self):
+        self.configure("--runtime", "process")
+        self.enable("noded.service")
+        self.put("usr/bin/noded", "#!/bin/sh\necho 3\n", 0o755)
+        said = self.configure("--start", "--dry-run", status=1).err
+        self.assertIn("would start a different binary", said)
+        self.enable("stagger.service")  # Then the version is the agent's.
+        self.configure("--start", "--dry-run")
+
     def test_the_way_back_replaces_no_binary_that_is_current(self):
         self.hand_over()
-        self.assertNotIn("ln ", " ".join(self.list_commands("--give-back")))
+        self.assertNotIn("--backup", " ".join(self.list_commands("--give-back")))
+
+    def test_the_way_back_makes_a_link_only_in_a_folder_of_the_homes_user(self):
+        if os.geteuid() != 0:
+            self.skipTest("files belong to other users")
+        self.hand_over()
+        self.patch()
+        for path in (self.root / HOME[1:], *(self.root / HOME[1:]).rglob("*")):
+            os.lchown(path, 1001, 1001)
+        for owner, step in (
+            ("root", 'runuser -u dcl -- cat "$0" | dd of='),
+            ("kira", 'runuser -u dcl -- cat "$0" | runuser -u kira -- dd of='),
+            ("dcl", "runuser -u dcl -- ln -sT"),
+        ):
+            self.own("usr/bin", owner)
+            self.assertIn(step, " ".join(self.list_commands("--give-back")))
+
+    def test_the_way_back_starts_no_version_from_the_folders_of_an_old_home(self):
+        self.hand_over()
+        self.patch()
+        self.put("srv/old/cosmovisor/current/bin/noded", "#!/bin/sh\necho 1\n", 0o755)
+        for start in (
+            "Environment=DAEMON_NAME=noded DAEMON_HOME=/srv/old\nExecStart=/bin/cosmovisor run",
+            "ExecStart=/srv/old/cosmovisor/current/bin/noded",
+        ):
+            self.unit("noded.service", f"[Service]\n{start} start --home {HOME}\n")
+            said = self.setup_host("--give-back", "--dry-run", status=2).err
+            self.assertIn("cannot keep the node's version", said)
 
     def test_the_way_back_says_beforehand_that_it_would_lose_the_version(self):
         self.hand_over()

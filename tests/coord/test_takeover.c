@@ -19,7 +19,7 @@ static struct takeover_facts make_state(uint32_t number)
     for (uint32_t i = 0; i < FLAGS; i++)
         flags[i] = (number >> i) & 1U;
     return (struct takeover_facts){
-        .units = {{(enum takeover_bar)(number >> FLAGS), flags[0], flags[1], flags[2]}},
+        .units = {{(enum takeover_bar)(number >> FLAGS), flags[0], flags[1], flags[2], false}},
         .unit_count = 1,
         .is_agent_active = flags[3],
         .is_agent_enabled = flags[4],
@@ -107,10 +107,26 @@ static void test_the_node_is_down_for_one_step_only(void **state)
     assert_int_equal(takeover_choose_step(TAKEOVER_TO_AGENT, &facts).kind, TAKEOVER_START_AGENT);
 }
 
+static void test_a_transient_unit_is_stopped_and_gets_no_bar(void **state)
+{
+    struct takeover_facts facts = {
+        .units = {{.is_active = true, .is_transient = true}, {.is_enabled = true}},
+        .unit_count = 2,
+        .runs_otherwise = true};
+    struct takeover_step step;
+    (void)state;
+    while (!takeover_is_end(step = takeover_choose_step(TAKEOVER_TO_AGENT, &facts)))
+        takeover_foresee_step(&facts, step);
+    assert_true(facts.is_agent_active && !facts.units[0].is_active);
+    assert_int_equal(facts.units[0].bar, TAKEOVER_UNBARRED);
+    assert_int_equal(facts.units[1].bar, TAKEOVER_WHOLLY_BARRED);
+}
+
 static void test_outcomes(void **state)
 {
     const struct takeover_past signer = {true, true, true, true};
     const struct takeover_past resting = {true, true, true, false}, mute = {.has_run = true};
+    const struct takeover_past stopped = {.has_run = false};
     const int64_t day_ms = 86400000;
     const struct {
         const struct takeover_past *past;
@@ -118,8 +134,21 @@ static void test_outcomes(void **state)
         enum takeover_outcome outcome;
         bool is_undone;
     } cases[] = {
-        {&signer, {.silent_ms = day_ms}, TAKEOVER_WAITS, false},
-        {&mute, {.silent_ms = day_ms}, TAKEOVER_STUCK, false},
+        {&signer, {.silent_ms = TAKEOVER_SILENT_MS - 1}, TAKEOVER_WAITS, false},
+        {&signer, {.silent_ms = TAKEOVER_SILENT_MS}, TAKEOVER_STUCK, false},
+        {&stopped, {.silent_ms = day_ms}, TAKEOVER_STUCK, false},
+        {&mute, {.silent_ms = TAKEOVER_STUCK_MS}, TAKEOVER_STUCK, false},
+        {&stopped,
+         {.is_in_sync = true, .has_taken_block = true, .awaits_agent = true},
+         TAKEOVER_WAITS,
+         false},
+        {&stopped,
+         {.is_in_sync = true,
+          .has_taken_block = true,
+          .awaits_agent = true,
+          .agent_silent_ms = day_ms},
+         TAKEOVER_STUCK,
+         false},
         {&signer, {.is_in_sync = true, .has_taken_block = true}, TAKEOVER_WAITS, false},
         {&signer, {.is_in_sync = true, .in_sync_ms = day_ms}, TAKEOVER_STUCK, false},
         {&signer, {.is_in_sync = true, .still_ms = TAKEOVER_RESTING_MS}, TAKEOVER_WAITS, false},
@@ -150,6 +179,7 @@ int main(void)
         cmocka_unit_test(test_each_take_over_leaves_only_the_agent),
         cmocka_unit_test(test_each_way_back_leaves_only_the_unit_or_changes_nothing),
         cmocka_unit_test(test_the_node_is_down_for_one_step_only),
+        cmocka_unit_test(test_a_transient_unit_is_stopped_and_gets_no_bar),
         cmocka_unit_test(test_outcomes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -4,10 +4,10 @@ import os
 import subprocess
 from pathlib import Path
 
-from tests.cli.test_setup import Host
+from tests.cli.test_setup import DROPIN, Host
 from tests.support.net import STAGGER
 
-SCRIPT = Path(__file__).parents[2] / "node/package/debian/prerm"
+SCRIPTS = Path(__file__).parents[2] / "node/package/debian"
 HOME = "/var/lib/dcl/.node"
 # No agent runs, and `setup` looks at the tree.
 WRAPPER = """#!/bin/sh
@@ -32,9 +32,12 @@ class Removal(Host):
         self.put("stagger", WRAPPER.format(root=self.root, program=Path(STAGGER).resolve()), 0o755)
 
     def remove(self):
-        script = SCRIPT.read_text().replace("/etc/", "etc/").replace("/run/", "run/")
+        return self.run_script("prerm", "remove")
+
+    def run_script(self, name, *words):
+        script = (SCRIPTS / name).read_text().replace("/etc/", "etc/").replace("/run/", "run/")
         return subprocess.check_output(
-            ["sh", "-c", script, "prerm", "remove"],
+            ["sh", "-c", script, name, *words],
             cwd=self.root,
             text=True,
             env={"PATH": f"{self.root}:{os.environ['PATH']}"},
@@ -47,16 +50,39 @@ class Removal(Host):
         self.put(f"{HOME}/cosmovisor/upgrades/v2/bin/gaiad", "#!/bin/sh\necho 2\n", 0o755)
         (self.root / HOME[1:] / "cosmovisor/current").symlink_to("upgrades/v2")
         lines = [line for line in self.remove().splitlines() if line.startswith("    ")]
+        commands = [line.split("#")[0].strip() for line in lines]
+        self.assertRegex(
+            commands.pop(1), f"cat .* {HOME}/cosmovisor/current/bin/gaiad /usr/bin/gaiad$"
+        )
         self.assertEqual(
-            [line.split("#")[0].strip() for line in lines],
+            commands,
             [
                 "rm -f /etc/systemd/system/multi-user.target.wants/stagger.service",
-                f"ln -sT --backup=numbered {HOME}/cosmovisor/current/bin/gaiad /usr/bin/gaiad",
                 "rm -f /etc/systemd/system/gaiad.service.d/stagger.conf",
                 "systemctl enable gaiad.service",
                 "systemctl start --no-block gaiad.service",
             ],
         )
+
+    def test_only_a_node_of_the_agent_is_said_to_have_no_restart(self):
+        self.assertIn("nothing starts it again", self.remove())
+        units = self.root / "etc/systemd/system"
+        (units / "gaiad.service.d/stagger.conf").unlink()
+        (units / "multi-user.target.wants").mkdir()
+        (units / "multi-user.target.wants/gaiad.service").symlink_to("../gaiad.service")
+        stopped = self.remove()
+        self.put("proc/77/cmdline", f"/usr/bin/gaiad\0start\0--home\0{HOME}\0")
+        self.put("proc/77/cgroup", "0::/system.slice/gaiad.service\n")
+        for said in (stopped, self.remove()):
+            self.assertEqual(
+                said, "stagger: the node belongs to its old unit, and stays as it is\n"
+            )
+
+    def test_an_update_removes_a_copied_bar_from_the_agents_service(self):
+        kept = "[Unit]\nConditionPathExists=!/srv/stop\n"
+        file = self.put(DROPIN, f"{kept}ConditionPathExists=!/\n")
+        self.run_script("postinst", "abort-upgrade", "1")
+        self.assertEqual(file.read_text(), kept)
 
     def test_without_a_way_back_it_says_why_and_names_no_command_of_the_program(self):
         (self.root / "etc/systemd/system/gaiad.service").unlink()

@@ -51,6 +51,12 @@
     msg: "{{ stagger_last_setup.stderr_lines | default([]) + stagger_setup.notes | default([]) + stagger_setup.next | default([]) }}"
   when: stagger_setup | length == 0 or not (stagger_setup.ready or (ansible_check_mode and stagger_key != ''))
 
+# The tasks below also start agents without `setup --start`, which would refuse.
+- name: Stop if a start would do harm
+  ansible.builtin.fail:
+    msg: "{{ ['The agent is not started, since ' ~ stagger_setup.obstacle] + stagger_setup.notes }}"
+  when: stagger_setup.obstacle is defined
+
 - name: Stop if the node was started by hand
   ansible.builtin.fail:
     msg: "{{ ['The agent is to run this node, and no unit does now. Type this on the host, and run the role again:'] + stagger_setup.next }}"
