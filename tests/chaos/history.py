@@ -180,12 +180,22 @@ class HandOver:
     """What `setup --start` or `setup --give-back` has left."""
 
     command: Command
-    expects: str  # "done", "undone" or "refused", by the trouble that it has met; or "any"
+    expects: str  # "done", "undone", "given up" or "refused", by its trouble; or "any"
     active: list[str]  # of the agent's service and the old unit
     at_boot: list[str]  # those that a boot would start
     refuses_stop: bool  # the old unit does
     was_signing: bool
     signs: bool = False  # within a minute afterwards
+
+
+@dataclass(frozen=True)
+class HomeCopy:
+    """What `setup` has done for a copy of the home, while the node was stopped."""
+
+    command: Command
+    is_move: bool  # the copy is for the same chain and validator
+    is_followed: bool  # the agent has got the copy as its home
+    is_key_left: bool  # in either home, after the operator has followed the advice
 
 
 @dataclass(frozen=True)
@@ -308,6 +318,7 @@ class History:
     blocks: list[Block] = field(default_factory=list)
     commands: list[Command] = field(default_factory=list)
     handovers: list[HandOver] = field(default_factory=list)
+    home_copies: list[HomeCopy] = field(default_factory=list)
     statuses: list[Status] = field(default_factory=list)
     inventories: list[Inventory] = field(default_factory=list)
     losses: list[Loss] = field(default_factory=list)

@@ -3,7 +3,7 @@
 import random
 
 from .catching_up_stories import CATCHING_UP_SEEDS, draw_catching_up_story
-from .handover.story import HANDOVER_SEEDS, draw_hand_over_story
+from .handover.story import COPY_SEEDS, HANDOVER_SEEDS, draw_copy_story, draw_hand_over_story
 from .idle_stories import IDLE_SEEDS, draw_idle_story
 from .networks.leftovers import LEFTOVER_SEEDS, draw_leftover_story
 from .networks.outlook import OUTLOOK_SEEDS, draw_outlook_story
@@ -79,6 +79,8 @@ def draw_any_story(seed: int) -> Story:
         return draw_hand_over_story(seed)
     if seed in PACE_SEEDS:
         return draw_pace_story(seed)
+    if seed in COPY_SEEDS:
+        return draw_copy_story(seed)
     if seed in IDLE_SEEDS:
         return draw_idle_story(seed)
     if seed in SIGNER_SEEDS:

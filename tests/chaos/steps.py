@@ -23,6 +23,7 @@ from . import (
     troubles,
 )
 from .ending import follow_advice, repair_by_hand
+from .handover import copies
 from .handover import steps as handover
 from .history import FOREVER, Actor, Event, Version
 from .host.agent import CONFIG
@@ -604,6 +605,12 @@ STEPS = {
     ),
     "hand over next to a spare": StepKind(
         handover.hand_over_next_to_spare, 0, {"option": handover.OPTIONS}
+    ),
+    "start a copy of the home": StepKind(
+        copies.start_copy_of_running_node, 0, {"kind": copies.RUNNING_COPIES, "is_set_up": SELDOM}
+    ),
+    "set up a copy of the home": StepKind(
+        copies.set_up_copy_in_maintenance, 0, {"kind": copies.MOVES + copies.OTHER_NODES}
     ),
     "give back during work": StepKind(
         handover.give_back_during_work, 0, {"work": ("a patch", "a maintenance")}

@@ -21,7 +21,7 @@ from tests.package.scratch import packages
 from tests.real.advice import list_commands
 from tests.real.network import HOST, P2P_PORT, set_values
 from tests.real.scenario_net import GRPC_PORT, OURS, wait_until
-from tests.real.validator_host import AGENT, HOME, OLD_UNIT, ValidatorHost, make_world
+from tests.real.validator_host import AGENT, HOME, OLD_UNIT, UNIT, ValidatorHost, make_world
 from tests.support.net import STAGGER, dies_with_me
 from tests.support.releases import build_release, need_commit
 from tests.support.spare import read_signed_height
@@ -37,16 +37,20 @@ DROP_IN = f"/etc/systemd/system/{AGENT}.d/own.conf"
 
 @pytest.fixture(scope="module", name="world")
 def make_package_and_world():
-    need_commit("df68e01")
     package = packages()[0]
-    released = build_release(Path(STAGGER).parent, "df68e01", is_packaged=True)
     with make_world() as (image, net):
-        yield image, net, package, released
+        yield image, net, package
+
+
+@pytest.fixture(scope="module", name="released")
+def build_earlier_package():
+    need_commit("df68e01")
+    return build_release(Path(STAGGER).parent, "df68e01", is_packaged=True)
 
 
 @pytest.fixture(name="bare_host")
 def boot_host(world):
-    with ValidatorHost(*world[:3]) as host:
+    with ValidatorHost(*world) as host:
         yield host
         host.explain_failure()
 
@@ -113,7 +117,9 @@ def test_one_command_takes_the_node_over_and_one_gives_it_back(host):
     give_back(host)
     node = host.find_node()
     host.type(GIVE_BACK)
-    assert not list_commands(host.type(REMOVE), host.is_program), "nothing is left to give back"
+    said = host.type(REMOVE)
+    assert "stays as it is" in said
+    assert not list_commands(said, host.is_program), "nothing is left to give back"
     host.expect_signing_under(OLD_UNIT)
     assert host.find_node() == node
 
@@ -155,6 +161,86 @@ def test_both_ways_back_keep_a_patch(host):
     type_printed_lines(host, host.type(REMOVE))
     host.expect_signing_under(OLD_UNIT)
     assert host.read_version() == "patch"
+
+
+# --- the rest of the host ---
+
+
+def test_no_take_over_stops_a_service_that_depends_on_the_old_unit(host):
+    ties = {
+        "feeder": f"Requires={OLD_UNIT}",
+        "bound": f"BindsTo={OLD_UNIT}",
+        "relay": "PartOf=feeder.service",
+        "watcher": f"Wants={OLD_UNIT}",
+    }
+    for name, tie in ties.items():
+        unit = f"[Unit]\n{tie}\n[Service]\nExecStart=/bin/sleep infinity\n"
+        host.put(f"/etc/systemd/system/{name}.service", unit)
+    host.shell(f"systemctl start {' '.join(ties)}")
+    before, node = describe_services(host), host.find_node()
+    said = host.type(f"{START} {host.options}", range(2, 3))
+    assert {name for name in ties if f"{name}.service" in said} == {"feeder", "bound", "relay"}
+    assert (describe_services(host), host.find_node()) == (before, node)
+    assert {host.show_unit(name, "ActiveState") for name in ties} == {"active"}
+    type_printed_lines(host, said)
+    take_over(host)
+    host.shell("systemctl start feeder relay")
+    host.type(START)
+    assert {host.show_unit(name, "ActiveState") for name in ties if name != "bound"} == {"active"}
+
+
+def test_the_bar_stays_out_of_the_agents_service(host):
+    """First `setup` meets a barred unit, and then a host has the line that 0.6.0 has copied."""
+    take_over(host)
+    host.shell(f"systemctl stop {AGENT}; kill {host.find_node()}; rm /etc/stagger/agent.conf")
+    wait_until(lambda: not host.watch.list_nodes(), "the node exits")
+    take_over(host)
+    dropin = f"/etc/systemd/system/{AGENT}.d/setup.conf"
+    spoil = f"sed -i '1a [Unit]\\nConditionPathExists=!/' {dropin}; systemctl daemon-reload"
+    host.shell(spoil)
+    host.install()
+    wait_until(lambda: host.show_unit(AGENT, "ActiveState") == "active", "the agent is back")
+    host.shell(f"{spoil}; systemctl restart {AGENT}")
+    said = host.type("stagger status", FAILURE)
+    assert dropin in said
+    host.type(START)
+    host.expect_signing_under(AGENT)
+
+
+def test_a_transient_unit(bare_host):
+    host = bare_host
+    host.shell(
+        f"systemd-run --unit passing --uid node -p LimitNOFILE=50000 simd start --home {HOME}"
+    )
+    host.net.wait_signing()
+    host.install()
+    assert "transient" in host.type(f"stagger setup --yes {host.options}", FAILURE)
+    assert "--give-back" not in host.type(f"{START} --runtime process {host.options}")
+    host.expect_signing_under(AGENT)
+    assert host.show_unit(AGENT, "LimitNOFILE") == "50000"
+    assert not host.locate("/etc/systemd/system/passing.service.d").exists()
+    assert "no unit starts the node" in host.type(GIVE_BACK, FAILURE)
+    host.put(f"/etc/systemd/system/{OLD_UNIT}", UNIT)
+    give_back(host)
+
+
+def test_both_ways_back_leave_roots_command_a_file_of_roots(bare_host):
+    host, binary = bare_host, "/usr/local/bin/simd"
+    unit = UNIT.replace("cosmovisor run", "simd").replace("Environment=DAEMON_", "#")
+    host.put(f"/etc/systemd/system/{OLD_UNIT}", unit)
+    host.shell(f"systemctl enable --now {OLD_UNIT}")
+    host.expect_signing_under(OLD_UNIT)
+    host.install()
+    current = f"{HOME}/cosmovisor/current/bin/simd"
+    for leave in (GIVE_BACK, REMOVE):
+        host.type(f"{START} --runtime process {host.options}")
+        host.shell(f"cp -p {current} /srv/next; echo >>/srv/next; mv /srv/next {current}")
+        said = host.type(leave)
+        if leave == REMOVE:
+            type_printed_lines(host, said)
+        host.expect_signing_under(OLD_UNIT)
+        assert host.shell(f"stat -c '%F %U %a' {binary}") == "regular file root 755\n"
+        host.shell(f"cmp {binary} {current}")
 
 
 # --- interruptions ---
@@ -209,8 +295,12 @@ def test_a_lost_terminal_does_not_interrupt_the_steps(host, command):
 
 @pytest.mark.parametrize(
     ("setting", "cause"),
-    [(f"ReadOnlyPaths={HOME}/data/state.db", "read-only"), ("ExecStartPre=/bin/false", AGENT)],
-    ids=["node_exits", "service_fails"],
+    [
+        (f"ReadOnlyPaths={HOME}/data/state.db", "read-only"),
+        ("ExecStartPre=/bin/false", AGENT),
+        ("ExecStartPre=/bin/sh -c 'echo first; echo last; sleep 1; false'", "running: last;"),
+    ],
+    ids=["node_exits", "service_fails", "service_says_why"],
 )
 def test_a_failed_take_over_gives_the_node_back(host, setting, cause):
     host.put(DROP_IN, f"[Service]\n{setting}\n")
@@ -374,8 +464,8 @@ def set_up_with_release(host, released, has_bar):
 
 
 @pytest.mark.parametrize("has_bar", [False, True], ids=["0.4.0", "0.5.0"])
-def test_an_earlier_host_gets_the_complete_bar_without_a_restart(world, bare_host, has_bar):
-    set_up_with_release(bare_host, world[3], has_bar)
+def test_an_earlier_host_gets_the_complete_bar_without_a_restart(released, bare_host, has_bar):
+    set_up_with_release(bare_host, released, has_bar)
     node = bare_host.find_node()
     bare_host.install()
     bare_host.type(START)
@@ -386,10 +476,10 @@ def test_an_earlier_host_gets_the_complete_bar_without_a_restart(world, bare_hos
 
 
 @pytest.mark.parametrize("is_node_down", [False, True], ids=["node_runs", "node_is_down"])
-def test_a_host_whose_own_service_is_barred_is_mended(world, bare_host, is_node_down):
+def test_a_host_whose_own_service_is_barred_is_mended(released, bare_host, is_node_down):
     """The notes of 0.5.0 say to bar and disable stagger.service."""
     host = bare_host
-    notes = "\n".join(set_up_with_release(host, world[3], has_bar=True)["notes"])
+    notes = "\n".join(set_up_with_release(host, released, has_bar=True)["notes"])
     type_printed_lines(host, "".join(line for line in notes.splitlines() if AGENT in line))
     assert host.show_unit(AGENT, "RefuseManualStart") == "yes"
     node = host.find_node()

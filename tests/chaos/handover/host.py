@@ -5,6 +5,7 @@ import shutil
 from pathlib import Path
 
 from ..history import Actor, Version
+from ..host.agent import CONFIG, STAGGER
 from ..host.disks import HOME
 from ..host.driver_process import TREE, ProcessDriver
 from ..host.host import Host
@@ -66,6 +67,7 @@ class HandOverHost(Host):
         await self.start_first_node()
         self.systemd = Systemd()
         (UNITS / AGENT_UNIT).write_text(f"[Service]\nExecStart=stagger run\n{INSTALL}")
+        (UNITS / "stagger@.service").write_text(f"[Service]\nExecStart=stagger run\n{INSTALL}")
         self.agent_unit = self.systemd.add_unit(AGENT_UNIT, self.agent.service)
         if isinstance(self.driver, OldUnitDriver):
             self.old_unit = self.systemd.add_unit(OLD_UNIT, self.driver.service)
@@ -75,7 +77,20 @@ class HandOverHost(Host):
     async def run_systemctl(self, puppet: Puppet) -> int:
         if any(word.removesuffix(".service") == "node" for word in puppet.arguments):
             return await super().run_systemctl(puppet)
+        for word in puppet.arguments:
+            if word.startswith("stagger@") and word not in self.systemd.units:
+                self.add_further_agent(word)
         return await self.systemd.run_systemctl(puppet, lambda: self.is_up)
+
+    def add_further_agent(self, unit: str) -> None:
+        config = CONFIG.with_name(f"{unit.removeprefix('stagger@').removesuffix('.service')}.conf")
+        words = [STAGGER, "run", "--config", str(config)]
+        output = Output(lambda line: self.recorder.log(unit, line))
+        (UNITS / unit).write_text((UNITS / "stagger@.service").read_text())
+        service = Service(
+            self.processes, lambda _: self.processes.spawn(words, output.writer), RESTART_S
+        )
+        self.systemd.add_unit(unit, service)
 
     def start_services(self) -> None:
         self.driver.boot()

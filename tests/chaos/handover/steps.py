@@ -13,8 +13,9 @@ from ..spare import prepare_home, start_spare
 from .host import HandOverHost
 
 OPTIONS = ("--start", "--give-back")
-TROUBLES = ("none", "the node exits", "the node is slow", "the agent fails")
+TROUBLES = ("none", "the node exits", "the node is slow", "the agent fails", "the node hangs")
 SLOW_S = 200
+HANG_S = 7200
 SIGNATURE_S = 60
 SPARE_S = 90
 TRIAL_S = 900
@@ -30,6 +31,8 @@ def cause_trouble(host: HandOverHost, option: str, trouble: str) -> Iterator[Non
             raise Panic("open /opt/secret: permission denied")
         if node.run.by == receiver and trouble == "the node is slow":
             await asyncio.sleep(SLOW_S)
+        if node.run.by == receiver and trouble == "the node hangs":
+            await asyncio.sleep(HANG_S)
         node.serve()
 
     host.nodes.fault = behave
@@ -89,6 +92,8 @@ async def hand_over(host: Host, option: str, trouble: str, kill_at: int, whole_h
     so the trouble ends with one."""
     assert isinstance(host, HandOverHost)
     expects = "undone" if trouble in ("the node exits", "the agent fails") else "done"
+    if trouble == "the node hangs":
+        expects, host.patience_s = "given up", HANG_S // 2
     with cause_trouble(host, option, trouble):
         with kill_at_call(host, kill_at, whole_host):
             status = await type_option(host, option, expects)

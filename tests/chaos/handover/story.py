@@ -7,11 +7,13 @@ from typing import Any
 from ..machine.clock import now
 from ..steps import STEPS
 from ..story import Story
+from .copies import MOVES, OTHER_NODES, RUNNING_COPIES
 from .host import OLD_UNITS, HandOverHost
 from .steps import OPTIONS
 
 Step = dict[str, Any]
 HANDOVER_SEEDS = range(4501, 4601)
+COPY_SEEDS = range(4801, 4901)
 CALLS_MAX = 26  # of systemctl, until a command only waits
 KILL_STORIES = 2 * CALLS_MAX
 
@@ -68,6 +70,30 @@ def draw_hand_over_story(seed: int) -> Story:
     if any(step["do"] != "hand over" for step in steps):
         host |= {"chain": "cosmos", "others": "yes"}
     return Story(host, steps)
+
+
+def draw_copy_story(seed: int) -> Story:
+    """The subjects take turns. The last one has no copy: its node runs and never answers."""
+    chance, start = random.Random(f"{seed} copy"), make_hand_over("--start")
+    subjects = [
+        *(
+            [start, make_step("start a copy of the home", kind=kind, is_set_up=is_set_up)]
+            for is_set_up in (False, True)
+            for kind in RUNNING_COPIES
+        ),
+        *(
+            [start, make_step("set up a copy of the home", kind=kind)]
+            for kind in OTHER_NODES + MOVES
+        ),
+        [make_hand_over("--start", "the node hangs")],
+    ]
+    host = {
+        "driver": "process",
+        "chain": "cosmos",
+        "others": chance.choice(("no", "yes")),
+        "old_unit": chance.choice(OLD_UNITS),
+    }
+    return Story(host, subjects[(seed - COPY_SEEDS.start) % len(subjects)])
 
 
 async def tell_hand_over_story(story: Story, host: HandOverHost) -> None:

@@ -8,7 +8,7 @@ from .facts import Violation, Violations
 from .key import SEEN_BLOCKS, count_signed
 
 AGENT, OLD_UNIT = ["stagger.service"], ["old.service"]
-STATUSES = {"done": (0,), "undone": (4,), "refused": (2,), "any": (0, 4)}
+STATUSES = {"done": (0,), "undone": (4,), "refused": (2,), "any": (0, 4), "given up": (4,)}
 
 
 def list_second_nodes(history: History) -> Violations:
@@ -48,7 +48,7 @@ def list_faults_of_command(history: History, one: HandOver) -> Violations:
         yield Violation(command.ended_at, f"the command was not {one.expects}", command.output)
     if runs and (command.refused or history.driver != "process"):
         yield Violation(runs[0].at, "restarted a node that it had to leave alone", command.line)
-    if command.refused:
+    if command.refused or one.expects == "given up":
         return
     if wrong := find_wrong_services(history, one):
         yield Violation(command.ended_at, "did not leave exactly the right service", wrong)
@@ -58,10 +58,22 @@ def list_faults_of_command(history: History, one: HandOver) -> Violations:
         yield Violation(command.ended_at, "ended before the node has taken a block", command.line)
 
 
+def list_faults_with_copies(history: History) -> Violations:
+    for copy in history.home_copies:
+        at, line = copy.command.ended_at, copy.command.line
+        if copy.is_followed and not copy.is_move:
+            yield Violation(at, "gave the agent the home of a different node", line)
+        if copy.is_move and not copy.is_followed:
+            yield Violation(at, "did not follow the home that has moved", line)
+        if not copy.is_key_left:
+            yield Violation(at, "advised removing the validator's only key", line)
+
+
 def check_handed_whole(history: History) -> Violations:
     if not history.handovers:
         return
     yield from list_second_nodes(history)
+    yield from list_faults_with_copies(history)
     for one in history.handovers:
         yield from list_faults_of_command(history, one)
     for before, run in pairwise(history.runs):
