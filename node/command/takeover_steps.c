@@ -96,11 +96,10 @@ static struct shell_line make_disable_command(const struct takeover *takeover, c
  * folder of the home's user, since anyone else's command would run that user's file. */
 static bool can_link_version(const struct takeover *takeover)
 {
-    char current[HOST_PATH_MAX], folder[HOST_PATH_MAX];
-    node_binary_name_current(&takeover->node, current);
+    char folder[HOST_PATH_MAX];
     host_split_path(takeover->binary, folder);
     uid_t user = access_find_controller(takeover->host, folder).uid;
-    return user != 0 && user == access_find_controller(takeover->host, current).uid;
+    return user != 0 && user == node_binary_find_chooser(takeover->host, &takeover->node).uid;
 }
 
 static const char *name_draft(const struct takeover *takeover, char path[HOST_PATH_MAX])
@@ -198,7 +197,8 @@ static const char *format_copy(const struct takeover *takeover, struct takeover_
     char current[HOST_PATH_MAX], texts[4][SHELL_TEXT_MAX];
     const struct host *host = takeover->host;
     node_binary_name_current(&takeover->node, current);
-    const char *reader = format_runuser(host, access_find_controller(host, current), texts[0]);
+    const char *reader =
+        format_runuser(host, node_binary_find_chooser(host, &takeover->node), texts[0]);
     const char *writer = format_runuser(host, choose_user(takeover, step), texts[1]);
     return text_fit(line, TAKEOVER_TEXT_MAX,
                     "bash -o pipefail -c '%scat \"$0\" | %sdd of=\"$1\".stagger-new status=none && "

@@ -221,11 +221,11 @@ static void explain_outcome(const struct watch *watch, enum takeover_outcome out
     if (outcome >= TAKEOVER_SERVICE_FAILS)
         explain_failure(watch, outcome, why);
     else if (outcome == TAKEOVER_STUCK)
-        (void)fault_set(
-            why,
-            "%.60s is running, but %lld minutes have passed while %s; `journalctl -u %.60s -n 30` shows more",
-            watch->unit, (long long)((zclock_mono() - watch->began_ms) / 60000),
-            describe_wait(watch), watch->unit);
+        (void)fault_set(why,
+                        "%.60s is running, but %lld minutes have passed while %s; "
+                        "`journalctl -u %.60s -n 30` shows more",
+                        watch->unit, (long long)((zclock_mono() - watch->began_ms) / 60000),
+                        describe_wait(watch), watch->unit);
     else if (outcome == TAKEOVER_HELD_DOWN)
         (void)fault_set(why, "the agent keeps the node down: %s",
                         start_is_allowed(takeover->answer) ? "the chain has halted for an upgrade"

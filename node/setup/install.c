@@ -212,7 +212,9 @@ bool install_copy_current_binary(const struct host *host, const struct host_node
     const struct rights_owner user = access_find_controller(host, above);
     const struct conf_owner owner = {user.uid, user.gid, 0755, 0};
     node_binary_name_current(node, current);
-    int OPENED binary = access_open_file(host, current);
+    struct host as_chooser = *host;
+    as_chooser.reader = node_binary_find_chooser(host, node);
+    int OPENED binary = access_open_file(&as_chooser, current);
     if (binary < 0)
         return disk_fault(current, fault);
     int OPENED folder = access_open_parent(host, path, &writer, fault);

@@ -77,6 +77,14 @@ void node_binary_name_current(const struct host_node *node, char path[HOST_PATH_
     text_fit(path, HOST_PATH_MAX, "%s/cosmovisor/current/bin/%s", node->home, node->name);
 }
 
+struct rights_owner node_binary_find_chooser(const struct host *host, const struct host_node *node)
+{
+    char path[HOST_PATH_MAX];
+    const struct rights_owner of_home = access_find_controller(host, node->home);
+    node_binary_name_current(node, path);
+    return of_home.uid != 0 ? of_home : access_find_controller(host, path);
+}
+
 /* Writes the path of the binary of the version in the `folder` of a tree, and returns it. Without
  * the link, genesis is current. */
 static const char *name_version(const struct host *host, const struct host_node *node,

@@ -13,6 +13,9 @@ int node_binary_open(const struct host *host, const struct host_node *node,
 /* Writes the path at which the agent starts the node's binary: HOME/cosmovisor/current/bin/NAME. */
 void node_binary_name_current(const struct host_node *node, char path[HOST_PATH_MAX]);
 
+/* Returns the user who can choose which file that is: the home's, even if the file is root's. */
+struct rights_owner node_binary_find_chooser(const struct host *host, const struct host_node *node);
+
 /* Returns whether `path` and the current binary are one file, as by a link. */
 bool node_binary_is_current_file(const struct host *host, const struct host_node *node,
                                  const char *path);

@@ -265,7 +265,7 @@ class SameNodeKey(Moving):
     def test_a_link_is_not_turned_to_a_different_binary(self):
         self.path(f"{NEW}/cosmovisor/current").symlink_to(f"{OLD}/cosmovisor/genesis")
         self.put(f"{OLD}/cosmovisor/genesis/bin/noded", "#!/bin/sh\necho patched\n", 0o755)
-        notes = "".join(self.setup_host("--node-home", NEW, status=1)["notes"])
+        notes = self.setup_host("--node-home", NEW, status=1).out
         self.assertIn("has a different binary", notes)
         self.assertEqual(self.read_link(NEW), f"{OLD}/cosmovisor/genesis")
 

@@ -281,8 +281,7 @@ class Steps(NodeHost):
             self.skipTest("files belong to other users")
         self.hand_over()
         self.patch()
-        for path in (self.root / HOME[1:], *(self.root / HOME[1:]).rglob("*")):
-            os.lchown(path, 1001, 1001)
+        self.own(HOME, "dcl")
         for owner, step in (
             ("root", 'runuser -u dcl -- cat "$0" | dd of='),
             ("kira", 'runuser -u dcl -- cat "$0" | runuser -u kira -- dd of='),

@@ -4,6 +4,7 @@ unit's place, or is named.
 pytest tests/cli/test_setup_takeover.py
 """
 
+import re
 import subprocess
 
 from tests.cli.test_setup import CONF, DROPIN, Host
@@ -199,8 +200,9 @@ class PlainUnit(Host):
         self.add_version("upgrades/v4", 4)
         (self.root / self.TREE[1:] / "current").symlink_to("upgrades/v4")
         said = self.run_command(self.words("--give-back", "--dry-run")).out
-        line = next(line for line in said.splitlines() if " ln -" in line)
-        self.type(line[line.index("ln -") :])
+        line = next(line for line in said.splitlines() if " --backup" in line)
+        self.type(re.sub(r"runuser -u \S+ -- ", "", line))  # Only the tree has that user.
+        self.assertFalse((self.root / self.BINARY[1:]).is_symlink())
         self.assertIn("echo 4", (self.root / self.BINARY[1:]).read_text())
 
     def test_a_different_driver_keeps_what_is_about_the_node(self):
