@@ -151,7 +151,7 @@ json_t *systemctl_list_dependants(const json_t *stopped)
                                        "BoundBy,ConsistsOf,PropagatesStopTo",
                                        NULL);
         bool runs = *in_text(told, "ActiveState") && is_active(told);
-        if (runs || !is_stopped)
+        if (runs)
             add_tied_units(told, units);
         if (runs && !is_stopped && !words_match_pattern(name, without_process))
             words_add(running, name);

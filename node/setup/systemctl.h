@@ -25,8 +25,8 @@ struct systemctl_state {
 MUST_CHECK bool systemctl_read_state(const char *unit, struct systemctl_state *state,
                                      struct fault *fault);
 
-/* Returns a new list of the active units that systemd would stop with those in `stopped`, even by
- * way of others. It has no targets, and nothing for a unit in `stopped` that is inactive. */
+/* Returns a new list of the active units, other than targets, that systemd would stop with those in
+ * `stopped`, even by way of others. A unit that is inactive passes no stop on. */
 json_t *systemctl_list_dependants(const json_t *stopped);
 
 /* Returns a new list of the links in /etc by which a boot starts this unit. */

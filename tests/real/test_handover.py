@@ -172,8 +172,9 @@ def test_no_take_over_stops_a_service_that_depends_on_the_old_unit(host):
         "bound": f"BindsTo={OLD_UNIT}",
         "relay": "PartOf=feeder.service",
         "watcher": f"Wants={OLD_UNIT}",
+        "beyond": "PartOf=idle.service",
     }
-    for name, tie in ties.items():
+    for name, tie in (ties | {"idle": f"PartOf={OLD_UNIT}"}).items():
         unit = f"[Unit]\n{tie}\n[Service]\nExecStart=/bin/sleep infinity\n"
         host.put(f"/etc/systemd/system/{name}.service", unit)
     host.shell(f"systemctl start {' '.join(ties)}")
