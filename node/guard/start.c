@@ -108,7 +108,8 @@ static bool delay_start_if_too_early(struct agent *agent)
         node->early_wait.blocks = blocks;
         node->early_wait.since_ms = now_ms;
     }
-    bool waits = blocks > 0 && now_ms - node->early_wait.since_ms < EARLY_STILL_MS + 2 * ms;
+    bool waits =
+        blocks > 0 && stall_measure_awake_ms(node->early_wait.since_ms) < EARLY_STILL_MS + 2 * ms;
     if (waits && node->early_blocks == 0)
         agent_say(agent, LEVEL_INFO,
                   "the node starts %" PRIu64 " blocks from now: it would exit before, because of "

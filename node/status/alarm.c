@@ -130,7 +130,8 @@ static void watch_migration(struct agent *agent)
     else if (node_progress_is_active(&alarm->works, runtime_pid(agent->runtime),
                                      place_home(agent->settings)))
         alarm->worked_ms = zclock_mono();
-    alarm->is_loading = is_watched && measure_age_ms(alarm->worked_ms) < MIGRATION_PAUSE_MS &&
+    alarm->is_loading = is_watched &&
+                        stall_measure_awake_ms(alarm->worked_ms) < MIGRATION_PAUSE_MS &&
                         alarm->worked_ms > alarm->exits.latest_ms;
     alarm->is_migrating = alarm->is_loading && is_version_new(agent);
     alarm->might_migrate_unseen = is_possible && !is_watched && is_version_new(agent) &&

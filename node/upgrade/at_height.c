@@ -414,7 +414,7 @@ static void gather_facts(struct agent *agent, bool ours)
                                    .node = classify_node(agent, ours),
                                    .head = node_height_estimate_head(agent),
                                    .alone = is_only_validator(agent),
-                                   .silent_ms = zclock_mono() - at_height->heard_ms,
+                                   .silent_ms = stall_measure_awake_ms(at_height->heard_ms),
                                    .was_polled = agent->sight.is_silent || sight_is_fresh(agent),
                                    .stored = agent->sight.stored,
                                    .applied = agent->sight.applied};
@@ -609,6 +609,8 @@ void at_height_poll(void *owner)
 {
     struct agent *agent = owner;
     struct upgrade_at_height *at_height = &agent->upgrade->at_height;
+    if (look_is_pending(&agent->look)) /* the node's last answer is old, and proves no exit */
+        return;
     bool ours = agent_node_is_free(agent);
     agreed_poll(agent, ours);
     if (!at_height->manages) {

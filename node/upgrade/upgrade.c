@@ -71,6 +71,8 @@ static void apply_early_confirmation(struct agent *agent)
 void upgrade_poll(struct agent *agent)
 {
     const struct upgrade *upgrade = agent->upgrade;
+    if (look_is_awaited(&agent->look))
+        return;
     if (!agent->instance.suspended) {
         confirmed_check_plan(agent);
         at_height_poll(agent);
