@@ -19,7 +19,7 @@ class FailedPatch(test_trial_evidence.Case):
         self.start_network("cosmos", "--signed-blocks-window", "10000")
         self.place_version("upgrades/v2", f"{OLD}-no-start")
         self.place_version("upgrades/v3", f"{OLD}-other-hash")
-        self.agent = self.start_agent({"process.backups": backups})
+        self.agent = self.start_agent({"process.backups": backups, "limits.retry": "1s"})
         self.agent.until(lambda status: status.get("signing"), "it signs")
         self.net.next_blocks(10)
 
@@ -41,7 +41,7 @@ class FailedPatch(test_trial_evidence.Case):
     def test_no_backup_is_announced_and_never_claimed(self) -> None:
         self.start_validator(backups="0")
         dry_run = self.agent.command("reboot", "--now", "--to", "v3", "--dry-run")[1]
-        self.assertEqual(" ".join(dry_run.split()).count(NO_BACKUP), 1)
+        self.assertEqual(" ".join(dry_run.split()).count(NO_BACKUP), 1, dry_run)
         said = self.fail_patch("v3")
         self.assertIn(NO_BACKUP, said.partition("stopping the node")[0])
         self.assertIn("restoring the previous version", said)
