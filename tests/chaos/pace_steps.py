@@ -19,14 +19,15 @@ async def slow_down_chain(host: Host, seconds: float) -> None:
 
 
 async def patch_behind_proxy(
-    host: Host, version: dict[str, Any], up_s: float, down_s: float
+    host: Host, version: dict[str, Any], up_s: float, down_s: float, slows_chain: bool = False
 ) -> None:
-    """The proxy before the node's RPC fails for `down_s`, from `up_s` after the patch's start."""
+    """The proxy before the node's RPC fails for `down_s`, from `up_s` after the patch's start.
+    The chain can slow down for just that time, so that the node never shows it."""
     fail = await put_proxy_before_node(host)
     patch = host.create_version(version)
     await host.type(f"stagger reboot --to {host.stage(patch)} --expected 2m")
     await wait_until(lambda: host.history.runs[-1].version == patch, TURN_S)
     await asyncio.sleep(up_s)
     host.history.recurrences.append(failure := Recurrence(now(), FOREVER, "proxy"))
-    await fail(down_s)
+    await asyncio.gather(fail(down_s), *([slow_down_chain(host, down_s)] if slows_chain else []))
     failure.until = now()

@@ -33,7 +33,9 @@ def draw_steps(chance: random.Random, subject: int, is_plain: bool) -> list[Step
         [make_step("insist on a version", version=silent)],
         [make_step("insist on a version", version={"behaviour": "lags"})],
         [behind_proxy],
-        [behind_proxy, make_step("slow down the chain", "start", 60, seconds=SILENCE_S)],
+        [behind_proxy | {"slows_chain": True}]
+        if is_plain or chance.random() < 0.5
+        else [behind_proxy, make_step("slow down the chain", wait=60, seconds=2 * SILENCE_S)],
     )[subject]
     accident = make_step(
         "kill the agent", "start" if len(steps) == 1 else "time", chance.choice((30, 150))
@@ -42,7 +44,7 @@ def draw_steps(chance: random.Random, subject: int, is_plain: bool) -> list[Step
 
 
 def draw_pace_story(seed: int) -> Story:
-    """Drivers, chain.others and subjects take turns, so the first 32 seeds have each combination."""
+    """Drivers, chain.others and subjects take turns, so 32 seeds have each combination."""
     number = seed - PACE_SEEDS.start
     host = {
         "chain": "cosmos",

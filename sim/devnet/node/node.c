@@ -237,7 +237,7 @@ static void note_data(struct node *node, int64_t height)
         say(node, "%s", fault.text);
 }
 
-/* Signs a block that the chain has long committed, as a node does that lags. No one gets the vote. */
+/* Signs a block that the chain has long committed, as a node does that lags. No one gets it. */
 static void sign_old_block(struct node *node, const struct stored_block *block)
 {
     uint8_t signature[ED25519_SIGNATURE_SIZE];
