@@ -15,7 +15,9 @@
 #include "node/status/draw_wait.h"
 #include "node/feed/past.h"
 
-#define CLOCK_MAX_MS 300000 /* what our clock and the chain's may differ by */
+#define CLOCK_MAX_MS 300000  /* what our clock and the chain's may differ by */
+#define CLOCK_JITTER_MS 5000 /* by which two blocks can show a different offset of one clock */
+#define CLOCK_LAG_BLOCKS 2
 #define PROGRESS_BLOCKS 1000
 #define RECORDS_MS 60000
 #define STUCK_MS 15000
@@ -94,24 +96,26 @@ static void on_progress(void *owner, const struct feed_progress *progress)
                           progress->top.n);
 }
 
-/* A block that has just been made shows what time it was when the one before it was signed. */
-static int64_t clock_off(struct agent *agent, struct height height)
+/* An old block looks like a clock that is ahead: the first one after a long pause of the chain, and
+ * each that a node shows while it catches up. But a wrong clock stays wrong by the same time. */
+void agent_compare_clocks(struct agent *agent, struct height height)
 {
+    const struct feed_own *own = agent_get_own_node(agent);
     int64_t now_ms = zclock_mono(), seen_ms = agent->follow.block_seen_ms;
     int64_t off_ms = instant_since(agent_now(), view_pulse(agent_view(agent), height)->time);
     agent->follow.block_seen_ms = now_ms;
     if (seen_ms == 0)
-        return 0;
-    int64_t since_ms = now_ms - seen_ms;
-    return off_ms > since_ms ? off_ms - since_ms : (off_ms < 0 ? off_ms : 0);
-}
-
-static void compare_clocks(struct agent *agent, struct height height)
-{
-    int64_t off_ms = clock_off(agent, height);
-    bool is_odd = off_ms > CLOCK_MAX_MS || off_ms < -CLOCK_MAX_MS;
-    bool is_off = is_odd && agent->follow.clock_odd, was_off = agent->follow.clock_off_ms != 0;
-    agent->follow.clock_odd = is_odd; /* the first block after a long pause of the chain is */
+        return;
+    if (off_ms > 0)
+        off_ms = off_ms > now_ms - seen_ms ? off_ms - (now_ms - seen_ms) : 0;
+    bool is_off = imaxabs(off_ms) > CLOCK_MAX_MS, was_off = agent->follow.clock_off_ms != 0;
+    bool is_steady = imaxabs(off_ms - agent->follow.clock_odd_ms) <= CLOCK_JITTER_MS;
+    bool is_old = off_ms > 0 && ((own->answers && own->catching_up) ||
+                                 guard_chain_height(agent) > height.n + CLOCK_LAG_BLOCKS);
+    agent->follow.clock_odd_ms = is_off ? off_ms : 0;
+    if (is_off && (is_old || !is_steady))
+        return;
+    agent->follow.is_clock_known = true;
     agent->follow.clock_off_ms = is_off ? off_ms : 0;
     if (is_off && !was_off)
         agent->log.urgent++; /* the operator hears of it at once */
@@ -209,7 +213,7 @@ static void on_block(void *owner, const struct feed *feed, struct height height)
         return;
     agent->node.facts.height = height.n;
     agent_runtime_block(agent);
-    compare_clocks(agent, height);
+    agent_compare_clocks(agent, height);
     agent_peers_tell(agent);
     if (height.n >= coord_deadline(&agent->core, agent_view(agent)).block.n)
         agent_show_head(agent);

@@ -77,6 +77,9 @@ void agent_forget_files(struct agent *agent);
 
 /* Sets how often the node is asked for its latest block, by what the turn waits for. */
 void agent_pace_feed(struct agent *agent);
+/* Notes that the block has just come, and compares this host's clock with it. A new block shows
+ * what time it was when the one before it was signed. */
+void agent_compare_clocks(struct agent *agent, struct height height);
 
 #define AGENT_IDLE_POLL_MS 1000
 #define AGENT_TURN_POLL_MS 50      /* while a block might need an immediate reaction */

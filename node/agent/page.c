@@ -316,6 +316,8 @@ static void record_own_signatures(struct agent *agent)
         while (h.n > 2 && h.n > agent->follow.signatures_from.n &&
                head.n - h.n + 3 < VIEW_BLOCKS_KEPT && view_pulse(view, height_before(h, 1)))
             h.n--;
+    if (h.n > 1 && !view_pulse(view, height_before(h, 1)))
+        h.n++; /* the set whose signatures are in that block was not read */
     for (; h.n <= head.n; h.n++) {
         if (length == PAGE_SIGNS)
             memmove(signs, signs + 1, length--);

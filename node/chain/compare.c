@@ -248,6 +248,23 @@ static void judge_lag(struct compare *compare, uint32_t endpoint)
           own->catching_up ? " and catching up" : "");
 }
 
+/* Sets both aside if the best one is far ahead, and nothing proves its latest block to the other.
+ * No block is known on which they differ. */
+static void judge_unproven_lead(struct compare *compare, uint32_t endpoint)
+{
+    const struct chain_witness *all = compare->result.witnesses;
+    int64_t own = all[endpoint].status.latest_height,
+            head = all[compare->best].status.latest_height;
+    judge(compare, endpoint, CHAIN_CONTRADICTED,
+          "it is at block %" PRId64 ", and cannot prove block %" PRId64 " of %s: it lags, or that "
+          "one lies; let it catch up, or remove the wrong one",
+          own, head, url_of(compare, compare->best));
+    judge(compare, compare->best, CHAIN_CONTRADICTED,
+          "its block %" PRId64 " cannot be proven by %s, which is at block %" PRId64 ": that one "
+          "lags, or this one lies; let it catch up, or remove the wrong one",
+          head, url_of(compare, endpoint), own);
+}
+
 /* The best one says that it is far ahead. That counts when those whom the other knows have signed
  * its head. */
 static void settle_lag(struct compare *compare, uint32_t endpoint)
@@ -266,7 +283,7 @@ static void settle_lag(struct compare *compare, uint32_t endpoint)
     } else if (own->is_unreached && (!own->has_header || own->has_commit)) {
         judge_lag(compare, endpoint);
     } else {
-        judge_contradiction(compare, endpoint, compare->best);
+        judge_unproven_lead(compare, endpoint);
     }
 }
 

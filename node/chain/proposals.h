@@ -61,9 +61,9 @@ const char *proposals_describe(const struct chain_facts *facts,
 const char *proposals_describe_signal(const struct chain_proposals *proposals,
                                       char text[PROPOSALS_TEXT_MAX]);
 
-/* Returns whether the proposal's vote is over and its plan is scheduled. The plan can have been
- * read later than the proposals. */
-bool proposals_has_passed(const struct chain_facts *facts, const struct query_proposal *proposal);
+/* Returns whether the time for the proposal's vote is over. The list can be minutes older than
+ * that, since a slow node is asked seldom. */
+bool proposals_is_vote_over(const struct query_proposal *proposal);
 
 /* Returns the name and height of an upgrade that is being voted on, on any kind of chain, as a new
  * object; null if no such vote is open. */
@@ -74,7 +74,9 @@ json_t *proposals_summarize(const struct chain_facts *facts);
 void proposals_add_json(const struct chain_proposals *proposals, json_t *object);
 
 /* Returns a new array of the proposals, newest first, as JSON.md describes it; null if they have
- * not been read. */
+ * not been read. It leaves out those whose vote has ended since. */
 json_t *proposals_list_json(const struct chain_facts *facts);
+/* Does the same for a list that has just been read, and leaves out none. */
+json_t *proposals_list_fresh_json(const struct chain_facts *facts);
 
 #endif

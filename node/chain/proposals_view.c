@@ -130,12 +130,9 @@ const char *proposals_describe_signal(const struct chain_proposals *proposals,
     return text;
 }
 
-bool proposals_has_passed(const struct chain_facts *facts, const struct query_proposal *proposal)
+bool proposals_is_vote_over(const struct query_proposal *proposal)
 {
-    const struct query_plan *next = &facts->next;
-    return next->present && next->height == proposal->height &&
-           strcmp(next->name, proposal->name) == 0 && proposal->voting_end_s > 0 &&
-           proposal->voting_end_s * 1000 <= zclock_time();
+    return proposal->voting_end_s > 0 && proposal->voting_end_s * 1000 <= zclock_time();
 }
 
 /* --- as JSON --- */
@@ -176,16 +173,26 @@ void proposals_add_json(const struct chain_proposals *proposals, json_t *object)
     json_set(object, "signalled", signal);
 }
 
-json_t *proposals_list_json(const struct chain_facts *facts)
+static json_t *list_proposals(const struct chain_facts *facts, bool is_fresh)
 {
     const struct chain_proposals *proposals = facts->proposals;
     if (!proposals || proposals->height == 0)
         return json_null();
     json_t *list = json_array();
     for (uint32_t i = proposals->count; i-- > 0;)
-        if (!proposals_has_passed(facts, &proposals->list[i]))
+        if (is_fresh || !proposals_is_vote_over(&proposals->list[i]))
             (void)json_array_append_new(list, build_proposal_json(facts, &proposals->list[i]));
     return list;
+}
+
+json_t *proposals_list_json(const struct chain_facts *facts)
+{
+    return list_proposals(facts, false);
+}
+
+json_t *proposals_list_fresh_json(const struct chain_facts *facts)
+{
+    return list_proposals(facts, true);
 }
 
 static json_t *build_summary_json(const char *name, int64_t height)
@@ -201,7 +208,7 @@ json_t *proposals_summarize(const struct chain_facts *facts)
         if (!facts->ballots[i].scheduled && !facts->ballots[i].plan.vote_over)
             return build_summary_json(facts->ballots[i].plan.name, facts->ballots[i].plan.height);
     for (uint32_t i = proposals && proposals->is_current ? proposals->count : 0; i-- > 0;)
-        if (!proposals->list[i].cancels && !proposals_has_passed(facts, &proposals->list[i]))
+        if (!proposals->list[i].cancels && !proposals_is_vote_over(&proposals->list[i]))
             return build_summary_json(proposals->list[i].name, proposals->list[i].height);
     return json_null();
 }

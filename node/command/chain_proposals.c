@@ -31,7 +31,7 @@ void chain_proposals_add_json(const struct chain_look *look, json_t *object)
     const struct chain_proposals *proposals = look->facts->proposals;
     if (!proposals)
         return;
-    json_t *list = proposals_list_json(look->facts);
+    json_t *list = proposals_list_fresh_json(look->facts);
     for (size_t i = 0; i < json_array_size(list); i++) {
         const struct query_plan plan =
             convert_to_plan(look, &proposals->list[proposals->count - 1 - i]);

@@ -114,6 +114,7 @@ struct advice remedy_warn_node_outlives_agent(const struct settings *settings)
     if (*stop.text)
         snprintf(left.text, sizeof left.text,
                  "the node %s: before its key is used on a different host, %.610s",
-                 pid > 0 ? "still runs, and signs" : "does not stop with its agent", stop.text);
+                 pid > 0 ? "still runs, and might sign" : "does not stop with its agent",
+                 stop.text);
     return left;
 }

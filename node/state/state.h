@@ -109,7 +109,8 @@ struct agent_follow {
     int64_t block_seen_ms;         /* when the latest block came while following; 0: none */
     int64_t all_read_ms;           /* when it last knew of no block that it had not read */
     int64_t clock_off_ms;          /* this host's clock minus the chain's, beyond block times */
-    bool clock_odd;                /* the latest block suggests that a clock is wrong */
+    int64_t clock_odd_ms;          /* the same by the latest block alone, if that is too much */
+    bool is_clock_known;           /* blocks have shown whether this host's clock is right */
     /* The chain has halted as planned, so neither this node nor its peers are at fault. */
     bool halted;
     /* Earlier blocks were read as headers alone, and the view takes them for signed by all. */

@@ -7,9 +7,11 @@
 #include "node/guard/witness.h"
 #include "node/status/alarm.h"
 #include "node/status/concern.h"
+#include "node/status/concern_standing.h"
 #include "node/status/status.h"
 
 #define JAIL_TEXT_MAX 100
+#define FIRST_LOOK_MS 3000 /* in which a node that works shows a new agent a signature */
 
 /* Returns whether the concern says that this node or validator does not work, or why. */
 static bool explains_silence(const struct agent *agent, const struct concern *concern)
@@ -84,24 +86,43 @@ static struct advice advise_on_silent_node(const struct agent *agent)
     return advice;
 }
 
+/* Reports that the evidence is overdue. Until the alarm rings, that is a warning which is not sent,
+ * and it advises nothing: the node might only be slow to answer. */
 static void report_overdue_evidence(const struct agent *agent, struct concerns *all)
 {
-    bool is_sentry = alarm_watches_sentry(agent);
-    enum message_kind kind = is_sentry ? MESSAGE_NODE : MESSAGE_SIGNING;
-    const char *about = is_sentry ? "down!" : "!";
-    const struct advice why = advise_on_silent_node(agent);
+    bool is_sentry = alarm_watches_sentry(agent), rings = agent->alarm.answer == ALARM_RINGS;
+    enum message_kind kind = is_sentry && rings ? MESSAGE_NODE : MESSAGE_SIGNING;
+    const char *about = CONCERN_UNPROVEN;
+    struct advice why = {.text = "the agent has just started, and is checking its node"};
     int64_t silent_ms = alarm_measure_evidence_ms(agent);
-    char took[INPUT_DURATION_MAX], jail[JAIL_TEXT_MAX];
+    char took[INPUT_DURATION_MAX], jail[JAIL_TEXT_MAX] = "";
+    if (rings) {
+        about = is_sentry ? "down!" : "!";
+        why = advise_on_silent_node(agent);
+        describe_jail(agent, jail);
+    }
     if (silent_ms == ALARM_NEVER)
         silent_ms = zclock_mono() - agent->alarm.started_ms;
     concerns_make_room_for_case(all, kind, about);
-    concern_set_remedy(agent,
-                       concern_add(all, kind, MESSAGE_CRITICAL, about, agent_now().ms - silent_ms,
-                                   "nothing has shown for %s that %s: %s%s",
-                                   concern_format_duration(silent_ms, took),
-                                   is_sentry ? "this node is in sync" : "this validator signs",
-                                   why.text, describe_jail(agent, jail)),
-                       why.remedy);
+    struct concern *concern = concern_add(
+        all, kind, rings ? MESSAGE_CRITICAL : MESSAGE_WARNING, about, agent_now().ms - silent_ms,
+        "nothing has shown for %s that %s: %s%s", concern_format_duration(silent_ms, took),
+        is_sentry ? "this node is in sync" : "this validator signs", why.text, jail);
+    if (concern_set_remedy(agent, concern, why.remedy) && !rings)
+        concern->settle_ms = CONCERN_NEVER_SENT;
+}
+
+void concerns_check_first_evidence(const struct agent *agent, struct concerns *all)
+{
+    const struct agent_alarm *alarm = &agent->alarm;
+    if (alarm->answer != ALARM_STARTING || alarm->started_ms == 0 || agent_is_away(agent) ||
+        agent_node_or_chain_is_upgrading(agent) || concerns_is_back_in_halt(agent) ||
+        (!alarm->is_silent && zclock_mono() - alarm->started_ms < FIRST_LOOK_MS))
+        return;
+    for (uint32_t i = 0; i < all->count; i++)
+        if (explains_silence(agent, &all->list[i]))
+            return;
+    report_overdue_evidence(agent, all);
 }
 
 /* Reports a validator's node that is back after an outage, while the agent reads no blocks yet. No
@@ -110,7 +131,7 @@ static void check_unproven_return(const struct agent *agent, struct concerns *al
 {
     if (agent->alarm.answer != ALARM_RETURNING || !agent->alarm.had_outage ||
         agent_is_ready(agent) || agent->instance.suspended || alarm_watches_sentry(agent) ||
-        !status_node_answers(agent))
+        !status_node_answers(agent) || concerns_is_back_in_halt(agent))
         return;
     for (uint32_t i = 0; i < all->count; i++)
         if (all->list[i].kind == MESSAGE_NODE || all->list[i].kind == MESSAGE_AWAY)

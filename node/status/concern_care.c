@@ -9,6 +9,7 @@
 #include "node/home/free_space.h"
 #include "node/state/damage.h"
 #include "node/status/concern.h"
+#include "node/status/concern_standing.h"
 #include "node/status/planned.h"
 #include "node/status/status.h"
 #include "node/upgrade/missed_fork.h"
@@ -66,8 +67,10 @@ static void check_endpoints(const struct agent *agent, struct concerns *all)
         if ((endpoint == 0 && outdated) || lags_as_usual(chain_comparison(agent->chain), endpoint))
             continue;
         if (endpoint > 0 && is_endpoint_absent(witness->verdict) &&
-            agent_node_or_chain_is_upgrading(agent))
-            continue; /* every node stops for an upgrade */
+            agent_node_or_chain_is_upgrading(agent)) { /* every node stops for an upgrade */
+            concern_keep_open(agent, all, MESSAGE_CARE, url);
+            continue;
+        }
         struct concern *concern =
             concern_add(all, MESSAGE_CARE, MESSAGE_WARNING, url, 0, "%s, %s, has a problem: %s",
                         url, endpoint > 0 ? "a node of chain.others" : "this validator's own node",
@@ -82,6 +85,8 @@ static void check_host_clock(const struct agent *agent, struct concerns *all)
 {
     int64_t off_ms = agent->follow.clock_off_ms;
     char by[INPUT_DURATION_MAX];
+    if (off_ms == 0 && !agent->follow.is_clock_known)
+        concern_keep_open(agent, all, MESSAGE_CARE, "clock");
     if (off_ms != 0)
         concern_set_remedy(
             agent,
@@ -156,8 +161,13 @@ static void check_free_space(const struct agent *agent, struct concerns *all)
 static void check_signing_errors(const struct agent *agent, struct concerns *all)
 {
     const char *error = guard_find_signing_error(agent);
-    if (!error || !agent_is_ready(agent) || !view_live(agent_view(agent), agent->core.self))
+    if (!error || !agent_is_ready(agent) || !view_live(agent_view(agent), agent->core.self)) {
+        const struct guard_signing_errors *count = &agent->guard.signing_errors;
+        if (settings_bool(agent->settings, SETTING_RUNTIME_SIGNS_ON) &&
+            (count->blocks == 0 || count->stretches > 0)) /* no clean stretch was read last */
+            concern_keep_open(agent, all, MESSAGE_CARE, "signer");
         return;
+    }
     const struct advice log = remedy_advise_log(agent->settings);
     concern_set_remedy(
         agent,
@@ -185,7 +195,9 @@ void concerns_check_care(const struct agent *agent, struct concerns *all)
 {
     const char *unseen = agent->web ? web_get_listen_error(agent->web) : "";
     struct advice funds;
-    concern_mark_known(all, MESSAGE_CARE, agent->turn.started && status_node_answers(agent));
+    concern_mark_known(all, MESSAGE_CARE,
+                       agent->turn.started && status_node_answers(agent) &&
+                           !agent->instance.suspended);
     if (agent->chain && !agent->instance.suspended) /* it is asked for nothing then */
         check_endpoints(agent, all);
     check_damaged_records(agent, all);
@@ -206,6 +218,8 @@ void concerns_check_care(const struct agent *agent, struct concerns *all)
         return;
     check_host_clock(agent, all);
     check_signing_errors(agent, all);
+    if (!agent->core.own.known)
+        concern_keep_open(agent, all, MESSAGE_CARE, "funds");
     if (agent->core.own.known && !agent->core.own.funded &&
         !concerns_lack_funds_for_return(agent, &funds) && advise_funds_for_turn(agent, &funds))
         concern_set_remedy(agent, add_minor_concern(all, "funds", funds.text), funds.remedy);

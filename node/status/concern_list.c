@@ -100,7 +100,8 @@ void concerns_describe_status(const struct agent *agent, char *text, size_t size
         snprintf(text, size, "%s", status.sentence);
     else if (status.still && !said) /* who signed the last block signs none now */
         snprintf(text, size, "%s", status_describe_stillness(agent));
-    else if (status.set == SET_SIGNING && !said && is_node_taken_down(agent))
+    else if (status.set == SET_SIGNING && !said &&
+             (is_node_taken_down(agent) || agent->alarm.is_silent))
         snprintf(text, size, "in the set; %s", status.sentence);
     else
         snprintf(text, size, "%s%s%s", said ? "" : sets[status.set], said ? "" : "; ",

@@ -8,6 +8,7 @@
 #include "node/rollcall/rollcall.h"
 #include "node/status/alarm.h"
 #include "node/status/concern.h"
+#include "node/status/concern_standing.h"
 #include "node/status/planned.h"
 #include "node/status/status.h"
 #include "node/guard/guard.h"
@@ -283,6 +284,10 @@ static void check_gossip(const struct agent *agent, struct concerns *all)
                     "%08" PRIx32 ": they ignore each other's joins; agree on "
                     "the settings in [charter]",
                     theirs, count, agent->charter.id);
+    if (stats.bound == 0 && (stats.silent_ms <= ALONE_MS || concern_has_node_error(all))) {
+        concern_keep_open(agent, all, MESSAGE_CARE, "charter");
+        concern_keep_open(agent, all, MESSAGE_CARE, "gossip");
+    }
     if (stats.bound == 0 && stats.silent_ms > ALONE_MS && status_node_answers(agent) &&
         !concern_has_node_error(all) &&
         settings_list(agent->settings, SETTING_GOSSIP_SEEDS, seeds) > 0)

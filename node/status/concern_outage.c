@@ -7,6 +7,7 @@
 #include "node/status/alarm.h"
 #include "node/status/concern.h"
 #include "node/status/concern_misses.h"
+#include "node/status/concern_standing.h"
 #include "node/status/planned.h"
 #include "node/status/status.h"
 
@@ -90,11 +91,16 @@ static void keep_outage_listed(const struct agent *agent, struct concerns *all)
 
 void concerns_check_outage(const struct agent *agent, struct concerns *all)
 {
+    bool is_back = concerns_is_back_in_halt(agent) && !guard_signs_elsewhere(agent);
+    concern_mark_known(all, MESSAGE_NODE, is_back);
+    concern_mark_known(all, MESSAGE_AWAY, is_back);
+    concern_mark_known(all, MESSAGE_SIGNING, is_back);
     keep_outage_listed(agent, all);
     concerns_check_alarm(agent, all);
     concerns_add_from_before_restart(agent, all);
     concerns_check_most_missed(agent, all);
     check_repeated_exits(agent, all);
+    concerns_check_first_evidence(agent, all);
 }
 
 /* Returns whether the concern, at whichever level, is one of the ways in which an outage shows. */

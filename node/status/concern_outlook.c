@@ -5,6 +5,7 @@
 
 #include "node/base/json_value.h"
 #include "node/base/name_text.h"
+#include "node/status/concern_standing.h"
 #include "node/upgrade/loss.h"
 #include "node/upgrade/prospect.h"
 #include "node/upgrade/versions.h"
@@ -84,6 +85,25 @@ static void check_fallback(const struct upgrade_report *upgrade, struct concerns
     }
 }
 
+/* Returns whether nothing shows yet that enough are ready. The answer vanishes when the chain has
+ * reached the height, and that is over only with the block after it. */
+static bool is_outlook_open(const struct agent *agent, const struct upgrade_report *upgrade,
+                            const struct prospect *prospect)
+{
+    if (prospect->name)
+        return prospect->outlook.ready < prospect->outlook.needed || prospect->outlook.is_fatal ||
+               prospect->tally.awaits_rehearsal;
+    return report_is_at_height(upgrade) && agent_is_ready(agent) &&
+           view_head(agent_view(agent)).n <= upgrade->height;
+}
+
+/* Returns whether the agent is still finding out if this host is ready. */
+static bool is_own_readiness_open(const struct upgrade_report *upgrade)
+{
+    return report_awaits_binary(upgrade) ||
+           (upgrade->ladder.has_rehearsal && rehearsal_is_running(&upgrade->ladder.rehearsal));
+}
+
 void concerns_check_outlook(const struct agent *agent, const struct upgrade_report *upgrade,
                             int64_t until_height_ms, struct concerns *all)
 {
@@ -94,10 +114,15 @@ void concerns_check_outlook(const struct agent *agent, const struct upgrade_repo
     enum message_level level = alert == OUTLOOK_PAGE ? MESSAGE_CRITICAL : MESSAGE_WARNING;
     concern_mark_known(all, MESSAGE_FEW_READY,
                        agent_is_ready(agent) && !prospect_is_overtaken(agent));
+    if (is_own_readiness_open(upgrade))
+        concern_keep_open(agent, all, MESSAGE_UNREADY, upgrade->name);
     check_passed_proposal(agent, upgrade, all);
     check_fallback(upgrade, all);
     if (prospect.name && alert != OUTLOOK_QUIET && !is_only_own_concern(&prospect, level, all))
         report_outlook(agent, &prospect, level, all);
+    else if (is_outlook_open(agent, upgrade, &prospect))
+        concern_keep_open(agent, all, MESSAGE_FEW_READY,
+                          prospect.name ? prospect.name : upgrade->name);
     prospect_free(&prospect);
 }
 

@@ -46,7 +46,7 @@ void concerns_check_proposals(const struct agent *agent, struct concerns *all)
     if (proposals_describe_signal(proposals, text))
         report_proposal("version", proposals->signal.version, text, all);
     for (uint32_t i = proposals->count; i-- > 0 && listed < LISTED_MAX; listed++)
-        if (!proposals_has_passed(facts, &proposals->list[i]))
+        if (!proposals_is_vote_over(&proposals->list[i]))
             report_proposal("proposal", proposals->list[i].id,
                             proposals_describe(facts, &proposals->list[i], text), all);
 }

@@ -1,7 +1,10 @@
 /* Says which of the remembered concerns still stand, and whether one of them is an outage. */
 #include <string.h>
 
+#include "node/base/json_value.h"
+#include "node/rollcall/rollcall.h"
 #include "node/status/concern_memory.h"
+#include "node/status/concern_standing.h"
 #include "node/status/status.h"
 
 #define RETURN_MS 60000 /* a validator that can sign again does so in that time */
@@ -27,10 +30,27 @@ const char *concern_find_recent(const struct agent *agent, enum message_kind kin
     for (uint32_t i = 0; memory && i < memory->count; i++) {
         const struct known_concern *known = &memory->now[i];
         if (known->kind == kind && strcmp(known->about, "exits") != 0 &&
+            strcmp(known->about, CONCERN_UNPROVEN) != 0 &&
             (known->returns_ms == 0 || agent_now().ms - known->returns_ms < RETURN_MS))
             return known->about;
     }
     return NULL;
+}
+
+void concern_keep_open(const struct agent *agent, struct concerns *all, enum message_kind kind,
+                       const char *about)
+{
+    const struct concern_memory *memory = agent->concerns;
+    for (uint32_t i = 0; memory && i < memory->count; i++)
+        if (memory->now[i].kind == kind && message_is_same_case(memory->now[i].about, about))
+            all->known &= ~(1u << kind);
+}
+
+bool concerns_is_back_in_halt(const struct agent *agent)
+{
+    return in_bool(rollcall_get(agent->rollcall), "own_vote") && status_node_answers(agent) &&
+           !agent_is_in_maintenance(agent) &&
+           !settings_bool(agent->settings, SETTING_RUNTIME_SIGNS_ON);
 }
 
 enum message_level concern_get_recovery_level(const struct agent *agent, enum message_kind kind)
@@ -63,7 +83,7 @@ static const struct known_concern *find_unsigned_outage(const struct agent *agen
 {
     const struct concern_memory *memory = agent->concerns;
     if (!agent_is_ready(agent) || !agent_in_set(agent) ||
-        view_live(agent_view(agent), agent->core.self))
+        view_live(agent_view(agent), agent->core.self) || concerns_is_back_in_halt(agent))
         return NULL;
     for (uint32_t i = 0; memory && i < memory->count; i++)
         if (memory->now[i].kind == MESSAGE_SIGNING && memory->now[i].level == MESSAGE_CRITICAL)

@@ -40,14 +40,18 @@ static bool is_node_known_down(const struct agent *agent)
 }
 
 /* Returns the status sentence for a validator whose signature is in the latest blocks. They can be
- * older than the node's exit, so its answer or a later signature has to confirm them. */
+ * older than the node's exit, so its answer or a later signature has to confirm them. A node that
+ * is stuck or far behind answers too, but with old blocks. */
 static const char *describe_signing_state(const struct agent *agent)
 {
     if (is_node_known_down(agent))
         return status_is_node_stray(agent) ? "in the set; its node runs, unseen by the driver"
                                            : "in the set, but its node is down";
-    if (!agent->feed || status_node_answers(agent) || status_signs_without_rpc(agent))
+    if (!agent->feed || status_signs_without_rpc(agent))
         return signing_sentence;
+    if (status_node_answers(agent))
+        return agent->alarm.is_silent ? "in the set; no recent block shows its signature"
+                                      : signing_sentence;
     return agent->node.step == STEP_START ? "in the set; its node is being started"
                                           : "in the set, but its node does not answer";
 }

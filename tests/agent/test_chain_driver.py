@@ -544,6 +544,7 @@ def compare_ahead():
         made_up.produce()
     verdicts, line, _ = compare([Node(ledger), Node(made_up, 1)])
     assert verdicts == [CONTRADICTED, CONTRADICTED] and line["best"] == -1, line
+    assert "cannot prove block" in str(line) and "has split" not in str(line), line
     forged = Node(made_up, 1)
     forged.hooks["commit"] = lambda params, usual: forged_header(
         params, usual, lambda signed: signed["commit"].update(signatures=signed["commit"]["signatures"][:1])

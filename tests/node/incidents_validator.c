@@ -322,6 +322,7 @@ static void skew_host_clock(void)
 static void correct_host_clock(void)
 {
     night.agent->follow.clock_off_ms = 0;
+    night.agent->follow.is_clock_known = true;
 }
 
 /* Sets the balance of our account, and tells the core whether it covers the fees of a turn. */

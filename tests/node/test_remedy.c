@@ -64,10 +64,10 @@ static void advice_names_node_left_running(void **state)
     FILE *file = fopen(path, "w+e");
     assert_non_null(file);
     assert_true(identity_of(getpid(), &identity) && identity_write(&identity, fileno(file)));
-    snprintf(
-        expected, sizeof expected,
-        "the node still runs, and signs: before its key is used on a different host, `kill %d`",
-        (int)getpid());
+    snprintf(expected, sizeof expected,
+             "the node still runs, and might sign: before its key is used on a different host, "
+             "`kill %d`",
+             (int)getpid());
     assert_advice(remedy_warn_node_outlives_agent, conf, expected);
     identity.start++; /* the process id has been reused */
     assert_true(identity_write(&identity, fileno(file)));

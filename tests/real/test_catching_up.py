@@ -36,6 +36,7 @@ def catch_up_to_upgrade(scenario: Scenario, name: str) -> None:
     net, operator = scenario.net, scenario.operator
     binary, pid = net.make_version(name, handler=name), find_node_pid(net)
     operator.type(f"stagger upgrade prepare --name {name} --file {binary}")
+    operator.wait_status(lambda status: status.get("signing"), "the agent follows the chain")
     os.kill(pid, signal.SIGSTOP)
     height = net.head() + AHEAD
     net.pass_proposal(
