@@ -347,9 +347,6 @@ bool guard_has_version_failed(const struct agent *agent, const char *version);
 /* Returns whether the chain has reached the height of an upgrade, after which no version can be
  * rolled back. */
 bool guard_has_reached_upgrade(const struct agent *agent);
-/* Saves that the node is at the height of an upgrade, and begins that upgrade's era. A height of 0
- * is ignored. */
-void guard_note_reached_upgrade(struct agent *agent, uint64_t height);
 
 /* Records in the trial that a driver's step has ended. A rollback that has succeeded ends the
  * trial. */

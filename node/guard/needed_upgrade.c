@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "node/guard/evidence.h"
-#include "node/guard/guard.h"
 #include "node/home/halt_settings.h"
 #include "node/home/places.h"
 #include "node/home/upgrade_info.h"
@@ -61,11 +60,7 @@ void guard_poll_needed_upgrade(struct agent *agent)
     if (needed->logged.height > 0 &&
         (has_node_shown_other_height(agent) || !is_plan_in_file(agent, &needed->logged)))
         needed->logged.height = 0;
-    uint64_t height = is_logged_plan_needed(agent) ? needed->logged.height : 0;
-    bool is_new = height > 0 && height != needed->height;
-    needed->height = height;
-    if (is_new)
-        guard_note_reached_upgrade(agent, height);
+    needed->height = is_logged_plan_needed(agent) ? needed->logged.height : 0;
 }
 
 void guard_forget_needed_upgrade(struct agent *agent)

@@ -41,6 +41,8 @@ static uint64_t find_unseen_upgrade(const struct agent *agent)
 bool guard_has_reached_upgrade(const struct agent *agent)
 {
     uint64_t height = agent->guard.trial.record.last_height;
+    if (agent->guard.needed.height > 0)
+        return true;
     return height > 0 && (guard_chain_height(agent) + 1 >= height || agent->node.halted ||
                           find_unseen_upgrade(agent) == height);
 }
@@ -180,7 +182,9 @@ static void enter_era_if_reached(struct agent *agent)
         requests_enter_era(&agent->owner.requests, height);
 }
 
-void guard_note_reached_upgrade(struct agent *agent, uint64_t height)
+/* Begins the era of an upgrade that no plan has announced, and bars rollbacks across it. A height
+ * of 0 is ignored. */
+static void enter_found_era(struct agent *agent, uint64_t height)
 {
     if (height == 0)
         return;
@@ -211,7 +215,7 @@ static void look_for_upgrade(struct agent *agent)
         .is_asked_installed = asked.height > agent->owner.requests.era &&
                               cosmovisor_find(&tree, agent->settings, NULL) &&
                               cosmovisor_is_current(&tree, asked.name)};
-    guard_note_reached_upgrade(agent, era_take_signs(watch, agent->owner.requests.era, &signs));
+    enter_found_era(agent, era_take_signs(watch, agent->owner.requests.era, &signs));
 }
 
 void guard_take_header(struct agent *agent, struct height height, uint64_t app_version)
@@ -221,13 +225,16 @@ void guard_take_header(struct agent *agent, struct height height, uint64_t app_v
         return;
     if (app_version > watch->app_version) /* a plan names the era, if the agent knows one */
         enter_era_if_reached(agent);
-    guard_note_reached_upgrade(
-        agent, era_take_header(watch, agent->owner.requests.era, height.n, app_version));
+    enter_found_era(agent,
+                    era_take_header(watch, agent->owner.requests.era, height.n, app_version));
 }
 
 void guard_poll_trial(struct agent *agent)
 {
     struct guard_trial *trial = &agent->guard.trial;
+    uint64_t needed = agent->guard.needed.height;
+    if (needed != trial->record.last_height || !trial->record.was_upgrade_due)
+        enter_found_era(agent, needed);
     enter_era_if_reached(agent); /* a node that is beyond that height makes the record forget it */
     track_upgrade_height(agent);
     enter_era_if_reached(agent);
