@@ -178,7 +178,7 @@ static void write_node_metrics(struct metrics *metrics, const struct agent *agen
 static void write_upgrade_power_metrics(struct metrics *metrics,
                                         const struct upgrade_report *upgrade)
 {
-    const struct report_power *power = &upgrade->ladder.power;
+    const struct report_power *power = report_get_power(upgrade);
     const struct report_readiness *sums = &upgrade->readiness;
     bool is_ladder = upgrade->subject == REPORT_LADDER;
     if (!is_ladder && !sums->is_known)

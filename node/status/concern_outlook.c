@@ -68,7 +68,7 @@ static void check_passed_proposal(const struct agent *agent, const struct upgrad
  * concern says it all. */
 static void check_fallback(const struct upgrade_report *upgrade, struct concerns *all)
 {
-    const struct rehearsal rehearsal = upgrade->ladder.rehearsal;
+    const struct rehearsal rehearsal = report_get_rehearsal(upgrade);
     char about[MESSAGE_ABOUT_MAX];
     if (rehearsal_get_fallback(&rehearsal)->state != REHEARSAL_FAILED ||
         rehearsal_find_blocker(&rehearsal) == REHEARSAL_EXPORT)
@@ -160,7 +160,7 @@ bool concerns_check_held_return(const struct agent *agent, const struct upgrade_
         "and run `stagger upgrade retry`, or accept the loss with `stagger upgrade give-up`; "
         "otherwise this agent gives up at %s; at stake: %s; %.200s",
         name_shorten(name).text, has_command ? " with `" : "", line, has_command ? "`" : "",
-        upgrade->ladder.waits_until, unexported_list(loss_find_at_stake(agent), records),
+        report_get_deadline(upgrade), unexported_list(loss_find_at_stake(agent), records),
         agent->node.failure);
     if (concern_set_remedy(agent, concern, fix))
         concern->whose = CONCERN_UPGRADE;

@@ -288,3 +288,12 @@ void report_collect_any_plan(const struct agent *agent, struct upgrade_report *r
     if (report->subject == REPORT_NOTHING)
         fill_unmanaged(agent, report);
 }
+
+uint64_t report_get_height(const struct agent *agent)
+{
+    struct upgrade_report report;
+    report_collect(agent, &report);
+    uint64_t height = report.height;
+    report_release(&report);
+    return height;
+}

@@ -161,10 +161,10 @@ void report_collect(const struct agent *agent, struct upgrade_report *report);
 /* Does the same, and describes KIRA's coming plan even if the agent leaves that to its operator. */
 void report_collect_any_plan(const struct agent *agent, struct upgrade_report *report);
 
-/* --- report_value.c --- */
-
 /* Returns the height of the present upgrade, as its report has it. */
 uint64_t report_get_height(const struct agent *agent);
+
+/* --- report_value.c --- */
 
 /* Fills an empty report with what every upgrade has. */
 void report_begin(struct upgrade_report *report, enum report_subject subject, const char *name,
@@ -185,6 +185,25 @@ static inline bool report_is_at_height(const struct upgrade_report *report)
 static inline bool report_awaits_binary(const struct upgrade_report *report)
 {
     return report->binary == READY_FETCHING || report->binary == READY_TESTING;
+}
+
+/* These serve the parts of the agent that know nothing else of KIRA's fork or switch. What they
+ * return is zero or empty for any other upgrade. */
+
+static inline const struct report_power *report_get_power(const struct upgrade_report *report)
+{
+    return &report->ladder.power;
+}
+
+static inline struct rehearsal report_get_rehearsal(const struct upgrade_report *report)
+{
+    return report->ladder.rehearsal;
+}
+
+/* Returns the time at which this agent reports that no blocks come. */
+static inline const char *report_get_deadline(const struct upgrade_report *report)
+{
+    return report->ladder.waits_until;
 }
 
 /* --- report_json.c --- */

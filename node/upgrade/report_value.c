@@ -4,15 +4,6 @@
 #include "proto/base/shown.h"
 #include "proto/base/url_secret.h"
 
-uint64_t report_get_height(const struct agent *agent)
-{
-    struct upgrade_report report;
-    report_collect(agent, &report);
-    uint64_t height = report.height;
-    report_release(&report);
-    return height;
-}
-
 void report_begin(struct upgrade_report *report, enum report_subject subject, const char *name,
                   enum ready_state binary, const char *text)
 {

@@ -166,6 +166,12 @@ const char *old_version_advise(const struct agent *agent, char text[FAULT_MAX])
     return text;
 }
 
+uint64_t report_get_height(const struct agent *a)
+{
+    (void)a;
+    return 0;
+}
+
 void report_collect_any_plan(const struct agent *a, struct upgrade_report *report)
 {
     report_collect(a, report);
