@@ -181,7 +181,8 @@ static struct agent_reason explain_core_refusal(const struct agent *agent, enum 
 static struct agent_reason explain_no_blocks(const struct agent *agent)
 {
     bool ours = agent_node_is_upgrading(agent);
-    if (ours && agent->core.node.catching_up) /* the others may have gone on */
+    if ((ours && agent->core.node.catching_up) ||
+        status_does_upgrade_fail_alone(agent)) /* the others may have gone on */
         return reason_format("upgrade", true, "this node has not finished its upgrade yet");
     if (agent->follow.halted)
         return reason_format(

@@ -2,6 +2,7 @@
  * again, unless planned work explains it (planned.h). */
 #include <inttypes.h>
 
+#include "node/base/phrase.h"
 #include "node/driver/remedy.h"
 #include "node/home/databases.h"
 #include "node/home/holder.h"
@@ -18,9 +19,18 @@
  * started, and for one that replays blocks. */
 #define GONE_RETRIES 4
 #define SILENT_RETRIES 120
+#define HALT_BLOCKS 2 /* by which nodes can differ at a halt */
+
+bool status_does_upgrade_fail_alone(const struct agent *agent)
+{
+    return agent->node.fails && guard_judge_chain(agent) == VERDICT_CHAIN_MOVES &&
+           guard_chain_height(agent) > agent->guard.progress.height + HALT_BLOCKS;
+}
 
 const char *status_describe_stillness(const struct agent *agent)
 {
+    if (status_does_upgrade_fail_alone(agent))
+        return "the chain continues without its node";
     if (agent->follow.halted || guard_is_halt_proven(agent))
         return "the chain makes no new blocks";
     return status_node_answers(agent) ? "its node shows no new blocks"
@@ -103,6 +113,18 @@ static struct advice advise_on_hanging_node(const struct agent *agent)
     return advice;
 }
 
+/* Returns the cure, with its separator, if the node's error shows damaged data; or "". A database
+ * that is locked, lacks a right or lacks room is not damaged. */
+static const char *advise_on_damage(const char *trouble)
+{
+    bool is_damaged = phrase_is_in(trouble, PHRASE_DATABASE_BROKEN) &&
+                      !phrase_is_in(trouble, PHRASE_HOST_LACKS) &&
+                      !phrase_is_in(trouble, PHRASE_DISK_FULL);
+    return is_damaged
+               ? "; unless its binary is the wrong one, its data are damaged, and need a backup or a snapshot"
+               : "";
+}
+
 /* Explains that the node is down because of `trouble`, and how to start it. If its own settings
  * have halted it, `trouble` already says what to do. */
 static struct advice advise_on_exited_node(const struct agent *agent, const char *trouble)
@@ -110,8 +132,9 @@ static struct advice advise_on_exited_node(const struct agent *agent, const char
     const struct advice next =
         agent->node.halted ? advise_next_version(agent) : advise_start(agent);
     struct advice advice = {.remedy = next.remedy};
-    text_fit(advice.text, sizeof advice.text, "its node is down: %.*s%s%s",
-             agent->node.halted ? FAULT_MAX : 250, trouble, *next.text ? "; " : "", next.text);
+    text_fit(advice.text, sizeof advice.text, "its node is down: %.*s%s%s%s",
+             agent->node.halted ? FAULT_MAX : 250, trouble, advise_on_damage(trouble),
+             *next.text ? "; " : "", next.text);
     return advice;
 }
 
@@ -121,9 +144,9 @@ static struct advice advise_on_owed_start(const struct agent *agent, const char 
     const struct advice log = remedy_advise_log(agent->settings);
     struct advice advice = {.remedy = log.remedy};
     text_fit(advice.text, sizeof advice.text,
-             "its node is down: %.250s; its start is owed, and is repeated until it succeeds; "
+             "its node is down: %.250s%s; its start is owed, and is repeated until it succeeds; "
              "`stagger pause --reason repair` ends that, and needs no turn; %s",
-             trouble, log.text);
+             trouble, advise_on_damage(trouble), log.text);
     return advice;
 }
 

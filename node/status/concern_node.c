@@ -368,14 +368,14 @@ static void report_logged_failure(const struct agent *agent, struct concerns *al
 }
 
 /* Returns whether the node's log shows a failure to report. A planned halt also logs one, which
- * is left to the upgrade's concerns. */
+ * is left to the upgrade's concerns. No waiting ends a dispute about the app hash. */
 static bool has_logged_failure(const struct agent *agent)
 {
     enum failure_kind kind = agent->guard.cause.line.kind;
     bool is_planned = agent->node.halted || *agent->node.missed || agent->follow.halted;
     return !agent->instance.suspended && !agent_is_in_maintenance(agent) &&
-           (kind >= FAILURE_WRONG_HASH ||
-            ((kind == FAILURE_CONSENSUS || status_is_hash_disputed(agent)) && !is_planned));
+           (kind >= FAILURE_WRONG_HASH || status_is_hash_disputed(agent) ||
+            (kind == FAILURE_CONSENSUS && !is_planned));
 }
 
 /* Reports that the node lacks its remote signer. A node that nothing restarts needs a start too. */

@@ -553,9 +553,9 @@ static void report_upgrade_verdict(const struct agent *agent, const struct halt_
                           about, text);
     } else if (left > 0) {
         snprintf(about, sizeof about, "%.100s failed", summary->name);
-        snprintf(text, sizeof text, "upgrade %s has failed, and the network %s: %s", summary->name,
-                 fresh ? "tries it again" : "returns to the old version",
-                 skip_to_after_colon(plan->text));
+        snprintf(text, sizeof text,
+                 "upgrade %s has failed, and the network returns to the old version: %s",
+                 summary->name, skip_to_after_colon(plan->text));
         concern_set_remedy(agent,
                            add_event_concern(all, MESSAGE_VERDICT, MESSAGE_ERROR, about, text),
                            summary->remedy);

@@ -44,6 +44,8 @@ struct validator_status status_compute(const struct agent *agent);
 
 /* Returns the phrase for a time without new blocks. It blames the chain only if that is proven. */
 const char *status_describe_stillness(const struct agent *agent);
+/* Returns whether an upgrade at a height fails on this host while the chain is seen to move. */
+bool status_does_upgrade_fail_alone(const struct agent *agent);
 
 /* How far an upgrade with a halt has come; all zero if there is none. */
 struct halt_progress {

@@ -179,6 +179,26 @@ static const char *describe_current_step(const struct agent *agent)
     return steps[at_height_is_switching(agent) ? agent->node.step : STEP_NONE];
 }
 
+/* Describes an installed version that does not work. Only a voted plan can be skipped. */
+static void describe_failing_version(const struct agent *agent, char *text, size_t size)
+{
+    const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
+    const struct height_plan *plan = &at_height->plan;
+    const struct shell_line bring = versions_advise(agent, plan->name);
+    char line[SHELL_TEXT_MAX], skip[FAULT_MAX] = "";
+    if (!agreed_is_plan(&agent->upgrade->agreed->record, plan))
+        snprintf(skip, sizeof skip,
+                 "; the previous one can follow only if the network skips the upgrade with "
+                 "--unsafe-skip-upgrades %" PRIu64 " (\"An upgrade fails\" in OPERATOR.md)",
+                 plan->height);
+    snprintf(text, size,
+             "upgrade %s at height %" PRIu64 " does not work here: %.200s; bring a binary "
+             "that works, and it is used at once: `%s`%s",
+             name_shorten(plan->name).text, plan->height, at_height->failure.text,
+             shell_write_line(&bring, line),
+             *skip ? skip : " (the previous one cannot follow this chain any more)");
+}
+
 /* Describes an upgrade whose latest try has failed, or whose version does not work. */
 static void describe_failure(const struct agent *agent, char *text, size_t size)
 {
@@ -193,12 +213,7 @@ static void describe_failure(const struct agent *agent, char *text, size_t size)
                  "`%s`" VERSIONS_EARLIER_EFFECT,
                  name_shorten(plan->name).text, plan->height, shell_write_line(&bring, line));
     else if (is_on_trial(agent) && !at_height_is_switching(agent))
-        snprintf(text, size,
-                 "upgrade %s at height %" PRIu64 " does not work here: %.200s; bring a binary "
-                 "that works, and it is used at once: `%s` (the previous one cannot follow this "
-                 "chain any more)",
-                 name_shorten(plan->name).text, plan->height, at_height->failure.text,
-                 shell_write_line(&bring, line));
+        describe_failing_version(agent, text, size);
     else
         used = snprintf(text, size,
                         "the node has halted at height %" PRIu64 " for upgrade %s: the last try "
