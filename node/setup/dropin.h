@@ -28,7 +28,7 @@ bool dropin_is_current(const struct service_plan *plan, const char *text);
  * variable there. */
 void dropin_hide_secrets(const struct service_plan *plan, json_t *lines, json_t *secrets);
 
-/* Returns whether the service's drop-in has a line of an old unit's bar, so that it never starts. */
+/* Returns whether the service's drop-in has a line of a bar, so that it never starts. */
 bool dropin_has_bar(const struct host *host, const char *service);
 
 /* Sets the texts of the service's drop-in, setup.conf, and of its file of secret variables; NULL
