@@ -100,8 +100,8 @@ static bool is_outlook_open(const struct agent *agent, const struct upgrade_repo
 /* Returns whether the agent is still finding out if this host is ready. */
 static bool is_own_readiness_open(const struct upgrade_report *upgrade)
 {
-    return report_awaits_binary(upgrade) ||
-           (upgrade->ladder.has_rehearsal && rehearsal_is_running(&upgrade->ladder.rehearsal));
+    const struct rehearsal rehearsal = report_get_rehearsal(upgrade);
+    return report_awaits_binary(upgrade) || rehearsal_is_running(&rehearsal);
 }
 
 void concerns_check_outlook(const struct agent *agent, const struct upgrade_report *upgrade,
