@@ -74,7 +74,7 @@ SCRIPTS = {
     "chaos_old_pace": PLAY_SEEDS + "4601-4604 --released 1847fea --expect never-jailed",
     "chaos_troubles": PLAY_SEEDS + "3801-3816",
     "chaos_handover": PLAY_SEEDS + "4506,4512,4515,4534,4541,4553-4564,4801-4810",
-    "chaos_old_copies": PLAY_SEEDS + "4801,4805,4807 --released 1847fea --expect handed-whole",
+    "chaos_old_copies": PLAY_SEEDS + "4801,4805,4808 --released 1847fea --expect handed-whole",
     "chaos_old_troubles": PLAY_SEEDS + "3804,3805,3809,3813 --released b18bf1b --expect "
     "work-hides-nothing,stopped-is-seen,"
     "checked-before-stop,undone-on-evidence",
