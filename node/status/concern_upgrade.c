@@ -553,7 +553,7 @@ static void report_upgrade_verdict(const struct agent *agent, const struct halt_
                           about, text);
     } else if (left > 0) {
         snprintf(about, sizeof about, "%.100s failed", summary->name);
-        snprintf(text, sizeof text,
+        text_fit(text, sizeof text,
                  "upgrade %s has failed, and the network returns to the old version: %s",
                  summary->name, skip_to_after_colon(plan->text));
         concern_set_remedy(agent,
