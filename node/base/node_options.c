@@ -63,19 +63,24 @@ struct running_options {
     values value;
 };
 
+/* Threads read these while the settings can be read again, so `running.lock` guards them too. */
 static char start_program[VARIABLE_MAX / 2], start_unit[VARIABLE_MAX];
 static char *const *start_args;
 static node_options_unit_reader *unit_reader;
 
 void node_options_set_command(const char *program, char *const *args)
 {
+    pthread_mutex_lock(&running.lock);
     snprintf(start_program, sizeof start_program, "%s", program ? program : "");
     start_args = args;
+    pthread_mutex_unlock(&running.lock);
 }
 
 void node_options_set_unit(const char *unit)
 {
+    pthread_mutex_lock(&running.lock);
     snprintf(start_unit, sizeof start_unit, "%s", unit);
+    pthread_mutex_unlock(&running.lock);
 }
 
 void node_options_set_unit_reader(node_options_unit_reader *reader)
@@ -411,14 +416,21 @@ void node_options_set_container_flag(const char *key, const char *value)
     pthread_mutex_unlock(&running.lock);
 }
 
+static bool find_in_own_command(size_t index, char value[NODE_CONFIG_VALUE_MAX])
+{
+    pthread_mutex_lock(&running.lock);
+    bool is_found =
+        node_options_find_in_command(start_program, start_args, NULL, names[index].whole, value);
+    pthread_mutex_unlock(&running.lock);
+    return is_found;
+}
+
 bool node_options_find_override(const char *home, const char *key,
                                 char value[NODE_CONFIG_VALUE_MAX])
 {
     size_t i = find_name(key);
-    return i < NAMES &&
-           (find_cached_option(home, i, false, value) ||
-            node_options_find_in_command(start_program, start_args, NULL, names[i].whole, value) ||
-            find_cached_option(home, i, true, value));
+    return i < NAMES && (find_cached_option(home, i, false, value) ||
+                         find_in_own_command(i, value) || find_cached_option(home, i, true, value));
 }
 
 void node_options_forget(void)

@@ -291,10 +291,11 @@ static void node_tell(const struct settings *settings)
     const char *args = settings_text(settings, SETTING_PROCESS_ARGS);
     const char *unit = settings_text(settings, SETTING_SYSTEMD_UNIT);
     static char **words; /* in use until the settings are read again */
-    free(words);
+    char **earlier = words;
     words = args ? settings_words(args, NULL) : NULL;
     node_options_set_unit(unit ? unit : "");
     node_options_set_command(name ? name : getenv("DAEMON_NAME"), words);
+    free(earlier); /* only now can no thread be reading them */
 }
 
 /* --- help --- */

@@ -2,9 +2,11 @@
  * underscores, and from a running node. This program plays that node if its first argument is
  * `start`. */
 #include <fcntl.h>
+#include <pthread.h>
 #include <setjmp.h>
 #include <signal.h>
 #include <stdarg.h>
+#include <stdatomic.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -64,6 +66,39 @@ static void flag_overrides_variable_overrides_file(void **state)
     assert_node_option("db_dir", "/word");
     node_options_set_command(NULL, NULL);
     assert_node_option("db_dir", "/file");
+}
+
+static atomic_bool is_reading;
+static atomic_int wrong_values;
+
+static void *read_option_often(void *unused)
+{
+    char value[NODE_CONFIG_VALUE_MAX];
+    for (int i = 0; i < 20000; i++)
+        wrong_values +=
+            !node_options_find_override(home, "db_dir", value) || strcmp(value, "/flag") != 0;
+    is_reading = false;
+    return unused;
+}
+
+/* The agent frees the earlier arguments when it reads its settings again. */
+static void no_thread_reads_replaced_arguments(void **state)
+{
+    char start[] = "start", flags[2][20] = {"--db-dir=/flag"};
+    char *const commands[2][3] = {{start, flags[0], NULL}, {start, flags[1], NULL}};
+    pthread_t reader;
+    (void)state;
+    node_options_set_command("noded", commands[0]);
+    is_reading = true;
+    assert_int_equal(pthread_create(&reader, NULL, read_option_often, NULL), 0);
+    for (int next = 1; is_reading; next = !next) {
+        memcpy(flags[next], flags[!next], sizeof *flags);
+        node_options_set_command("noded", commands[next]);
+        memset(flags[!next], 0, sizeof *flags);
+    }
+    assert_int_equal(pthread_join(reader, NULL), 0);
+    node_options_set_command(NULL, NULL);
+    assert_int_equal(wrong_values, 0);
 }
 
 /* Hands over the binary, arguments and environment of a made-up systemd unit "sei". */
@@ -221,6 +256,8 @@ int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(flag_overrides_variable_overrides_file, create_home,
+                                        remove_home),
+        cmocka_unit_test_setup_teardown(no_thread_reads_replaced_arguments, create_home,
                                         remove_home),
         cmocka_unit_test_setup_teardown(backup_is_not_taken_for_the_node, create_home, remove_home),
         cmocka_unit_test_setup_teardown(throwaway_node_is_not_taken_for_the_node, create_home,
