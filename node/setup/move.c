@@ -26,6 +26,8 @@
 #define KEY_FILE "config/priv_validator_key.json"
 #define HASH_TEXT HEX_TEXT(SHA256_DIGEST_LENGTH)
 #define MARK_MAX 64
+#define GENESIS_END_BYTES ((off_t)1 << 20)
+#define CHAIN_ID_KEY "\"chain_id\""
 #define PATH_ENDS "\"' \t\n:,;"
 #define TREE "/cosmovisor/"
 #define LINK_DRAFT ".current.stagger"
@@ -95,6 +97,44 @@ struct node_marks {
     char validator[MARK_MAX]; /* its address */
 };
 
+/* Returns whether the rest of a JSON text, from one of its keys on, closes only the outermost
+ * object. */
+static bool is_top_level_key(const char *key)
+{
+    int depth = 1;
+    bool is_in_string = false;
+    for (const char *at = key; *at; at++) {
+        if (is_in_string && *at == '\\' && at[1])
+            at++;
+        else if (*at == '"')
+            is_in_string = !is_in_string;
+        else if (!is_in_string)
+            depth += (*at == '{' || *at == '[') - (*at == '}' || *at == ']');
+        if (depth == 0)
+            return at[1 + strspn(at + 1, " \t\r\n")] == '\0';
+    }
+    return false;
+}
+
+/* Writes the chain id near the end of a genesis, if it is there. An export with sorted keys has it
+ * after the whole state. */
+static void read_late_chain_id(const struct host *host, const char *genesis, char id[MARK_MAX])
+{
+    int OPENED file = access_open_file(host, genesis);
+    off_t size = lseek(file, 0, SEEK_END);
+    char *text = calloc(1, (size_t)GENESIS_END_BYTES + 1);
+    assert(text);
+    (void)!pread(file, text, (size_t)GENESIS_END_BYTES,
+                 size > GENESIS_END_BYTES ? size - GENESIS_END_BYTES : 0);
+    for (const char *key = text; !*id && (key = strstr(key, CHAIN_ID_KEY)); key++) {
+        const char *value = key + strlen(CHAIN_ID_KEY);
+        value += strspn(value, " \t\r\n:");
+        if (*value == '"' && is_top_level_key(key))
+            snprintf(id, MARK_MAX, "%.*s", (int)strcspn(value + 1, "\""), value + 1);
+    }
+    free(text);
+}
+
 /* A node with a remote signer does not use its key file. */
 static struct node_marks read_marks_of_home(const struct host *host, const char *home)
 {
@@ -104,6 +144,8 @@ static struct node_marks read_marks_of_home(const struct host *host, const char 
     node_read_chain_id(host,
                        name_node_file(host, home, "genesis_file", "config/genesis.json", path),
                        marks.chain_id, sizeof marks.chain_id);
+    if (!*marks.chain_id)
+        read_late_chain_id(host, path, marks.chain_id);
     role_read_node_setting(host, home, "priv_validator_laddr", "", signer);
     json_t *key =
         *signer ? NULL : parse_and_wipe(host_read_text(host, name_validator_key(host, home, path)));

@@ -196,6 +196,20 @@ class SameNodeKey(Moving):
         self.put(f"{NEW}/config/config.toml", 'genesis_file = "/srv/genesis.json"\n')
         self.assert_is_different_node()
 
+    def put_export(self, chain):
+        """An export has sorted keys, and its state names the chains of its IBC clients."""
+        state = {"bank": "x" * 2_000_000, "ibc": {"chain_id": "remote-1", "memo": '"}'}}
+        genesis = {"app_state": state, "chain_id": chain, "validators": [{"name": "]"}]}
+        self.put(f"{NEW}/config/genesis.json", json.dumps(genesis, indent=1) + "\n")
+
+    def test_a_different_chain_in_a_big_export(self):
+        self.put_export("other-1")
+        self.assert_is_different_node()
+
+    def test_the_same_chain_in_a_big_export(self):
+        self.put_export("test-1")
+        self.assert_follows("--node-home", NEW)
+
     def test_a_different_validator_by_the_agents_memory(self):
         self.put_key(NEW, "B")
         shutil.rmtree(self.path(OLD))
