@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "node/base/json_value.h"
+#include "node/guard/witness.h"
 #include "node/rollcall/rollcall.h"
 #include "node/status/concern_memory.h"
 #include "node/status/concern_standing.h"
@@ -46,9 +47,11 @@ void concern_keep_open(const struct agent *agent, struct concerns *all, enum mes
             all->known &= ~(1u << kind);
 }
 
+/* A node that is cut off from the chain votes for its own next block too, and misses all. */
 bool concerns_is_back_in_halt(const struct agent *agent)
 {
     return in_bool(rollcall_get(agent->rollcall), "own_vote") && status_node_answers(agent) &&
+           (agent->follow.halted || guard_is_halt_proven(agent)) &&
            !agent_is_in_maintenance(agent) &&
            !settings_bool(agent->settings, SETTING_RUNTIME_SIGNS_ON);
 }

@@ -15,6 +15,7 @@
 #include "node/status/alarm.h"
 #include "node/status/concern.h"
 #include "node/status/concern_outlook.h"
+#include "node/status/concern_standing.h"
 #include "node/upgrade/report.h"
 #include "tests/node/incident_world.h"
 
@@ -153,6 +154,24 @@ static void a_vote_in_a_halt_ends_a_remembered_outage(void **state)
     night.chain.node.up = true;
     night_advance(TICK_MS);
     assert_false(is_shown("nothing shows yet that this is over"));
+}
+
+static void a_vote_without_a_proven_halt_ends_nothing(void **state)
+{
+    (void)state;
+    night.chain.silent[US] = true;
+    night_advance(3 * MINUTE_MS);
+    night.chain_stopped = true; /* for all that this node can see */
+    night.reachable = false;
+    set_own_vote(true);
+    night_advance(TICK_MS);
+    assert_false(concerns_is_back_in_halt(night.agent));
+    night_advance(2 * MINUTE_MS);
+    assert_false(concerns_is_back_in_halt(night.agent));
+
+    night.reachable = true;
+    night_advance(MINUTE_MS);
+    assert_true(concerns_is_back_in_halt(night.agent));
 }
 
 /* --- before a halt --- */
@@ -308,6 +327,7 @@ int main(void)
         TEST(a_new_agent_is_not_ok_with_old_blocks),
         TEST(a_new_agent_without_evidence_warns_and_sends_nothing),
         TEST(a_vote_in_a_halt_ends_a_remembered_outage),
+        TEST(a_vote_without_a_proven_halt_ends_nothing),
         TEST(hosts_that_fall_silent_are_not_ready),
         TEST(reaching_the_height_ends_no_alert),
         TEST(a_running_rehearsal_ends_no_alert),
