@@ -40,9 +40,12 @@ static json_t *refuse_across_upgrade(const struct agent *agent)
     return json_refusal(
         COMMAND_REFUSED, "upgrade",
         "%s, as the previous version cannot follow the chain: `%s` installs a fixed one. If all "
-        "validators skip the upgrade, `stagger backup restore` puts back the data from before it",
+        "validators skip the upgrade, %s",
         rule,
-        prepares ? "stagger upgrade prepare --name NAME --file FILE" : get_patch_command(agent));
+        prepares ? "stagger upgrade prepare --name NAME --file FILE" : get_patch_command(agent),
+        runtime_makes_backups(agent->runtime)
+            ? "`stagger backup restore` puts back the data from before it"
+            : "you need a snapshot from before it, since the agent makes no backups");
 }
 
 static json_t *refuse_rollback(const struct agent *agent, enum life_undo answer, bool can_restore)

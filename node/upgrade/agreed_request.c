@@ -179,9 +179,12 @@ json_t *agreed_refuse_cancel(const struct agent *agent)
     if (agreed->record.stage == AGREED_INSTALLED || is_switching(agent))
         return json_refusal(COMMAND_REFUSED, "too-late",
                             "upgrade %s %s installed, and nothing returns to the old version "
-                            "after its height; `stagger backup list` shows the data from before",
+                            "after its height%s",
                             name_shorten(agreed->record.plan.name).text,
-                            is_switching(agent) ? "is being" : "is");
+                            is_switching(agent) ? "is being" : "is",
+                            agent->runtime && runtime_makes_backups(agent->runtime)
+                                ? "; `stagger backup list` shows the data from before"
+                                : "");
     return NULL;
 }
 

@@ -537,8 +537,9 @@ static void log_stop_reason(struct agent *agent)
     else
         agent_say(agent, LEVEL_INFO,
                   "height %" PRIu64 " has come, and upgrade %s with it: stopping the node, "
-                  "backing up its data, and continuing with the new version",
-                  plan->height, name_shorten(plan->name).text);
+                  "%s, and continuing with the new version",
+                  plan->height, name_shorten(plan->name).text,
+                  runtime_makes_backups(agent->runtime) ? "backing up its data" : "with no backup");
 }
 
 bool at_height_prepare_step(struct agent *agent, struct node_step *step, struct fault *fault)

@@ -176,7 +176,10 @@ static const char *describe_current_step(const struct agent *agent)
         [STEP_STOP] = "the node is being stopped",
         [STEP_REINIT] = "its data is backed up, and the new version is installed",
         [STEP_START] = "the new version is starting"};
-    return steps[at_height_is_switching(agent) ? agent->node.step : STEP_NONE];
+    enum coord_step_kind step = at_height_is_switching(agent) ? agent->node.step : STEP_NONE;
+    if (step == STEP_REINIT && !runtime_makes_backups(agent->runtime))
+        return "the new version is installed, without a backup";
+    return steps[step];
 }
 
 /* Describes an installed version that does not work. Only a voted plan can be skipped. */

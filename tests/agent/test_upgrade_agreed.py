@@ -26,7 +26,9 @@ PATIENCE_S = 180
 
 
 class Case(unittest.TestCase):
-    def begin(self, chain: str = "cosmos", sdk: str = "", node: int = 0) -> None:
+    def begin(
+        self, chain: str = "cosmos", sdk: str = "", node: int = 0, backups: str = "1"
+    ) -> None:
         """Starts a devnet, and an agent that runs this node. On a young plain chain only `signs_on`
         gives a validator a turn."""
         self.world, self.node = self.enterContext(World(chain)), node
@@ -40,7 +42,7 @@ class Case(unittest.TestCase):
         )
         self.home = self.net.home_of(node)
         settings = self.world.in_its_hands(
-            node, process__backups="1", runtime__signs_on="yes" if chain == "cosmos" else None
+            node, process__backups=backups, runtime__signs_on="yes" if chain == "cosmos" else None
         )
         self.net.hand("program", str(self.world.program_of(node)), "--software", OLD + sdk)
         self.binary = self.net.home / "download"
@@ -160,6 +162,13 @@ class Crossing(Case):
         shutil.copy(self.world.program_of(0, "p1"), copy)
         self.assert_refused("reboot --to copy", "before the chain's latest upgrade.*--force")
         self.assertEqual(self.type("reboot --to p1 --force").returncode, 0)
+
+    def test_no_backup_is_claimed_if_none_is_made(self) -> None:
+        self.begin(backups="0")
+        self.prepare(self.world.head() + 50)
+        self.assertIn("with no backup", self.agent.says("has come, and upgrade v2"))
+        self.wait_state("gone")
+        self.assert_refused("rollback", "you need a snapshot")
 
     def test_what_would_go_unnoticed_is_said_beforehand(self) -> None:
         self.begin("dcl", "-sdk-0.47")
