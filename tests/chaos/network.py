@@ -94,13 +94,6 @@ NETWORK_CHAINS[POOL] = replace(
     options=(*CHAINS["dcl"].options, "--sentries", "3"),
 )
 CHAINS |= NETWORK_CHAINS
-COSMOS_NETWORK = "cosmos, 4 validators"  # only halts/ plays it
-CHAINS[COSMOS_NETWORK] = replace(
-    CHAINS[YOUNG],
-    software=CHAINS["kira"].software,
-    validators=4,
-    options=(*CHAINS[YOUNG].options, "--sentries", "3"),
-)
 
 
 def format_url(node: int) -> str:

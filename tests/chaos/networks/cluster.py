@@ -9,7 +9,7 @@ from ..host.host import wait_until
 from ..host.node_user import NodeUser
 from ..machine.clock import Clock
 from ..machine.processes import Processes
-from ..machine.roots import TASK_ROOT, Root, create_root
+from ..machine.roots import TASK_ROOT, create_root
 from ..network import CHAINS, FOLDER
 from ..pairs import REOPENING
 from ..recorder import Recorder
@@ -63,12 +63,15 @@ class Cluster:
         for number in self.layout.list_hosts():
             root = create_root(number, (FOLDER,))
             with root.enter():
-                own = select_host(story, number, number < self.layout.validators)
-                self.hosts.append(self.create_host(number, own, root))
+                self.hosts.append(
+                    NetworkHost(
+                        self,
+                        number,
+                        select_host(story, number, number < self.layout.validators),
+                        root,
+                    )
+                )
         history.hosts = [host.record for host in self.hosts]
-
-    def create_host(self, number: int, drawn: dict[str, str], root: Root) -> NetworkHost:
-        return NetworkHost(self, number, drawn, root)
 
     def start_on(self, host: NetworkHost, work: Coroutine[Any, Any, Any]) -> asyncio.Task[Any]:
         with host.root.enter():
