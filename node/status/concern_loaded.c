@@ -42,9 +42,34 @@ static int64_t measure_time_to_halt_ms(const struct agent *agent, enum loaded_ha
     return blocks * pace_expect_block_ms(pace_measure(agent), blocks);
 }
 
+/* Advises how the node gets its settings within `left_ms`. A turn can come too late for that. */
+static struct advice advise_restart_before_halt(const struct agent *agent, int64_t left_ms)
+{
+    const struct coord_memory *memory = &agent->core.memory;
+    struct advice advice = {.remedy = SHELL_LINE("stagger", "reboot")};
+    if (memory->errand != ERRAND_REBOOT) {
+        text_fit(advice.text, sizeof advice.text,
+                 "`stagger reboot` restarts the node with its settings%s; a restart of the agent "
+                 "does not",
+                 left_ms < SOON_MS ? ", and needs --now if no turn comes in time" : "");
+        return advice;
+    }
+    const struct validator_status status = status_compute(agent);
+    const struct status_estimate estimate = status_estimate_wait(agent, &status);
+    bool is_in_time = estimate.known ? estimate.in_ms < left_ms : left_ms >= SOON_MS;
+    if (is_in_time || !coord_between_turns(memory->state))
+        return (struct advice){.text = "its restart is requested"};
+    advice.remedy = SHELL_LINE("stagger", "reboot", "--now");
+    text_fit(advice.text, sizeof advice.text,
+             "its restart waits for a turn, which %s too late; `stagger reboot --now` restarts the "
+             "node without one, at your own risk",
+             estimate.known ? "is expected" : "can come");
+    return advice;
+}
+
 /* Says what follows from a halt that is in the settings, and not in the node. */
 static struct advice advise_on_unloaded_halt(const char *name, uint64_t value, bool is_certain,
-                                             int64_t left_ms)
+                                             int64_t left_ms, const struct advice *restart)
 {
     struct advice advice = {.text = ""};
     char left[INPUT_DURATION_MAX], when[INPUT_DURATION_MAX + 20] = "";
@@ -58,22 +83,21 @@ static struct advice advise_on_unloaded_halt(const char *name, uint64_t value, b
     }
     if (left_ms != NEVER_MS)
         text_fit(when, sizeof when, " in about %s", concern_format_duration(left_ms, left));
-    advice.remedy = SHELL_LINE("stagger", "reboot");
+    advice.remedy = restart->remedy;
     text_fit(advice.text, sizeof advice.text,
-             "its node %s %s %" PRIu64 ", and %s run past it%s: `stagger reboot` restarts the node "
-             "with it; a restart of the agent does not",
+             "its node %s %s %" PRIu64 ", and %s run past it%s: %s",
              is_certain ? "has not loaded" : "might not have loaded", name, value,
-             is_certain ? "will" : "could", when);
+             is_certain ? "will" : "could", when, restart->text);
     return advice;
 }
 
-static struct advice advise_on_withdrawn_halt(const char *name, uint64_t value)
+static struct advice advise_on_withdrawn_halt(const char *name, uint64_t value,
+                                              const struct advice *restart)
 {
-    struct advice advice = {.remedy = SHELL_LINE("stagger", "reboot")};
+    struct advice advice = {.remedy = restart->remedy};
     text_fit(advice.text, sizeof advice.text,
-             "its node still halts at %s %" PRIu64 ", which its settings no longer have: `stagger "
-             "reboot` restarts the node with them; a restart of the agent does not",
-             name, value);
+             "its node still halts at %s %" PRIu64 ", which its settings no longer have: %s", name,
+             value, restart->text);
     return advice;
 }
 
@@ -93,9 +117,10 @@ static void check_halt_setting(const struct agent *agent, enum loaded_halt halt,
     if (halts_early && (left_ms == 0 || agent->node.halted))
         return; /* it has halted, and a restart might take the old version past that */
     bool is_urgent = left_ms < SOON_MS && (is_certain || left_ms > 0);
-    const struct advice advice = halts_early
-                                     ? advise_on_withdrawn_halt(name, running)
-                                     : advise_on_unloaded_halt(name, wanted, is_certain, left_ms);
+    const struct advice restart = advise_restart_before_halt(agent, left_ms);
+    const struct advice advice =
+        halts_early ? advise_on_withdrawn_halt(name, running, &restart)
+                    : advise_on_unloaded_halt(name, wanted, is_certain, left_ms, &restart);
     concern_set_remedy(agent,
                        concern_add(all, MESSAGE_UNREADY,
                                    is_urgent ? MESSAGE_CRITICAL : MESSAGE_WARNING, name, 0, "%s",

@@ -65,6 +65,19 @@ class Process(Edits):
         self.set_value("app.toml", "halt-height", 0)
         self.agent.until(lambda status: not status["concerns"], "the alert is gone")
 
+    def test_a_turn_that_can_come_too_late_is_not_left_as_the_advice(self) -> None:
+        self.assertEqual(self.agent.command("hold")[0], 0)
+        self.set_value("app.toml", "halt-height", 900000)
+        self.assertNotIn("--now", self.await_alarm("has not loaded", "warning")["text"])
+        self.assertEqual(self.agent.command("reboot")[0], 0)
+        self.assertNotIn("remedy", self.await_alarm("its restart is requested", "warning"))
+        self.set_value("app.toml", "halt-height", self.world.head() + 500)
+        self.assertEqual(self.await_alarm("too late")["remedy"], "stagger reboot --now")
+        self.assertEqual(self.agent.command("reboot", "--now", "--wait")[0], 0)
+        self.agent.until(
+            lambda status: "halt-height" not in str(status["concerns"]), "it is loaded"
+        )
+
     def test_a_loaded_halt_height_is_no_concern_until_it_is_taken_out(self) -> None:
         self.set_value("app.toml", "halt-height", 900000)
         self.assertEqual(self.agent.command("reboot", "--now", "--wait")[0], 0)
