@@ -46,8 +46,6 @@
 
 #define ATTEMPT_PLAN_MAX 65     /* with its terminator */
 #define ATTEMPT_VERSION_MAX 128 /* of a genesis, likewise */
-/* The error of a build has these words if the old version's export has failed. */
-#define ATTEMPT_NO_EXPORT "; the others' genesis: "
 
 struct attempt {
     char home[2048];

@@ -338,7 +338,7 @@ static bool fetch_genesis_from_others(const struct attempt_work *work, const cha
         return adopt_returned_genesis(work, path, genesis);
     const struct fault other = *work->fault;
     return good ||
-           fault_set(work->fault, "%.170s" ATTEMPT_NO_EXPORT "%.190s", why.text, other.text);
+           fault_set(work->fault, "%.170s; the others' genesis: %.190s", why.text, other.text);
 }
 
 /* --- the entry point --- */

@@ -81,7 +81,6 @@ struct halt_steps {
     struct ladder_rung served; /* the attempt for which the driver's latest step has begun */
     struct errand *errand;
     char line[ERRAND_LINE_MAX]; /* the last one that it printed */
-    bool has_export_failed; /* the latest build has failed for lack of the old version's export */
 };
 
 /* The search for the validators' attempt (halt_follow.c). */

@@ -291,7 +291,6 @@ static void on_pre_export_hook_ended(void *owner, bool ok, const char *text)
 
 void halt_steps_begin_data(struct halt *halt)
 {
-    halt->work.line[0] = '\0'; /* a hook can fail before the command has printed one */
     if (is_building(halt))
         runtime_export_hook(halt->agent->runtime, false, halt->kept.name, on_pre_export_hook_ended,
                             halt);
@@ -384,17 +383,6 @@ bool halt_steps_note(struct halt *halt, enum owner_step step)
     return false;
 }
 
-/* Returns whether a build has failed because the old version cannot be run, or has not exported. */
-static bool is_export_missing(const struct halt *halt)
-{
-    char before[RUNTIME_TARGET_MAX];
-    struct runtime_beside command;
-    struct fault ignored;
-    old_version_get(halt->agent, before);
-    return strstr(halt->work.line, ATTEMPT_NO_EXPORT) ||
-           !runtime_beside(halt->agent->runtime, before, &command, &ignored);
-}
-
 /* Tells the state machine whether the attempt was built, with the genesis digest from the
  * child's last line. */
 static void report_build_result(struct halt *halt, bool ok)
@@ -406,7 +394,6 @@ static void report_build_result(struct halt *halt, bool ok)
     event.built.attempt = work->wish.node.rung.attempt;
     event.built.ok = ok && strncmp(work->line, mark, sizeof mark - 1) == 0 &&
                      hex_decode(digits, strlen(digits), event.built.genesis, HASH_SIZE);
-    halt->work.has_export_failed = !ok && is_export_missing(halt);
     if (event.built.ok)
         voters_note_genesis(halt, event.built.attempt, event.built.genesis);
     halt->event(halt, event);

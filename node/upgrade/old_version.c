@@ -27,8 +27,8 @@ bool old_version_can_be_replaced(const struct agent *agent, const char *version)
     const struct halt *halt = &agent->upgrade->halt;
     const struct ladder_memory *m = &halt->core.memory;
     return agent->instance.suspended && agent->runtime && m->state == LADDER_BUILDING &&
-           m->ends > 0 && halt->work.has_export_failed &&
-           halt_get_attempt(halt).form != FORM_DATA && strcasecmp(version, halt->kept.name) != 0;
+           m->ends > 0 && halt_get_attempt(halt).form != FORM_DATA &&
+           strcasecmp(version, halt->kept.name) != 0;
 }
 
 bool old_version_replace(struct agent *agent, const char *version, struct fault *fault)

@@ -99,18 +99,6 @@ class Versions(Halting):
         self.agent.kill()
         self.agent.start()
 
-    def test_an_old_version_that_has_exported_is_not_replaced(self) -> None:
-        self.agent.write(hooks__post_export="/bin/false")
-        self.start_agents()
-        self.schedule("--name", GOOD, *FORK, ahead_s=AHEAD_S)
-        text = self.wait_for_concern("its data cannot be built")["text"]
-        self.assertIn("hooks.post_export", text)
-        self.assertNotIn("fixed build", text)
-        build = str(self.write_binary(self.agent, OLD))
-        status, said = self.agent.command("reboot", "--to", "other", "--file", build)
-        self.assertNotEqual(status, 0, said)
-        self.assertNotIn("takes the place of the old version", self.agent.log())
-
     def test_a_fixed_build_exports_for_a_fork(self) -> None:
         self.halt_with_crashing_export("--name", GOOD, *FORK)
         self.assertEqual(self.wait_for_verdict(1), ("fork", "pass", GOOD))
