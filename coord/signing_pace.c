@@ -7,6 +7,9 @@
 #define RISING_MS 5000
 #define BEHIND_BLOCKS 4 /* it is behind if it is later than this, and than BEHIND_MS */
 #define BEHIND_MS 2000
+#define LATE_BLOCKS 30 /* or if it is late for longer than this, and than LATE_MS, */
+#define LATE_MS 20000
+#define DRIFT_SHARE 4      /* and has lost one in so many parts of a block since it became late */
 #define FAR_BLOCKS 1000000 /* a larger distance says no more, and could overflow as a time */
 
 static int64_t compute_span_ms(int64_t blocks, int64_t block_ms, int64_t least_ms)
@@ -30,9 +33,19 @@ static void set_due_time(struct signing_pace *pace, int64_t due_ms, int64_t most
     pace->due_ms = due_ms < most_ms ? due_ms : most_ms;
 }
 
+/* Returns whether the state falls back little by little. Its votes come too late long before it is
+ * BEHIND_BLOCKS late. */
+static bool is_drifting(const struct signing_pace *pace, int64_t block_ms)
+{
+    return pace->slip_ms > 0 &&
+           pace->rose_ms - pace->level_ms > compute_span_ms(LATE_BLOCKS, block_ms, LATE_MS) &&
+           pace->rose_ms - pace->due_ms - pace->slip_ms > block_ms / DRIFT_SHARE;
+}
+
 static bool is_behind(const struct signing_pace *pace, int64_t block_ms)
 {
-    return pace->read_ms - pace->due_ms > compute_span_ms(BEHIND_BLOCKS, block_ms, BEHIND_MS);
+    return pace->read_ms - pace->due_ms > compute_span_ms(BEHIND_BLOCKS, block_ms, BEHIND_MS) ||
+           is_drifting(pace, block_ms);
 }
 
 /* Takes note of a rise that has brought the state level with the chain. */
@@ -42,6 +55,7 @@ static void note_level(struct signing_pace *pace, int64_t block_ms)
     if ((pace->was_behind || pace->has_skipped) && outage_ms > 0)
         pace->missed_ms += outage_ms;
     pace->level_ms = pace->rose_ms;
+    pace->slip_ms = 0;
     pace->was_behind = false;
 }
 
@@ -64,8 +78,11 @@ static void note_rise(struct signing_pace *pace, int64_t risen_ms, int64_t at_ms
     if (pace->has_skipped && 2 * risen_ms >= at_ms - pace->level_ms)
         pace->due_ms = at_ms;
     pace->rose_ms = at_ms;
-    if (at_ms - pace->due_ms <= block_ms)
+    int64_t lag_ms = at_ms - pace->due_ms;
+    if (lag_ms <= block_ms)
         note_level(pace, block_ms);
+    else if (pace->slip_ms == 0)
+        pace->slip_ms = (int32_t)(lag_ms < INT32_MAX ? lag_ms : INT32_MAX);
     pace->was_behind |= is_behind(pace, block_ms);
     note_gain(pace, block_ms);
 }
@@ -91,6 +108,10 @@ void signing_pace_read(struct signing_pace *pace, struct signing_reading reading
 void signing_pace_align(struct signing_pace *pace, uint64_t height, int64_t at_ms, int64_t block_ms)
 {
     set_due_time(pace, at_ms + measure_distance_ms(height, pace->height, block_ms), pace->read_ms);
+    /* The source can show that a state which seemed late was level. */
+    if (pace->slip_ms > 0 && pace->rose_ms > pace->level_ms && !pace->was_behind &&
+        !pace->has_skipped && pace->rose_ms - pace->due_ms <= block_ms)
+        note_level(pace, block_ms);
 }
 
 void signing_pace_restart_count(struct signing_pace *pace, int64_t at_ms)

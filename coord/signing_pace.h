@@ -8,9 +8,10 @@
  *     one at half the pace               1 . 2 . 3 . 4 . 5 .  6  .     misses all of them
  *
  * The state is level while it is at most one block late, and behind once it is four blocks late.
- * Between the two, a slow round can be the cause. Once it is behind, every block since it was last
- * level counts as missed. A chain that has slowed down looks just the same, until a source shows
- * its height (invariants `never-jailed` and `undone-on-evidence`).
+ * Between the two, a slow round can be the cause. But that loses its time at once, so a state that
+ * is late for 30 blocks and has lost further ground is behind too. Every block since it was last
+ * level then counts as missed. A chain that has slowed down looks just the same, until a source
+ * shows its height (invariants `never-jailed` and `undone-on-evidence`).
  *
  * All times are of one monotonic clock, and `block_ms` is the chain's pace by its blocks.
  */
@@ -31,6 +32,7 @@ struct signing_pace {
     int64_t gained_ms; /* when it has last done so; 0: never */
     bool was_behind;   /* since it was last level */
     bool has_skipped;  /* its latest rise has left heights out */
+    int32_t slip_ms;   /* its lag at the first rise that was not level; 0: it is level */
 };
 
 /* One look at the signing state. */

@@ -76,6 +76,44 @@ static void a_slow_node_uses_its_budget_before_jail(void **state)
     }
 }
 
+/* Such a node misses every block from when it is one block late. */
+static void a_node_that_is_a_little_slow_uses_its_budget_before_jail(void **state)
+{
+    (void)state;
+    for (int64_t ms = 500; ms <= 8000; ms *= 2) {
+        for (int64_t percent = 90; percent <= 99; percent++) {
+            int64_t every_ms = ms * 100 / percent, signed_blocks = every_ms / (every_ms - ms);
+            begin_chain(ms);
+            assert_in_range(find_end_of_budget(every_ms, 1) - signed_blocks, BUDGET - 2, 45);
+        }
+    }
+}
+
+static void a_chain_that_is_a_little_slow_costs_nothing_for_a_minute(void **state)
+{
+    (void)state;
+    for (int64_t ms = 1000; ms <= 8000; ms *= 2) {
+        begin_chain(ms);
+        sign_for(60000, ms * 103 / 100, 1);
+        assert_true(is_kept());
+        assert_int_equal(count_misses(), 0);
+    }
+}
+
+/* Each rise of these states is late by the measured pace, and level by the source. */
+static void a_slow_chain_that_a_source_shows_is_no_drift(void **state)
+{
+    (void)state;
+    for (int64_t every_ms = 1100; every_ms <= 2400; every_ms += 100) {
+        begin_chain(1000);
+        for (int i = 0; i < 100; i++) {
+            sign_for(3000, every_ms, 1);
+            assert_true(is_kept() || count_misses() < BUDGET / 2);
+            signing_pace_align(&pace, file.height, file.written_ms, block_ms);
+        }
+    }
+}
+
 static void one_slow_round_is_forgiven_and_a_halt_is_not(void **state)
 {
     (void)state;
@@ -191,6 +229,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_node_at_the_chains_pace_misses_nothing),
         cmocka_unit_test(a_slow_node_uses_its_budget_before_jail),
+        cmocka_unit_test(a_node_that_is_a_little_slow_uses_its_budget_before_jail),
+        cmocka_unit_test(a_chain_that_is_a_little_slow_costs_nothing_for_a_minute),
+        cmocka_unit_test(a_slow_chain_that_a_source_shows_is_no_drift),
         cmocka_unit_test(one_slow_round_is_forgiven_and_a_halt_is_not),
         cmocka_unit_test(a_node_that_stops_misses_only_from_then),
         cmocka_unit_test(a_fast_stretch_earns_nothing),
