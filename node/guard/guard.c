@@ -36,6 +36,15 @@ static void poll_failure(struct agent *agent)
         guard_set_failure_past(agent, true);
 }
 
+/* Returns whether the node's files work well enough to replace the copy for a rollback. They do not
+ * if the validator is in the set and has ceased to sign, unless its signer is to blame. */
+static bool do_running_files_work(const struct agent *agent)
+{
+    bool is_mute = agent_is_ready(agent) && !agent_is_follower(agent) && agent_in_set(agent) &&
+                   !coord_is_missed(&agent->core, agent_view(agent));
+    return guard_is_node_in_sync(agent) && (!is_mute || guard_is_signer_away(agent));
+}
+
 void guard_poll(struct agent *agent)
 {
     struct runtime_facts *facts = &agent->node.facts;
@@ -52,7 +61,7 @@ void guard_poll(struct agent *agent)
     guard_find_failure_cause(agent);
     guard_poll_needed_upgrade(agent);
     guard_poll_signing_errors(agent);
-    facts->is_in_sync = guard_is_node_in_sync(agent);
+    facts->is_in_sync = do_running_files_work(agent);
     facts->has_logged_failure =
         agent->guard.cause.line.kind != FAILURE_NONE || guard_is_signer_away(agent);
     facts->is_silent = !agent->guard.progress.answers && !facts->has_logged_failure;

@@ -2,10 +2,12 @@
 shortly before the patch, or during the rollback. The agent's copy is then of an earlier binary."""
 
 import shutil
+import time
 import unittest
 
 from tests.runbook.scenes_upgrade import NEXT, schedule_upgrade_at_height
-from tests.runbook.world import World
+from tests.runbook.world import PACE, World
+from tests.support.net import poll
 
 BROKEN = f'#!/bin/sh\n[ "$1" = version ] && echo {NEXT} && exit\nsleep 2\nexit 2\n'
 
@@ -80,6 +82,24 @@ class ReplacedByHand(Case):
         self.make_binary("v1.5.9").rename(binary)
         self.type("stagger unpause --wait")
         self.assert_patch_is_undone("hotfix", binary)
+
+    def test_a_patch_does_not_return_to_what_has_signed_nothing(self):
+        world = self.world
+        world.devnet("cosmos", 4, *PACE["cosmos"], "--signed-blocks-window", "10000")
+        world.ready(0, world.in_its_hands())
+        binary = world.program_of(0)
+        self.await_copy(binary)
+        good = binary.read_bytes()
+        self.type("stagger pause --reason patch --force --wait")
+        self.make_binary("v1.5.9-no-blocks").rename(binary)
+        self.type("stagger unpause")
+        since = time.monotonic()
+        # The agent renews its copy once a minute, of files that have run for a minute.
+        poll(lambda: time.monotonic() - since > 130, "the copy is due", 200, 5)
+        self.assertLess(world.head(1) - world.head(0), 3)
+        self.type(f"stagger reboot --now --to hotfix --file {self.make_binary('v1.6.1')} --wait")
+        self.type("stagger rollback --now --wait")
+        self.assertEqual(binary.read_bytes(), good)
 
 
 class FailedReturn(Case):
