@@ -46,6 +46,9 @@ struct message_queue {
     struct heartbeat *heartbeat; /* NULL: there is none */
     /* Since when a critical concern is meant only for misconfigured receivers; 0: none is. */
     int64_t stranded_ms;
+    /* The receivers that might lack a critical alert, which a restart has cut off. There it stands
+     * for no further symptom. */
+    uint32_t in_doubt;
     bool broken;  /* the file cannot be written, which is logged once */
     bool closing; /* nothing more is sent */
 };
@@ -349,7 +352,8 @@ static uint32_t select_receivers(const struct message_queue *queue, const struct
         if (!earlier->is_outage || !(concern->same_outage_as >> earlier->kind & 1))
             continue;
         uint32_t sleeping = is_urgent ? find_sleeping_receivers(queue, earlier) : 0;
-        due &= ~(earlier->sent_to & ~sleeping & queue->receivers.routes[earlier->kind]);
+        due &= ~(earlier->sent_to & ~sleeping & ~queue->in_doubt &
+                 queue->receivers.routes[earlier->kind]);
     }
     if (concern->kind != MESSAGE_CARE || strcmp(concern->about, MESSAGE_ABOUT_RECEIVER) != 0)
         return due;
@@ -393,6 +397,8 @@ static bool report_begin_if_due(struct message_queue *queue, const struct concer
     reported->relapse_ms = concern->relapse_ms; /* the concern can be gone at the next look */
     reported->is_outage |= concern->is_outage;
     reported->worse_ms = 0;
+    if (concern->is_outage)
+        queue->in_doubt &= ~due;
     if (concern->level > reported->level)
         reported->level = concern->level;
     snprintf(reported->about, sizeof reported->about, "%s", concern->about);
@@ -543,6 +549,8 @@ static void prune_loaded_queue(struct message_queue *queue)
                          "notify.%s: this one may have arrived, so it is not sent again: %.200s",
                          receiver_type_names[type], queued->message.text);
         }
+        if (queued->message.level == MESSAGE_CRITICAL)
+            queue->in_doubt |= doubtful;
         queued->due &= ~doubtful;
         queued->begun = 0;
         if (queued->due == 0)

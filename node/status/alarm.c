@@ -17,8 +17,9 @@
 #define AROUND_BLOCKS 12 /* that a turn takes in addition to its work */
 #define UNMEASURED_PACE_MS 6000
 #define MIGRATION_PAUSE_MS 30000 /* a migration can rest for so long */
-#define RERUN_MS 3000 /* after an exit, work shows within this time that it has begun again */
-#define PAST_BLOCKS 2 /* nodes can have stored so many blocks beyond an upgrade's height */
+#define RERUN_MS 3000   /* after an exit, work shows within this time that it has begun again */
+#define FROZEN_MS 15000 /* without an answer, after which a sentry has gone down */
+#define PAST_BLOCKS 2   /* nodes can have stored so many blocks beyond an upgrade's height */
 
 /* Returns how long ago `at_ms` was, or ALARM_NEVER for 0. */
 static int64_t measure_age_ms(int64_t at_ms)
@@ -44,7 +45,7 @@ static int64_t track_duration_ms(int64_t *since_ms, bool is_so)
 /* --- the node's exits --- */
 
 /* Notes the exits that no one has asked for. A trial and an upgrade judge the exits of their
- * versions themselves. */
+ * versions themselves. A sentry's freeze counts too, since no missed block would show it. */
 static void track_exits(struct agent *agent)
 {
     struct node_exits *exits = &agent->alarm.exits;
@@ -52,7 +53,8 @@ static void track_exits(struct agent *agent)
     if (!agent->runtime)
         return;
     bool has_fallen = runtime_falls(agent->runtime) > exits->falls;
-    bool has_closed = agent->follow.ready && guard_shows_exit(agent);
+    bool is_frozen = agent_is_follower(agent) && status_measure_unanswered_ms(agent) >= FROZEN_MS;
+    bool has_closed = agent->follow.ready && (is_frozen || guard_shows_exit(agent));
     bool is_kept_up = agent->node.step == STEP_NONE || agent->node.step == STEP_START;
     bool is_left_alone = is_kept_up && !owner_is_restarting(&agent->owner) &&
                          agent->alarm.work.task == WORK_NONE &&

@@ -110,6 +110,9 @@ static bool is_symptom(const struct concern *concern)
         return false;
     if (concern->kind == MESSAGE_FAILED) /* a turn that has failed is news of its own */
         return concern->is_outage;
+    /* So is a node with a different validator's key, since that validator might sign twice. */
+    if (concern->kind == MESSAGE_NODE && strcmp(concern->about, "key") == 0)
+        return concern->is_outage;
     return concern_is_outage(concern->kind, concern->about, MESSAGE_CRITICAL) ||
            (concern->kind == MESSAGE_NODE &&
             (strcmp(concern->about, "rpc") == 0 || strcmp(concern->about, "exits") == 0));

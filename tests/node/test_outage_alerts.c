@@ -11,6 +11,7 @@
 #include "node/agent/internal.h"
 #include "node/base/file.h"
 #include "node/notify/queue.h"
+#include "node/notify/queue_file.h"
 #include "node/status/alarm.h"
 #include "node/upgrade/internal.h"
 #include "tests/node/incidents.h"
@@ -468,6 +469,103 @@ static void an_all_clear_from_the_night_waits_for_the_end_of_a_later_outage(void
     assert_int_equal(count_sent(MESSAGE_CARE, true), 1);
 }
 
+/* --- what must not be held back --- */
+
+/* The validator behind it keeps signing. */
+static void freeze_sentry(int times, int64_t ms)
+{
+    night.agent->self.is_follower = night.process_runs = true;
+    for (int i = 0; i < times; i++) {
+        night.is_answer_awaited = true;
+        night.own.answers = false;
+        night.own.failure = RPC_FAILURE_TIMED_OUT;
+        pass_time(ms);
+        night.is_answer_awaited = false;
+        pass_time(12000);
+    }
+}
+
+static void a_sentry_that_freezes_again_and_again_is_reported(void **state)
+{
+    (void)state;
+    freeze_sentry(5, 9000);
+    freeze_sentry(2, 36000);
+    print_messages(night.sent, night.sent_count);
+    assert_int_equal(night.sent_count, 0);
+    freeze_sentry(5, 36000);
+    assert_int_equal(night.sent_count, 1);
+    assert_non_null(strstr(night.sent[0].text, "again and again"));
+}
+
+static void an_outage_hides_no_key_of_a_different_validator(void **state)
+{
+    struct query_record other = {.moniker = "v1"};
+    (void)state;
+    fail_once(EXITED, 2 * MINUTE_MS, 0);
+    memcpy(other.consensus, view_validator(night.chain.view, 1)->address, ADDRESS_SIZE);
+    memcpy(night.own.address, other.consensus, ADDRESS_SIZE);
+    night.facts->records = &other;
+    night.facts->record_count = 1;
+    set_symptom(MUTE, true);
+    pass_time(10 * MINUTE_MS);
+    night.facts->records = NULL;
+    night.facts->record_count = 0;
+    assert_int_equal(night.sent_count, 2);
+    assert_non_null(strstr(night.sent[1].text, "signs for a different validator"));
+}
+
+static void an_outage_stays_open_while_its_node_is_on_a_fork(void **state)
+{
+    (void)state;
+    fail_once(EXITED, 2 * MINUTE_MS, 0);
+    night.own.conflict = true;
+    pass_time(10 * MINUTE_MS);
+    assert_one_outage(night.sent, night.sent_count, false);
+}
+
+/* A new agent takes every missed block before the end of planned work for a planned one. */
+static void planned_work_before_a_restart_ends_no_recurring_outage(void **state)
+{
+    (void)state;
+    for (int round = 0; round < 12; round++) {
+        fail_once(FROZEN, 36000, 6000);
+        if (round == 5) {
+            night.agent->alarm.misses.planned_until = night.chain.now;
+            alarm_save_file(night.agent);
+            restart_agent();
+        }
+    }
+    assert_one_outage(night.sent, night.sent_count, false);
+}
+
+/* Leaves the file as an agent does that is killed while the webhook has not answered. */
+static void cut_off_delivery(void)
+{
+    struct queue_file file = {.count = 0};
+    struct fault fault;
+    assert_true(queue_file_read(&file, agent_dir(night.agent), &fault));
+    assert_int_equal(file.count, 1);
+    file.queue[0]->begun = file.queue[0]->due;
+    assert_true(queue_file_write(&file, agent_dir(night.agent), &fault));
+    queue_file_clear(&file);
+    restart_agent();
+}
+
+static void an_alert_that_a_restart_has_cut_off_stands_for_no_other(void **state)
+{
+    (void)state;
+    night.receiver_refuses = true;
+    fail_once(EXITED, MINUTE_MS, 0);
+    set_symptom(EXITED, true);
+    cut_off_delivery();
+    night.receiver_refuses = false;
+    pass_time(3 * MINUTE_MS);
+    set_symptom(MUTE, true);
+    pass_time(3 * MINUTE_MS);
+    assert_one_outage(night.sent, night.sent_count, false);
+    assert_int_equal(night.sent[0].kind, MESSAGE_SIGNING);
+}
+
 /* Each attempt builds its data, starts a node that keeps exiting, and is given up. */
 static void failed_attempts_of_a_return_are_one_outage(void **state)
 {
@@ -517,6 +615,11 @@ int main(void)
         TEST(an_alert_that_waits_for_the_morning_stands_for_no_urgent_one),
         TEST(an_alert_that_was_sent_before_the_quiet_hours_stands),
         TEST(an_all_clear_from_the_night_waits_for_the_end_of_a_later_outage),
+        TEST(a_sentry_that_freezes_again_and_again_is_reported),
+        TEST(an_outage_hides_no_key_of_a_different_validator),
+        TEST(an_outage_stays_open_while_its_node_is_on_a_fork),
+        TEST(planned_work_before_a_restart_ends_no_recurring_outage),
+        TEST(an_alert_that_a_restart_has_cut_off_stands_for_no_other),
         TEST(failed_attempts_of_a_return_are_one_outage),
     };
 #undef TEST
