@@ -43,8 +43,7 @@ static bool is_mute_for_wrong_key(const struct agent *agent, const struct coord_
  * blocks. One that was started since then might well sign the next one. */
 static bool is_mute_on_idle_chain(const struct agent *agent)
 {
-    return absence_is_node_mute(agent) &&
-           agent->queries.node_started_ms < agent->follow.block_seen_ms;
+    return absence_is_proven(agent) && agent->queries.node_started_ms < agent->follow.block_seen_ms;
 }
 
 /* Returns whether a requested restart costs no signature because the node is stuck, keeps exiting,

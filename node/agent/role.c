@@ -165,6 +165,26 @@ static void search_staking_if_due(struct agent *agent, const uint8_t address[ADD
     role->ticket = chain_ask(agent->chain, CHAIN_SELF, address, on_staking_searched, agent);
 }
 
+static bool has_own_moniker(const struct agent *agent, const struct query_record *record)
+{
+    return *agent->self.moniker && strcmp(record->moniker, agent->self.moniker) == 0;
+}
+
+/* Returns whether the validator of the agent's account does not sign, while a different one has
+ * this node's moniker. That one's signatures say nothing about where the account's node is. */
+static bool is_account_silent_beside_namesake(const struct agent *agent)
+{
+    const struct chain_facts *facts = agent_facts(agent);
+    const struct query_record *own = role_find_account_record(agent);
+    bool has_other = false;
+    for (uint32_t i = 0; own && i < facts->record_count; i++)
+        has_other |= &facts->records[i] != own && has_own_moniker(agent, &facts->records[i]);
+    if (!has_other)
+        return false;
+    uint32_t validator = view_find(agent_view(agent), own->consensus);
+    return validator == VALIDATOR_NONE || !view_live(agent_view(agent), validator);
+}
+
 /* Returns whether a validator has this node's moniker or account, and has never been seen to sign.
  * One that signs has a different node, which agent.json remembers: sentries often share its
  * name. */
@@ -177,9 +197,8 @@ static bool has_silent_namesake(struct agent *agent)
     if (agent->self.has_seen_namesake)
         return false;
     for (uint32_t i = 0; i < facts->record_count; i++) {
-        bool has_name =
-            *agent->self.moniker && strcmp(facts->records[i].moniker, agent->self.moniker) == 0;
-        if (!has_name && &facts->records[i] != role_find_account_record(agent))
+        if (!has_own_moniker(agent, &facts->records[i]) &&
+            &facts->records[i] != role_find_account_record(agent))
             continue;
         uint32_t validator = view_find(view, facts->records[i].consensus);
         if (validator != VALIDATOR_NONE && view_signed(view, validator, view_head(view))) {
@@ -206,7 +225,8 @@ static enum role_doubt find_doubt(struct agent *agent)
         return DOUBT_HAS_SIGNED;
     if (home && !awaits_seat && place_signs_remotely(home))
         return DOUBT_REMOTE_SIGNER;
-    return has_silent_namesake(agent) ? DOUBT_NAMESAKE : DOUBT_NONE;
+    return has_silent_namesake(agent) || is_account_silent_beside_namesake(agent) ? DOUBT_NAMESAKE
+                                                                                  : DOUBT_NONE;
 }
 
 /* Tracks since when the node has been down, or not in sync, for a turn. */

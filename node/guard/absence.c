@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "node/guard/guard.h"
 #include "node/home/places.h"
 #include "node/rpc/reply.h"
 
@@ -73,9 +74,21 @@ int64_t absence_measure_ms(const struct agent *agent)
     return since_ms != 0 && is_absent_from_final_commit(agent) ? zclock_mono() - since_ms : -1;
 }
 
+/* Returns the height of the node's signing state, or 0 if that is not known. */
+static uint64_t read_signed_height(const struct settings *settings)
+{
+    const char *home = place_home(settings);
+    return home ? place_signed_height(home) : 0;
+}
+
 bool absence_is_node_mute(const struct agent *agent)
 {
-    const char *home = place_home(agent->settings);
     return absence_measure_ms(agent) >= 0 &&
-           (home ? place_signed_height(home) : 0) + 1 < agent->guard.absence.checked.n;
+           read_signed_height(agent->settings) + 1 < agent->guard.absence.checked.n;
+}
+
+bool absence_is_proven(const struct agent *agent)
+{
+    return absence_is_node_mute(agent) &&
+           (read_signed_height(agent->settings) > 0 || guard_is_signer_away(agent));
 }

@@ -22,4 +22,9 @@ int64_t absence_measure_ms(const struct agent *agent);
  * might only have come too late. */
 bool absence_is_node_mute(const struct agent *agent);
 
+/* Returns whether that is certain enough for a stop without a turn. A signing state that cannot be
+ * read, such as a remote signer's, rules out no late votes. Then the log has to show that the
+ * signer is away. */
+bool absence_is_proven(const struct agent *agent);
+
 #endif

@@ -219,7 +219,8 @@ static bool is_sentry_returning(const struct agent *agent, const struct coord_me
 {
     bool is_starting = agent->queries.node_started_ms != 0 &&
                        agent->alarm.evidence.made_ms < agent->queries.node_started_ms;
-    return agent_is_follower(agent) && memory->failed && coord_between_turns(memory->state) &&
+    return agent_is_follower(agent) && memory->failed &&
+           !agent->guard.trial.record.is_failure_past && coord_between_turns(memory->state) &&
            !agent->alarm.work.is_repair && agent->alarm.answer != ALARM_RINGS &&
            (memory->step == STEP_RESTORE || is_starting);
 }

@@ -334,10 +334,13 @@ static bool was_turn_cancelled(const struct agent *agent)
         !agent_is_idle(agent) || agent->upgrade->program.unneeded || rolling_is_patched(agent))
         return false;
     const char *version = runtime_version(agent->runtime);
-    if (*version && !runtime_traits(agent->runtime)->takes_image)
-        return !agent->core.memory.failed && strcmp(version, agent->upgrade->rolling.name) != 0;
     const struct request *request = next_binary_find_request(agent);
-    return request && request_can_be_repeated(request);
+    bool was_withdrawn = request && request_can_be_repeated(request);
+    if (!*version || runtime_traits(agent->runtime)->takes_image)
+        return was_withdrawn;
+    /* The core's failure can be that of an earlier turn. */
+    return (was_withdrawn || !agent->core.memory.failed) &&
+           strcmp(version, agent->upgrade->rolling.name) != 0;
 }
 
 bool rolling_is_pending(const struct agent *agent)

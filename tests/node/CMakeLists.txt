@@ -141,6 +141,8 @@ if(NOT CMAKE_INTERPROCEDURAL_OPTIMIZATION) # the clock is set forward by wrappin
     target_link_options(test_planned PRIVATE "-Wl,--wrap=runtime_pid")
     stagger_test(test_outage_alerts SOURCES test_outage_alerts.c incident_world.c incident_binary.c ../coord/member_world.c ../coord/member_chain.c LIBS stagger_node)
     target_link_options(test_outage_alerts PRIVATE "-Wl,--wrap=runtime_pid")
+    stagger_test(test_false_evidence SOURCES test_false_evidence.c incident_world.c incident_binary.c ../coord/member_world.c ../coord/member_chain.c LIBS stagger_node)
+    target_link_options(test_false_evidence PRIVATE "-Wl,--wrap=runtime_pid")
     stagger_test(test_unknown_facts SOURCES test_unknown_facts.c incident_world.c incident_binary.c ../coord/member_world.c ../coord/member_chain.c LIBS stagger_node)
     target_link_options(test_unknown_facts PRIVATE "-Wl,--wrap=runtime_pid,--wrap=rollcall_get")
     foreach(name IN ITEMS backup_is_full sender_create sender_destroy sender_close_if_idle sender_start_delivery sender_wait_until_idle feed_head feed_own
@@ -154,6 +156,7 @@ if(NOT CMAKE_INTERPROCEDURAL_OPTIMIZATION) # the clock is set forward by wrappin
         target_link_options(test_planned PRIVATE "-Wl,--wrap=${name}")
         target_link_options(test_unknown_facts PRIVATE "-Wl,--wrap=${name}")
         target_link_options(test_outage_alerts PRIVATE "-Wl,--wrap=${name}")
+        target_link_options(test_false_evidence PRIVATE "-Wl,--wrap=${name}")
     endforeach()
 endif()
 

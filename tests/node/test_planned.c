@@ -218,6 +218,9 @@ static void a_sentry_has_until_the_alarm_to_start_after_a_failed_trial(void **st
     assert_false(planned_explains_absence(agent)); /* a validator misses blocks in that time */
     agent->self.is_follower = true;
     assert_true(planned_explains_absence(agent));
+    agent->guard.trial.record.is_failure_past = true; /* this start belongs to no rollback */
+    assert_false(planned_explains_absence(agent));
+    agent->guard.trial.record.is_failure_past = false;
     agent->alarm.answer = ALARM_RINGS;
     assert_false(planned_explains_absence(agent));
     agent->alarm.answer = ALARM_RECENT;
