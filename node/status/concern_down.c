@@ -13,6 +13,7 @@
 #include "node/status/status.h"
 #include "node/status/symptoms.h"
 #include "node/guard/guard.h"
+#include "node/guard/unseen.h"
 #include "node/guard/witness.h"
 
 /* In multiples of limits.retry: the same for a node that is out of the set and has just been
@@ -109,6 +110,19 @@ static struct advice advise_on_hanging_node(const struct agent *agent)
              "its node is running, but %s: if it hangs, %s; it may still be "
              "loading its data: %s",
              agent_is_follower(agent) ? "does not answer" : "neither answers nor signs", mend.text,
+             log.text);
+    return advice;
+}
+
+/* Advises on a node that keeps voting without an answer. No rollback is named, since a proxy can be
+ * the cause. */
+static struct advice advise_on_voting_node(const struct agent *agent)
+{
+    const struct advice log = remedy_advise_log(agent->settings);
+    struct advice advice = {.remedy = log.remedy};
+    text_fit(advice.text, sizeof advice.text,
+             "its node keeps voting, but does not answer, so the agent sees no blocks: check "
+             "chain.node, and any proxy before it; %s",
              log.text);
     return advice;
 }
@@ -247,6 +261,8 @@ bool status_explain_node_down(const struct agent *agent, bool lasts, struct advi
     else if (status_is_node_starting(agent) &&
              (can_runtime_see_node(agent) || !planned_is_overdue(agent)))
         *advice = advise_on_starting_node(agent);
+    else if (unseen_is_node_signing(agent))
+        *advice = advise_on_voting_node(agent);
     else if (agent->alarm.is_loading ||
              (can_runtime_see_node(agent) && !out && !is_unanswered_for_long(agent)))
         *advice = advise_on_hanging_node(agent);

@@ -89,6 +89,20 @@ class BehindProxy(test_trial_evidence.Case):
         self.assert_exits_undo_patch()
 
 
+class OnlySourceBehindProxy(test_trial_evidence.Case):
+    def test_a_node_that_votes_is_not_called_hung(self) -> None:
+        self.start_network("cosmos", "--signed-blocks-window", "10000")
+        gateway = self.enterContext(Gateway(self.net.urls[0]))
+        agent = self.start_agent({"chain.node": gateway.url, "chain.others": None})
+        self.net.next_blocks(10)
+        gateway.status = 504
+        self.assertEqual(test_trial_evidence.await_concern(agent, "keeps voting"), "critical")
+        self.assertNotIn("neither answers nor signs", agent.command("status")[1])
+        os.kill(self.net.pid(0), signal.SIGSTOP)
+        self.addCleanup(os.kill, self.net.pid(0), signal.SIGKILL)
+        test_trial_evidence.await_concern(agent, "neither answers nor signs")
+
+
 class MovedPort(test_trial_evidence.Case):
     """The chain forgives 50 blocks, and the agent sees none but its own node's."""
 
