@@ -75,8 +75,9 @@ static uint64_t fingerprint_settings(const char *home, const char *name)
 }
 
 /* Writes the file that a process was started from, as its own root folder has it. Its command line
- * comes first, since that can have a link which now points to a different file. */
-static bool find_program(int pid, char path[PATH_MAX])
+ * comes first, since that can have a link which now points to a different file. The root folder of
+ * a different user's process is closed, and is this host's unless the node is in a container. */
+static bool find_program(int pid, bool is_in_container, char path[PATH_MAX])
 {
     char process[PROC_PATH_MAX], file[PATH_MAX] = "";
     (void)disk_text(text_fit(process, sizeof process, "/proc/%d/cmdline", pid), file, sizeof file);
@@ -86,7 +87,10 @@ static bool find_program(int pid, char path[PATH_MAX])
     char *note = strstr(file, " (deleted)");
     if (note)
         *note = '\0';
-    text_fit(path, PATH_MAX, "/proc/%d/root%s", pid, file);
+    text_fit(process, sizeof process, "/proc/%d/root", pid);
+    struct stat root;
+    bool is_own_root = !is_in_container && stat(process, &root) != 0;
+    text_fit(path, PATH_MAX, "%s%s", is_own_root ? "" : process, file);
     return true;
 }
 
@@ -97,7 +101,8 @@ static bool find_file(const struct settings *settings, int pid, enum loaded_part
     struct cosmovisor tree;
     char binary[COSMOVISOR_PATH_MAX];
     if (part == LOADED_PROGRAM)
-        return !runtime_driver(settings)->is_parent && find_program(pid, path);
+        return !runtime_driver(settings)->is_parent &&
+               find_program(pid, runtime_driver(settings)->takes_image, path);
     if (part == LOADED_VERSION)
         return cosmovisor_find(&tree, settings, NULL) &&
                cosmovisor_binary(&tree, NULL, binary, NULL) &&
@@ -165,7 +170,7 @@ static bool is_file_newer(const struct settings *settings, int pid, enum loaded_
 }
 
 /* Concludes what a process has loaded that is seen for the first time. The kernel still has the
- * binary that it runs, so only settings can be unknown. */
+ * binary that it runs, but shows that only to its own user and to root. */
 static void take_process(struct loaded *loaded, const struct settings *settings)
 {
     struct loaded_values *running = &loaded->running;
@@ -176,10 +181,14 @@ static void take_process(struct loaded *loaded, const struct settings *settings)
     read_disk(loaded, settings);
     *running = loaded->on_disk;
     text_fit(path, sizeof path, "/proc/%d/exe", pid);
-    for (enum loaded_part part = 0; part < LOADED_PART_COUNT; part++)
-        if (is_file_newer(settings, pid, part, loaded_ms))
-            running->parts[part] =
-                part >= LOADED_VERSION ? fingerprint_read_file(path) : LOADED_UNKNOWN;
+    for (enum loaded_part part = 0; part < LOADED_PART_COUNT; part++) {
+        if (!is_file_newer(settings, pid, part, loaded_ms))
+            continue;
+        running->parts[part] = part >= LOADED_VERSION ? fingerprint_read_file(path) : 0;
+        /* `setup` can create cosmovisor's folders after the start, so their age says nothing. */
+        if (running->parts[part] == 0 && part != LOADED_VERSION)
+            running->parts[part] = LOADED_UNKNOWN;
+    }
     for (enum loaded_halt halt = 0; halt < LOADED_HALT_COUNT; halt++) {
         bool has_flag = node_options_find_in_process(pid, loaded_name_halt(halt), value) &&
                         input_whole(value, &running->halts[halt]);

@@ -92,7 +92,7 @@ endif()
 
 # --- the control socket, and the agent's desk behind it ---
 
-foreach(name IN ITEMS test_agent_jail test_agent_open test_agent_operator test_agent_status test_group_gate test_guard_trial test_needed_upgrade test_status_consistency)
+foreach(name IN ITEMS test_agent_jail test_agent_open test_agent_operator test_agent_status test_group_gate test_guard_trial test_loaded_program test_needed_upgrade test_status_consistency)
     stagger_test(${name} SOURCES ${name}.c desk_world.c control_probe.c ../coord/member_world.c ../coord/member_chain.c LIBS stagger_node)
 endforeach()
 stagger_test(test_requests_file SOURCES test_requests_file.c LIBS stagger_node)

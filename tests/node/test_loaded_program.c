@@ -1,0 +1,100 @@
+/* Tests that a replaced binary is noticed by an agent that cannot look into the node's process, as
+ * when the two have different users. */
+#include <fcntl.h>
+#include <linux/capability.h>
+#include <setjmp.h>
+#include <signal.h>
+#include <spawn.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <sys/sendfile.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <cmocka.h>
+
+#include "node/base/disk.h"
+#include "node/base/file.h"
+#include "node/guard/loaded.h"
+#include "tests/node/desk_world.h"
+
+static void replace_file(const char *path, const char *source)
+{
+    (void)unlink(path);
+    int OPENED from = open(source, O_RDONLY | O_CLOEXEC);
+    int OPENED to = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, S_IRWXU);
+    assert_true(sendfile(to, from, NULL, INT32_MAX) > 0);
+}
+
+/* Root is then as blind to the node as a different user. Others have no capability to lose. */
+static void drop_right_to_trace(void)
+{
+    struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
+    struct __user_cap_data_struct sets[_LINUX_CAPABILITY_U32S_3] = {{0}};
+    assert_int_equal(syscall(SYS_capget, &header, sets), 0);
+    sets[0].effective &= ~(1U << CAP_SYS_PTRACE);
+    assert_int_equal(syscall(SYS_capset, &header, sets), 0);
+}
+
+static void restore_right_to_trace(void)
+{
+    struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
+    struct __user_cap_data_struct sets[_LINUX_CAPABILITY_U32S_3] = {{0}};
+    assert_int_equal(syscall(SYS_capget, &header, sets), 0);
+    sets[0].effective = sets[0].permitted;
+    assert_int_equal(syscall(SYS_capset, &header, sets), 0);
+}
+
+/* The kernel fills a process's command line only late in its start. */
+static void await_command_line(pid_t pid, const char *program)
+{
+    char path[PATH_MAX], first[PATH_MAX] = "";
+    snprintf(path, sizeof path, "/proc/%d/cmdline", (int)pid);
+    while (!disk_text(path, first, sizeof first) || strcmp(first, program) != 0)
+        assert_int_equal(waitpid(pid, NULL, WNOHANG), 0);
+}
+
+static bool has_program_changed(pid_t pid)
+{
+    struct loaded loaded = {.stamp = 0}; /* each look is that of a new agent */
+    drop_right_to_trace();
+    loaded_poll(&loaded, desk_agent->settings, agent_dir(desk_agent), pid, true);
+    restore_right_to_trace();
+    assert_int_equal(loaded.process.pid, pid);
+    return loaded_has_changed(&loaded, LOADED_PROGRAM);
+}
+
+static void only_other_contents_are_a_change(void **state)
+{
+    struct settings *settings = (struct settings *)desk_agent->settings;
+    char program[PATH_MAX], seconds[] = "600", *words[] = {program, seconds, NULL};
+    struct fault fault;
+    pid_t pid;
+    (void)state;
+    assert_true(settings_read_flag(settings, SETTING_PROCESS_HOME, agent_dir(desk_agent), &fault));
+    snprintf(program, sizeof program, "%s/sleep", agent_dir(desk_agent));
+    replace_file(program, "/bin/sleep");
+    assert_int_equal(posix_spawn(&pid, program, NULL, NULL, words, environ), 0);
+    await_command_line(pid, program);
+
+    bool at_first = has_program_changed(pid);
+    replace_file(program, "/bin/sleep");
+    bool after_same = has_program_changed(pid);
+    replace_file(program, "/bin/sh");
+    bool after_other = has_program_changed(pid);
+
+    assert_true(kill(pid, SIGKILL) == 0 && waitpid(pid, NULL, 0) == pid);
+    assert_true(unlink(program) == 0 && file_remove(agent_dir(desk_agent), "loaded"));
+    assert_false(at_first);
+    assert_false(after_same);
+    assert_true(after_other);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test_setup_teardown(
+        only_other_contents_are_a_change, desk_begin_open, desk_end)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
