@@ -12,7 +12,7 @@
 #define STREAM_UNATTENDED 500
 
 struct candidate {
-    double share; /* of the voting power; 0 for a host that is lost, and so upgrades nothing */
+    double share; /* of the voting power */
     bool was_unattended;
     bool is_able;     /* it is in time with an agent, */
     bool is_punctual; /* and by hand too */
@@ -52,9 +52,9 @@ static struct candidate *list_candidates(const struct network *net)
                                      net->config->upgrade.halt_ms, &random);
         uint64_t place = random_below(&random, i + 1);
         list[i] = list[place];
-        list[place] = (struct candidate){host->lost ? 0 : (double)host->power / (double)net->power,
-                                         host->reaction_ms == 0, slack_ms >= 0,
-                                         wait_ms != PEOPLE_NEVER_MS && wait_ms <= slack_ms};
+        list[place] =
+            (struct candidate){(double)host->power / (double)net->power, host->reaction_ms == 0,
+                               slack_ms >= 0, wait_ms != PEOPLE_NEVER_MS && wait_ms <= slack_ms};
     }
     return list;
 }

@@ -295,12 +295,6 @@ class Ends(unittest.TestCase):
         )
         self.assertNotIn("unattended", simulate(f"{UPGRADE} --runs 20 --until 61m")[1])
 
-    def test_a_lost_validator_does_not_upgrade_unattended(self) -> None:
-        whole = simulate(UPGRADE)[0][0]
-        lost = simulate(f"{UPGRADE} --lost Alpha")[0][0]
-        self.assertLess(lost["unattended_power"], whole["unattended_power"])
-        self.assertLessEqual(lost["unattended_needed"] or 0, lost["unattended_power"])
-
     def test_a_slow_operator_is_not_one_who_never_comes(self) -> None:
         row = simulate(f"{UPGRADE} --no-agent 100% --people 30h")[0][0]
         self.assertEqual((row["finished"], round(row["makespan_s"] / 3600)), (True, 30))
