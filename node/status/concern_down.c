@@ -135,7 +135,8 @@ static const char *advise_on_damage(const char *trouble)
                       !phrase_is_in(trouble, PHRASE_HOST_LACKS) &&
                       !phrase_is_in(trouble, PHRASE_DISK_FULL);
     return is_damaged
-               ? "; unless its binary is the wrong one, its data are damaged, and need a backup or a snapshot"
+               ? "; unless its binary is the wrong one, its data are damaged, and need a backup "
+                 "or a snapshot"
                : "";
 }
 

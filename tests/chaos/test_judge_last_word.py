@@ -1,4 +1,4 @@
-"""Gives the judge of `last-word-true` an outage from 120 s to 600 s, and what receivers have got."""
+"""Gives the judge of `last-word-true` an outage from 120 s to 600 s, and its messages."""
 
 import pytest
 
