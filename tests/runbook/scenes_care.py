@@ -49,6 +49,7 @@ def start_devnet_with_clock(world: World, *options: str) -> Callable[[], None]:
 
 def edit_settings(world: World, name: str, line: str) -> None:
     """Puts a line into a settings file of the running node, and restarts only the agent."""
+    world.devnet()
     agent = world.ready(0, world.in_its_hands())
     agent.asked((agent.dir / "loaded").exists, "the agent knows the node's process")
     path = world.net.home_of(0) / "config" / name
@@ -59,12 +60,12 @@ def edit_settings(world: World, name: str, line: str) -> None:
     agent.start()
 
 
-@scene("check_changed_files", says="before the latest change of", chains=("cosmos",))
+@scene("check_changed_files", says="before the latest change of")
 def changed_settings(world: World) -> None:
     edit_settings(world, "config.toml", 'log_format = "plain"')
 
 
-@scene("check_halt_setting", says="has not loaded", chains=("cosmos",))
+@scene("check_halt_setting", says="has not loaded")
 def unloaded_halt_height(world: World) -> None:
     edit_settings(world, "app.toml", "halt-height = 90000")
 
