@@ -99,6 +99,7 @@ async def catch_up_to_upgrade(host: Host, after_what: str, switches: bool) -> No
         else:
             await asyncio.sleep(NOTICE_S)
             status = await host.agent.ask_status()
+            assert status, "the agent does not answer"
             assert all(one["kind"] != "failed" for one in status["concerns"]), status["concerns"]
             await host.stop_node_by_hand()
             host.recorder.note(Event.BINARY_CHANGED_BY_HAND)

@@ -43,7 +43,7 @@ def find_all_clear(messages: list[Message], since: float, until: float) -> Messa
 def check_last_word_true(history: History) -> Violations:
     if not history.has_pager or history.chain == "sentry":
         return
-    receivers = (
+    receivers: tuple[tuple[str, list[Message], list[Period]], ...] = (
         ("the pager", history.messages, []),
         ("the webhook", history.webhook_messages, history.webhook_failures),
     )
