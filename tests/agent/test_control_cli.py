@@ -273,7 +273,8 @@ class Commands(unittest.TestCase):
                 ("hold", "turns are on hold until `stagger unhold`\n"),
                 ("reboot", "the restart is requested;"),
                 ("reboot --cancel", "the restart is cancelled\n"),
-                ("reboot --to v7", "the installation of v7 is requested;"),
+                ("reboot --to v7", "no backup is made, so what the new version changes in the data "
+                                   "cannot be undone\nthe installation of v7 is requested;"),
                 ("pause --reason disk", "the maintenance is requested; do not stop the node"),
                 ("cancel", "the installation of v7 is cancelled, but not the maintenance\n"),
                 ("cancel", "the request for a maintenance is cancelled\n"),
