@@ -137,6 +137,11 @@ struct agent_desk {
         int64_t since_ms;
         struct wake *wake;
     } urgent;
+    /* A typed restart without a turn, from its request until its stop is decided (restart.h). */
+    struct {
+        enum { RESTART_NOT_TYPED, RESTART_TYPED, RESTART_NEEDS_TURN } stage;
+        struct agent_request request;
+    } restart;
     struct wake *naming; /* while its binary is asked for its version */
     enum group_telling telling;
     struct backup_run *measuring; /* the room, for a dry run */

@@ -142,11 +142,49 @@ json_t *restart_begin(struct agent *agent, const struct agent_request *request)
     json_t *costs = request->now ? restart_list_costs(agent) : NULL;
     agent_say(agent, LEVEL_INFO, "the operator's command: reboot%s; the node is restarted at once",
               request->now ? " --now" : "");
+    agent->desk->restart.stage = RESTART_TYPED;
+    agent->desk->restart.request = *request;
     restart_node(agent);
     if (is_plain_reboot_queued(agent))
         replace_queued_reboot(agent);
     return json_pack("{s:b, s:s, s:o*}", "ok", 1, "text",
                      "the node is being restarted, without a turn", "risks", costs);
+}
+
+int64_t restart_check_stop(struct agent *agent)
+{
+    struct agent_desk *desk = agent->desk;
+    const bool is_typed = desk && desk->restart.stage == RESTART_TYPED;
+    if ((is_typed && desk->restart.request.now) || guard_signs_elsewhere(agent) ||
+        !stall_has_come_since(agent->node.step_ms))
+        return 0;
+    if (look_is_pending(&agent->look))
+        return LOOK_POLL_MS;
+    bool has_new_evidence =
+        agent->alarm.evidence.made_ms > agent->node.step_ms && agent_get_own_node(agent)->answers;
+    if (!has_new_evidence && !unseen_is_node_signing(agent))
+        return 0;
+    agent_say(agent, LEVEL_UNUSUAL, "the node works again, so it is not stopped without a turn");
+    if (is_typed)
+        desk->restart.stage = RESTART_NEEDS_TURN;
+    return GROUP_STOP_WITHDRAWN;
+}
+
+/* Gives the request of a withdrawn restart to the agent again, with the command that waits for it. */
+static void ask_for_turn(struct agent *agent)
+{
+    struct agent_desk *desk = agent->desk;
+    for (int i = 0; !desk->next_client && i < CONTROL_CLIENTS_MAX; i++) {
+        struct agent_waiter *waiter = &desk->waiters[i];
+        if (waiter->client && waiter->awaits_restart && waiter->own == COMMAND_REBOOT) {
+            desk->next_client = waiter->client;
+            desk->next = desk->restart.request;
+            waiter->client = NULL;
+            agent_resume_check(agent);
+            return;
+        }
+    }
+    json_decref(agent_order(agent, NULL, &desk->restart.request));
 }
 
 void restart_note_start(struct agent *agent)
@@ -159,7 +197,8 @@ void restart_note_step_end(struct agent *agent, bool ok, uint32_t failed_starts,
 {
     struct node_restart *restart = &agent->node.restart;
     bool has_start_failed = agent->owner.failed_starts > failed_starts;
-    if (!ok)
+    bool needs_turn = agent->desk && agent->desk->restart.stage == RESTART_NEEDS_TURN;
+    if (!ok && !needs_turn)
         text_fit(restart->failure, sizeof restart->failure, "%s", text);
     if (has_start_failed) {
         restart->failed_ms = zclock_mono();
@@ -169,6 +208,10 @@ void restart_note_step_end(struct agent *agent, bool ok, uint32_t failed_starts,
         return;
     agent->queries.node_started_ms = zclock_mono();
     upgrade_note_restart(agent);
+    if (agent->desk)
+        agent->desk->restart.stage = RESTART_NOT_TYPED;
+    if (needs_turn)
+        ask_for_turn(agent);
 }
 
 /* A node that runs without answering is not started again, but its start stays owed for a while: a

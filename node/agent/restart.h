@@ -23,6 +23,11 @@ void restart_node(struct agent *agent);
  * costs. */
 json_t *restart_begin(struct agent *agent, const struct agent_request *request);
 
+/* Decides whether a restart's stop can go ahead after its hook (invariant `turn-or-proof`). Returns
+ * 0 if so, the time after which to ask again, or GROUP_STOP_WITHDRAWN if the agent has stalled and
+ * the node works after all. A typed restart then asks for a turn. */
+int64_t restart_check_stop(struct agent *agent);
+
 /* Take note that the first try of the start which a restart owes begins, and that one of its steps
  * has ended. `failed_starts` is the owner's count from before that end. */
 void restart_note_start(struct agent *agent);

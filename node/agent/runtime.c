@@ -4,6 +4,7 @@
 #include "node/agent/check_finding.h"
 #include "node/agent/internal.h"
 #include "node/agent/precheck.h"
+#include "node/agent/restart.h"
 #include "node/group/group.h"
 #include "node/home/databases.h"
 #include "node/home/holder.h"
@@ -160,7 +161,7 @@ static int64_t on_stop(void *owner)
 {
     struct agent *agent = owner;
     if (agent->owner.doing.cause == CAUSE_RESTART)
-        return 0;
+        return restart_check_stop(agent);
     if (look_is_pending(&agent->look))
         return LOOK_POLL_MS;
     if (precheck_withdraws_stop(agent) || agent_has_stop_lost_proof(agent))

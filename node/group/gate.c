@@ -1,6 +1,7 @@
 /* Asks the group's rule before a turn, after the hook before the stop, and after the stop. */
 #include <string.h>
 
+#include "node/base/stall.h"
 #include "node/group/internal.h"
 #include "node/guard/guard.h"
 #include "node/guard/unseen.h"
@@ -58,12 +59,13 @@ static struct group_request describe_request(const struct agent *agent)
     bool signs_alone = is_validator && !shares_signer;
     bool is_asked_in_halt = has_halted_for_upgrade(agent) &&
                             (wanted.ms == 0 || agent->turn.obeyed_ms > agent->follow.block_seen_ms);
+    bool is_look_old = stall_has_come_since(group->rule.members[GROUP_OWN].look.asked.ms);
     return (struct group_request){
         .now = now,
         .clock = agent_now(),
         .since = since,
         .repeated = group->repeated.ms > since.ms ? group->repeated : since,
-        .looked_after = group->stop.hooks_ended,
+        .looked_after = is_look_old ? now : group->stop.hooks_ended,
         .installs = installs_version(agent),
         .is_validator = is_validator,
         .shares_signer = shares_signer,

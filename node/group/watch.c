@@ -5,6 +5,7 @@
 
 #include "node/base/json_value.h"
 #include "node/base/name_text.h"
+#include "node/base/stall.h"
 #include "node/group/internal.h"
 #include "node/guard/guard.h"
 #include "node/guard/witness.h"
@@ -132,6 +133,15 @@ static bool read_status(const struct agent_group *group, uint32_t index, const j
     return true;
 }
 
+/* Takes the stalls since a member's latest look out of the time for which it has been unhealthy.
+ * Two failures with a stall between them do not prove that it has failed all along. */
+static void discount_stalls(struct group_member *member)
+{
+    const int64_t looked_ms = member->look.answered.ms;
+    if (member->health != GROUP_IN_SYNC && looked_ms != 0 && stall_has_come_since(looked_ms))
+        member->since.ms += zclock_mono() - looked_ms - stall_measure_awake_ms(looked_ms);
+}
+
 static void take_status(struct agent_group *group, const struct group_probe *probe,
                         const struct rpc_http_answer *answer, const json_t *result,
                         struct fault *fault)
@@ -152,6 +162,7 @@ static void take_status(struct agent_group *group, const struct group_probe *pro
         (void)text_shown(fault->text, facts->why, sizeof facts->why);
     }
     facts->is_version_current &= look.claim >= GROUP_BEHIND;
+    discount_stalls(&group->rule.members[probe->member]);
     group_see_member(&group->rule, probe->member, &look);
 }
 

@@ -142,6 +142,23 @@ static void report_signing_state(struct halt *halt)
     dispatch_event(halt, event);
 }
 
+/* Sets the policy for this node's role. The wait for the others' reports grows by the stalls in it,
+ * since the agent has heard no one during those. */
+static void adapt_policy(struct halt *halt)
+{
+    const struct ladder *core = &halt->core;
+    const bool has_missed = core->memory.state <= LADDER_READY;
+    const struct instant since = has_missed ? core->missed : core->memory.since;
+    const struct instant now = agent_clock(halt->agent);
+    const int64_t waited_ms = since.ms > 0 && since.ms < now.ms ? now.ms - since.ms : 0;
+    const int64_t began_ms = zclock_mono() - waited_ms;
+    halt->policy.is_follower = agent_is_follower(halt->agent);
+    halt->policy.agree_ms =
+        halt->policy.is_follower ? FOLLOWER_AGREE_MS : ladder_policy_default().agree_ms;
+    if (stall_has_come_since(began_ms))
+        halt->policy.agree_ms += waited_ms - stall_measure_awake_ms(began_ms);
+}
+
 /* Passes an event to the state machine and performs its effects, as long as the journal can be
  * written. After a stall, its deadline and the news of others wait for the fresh look. */
 static void dispatch_event(struct halt *halt, struct ladder_event event)
@@ -162,7 +179,9 @@ static void dispatch_event(struct halt *halt, struct ladder_event event)
     const struct ladder_memory *m = &halt->core.memory;
     enum ladder_state state = m->state;
     uint32_t attempt = m->attempt;
+    adapt_policy(halt);
     ladder_step(&halt->core, &event, &effects);
+    adapt_policy(halt); /* for the deadline of a new state */
     upgrade_update_halted(agent);
     /* Report it at once: after the end, a new agent replaces this one before the next check. */
     agent->log.urgent += m->state != state || m->attempt != attempt;
@@ -476,13 +495,6 @@ static void finish_if_final(struct halt *halt)
 
 /* --- periodic work and gossip --- */
 
-static void adapt_policy_to_role(struct halt *halt)
-{
-    halt->policy.is_follower = agent_is_follower(halt->agent);
-    if (halt->policy.is_follower)
-        halt->policy.agree_ms = FOLLOWER_AGREE_MS;
-}
-
 void halt_poll(struct halt *halt)
 {
     struct agent *agent = halt->agent;
@@ -490,7 +502,7 @@ void halt_poll(struct halt *halt)
         return;
     if (halt->broken && !agent->log.journal_unsynced && persist_state(halt))
         start_state_machine(halt);
-    adapt_policy_to_role(halt);
+    adapt_policy(halt);
     halt->policy.reached = node_height_find_reached(agent);
     voters_follow_set(halt);
     start_without_chain(halt);
@@ -545,7 +557,7 @@ bool halt_open(struct halt *halt, struct fault *fault)
     halt->policy = ladder_policy_default();
     halt->policy.vouches = agent->config.vouches;
     halt->asks = halt->policy.asks = true;
-    adapt_policy_to_role(halt);
+    adapt_policy(halt);
     ladder_init(&halt->core, &halt->policy);
     return wake_open(&halt->time, agent->loop, on_deadline, halt, fault);
 }

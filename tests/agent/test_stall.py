@@ -106,6 +106,32 @@ def test_a_stop_is_given_back_if_the_chain_continues_during_a_stall(world):
     assert agent.status()["errand"] == "reboot"
 
 
+@pytest.mark.parametrize("has_recovered", [True, False])
+def test_a_restart_of_a_hung_node_looks_again_after_a_stall_in_its_hook(world, has_recovered):
+    """An agent that has never read a block restarts such a node without its core."""
+    began, ends = world.net.home / "began", world.net.home / "ends"
+    world.tool("before", f"touch {began}; until [ -e {ends} ]; do sleep 1; done")
+    world.net.node("start", 3)
+    agent = start_agent(world, hooks__pre_stop=world.tools / "before", hooks__timeout="20s")
+    pid = world.net.pid(0)
+    agent.stop()
+    with freeze(pid):
+        agent.start()
+        time.sleep(3 * STALL_S)  # the last alarm rings
+        command = subprocess.Popen([STAGGER, "reboot", "--wait", "--config", agent.conf])
+        world.until(began.exists, "the stop begins without a turn")
+        assert "the node is restarted at once" in agent.log(), agent.tail()
+        with freeze(agent.process.pid):
+            if has_recovered:
+                os.kill(pid, signal.SIGCONT)
+            time.sleep(STALL_S)
+            ends.touch()
+        assert command.wait() == 0, agent.tail()
+    assert world.net.pid(0) != pid
+    assert ("it is not stopped without a turn" in agent.log()) == has_recovered, agent.tail()
+    assert ("-> permit" in agent.log()) == has_recovered, agent.tail()
+
+
 def test_timeouts_stop_no_node_until_it_ceases_to_sign(world):
     answers = threading.Event()
     answers.set()
