@@ -11,6 +11,7 @@
 #include "node/base/disk.h"
 #include "node/base/file.h"
 #include "node/base/marked.h"
+#include "node/binary/fingerprint.h"
 #include "node/home/upgrade_info.h"
 #include "node/backup/linked_program.h"
 #include "node/backup/tree.h"
@@ -229,16 +230,16 @@ void version_copy_tidy(const struct cosmovisor *tree)
         (void)!marked_remove(AT_FDCWD, path, NULL, &marked_duplicate, NULL);
 }
 
+/* Compares fingerprints, since the agent's loop cannot wait until whole binaries are read. */
 static bool is_binary_of_version(const struct cosmovisor *tree, const char *binary,
                                  const char *version)
 {
-    const int flags = O_RDONLY | O_NONBLOCK | O_CLOEXEC;
     char path[COSMOVISOR_PATH_MAX];
     if (!cosmovisor_binary(tree, version, path, NULL))
         return false;
-    int OPENED one = open(binary, flags);
-    int OPENED other = open(path, flags);
-    return disk_same(binary, path) || file_have_same_bytes(one, other);
+    const uint64_t fingerprint = fingerprint_read_file(binary);
+    return disk_same(binary, path) ||
+           (fingerprint != 0 && fingerprint == fingerprint_read_file(path));
 }
 
 void version_find_by_binary(const struct cosmovisor *tree, const char *binary,

@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,6 +21,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "node/base/aside.h"
 #include "node/base/secret.h"
 #include "node/base/rights.h"
 #include "node/base/disk.h"
@@ -29,6 +31,7 @@
 #define WAY_FD 4     /* to us, closed by exec */
 #define OWN_MASK 077 /* of stagger.service: for what we write, and nothing that others install */
 #define FIRST_FREE_FD 5
+#define EXECUTE_MS 1000
 
 extern char **environ;
 
@@ -99,19 +102,23 @@ __attribute__((noreturn)) static void child(const struct spawn *spawn, const cha
         (!spawn->sandbox || sandbox_enter(spawn->sandbox)))
         (void)execve(path, spawn->argv, spawn->environment);
     wrong = errno;
-    (void)!write(WAY_FD, &wrong, sizeof wrong);
+    (void)send(WAY_FD, &wrong, sizeof wrong, MSG_NOSIGNAL);
     _exit(127);
 }
 
 /* --- in the parent --- */
 
-/* 0: it is executed. */
+/* Lets the child execute its program, and returns the errno of that, or 0. A slow disk can hold up
+ * execve(), so the agent's loop waits only for EXECUTE_MS. A later failure is an exit with 127. */
 static int child_release(int way)
 {
     int wrong = 0;
     ssize_t got;
     if (send(way, "g", 1, MSG_NOSIGNAL) != 1)
         return 0; /* it has ended already: whoever watches it will see */
+    if (aside_is_in_loop() &&
+        poll(&(struct pollfd){.fd = way, .events = POLLIN}, 1, EXECUTE_MS) == 0)
+        return 0;
     do
         got = read(way, &wrong, sizeof wrong);
     while (got < 0 && errno == EINTR);

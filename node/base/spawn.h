@@ -6,7 +6,8 @@
  *
  * So no process is ever executed that nobody knows of, whenever we die. Its standard input is a file, never a pipe, and so is
  * its output if it shall outlive its reader. It has default signals, and of our descriptors none but `held`, as its number 3.
- * It has for good the rights that its thread has now (rights.h). It returns when the program is executed, as posix_spawn(3) does.
+ * It has for good the rights that its thread has now (rights.h). It returns when the program is executed, as posix_spawn(3) does;
+ * in the agent's loop, after a second at the latest.
  */
 #ifndef STAGGER_NODE_SPAWN_H
 #define STAGGER_NODE_SPAWN_H

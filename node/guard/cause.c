@@ -6,6 +6,7 @@
 
 #include "node/base/file.h"
 #include "node/base/json_value.h"
+#include "node/base/light_save.h"
 #include "node/guard/evidence.h"
 #include "node/guard/guard.h"
 #include "proto/base/encoding.h"
@@ -26,10 +27,9 @@ static void record_cause(struct agent *agent, const struct failure_line *found)
     cause->line = *found;
     cause->height = agent->guard.progress.height;
     agent->witnesses.failed_ms = zclock_mono();
-    (void)!json_save(agent_dir(agent), NAME,
-                     json_pack("{s:i, s:i, s:o, s:o}", "version", 1, "kind", found->kind, "text",
-                               json_text(found->text), "height", json_number(cause->height)),
-                     NULL);
+    json_t *record = json_pack("{s:i, s:i, s:o, s:o}", "version", 1, "kind", found->kind, "text",
+                               json_text(found->text), "height", json_number(cause->height));
+    (void)!light_save_json(agent_dir(agent), NAME, record, NULL);
     agent_changed(agent);
 }
 

@@ -9,8 +9,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "node/base/aside.h"
 #include "node/base/disk.h"
 #include "node/base/json_value.h"
+#include "node/base/light_save.h"
 #include "node/base/node_options.h"
 #include "node/binary/fingerprint.h"
 #include "node/driver/driver.h"
@@ -27,6 +29,7 @@
 #define STARTING_MS 2000 /* some nodes rewrite their settings when they start */
 #define SEARCH_MS 60000  /* between two searches for a process that was not found */
 #define READ_MS 60000    /* a flag in the node's unit can change without any of its files */
+#define SEARCH_IS_LATE (-1)
 #define PROC_PATH_MAX 32
 #define COMMAND_MAX 4096
 #define FNV_BASIS UINT64_C(14695981039346656037)
@@ -210,7 +213,7 @@ static void save_record(const struct loaded *loaded, const char *dir)
         json_set(record, loaded_name_halt(halt),
                  json_sprintf("%" PRIu64, loaded->running.halts[halt]));
     struct fault unused; /* without the record, the next agent goes by the files' times */
-    (void)!json_save(dir, FILE_NAME, record, &unused);
+    (void)!light_save_json(dir, FILE_NAME, record, &unused);
 }
 
 static void read_record(struct loaded *loaded, const char *dir)
@@ -252,11 +255,11 @@ static bool starts_in_home(int pid, const char *home)
     return starts && has_home;
 }
 
-/* Returns the youngest such process of root or of the home's owner, or 0. Older ones are the
- * supervisors that have started it, and any other user can imitate a command line. */
-static int find_process_by_command(const char *home)
+/* Finds the youngest such process of root or of the home's owner. Older ones are the supervisors
+ * that have started it, and any other user can imitate a command line. */
+static void find_process_by_command(const void *home, void *answer)
 {
-    struct identity youngest = {.pid = 0}, one;
+    struct identity *youngest = answer, one;
     struct stat about;
     uid_t user;
     DIR *LISTED processes = stat(home, &about) == 0 ? opendir("/proc") : NULL;
@@ -264,19 +267,25 @@ static int find_process_by_command(const char *home)
         int pid = (int)strtol(name, NULL, 10);
         if (pid > 0 && starts_in_home(pid, home) && identity_find_user(pid, &user) &&
             (user == 0 || user == about.st_uid) && identity_of(pid, &one) &&
-            one.start >= youngest.start)
-            youngest = one;
+            one.start >= youngest->start)
+            *youngest = one;
     }
-    return youngest.pid;
 }
 
-/* Returns the node's process, or 0. The driver's own comes last, as it can be a supervisor. */
+/* Returns the node's process, 0 if there is none, or SEARCH_IS_LATE. The driver's own comes last,
+ * as it can be a supervisor. */
 static int find_node_process(const char *home, int first_pid)
 {
+    struct identity found = {.pid = 0};
     int pid = databases_find_holder(home);
-    if (pid <= 0)
-        pid = find_process_by_command(home);
-    return pid > 0 ? pid : first_pid;
+    if (pid > 0)
+        return pid;
+    const struct aside_reply reply = aside_ask((struct aside_job){
+        find_process_by_command, home, strlen(home) + 1, &found, sizeof found, false});
+    if (does_process_run(&found))
+        return found.pid;
+    return reply.is_known && zclock_mono() - reply.ended_ms < STARTING_MS ? first_pid
+                                                                          : SEARCH_IS_LATE;
 }
 
 void loaded_poll(struct loaded *loaded, const struct settings *settings, const char *dir,
@@ -296,8 +305,11 @@ void loaded_poll(struct loaded *loaded, const struct settings *settings, const c
     *loaded = (struct loaded){.has_read_record = true, .searched_ms = searched_ms};
     if (!answers || (searched_ms != 0 && zclock_mono() - searched_ms < SEARCH_MS))
         return;
+    const int pid = find_node_process(home, first_pid);
+    if (pid == SEARCH_IS_LATE)
+        return;
     loaded->searched_ms = zclock_mono();
-    if (!identity_of(find_node_process(home, first_pid), &loaded->process)) {
+    if (!identity_of(pid, &loaded->process)) {
         loaded->process.pid = 0;
         return;
     }

@@ -1,17 +1,30 @@
 #include "node/notify/notify.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 #include <systemd/sd-daemon.h>
 #include <time.h>
 
+#include "node/base/aside.h"
+
 #define WATCHDOG_MS 5000 /* so that a stall of the agent can use nearly all of systemd's limit */
+
+/* Sends a state to systemd, which blocks while the queue of its socket is full. */
+static void send_state(const void *state, void *result)
+{
+    *(int *)result = sd_notify(0, state);
+}
 
 void notify_tell(const char *state)
 {
     struct timespec now;
+    int result;
+    if (!getenv("NOTIFY_SOCKET"))
+        return;
     if (strcmp(state, "RELOADING=1") != 0) {
-        (void)sd_notify(0, state);
+        (void)aside_ask((struct aside_job){send_state, state, strlen(state) + 1, &result,
+                                           sizeof result, false});
         return;
     }
     clock_gettime(CLOCK_MONOTONIC, &now);

@@ -9,6 +9,7 @@
 
 #include "node/base/file.h"
 #include "node/base/json_value.h"
+#include "node/base/light_save.h"
 #include "proto/base/encoding.h"
 
 #define FILE_NAME "messages"
@@ -191,5 +192,5 @@ static json_t *make_file_json(const struct queue_file *file)
 
 bool queue_file_write(const struct queue_file *file, const char *dir, struct fault *fault)
 {
-    return json_save(dir, FILE_NAME, make_file_json(file), fault);
+    return light_save_json(dir, FILE_NAME, make_file_json(file), fault);
 }

@@ -14,6 +14,7 @@
 
 #include "node/base/file.h"
 #include "node/base/json_value.h"
+#include "node/base/light_save.h"
 #include "node/status/alarm.h"
 #include "proto/base/input.h"
 
@@ -115,7 +116,7 @@ void alarm_save_file(struct agent *agent)
                   "left_ms", (json_int_t)jail->left_ms, "counted_ms",
                   jail->is_shrinking ? convert_to_unix_ms(jail->counted_ms) : 0, "misses",
                   "recurring", is_recurring, "planned_until_ms", (json_int_t)planned_until.ms);
-    if (!json_save(agent_dir(agent), NAME, object, NULL))
+    if (!light_save_json(agent_dir(agent), NAME, object, NULL))
         return;
     alarm->file.work = alarm->work;
     alarm->file.jail = *jail;
@@ -140,7 +141,7 @@ static int64_t recall_excuse_age_ms(const struct agent *agent, const char *name)
         input_whole(text, &began_ms) && began_ms <= (uint64_t)now_ms)
         return now_ms - (int64_t)began_ms;
     snprintf(text, sizeof text, "%" PRId64, now_ms);
-    (void)!file_save(agent_dir(agent), name, text, strlen(text), &ignored);
+    (void)!light_save_text(agent_dir(agent), name, text, strlen(text), &ignored);
     return 0;
 }
 

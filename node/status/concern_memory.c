@@ -7,6 +7,7 @@
 
 #include "node/base/file.h"
 #include "node/base/json_value.h"
+#include "node/base/light_save.h"
 #include "node/status/concern_memory.h"
 #include "node/status/concern_stopped.h"
 #include "node/status/status.h"
@@ -183,7 +184,7 @@ static json_t *build_memory_json(const struct concern_memory *memory)
 static void save_concern_memory(struct agent *agent)
 {
     struct fault fault;
-    if (!json_save(agent_dir(agent), NAME, build_memory_json(agent->concerns), &fault))
+    if (!light_save_json(agent_dir(agent), NAME, build_memory_json(agent->concerns), &fault))
         agent_say(agent, LEVEL_DEBUG, "the agent cannot save since when its alerts have lasted: %s",
                   fault.text);
 }

@@ -1,5 +1,7 @@
-/* A preloaded library that makes /proc/locks and syncfs() as slow as a busy host does. */
+/* A preloaded library that makes /proc/locks, the list of processes and syncfs() as slow as a busy
+ * host does. */
 #undef _FORTIFY_SOURCE
+#include <dirent.h>
 #include <dlfcn.h>
 #include <stdio.h>
 #include <string.h>
@@ -14,6 +16,15 @@ FILE *fopen(const char *restrict path, const char *restrict mode)
     if (strcmp(path, "/proc/locks") == 0)
         (void)sleep(SLOW_S);
     return real(path, mode);
+}
+
+DIR *opendir(const char *path)
+{
+    __typeof__(opendir) *real;
+    *(void **)&real = dlsym(RTLD_NEXT, "opendir");
+    if (strcmp(path, "/proc") == 0)
+        (void)sleep(SLOW_S);
+    return real(path);
 }
 
 int syncfs(int file)

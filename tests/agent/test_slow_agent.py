@@ -136,6 +136,21 @@ def watch_command(world, *words):
     return finish(command)
 
 
+def test_a_service_manager_that_reads_nothing_holds_up_nothing(world):
+    path = str(world.net.home / "notify")
+    with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as manager:
+        manager.bind(path)
+        agent = world.agent(0, world.in_its_hands() | PACE, NOTIFY_SOCKET=path).start()
+        while manager.recv(4096) != b"READY=1":
+            pass
+        with contextlib.suppress(BlockingIOError):
+            while True:  # until the manager's queue is full
+                with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as sender:
+                    sender.sendto(b"filler", socket.MSG_DONTWAIT, path)
+        status, said = watch_command(world, "reboot", "--wait", "--timeout", "5m")
+        assert status == 0, said + agent.tail()
+
+
 @pytest.mark.parametrize("driver", ["process", "command"])
 def test_slow_calls_hold_up_nothing_and_free_no_lock(world, driver):
     if not SLOW_CALLS.exists():
