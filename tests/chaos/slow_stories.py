@@ -7,6 +7,7 @@ from typing import Any
 from .networks.dimensions import complete_network
 from .networks.layout import read_layout
 from .networks.story import FIRST_SEED, draw_network_story, find_plot
+from .pace_stories import PACE_SEEDS, draw_pace_story
 from .pairs import BLOCKS, BUILD, LAUNCH, STOP
 from .slow_steps import STALLS_S
 from .story import (
@@ -29,6 +30,7 @@ SLOW_BEHAVIOURS = ("starts slowly", "migrates", "migrates in memory")
 SLOW_S = (120, 180)
 SLOW_VERSION_SHARE = 0.5  # of the good versions
 SLOW_TRY_SHARE = 0.2  # of the stories
+LAGGING_PERIOD = 13  # one seed in so many has a node that falls behind the chain
 STEPS_MAX = 3  # that are kept of the other subject
 # When a stall begins: so many seconds after the previous step, or the node's next stop or start.
 STALL_MOMENTS = {"time": (0, 3, 20, 60), "stop": (0, 0, 1, 3), "start": (0, 2, 10, 45)}
@@ -85,6 +87,11 @@ def draw_catching_up_story(seed: int) -> Story:
     )
 
 
+def draw_lagging_story(seed: int) -> Story:
+    """Draws a patch whose node executes blocks at a part of the chain's pace."""
+    return draw_pace_story(PACE_SEEDS[seed // LAGGING_PERIOD % 16])
+
+
 # Consecutive seeds take one after the other.
 SUBJECTS = (
     draw_request_story,
@@ -110,7 +117,8 @@ def draw_stall(chance: random.Random) -> Step:
 
 def draw_slow_host_story(seed: int) -> Story:
     """The disk has room, or few stories would get to their slow steps."""
-    chance, story = random.Random(f"{seed} slow"), SUBJECTS[seed % len(SUBJECTS)](seed)
+    draw = draw_lagging_story if seed % LAGGING_PERIOD == 0 else SUBJECTS[seed % len(SUBJECTS)]
+    chance, story = random.Random(f"{seed} slow"), draw(seed)
     steps = [slow_down_version(chance, step) for step in story.steps[:STEPS_MAX]]
     for _ in range(chance.choice((1, 2, 2, 3))):
         steps.insert(chance.randint(1, len(steps)), draw_stall(chance))
