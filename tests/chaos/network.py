@@ -94,6 +94,19 @@ NETWORK_CHAINS[POOL] = replace(
     options=(*CHAINS["dcl"].options, "--sentries", "3"),
 )
 CHAINS |= NETWORK_CHAINS
+# Only halts/ plays these.
+COSMOS_NETWORK, KIRA_PAIR = "cosmos, 4 validators", "kira, 2 validators"
+CHAINS[COSMOS_NETWORK] = replace(
+    CHAINS[YOUNG],
+    software=CHAINS["kira"].software,
+    validators=4,
+    options=(*CHAINS[YOUNG].options, "--sentries", "3"),
+)
+CHAINS[KIRA_PAIR] = replace(
+    CHAINS["kira"],
+    validators=2,
+    options=("--sentries", "3", "--min-validators", "1", *VOTE_OPTIONS),
+)
 
 
 def format_url(node: int) -> str:

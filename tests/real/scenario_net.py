@@ -55,10 +55,12 @@ def wait_until(question, what: str, again_s: float = 1) -> Any:
 
 
 class ScenarioNet(RealNet):
+    stakes = STAKES
+
     def __init__(self, kind: Chain) -> None:
         self.kind, self.peer_name = kind, kind.peer
         super().__init__(
-            "cosmos", len(STAKES), "--external-nodes", "--quick", "--block-time", "300ms"
+            "cosmos", len(self.stakes), "--external-nodes", "--quick", "--block-time", "300ms"
         )
         self.name, self.price = Path(self.program).name, kind.gas_price + kind.denom
         self.accounts: list[str] = []
@@ -176,13 +178,13 @@ class ScenarioNet(RealNet):
         ]
         balances = {
             **dict.fromkeys(self.accounts, FUNDS),
-            self.derive_address("not_bonded_tokens_pool"): sum(STAKES),
+            self.derive_address("not_bonded_tokens_pool"): sum(self.stakes),
         }
         state["bank"]["balances"] = [
             {"address": address, "coins": [self.coin(amount)]}
             for address, amount in balances.items()
         ]
-        for number, stake in enumerate(STAKES):
+        for number, stake in enumerate(self.stakes):
             state["staking"]["validators"].append(
                 {
                     "operator_address": self.operator_address(number),

@@ -9,7 +9,7 @@ from ..host.host import wait_until
 from ..host.node_user import NodeUser
 from ..machine.clock import Clock
 from ..machine.processes import Processes
-from ..machine.roots import TASK_ROOT, create_root
+from ..machine.roots import TASK_ROOT, Root, create_root
 from ..network import CHAINS, FOLDER
 from ..pairs import REOPENING
 from ..recorder import Recorder
@@ -18,7 +18,7 @@ from .chains import ChainBlock, Chains
 from .dimensions import complete_network, select_host
 from .history import FIRST_SOFTWARE, NetworkHistory, Upgrade
 from .host import NetworkHost
-from .layout import read_layout
+from .layout import Layout, read_layout
 from .links import Links
 from .plain import PlainNode
 
@@ -39,7 +39,7 @@ class Cluster:
             history,
         )
         drawn = complete_network(story)
-        self.layout, self.chain = read_layout(drawn), CHAINS[drawn["chain"]]
+        self.layout, self.chain = self.create_layout(drawn), CHAINS[drawn["chain"]]
         history.driver, history.chain, history.validators = (
             "network",
             self.chain.kind,
@@ -63,15 +63,15 @@ class Cluster:
         for number in self.layout.list_hosts():
             root = create_root(number, (FOLDER,))
             with root.enter():
-                self.hosts.append(
-                    NetworkHost(
-                        self,
-                        number,
-                        select_host(story, number, number < self.layout.validators),
-                        root,
-                    )
-                )
+                own = select_host(story, number, number < self.layout.validators)
+                self.hosts.append(self.create_host(number, own, root))
         history.hosts = [host.record for host in self.hosts]
+
+    def create_layout(self, drawn: dict[str, str]) -> Layout:
+        return read_layout(drawn)
+
+    def create_host(self, number: int, drawn: dict[str, str], root: Root) -> NetworkHost:
+        return NetworkHost(self, number, drawn, root)
 
     def start_on(self, host: NetworkHost, work: Coroutine[Any, Any, Any]) -> asyncio.Task[Any]:
         with host.root.enter():
@@ -80,11 +80,14 @@ class Cluster:
     async def run_on_all(self, work: Callable[[NetworkHost], Coroutine[Any, Any, Any]]) -> None:
         await asyncio.gather(*(self.start_on(host, work(host)) for host in self.hosts))
 
-    async def install(self) -> None:
+    def start_plain_validators(self) -> None:
         for number in self.layout.list_plain_validators():
             self.processes.start_task(
                 PlainNode(self, number, FOLDER / f"node/{number}").follow_network()
             )
+
+    async def install(self) -> None:
+        self.start_plain_validators()
         if self.layout.has_stale_source:
             PlainNode(
                 self, self.layout.unused_number, FOLDER / f"node/{self.layout.unused_number}"

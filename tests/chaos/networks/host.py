@@ -53,6 +53,10 @@ class NetworkHost(Host):
     def is_validator(self) -> bool:
         return self.number < self.cluster.layout.validators
 
+    @property
+    def has_gossip(self) -> bool:
+        return self.is_validator and self.cluster.chain.kind != "cosmos"
+
     def create_network(self) -> Network:
         cluster = self.cluster
         self.seat = Seat(
@@ -154,7 +158,7 @@ class NetworkHost(Host):
                 "--group-validators",
                 ",".join(format_url(member) for member in members if member < layout.validators),
             ]
-        if self.is_validator:
+        if self.has_gossip:
             endpoint = f"tcp://127.0.0.1:{BASE_PORT + PORTS_APART + self.number}"
             seeds = [
                 await host.gossip_seed for host in self.cluster.hosts[: self.number][-SEEDS_MAX:]
@@ -172,7 +176,7 @@ class NetworkHost(Host):
         await self.cluster.all_sign.wait()
         await super().configure_agent()
         self.history.expected_s = 60
-        if self.is_validator:
+        if self.has_gossip:
             self.gossip_seed.set_result(
                 (await self.processes.run([STAGGER, "gossip-key"])).split()[0]
             )

@@ -26,7 +26,7 @@ from ..host.page_cache import mark_synced
 from ..machine.clock import Clock, now
 from ..machine.processes import Processes
 from ..machine.puppets import Puppet
-from ..network import DEVNET, FOLDER
+from ..network import DEVNET, FOLDER, SKIP_OPTION
 from ..recorder import Recorder
 from .chains import HALT_LINE, read_genesis
 from .history import HostRecord, Start, Tryout
@@ -259,12 +259,10 @@ class NetworkNode(Node):
         )
         self.seat.links.update()
         self.is_serving, self.run.serves_at = True, min(self.run.serves_at, now())
-        self.puppet.tell(
-            "run "
-            + "\t".join(
-                list_program_words(self.version.software + fault, "start", "--home", str(home))
-            )
-        )
+        words = list_program_words(self.version.software + fault, "start", "--home", str(home))
+        if SKIP_OPTION in self.puppet.arguments:
+            words += self.puppet.arguments[self.puppet.arguments.index(SKIP_OPTION) :][:2]
+        self.puppet.tell("run " + "\t".join(words))
 
     async def listen(self) -> None:
         await super().listen()

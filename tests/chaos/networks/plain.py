@@ -39,12 +39,12 @@ class PlainNode:
             self.peer.has_failed = True
             self.cluster.links.update()
 
-    def start(self, chain: str, software: str) -> None:
+    def start(self, chain: str, software: str, *options: str) -> None:
         self.peer.chain, self.peer.has_failed = chain, False
         self.cluster.links.update()
         self.cluster.user.give_tree(self.home)
         words = self.cluster.user.launch(
-            list_program_words(software, "start", "--home", str(self.home))
+            list_program_words(software, "start", "--home", str(self.home), *options)
         )
         self.process = self.cluster.processes.spawn(words, self.output.writer)
 

@@ -74,7 +74,9 @@ async def send_transaction(cluster: Cluster, validator: int, *words: str) -> boo
     return False
 
 
-async def vote_for_plan(cluster: Cluster, upgrade: Upgrade, absent: int | None) -> bool:
+async def vote_for_plan(
+    cluster: Cluster, upgrade: Upgrade, absent: int | None, enrolment_s: int = ENROLMENT_S
+) -> bool:
     """Returns whether all but the absent one have voted YES. KIRA's chain can stop for good
     otherwise, which no agent can help."""
     chain_id, number = cluster.chains.present.genesis.chain_id, len(cluster.history.upgrades)
@@ -96,7 +98,7 @@ async def vote_for_plan(cluster: Cluster, upgrade: Upgrade, absent: int | None) 
         "--new-chain-id",
         next_id,
         "--max-enrolment-duration",
-        str(ENROLMENT_S),
+        str(enrolment_s),
         *PLAN_OPTIONS[upgrade.kind],
         *image,
     ):
@@ -133,7 +135,8 @@ async def prepare_host(host: NetworkHost, upgrade: Upgrade, version: Drawn) -> N
     """UPGRADE.md, "The new version"."""
     gap = upgrade.find_gap(host.number)
     version = {"behaviour": BEHAVIOUR_OF_GAP[gap]} if gap in BEHAVIOUR_OF_GAP else version
-    new = host.add_version(upgrade.software, upgrade.software, version)
+    software = upgrade.software + ".1" * (gap == "other release")
+    new = host.add_version(upgrade.software, software, version)
     host.recorder.note(Event.UPGRADE_PLANNED, f"{upgrade.kind} to {upgrade.software}")
     await wait_until(lambda: host.is_up, FINAL_S)
     option = "" if gap == "no binary" else host.offer(new)
