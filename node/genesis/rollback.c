@@ -161,6 +161,43 @@ static bool compare_current_plan(struct state *export, const struct genesis_plan
     return text != NULL;
 }
 
+/* Returns the whole number in a JSON value, which can have quotation marks. */
+static uint64_t parse_whole_number(const char *value)
+{
+    return strtoull(value + (*value == '"'), NULL, 10);
+}
+
+/* Sets `kept` to the proposal_durations without those below minimum_proposal_end_time, which have
+ * no effect. sekaid imports them in a random order, and stops at the first such one. `kept` stays
+ * empty if the order does not matter, as all or none are below. The caller frees its bytes. */
+static bool drop_short_durations(struct state *export, struct text *kept, struct fault *fault)
+{
+    const struct state_part *gov =
+        state_find(state_find(state_root(export), "app_state"), "customgov");
+    char *all = read_optional_part(export, state_find(gov, "proposal_durations"), fault);
+    char *properties =
+        all ? read_optional_part(export, state_find(gov, "network_properties"), fault) : NULL;
+    struct text_member minimum, one;
+    bool has_short = false, is_read = properties != NULL;
+    bool has_minimum = is_read && *properties == '{' &&
+                       text_find_member(properties, "minimum_proposal_end_time", &minimum);
+    for (const char *at = all;
+         has_minimum && (*at == '{' || *at == ',') && text_next_member(&at, &one);) {
+        if (parse_whole_number(one.value) < parse_whole_number(minimum.value))
+            has_short = true;
+        else
+            text_append_format(kept, "%s\"%.*s\":%.*s", kept->size > 0 ? "," : "{",
+                               (int)one.name_size, one.name, (int)one.size, one.value);
+    }
+    if (has_short && kept->size > 0)
+        text_append_bytes(kept, "}", 1);
+    else
+        kept->size = 0;
+    free(all);
+    free(properties);
+    return is_read && (!kept->failed || fault_set(fault, "out of memory"));
+}
+
 bool rollback_write_genesis(struct state *export, struct rollback *r, const struct state_sink *sink,
                             struct fault *fault)
 {
@@ -172,7 +209,8 @@ bool rollback_write_genesis(struct state *export, struct rollback *r, const stru
     char height[32], version[96], proposer[128 + 2] = "\"";
     bool current;
     size_t count = 0;
-    struct edit edits[6];
+    struct edit edits[7];
+    struct text durations = {0};
     if (!update_choose_chain(export, &options, &chain, fault) ||
         !update_check_plan_chain(export, r->plan, chain.old_id, fault) ||
         !choose_initial_height(r, &chain, fault) ||
@@ -203,7 +241,11 @@ bool rollback_write_genesis(struct state *export, struct rollback *r, const stru
         edits[count++] = (struct edit){"app_state.distributor.previous_proposer", proposer};
     }
     free(old);
+    ok = ok && drop_short_durations(export, &durations, fault);
+    if (durations.size > 0)
+        edits[count++] = (struct edit){"app_state.customgov.proposal_durations", durations.bytes};
     ok = write_newline_if(sink, ok && edit_write_state(export, edits, count, sink, fault));
+    free(durations.bytes);
     free(times);
     return ok;
 }

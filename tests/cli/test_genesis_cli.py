@@ -138,6 +138,23 @@ def make_old_export() -> dict[str, Any]:
     }
 
 
+# The durations of a state whose minimum is 360, and those that its genesis has. sekaid would import
+# a random part of the first, and none of the second.
+DURATIONS = (
+    ({"A": "360", "B": "25", "C": "86400"}, {"A": "360", "C": "86400"}),
+    ({"A": "359", "B": "25"}, {"A": "359", "B": "25"}),
+    ({"A": "360", "C": "86400"}, {"A": "360", "C": "86400"}),
+    ({}, {}),
+)
+
+
+def make_export_with_durations(durations: dict[str, str]) -> dict[str, Any]:
+    export = make_old_export()
+    export["app_state"]["customgov"]["proposal_durations"] = durations
+    export["app_state"]["customgov"]["network_properties"]["minimum_proposal_end_time"] = "360"
+    return export
+
+
 def reverse_object_keys(value: Any) -> Any:
     """Returns the same JSON value with the keys of every object in reverse order."""
     if isinstance(value, dict):
@@ -338,6 +355,14 @@ class Update(Case):
         self.succeeds("genesis update export --example example --out new " + options)
         with open("new", encoding="utf-8") as file:
             return json.load(file)
+
+    def test_durations_import_the_same_in_any_order(self) -> None:
+        example = make_default_genesis()
+        example["app_state"]["customgov"]["proposal_durations"] = {}
+        self.write("example", json.dumps(example))
+        for durations, kept in DURATIONS:
+            new = self.update(make_export_with_durations(durations))
+            self.assertEqual(new["app_state"]["customgov"]["proposal_durations"], kept)
 
     def test_same_bytes(self) -> None:
         seen = set()
@@ -641,6 +666,11 @@ class Rollback(Case):
         self.succeeds("rollback-genesis export --plan plan --out old " + options)
         with open("old", encoding="utf-8") as file:
             return json.load(file)
+
+    def test_durations_import_the_same_in_any_order(self) -> None:
+        for durations, kept in DURATIONS:
+            self.write("export", json.dumps(make_export_with_durations(durations)))
+            self.assertEqual(self.back()["app_state"]["customgov"]["proposal_durations"], kept)
 
     def test_same_state_without_the_plan(self) -> None:
         wanted = make_old_export()
