@@ -263,6 +263,8 @@ struct coord_plan {
     struct instant upgrade_time; /* header time */
     struct height height;        /* of DCL's scheduled plan, or HEIGHT_NONE */
     int64_t idle_ms;             /* with a height: between two blocks while no one sends anything */
+    /* The same while transactions come, if the upgrade cannot spare this validator; otherwise 0. */
+    int64_t busy_ms;
 };
 
 struct coord_peers {

@@ -1,11 +1,29 @@
-/* Decides whether a network will get through a halt, and how urgent that is (outlook.h). */
+/* Counts who is ready for a halt, and decides how urgent that is (outlook.h). */
 #include "coord/outlook.h"
 
 #include <assert.h>
+#include <inttypes.h>
+#include <stdio.h>
+
+enum outlook_share outlook_get_share(enum outlook_part part)
+{
+    static const enum outlook_share shares[OUTLOOK_PART_COUNT] = {
+        [OUTLOOK_READY] = OUTLOOK_SHARE_READY,
+        [OUTLOOK_UNCONFIRMED] = OUTLOOK_SHARE_LACKING,
+        [OUTLOOK_UNPREPARED] = OUTLOOK_SHARE_LACKING,
+        [OUTLOOK_FAILED] = OUTLOOK_SHARE_LACKING,
+        [OUTLOOK_OTHER_RELEASE] = OUTLOOK_SHARE_LACKING,
+        [OUTLOOK_SILENT] = OUTLOOK_SHARE_UNKNOWN,
+        [OUTLOOK_UNTOLD] = OUTLOOK_SHARE_UNKNOWN,
+        [OUTLOOK_NOT_SIGNING] = OUTLOOK_SHARE_UNKNOWN,
+        [OUTLOOK_TRYING] = OUTLOOK_SHARE_UNKNOWN};
+    assert(part < OUTLOOK_PART_COUNT);
+    return shares[part];
+}
 
 enum outlook_part outlook_classify(const struct outlook_validator *validator)
 {
-    assert(validator->host <= OUTLOOK_READY);
+    assert(outlook_get_share(validator->host) != OUTLOOK_SHARE_NONE);
     if (!validator->is_in_set)
         return validator->lacks_yes && !validator->is_inactive ? OUTLOOK_BLOCKING : OUTLOOK_OUTSIDE;
     if (validator->lacks_yes)
@@ -20,15 +38,29 @@ void outlook_count(struct outlook_tally *tally, enum outlook_part part, int64_t 
     assert(part < OUTLOOK_PART_COUNT);
     tally->power[part] += power;
     tally->count[part]++;
+    if (outlook_get_share(part) == OUTLOOK_SHARE_NONE)
+        return;
+    if (tally->least_power == 0 || power < tally->least_power)
+        tally->least_power = power;
+    if (power > tally->most_power)
+        tally->most_power = power;
+}
+
+static int64_t sum_power(const struct outlook_tally *tally, enum outlook_share share)
+{
+    int64_t sum = 0;
+    for (enum outlook_part part = 0; part < OUTLOOK_PART_COUNT; part++)
+        sum += outlook_get_share(part) == share ? tally->power[part] : 0;
+    return sum;
 }
 
 struct outlook outlook_decide(const struct outlook_tally *tally)
 {
-    const int64_t *power = tally->power;
     struct outlook outlook = {
-        .ready = power[OUTLOOK_READY],
-        .lacking = power[OUTLOOK_UNCONFIRMED] + power[OUTLOOK_UNPREPARED] + power[OUTLOOK_FAILED],
-        .unknown = power[OUTLOOK_SILENT] + power[OUTLOOK_UNTOLD] + power[OUTLOOK_NOT_SIGNING],
+        .ready = sum_power(tally, OUTLOOK_SHARE_READY),
+        .lacking = sum_power(tally, OUTLOOK_SHARE_LACKING),
+        .unknown = sum_power(tally, OUTLOOK_SHARE_UNKNOWN),
+        .trying = tally->power[OUTLOOK_TRYING],
     };
     outlook.total = outlook.ready + outlook.lacking + outlook.unknown;
     outlook.needed = 2 * outlook.total / 3 + 1;
@@ -45,15 +77,89 @@ struct outlook outlook_decide(const struct outlook_tally *tally)
     return outlook;
 }
 
+bool outlook_is_page_due(const struct outlook_timing *timing)
+{
+    return timing->left_ms <= 2 * timing->cancel_ms;
+}
+
 enum outlook_alert outlook_choose_alert(const struct outlook *outlook,
                                         const struct outlook_timing *timing)
 {
     if (timing->is_vote_open)
         return OUTLOOK_QUIET;
     if (outlook->answer == OUTLOOK_WILL_NOT)
-        return timing->left_ms <= 2 * timing->cancel_ms ? OUTLOOK_PAGE : OUTLOOK_WARN;
-    if (outlook->ready >= outlook->needed)
+        return outlook_is_page_due(timing) ? OUTLOOK_PAGE : OUTLOOK_WARN;
+    if (outlook->ready + outlook->trying >= outlook->needed)
         return OUTLOOK_QUIET;
     bool is_near = timing->expects_reports && timing->left_ms < OUTLOOK_DOUBT_MS;
     return is_near || outlook->lacking > 0 ? OUTLOOK_WARN : OUTLOOK_QUIET;
+}
+
+/* --- one release for a fork --- */
+
+/* Returns a number that is higher for the better answer, and then for the plan's release. `rest`
+ * has only the ready power of hosts whose release is not known. */
+static int rank_release(const struct outlook *rest, const struct outlook_release *release)
+{
+    int64_t ready = rest->ready + release->ready;
+    return 4 * (ready >= rest->needed) + 2 * (ready + rest->unknown >= rest->needed) +
+           release->is_of_plan;
+}
+
+uint32_t outlook_choose_release(const struct outlook_tally *tally,
+                                const struct outlook_release *releases, uint32_t count)
+{
+    struct outlook rest = outlook_decide(tally);
+    uint32_t best = 0;
+    assert(count > 0);
+    for (uint32_t i = 0; i < count; i++)
+        rest.ready -= releases[i].ready;
+    for (uint32_t i = 1; i < count; i++) {
+        int lead = rank_release(&rest, &releases[i]) - rank_release(&rest, &releases[best]);
+        if (lead > 0 || (lead == 0 && releases[i].prepared > releases[best].prepared))
+            best = i;
+    }
+    return best;
+}
+
+/* --- the margin --- */
+
+static bool has_enough_with(struct outlook_tally tally, int64_t power)
+{
+    tally.power[OUTLOOK_READY] += power;
+    const struct outlook outlook = outlook_decide(&tally);
+    return outlook.ready >= outlook.needed;
+}
+
+/* A permit might stay unused, so that its holder's vote is there after all. */
+bool outlook_needs_validator(const struct outlook_tally *others,
+                             const struct outlook_tally *staying, int64_t power)
+{
+    return (has_enough_with(*others, power) || has_enough_with(*staying, power)) &&
+           !has_enough_with(*staying, 0);
+}
+
+const char *outlook_describe_count(const struct outlook_tally *tally, char text[OUTLOOK_TEXT_MAX])
+{
+    const struct outlook outlook = outlook_decide(tally);
+    bool is_by_power = tally->least_power != tally->most_power;
+    int64_t ready = tally->count[OUTLOOK_READY], all = 0;
+    char power[80] = "", margin[40] = "none to spare";
+    for (enum outlook_part part = 0; part < OUTLOOK_PART_COUNT; part++)
+        all += outlook_get_share(part) != OUTLOOK_SHARE_NONE ? tally->count[part] : 0;
+    int64_t needed = is_by_power ? outlook.needed : 2 * all / 3 + 1;
+    int64_t spare = (is_by_power ? outlook.ready : ready) - needed;
+    if (is_by_power)
+        snprintf(power, sizeof power, ", with %" PRId64 " of %" PRId64 " voting power",
+                 outlook.ready, outlook.total);
+    if (spare > 0)
+        snprintf(margin, sizeof margin, "%" PRId64 " to spare", spare);
+    else if (spare < 0)
+        snprintf(margin, sizeof margin, "%" PRId64 " too %s", -spare,
+                 is_by_power ? "little" : "few");
+    snprintf(text, OUTLOOK_TEXT_MAX,
+             "%" PRId64 " of %" PRId64 " validator%s %s ready%s, and %" PRId64 " %s needed: %s",
+             ready, all, all == 1 ? "" : "s", ready == 1 || all == 1 ? "is" : "are", power, needed,
+             needed == 1 || is_by_power ? "is" : "are", margin);
+    return text;
 }

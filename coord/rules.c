@@ -86,6 +86,17 @@ static int64_t measure_work_ms(const struct coord *c)
     return c->memory.expected_ms + SYNC_MS + c->policy->window_margin_ms;
 }
 
+/* Returns whether others' transactions could bring the height within the turn's expected time,
+ * while the upgrade cannot spare this validator. */
+static bool could_height_overtake(const struct coord *c, const struct view *view)
+{
+    if (c->plan.busy_ms <= 0)
+        return false;
+    uint64_t blocks =
+        count_blocks_to_come(c, view) + (uint64_t)(c->memory.expected_ms / c->plan.busy_ms);
+    return c->head.n + blocks >= c->plan.height.n;
+}
+
 bool coord_is_height_too_close(const struct coord *c, const struct view *view)
 {
     if (c->plan.height.n == 0 || c->head.n > c->plan.height.n || silent_turns(c, view))
@@ -93,13 +104,13 @@ bool coord_is_height_too_close(const struct coord *c, const struct view *view)
     int64_t idle_ms = c->plan.idle_ms > 0 ? c->plan.idle_ms : BLOCK_MS_GUESS;
     uint64_t needed =
         count_blocks_to_come(c, view) + (uint64_t)(measure_work_ms(c) / idle_ms) + MARGIN_BLOCKS;
-    return c->head.n + needed >= c->plan.height.n;
+    return c->head.n + needed >= c->plan.height.n || could_height_overtake(c, view);
 }
 
 bool rules_window_closed(const struct coord *c, const struct view *view, struct instant chain_now)
 {
-    if (!c->plan.pending)
-        return false;
+    if (!c->plan.pending) /* a height can also be announced */
+        return coord_is_height_too_close(c, view);
     int64_t around_ms = TURN_BLOCKS * usual_block_ms(view_block_ms(view, c->head));
     return instant_after(chain_now, measure_work_ms(c) + around_ms).ms > c->plan.upgrade_time.ms ||
            coord_is_height_too_close(c, view);

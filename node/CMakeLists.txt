@@ -167,6 +167,7 @@ add_library(stagger_node STATIC
     binary/plan_image.c
     binary/plan_info.c
     binary/ready.c
+    binary/ready_queries.c
     binary/resource.c
     binary/sources.c
     binary/unchanged.c
@@ -370,6 +371,7 @@ add_library(stagger_node STATIC
     guard/cause.c
     guard/execution.c
     guard/guard.c
+    guard/health.c
     guard/key.c
     guard/key_note.c
     guard/key_reading.c
@@ -632,7 +634,10 @@ add_library(stagger_node STATIC
     upgrade/missed_switch.c
     upgrade/prospect.c
     upgrade/prospect_report.c
+    upgrade/own_note.c
     upgrade/readiness.c
+    upgrade/releases.c
+    upgrade/sentries.c
     upgrade/report.c
     upgrade/report_json.c
     upgrade/report_value.c

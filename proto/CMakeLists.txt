@@ -69,6 +69,7 @@ add_library(stagger_proto STATIC
     gossip/final.c
     gossip/give.c
     gossip/gossip.c
+    gossip/host_note.c
     gossip/merge.c
     gossip/own.c
     gossip/peer.c

@@ -6,6 +6,7 @@
 #include "node/chain/proposals.h"
 #include "node/guard/evidence.h"
 #include "node/state/pace.h"
+#include "node/upgrade/readiness.h"
 #include "node/upgrade/upgrade.h"
 #include "node/guard/absence.h"
 #include "node/guard/guard.h"
@@ -245,12 +246,40 @@ bool agent_is_waiting_turn_forced(const struct agent *agent)
     return false;
 }
 
+/* Returns whether the turn is one that no count holds back: it undoes a version that has failed, or
+ * lets the node load its signing state or an announced height. */
+static bool is_turn_indispensable(const struct agent *agent)
+{
+    const struct requests *requests = &agent->owner.requests;
+    if (agent->core.memory.errand != ERRAND_REBOOT)
+        return false;
+    for (const struct request *one = requests->list; one < requests->list + requests->count; one++)
+        if (one->stage == REQUEST_WAITING &&
+            (one->owner == REQUEST_OF_AGREED_HEIGHT || one->owner == REQUEST_OF_SIGNING_STATE))
+            return true;
+    return agent->owner.life.wants_return && guard_is_on_trial(agent);
+}
+
+/* A chain that has rested for a while shows no blocks at the pace that transactions cause. */
+static int64_t estimate_busy_block_ms(const struct agent *agent)
+{
+    int64_t measured_ms = pace_measure(agent).busy_ms;
+    int64_t usual_ms = settings_ms(agent->settings, SETTING_CHARTER_BLOCK_TIME);
+    return measured_ms > 0 && measured_ms < usual_ms ? measured_ms : usual_ms;
+}
+
 struct coord_plan agent_derive_plan(const struct agent *agent, bool is_forced)
 {
     struct coord_plan plan = chain_plan(agent->chain, agent->self.account);
     plan.voted_yes |= agent_is_follower(agent); /* no vote is expected of it */
+    const struct height needed_at =
+        is_forced || is_turn_indispensable(agent) ? HEIGHT_NONE : readiness_find_need(agent);
     if (is_forced)
         plan.height = HEIGHT_NONE;
+    if (needed_at.n > 0) {
+        plan.height = needed_at;
+        plan.busy_ms = estimate_busy_block_ms(agent);
+    }
     if (plan.height.n > 0)
         plan.idle_ms = pace_measure(agent).idle_ms;
     return plan;
@@ -260,7 +289,8 @@ void agent_tell_plan_for_request(struct agent *agent, bool is_forced)
 {
     struct coord_event event = {.kind = EVENT_PLAN, .plan = agent_derive_plan(agent, is_forced)};
     const struct coord_plan *known = &agent->core.plan;
-    bool has_pace_changed = imaxabs(known->idle_ms - event.plan.idle_ms) > known->idle_ms / 4;
+    bool has_pace_changed = imaxabs(known->idle_ms - event.plan.idle_ms) > known->idle_ms / 4 ||
+                            imaxabs(known->busy_ms - event.plan.busy_ms) > known->busy_ms / 4;
     if (known->pending != event.plan.pending || known->voted_yes != event.plan.voted_yes ||
         known->upgrade_time.ms != event.plan.upgrade_time.ms ||
         known->height.n != event.plan.height.n || has_pace_changed)
@@ -357,6 +387,8 @@ void agent_chain_beat(struct agent *agent)
             ? now_ms - agent->queries.node_asked_ms >= NODE_ANSWER_MS
             : agent->core.node.known || is_restart_waiting_for_start(agent))
         agent_tell_node(agent);
+    if (agent->core.plan.height.n > 0 || agent->node.agreed.height > 0)
+        agent_tell_plan(agent); /* who is ready changes without a block */
     if (now_ms - agent->queries.plan_asked_ms >= (hurries ? PLAN_HASTE_MS : PLAN_MS))
         agent_ask_plan(agent);
     if (!agent->follow.halted) /* no vote goes on, and the upgrade needs the node */

@@ -16,6 +16,7 @@
 #include "node/status/standing.h"
 #include "node/upgrade/checklist.h"
 #include "node/upgrade/halt.h"
+#include "node/state/pace.h"
 #include "node/upgrade/prospect.h"
 #include "node/upgrade/upgrade.h"
 #include "node/group/group.h"
@@ -259,6 +260,8 @@ static json_t *make_page_state(struct agent *agent)
                          agent->chain ? page_build_plan_json(agent->chain) : NULL, "verdict",
                          make_upgrade_outcome_json(agent)));
     status_add_upgrade(agent, all, &upgrade, state);
+    if (agent_is_ready(agent))
+        json_set(state, "far_pace", json_integer(pace_estimate_far_block_ms(agent)));
     report_release(&upgrade);
     free(all);
     if (rollcall_get(agent->rollcall))

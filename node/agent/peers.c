@@ -277,10 +277,12 @@ static void record_put(const struct agent *agent, struct record *record)
     if (facts->plan_at.known && facts->next.present)
         text_ascii(record->plan, sizeof record->plan, facts->next.name);
     const struct halt_summary told = halt_summarize(agent);
-    if (told.ladder)
+    if (told.ladder) {
         statement_write(&told.statement, record);
-    else if (agent->upgrade)
+        readiness_write_note(agent, record);
+    } else if (agent->upgrade) {
         put_readiness(agent, record);
+    }
     if (!agent->turn.started)
         return;
     record->phase = memory->state;

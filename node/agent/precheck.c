@@ -7,6 +7,7 @@
 #include "node/base/disk.h"
 #include "node/base/json_value.h"
 #include "node/guard/guard.h"
+#include "node/guard/health.h"
 #include "node/home/binary_check.h"
 #include "node/home/cosmovisor.h"
 #include "node/home/places.h"
@@ -112,12 +113,12 @@ static void check_binary(struct agent *agent, const char *target, bool is_full)
 
 /* --- what they apply to --- */
 
-static bool does_node_work(const struct agent *agent)
+/* Returns whether a stop would take a working node away. None is stopped that its driver does not
+ * see. */
+static bool would_stop_working_node(const struct agent *agent)
 {
-    return (status_node_answers(agent) || status_has_node_just_signed(agent)) &&
-           runtime_health(agent->runtime) != RUNTIME_DOWN && !agent->alarm.is_silent &&
-           !guard_is_node_stuck(agent) && !agent->guard.signing.needs_restart &&
-           !agent->node.halted && !*agent->node.missed && !agent->follow.halted;
+    return health_judge_node(agent).state == HEALTH_WORKS &&
+           runtime_health(agent->runtime) != RUNTIME_DOWN;
 }
 
 static const char *choose_finding(const struct start_findings *findings, bool has_binary)
@@ -129,7 +130,7 @@ static bool is_request_checked(const struct agent *agent, const struct agent_req
 {
     return request->question == ASK_REBOOT && request->owner == REQUEST_OF_OPERATOR &&
            !request->restore && !request->takes_way_back &&
-           !agent_names_previous_version(agent, request) && does_node_work(agent);
+           !agent_names_previous_version(agent, request) && would_stop_working_node(agent);
 }
 
 static bool has_forced_request(const struct requests *requests)
@@ -147,7 +148,7 @@ static bool is_turn_checked(const struct agent *agent)
     bool is_before_stop = turn->state != COORD_OFFLINE || turn->step == STEP_STOP;
     return turn->errand == ERRAND_REBOOT && is_before_stop && !turn->forced &&
            !has_forced_request(&agent->owner.requests) && !agent->owner.life.wants_return &&
-           !guard_is_way_back_queued(agent) && does_node_work(agent);
+           !guard_is_way_back_queued(agent) && would_stop_working_node(agent);
 }
 
 static bool is_upgrade_ahead(const struct agent *agent)

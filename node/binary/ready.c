@@ -61,6 +61,7 @@ struct ready {
     bool is_confirmed, is_confined;       /* the plan is confirmed; the latest test was sandboxed */
     char untried_reason[ERRAND_LINE_MAX]; /* why that proves nothing, or "" */
     bool wanted;                          /* an image or command did not run: download it */
+    bool can_fetch, has_fetch_failed;     /* the plan has that image; the latest download */
     int64_t fetch_at_ms, pause_ms;
     int64_t left_ms;     /* until the upgrade; 0: not known */
     int64_t listed_ms;   /* when the plan's list was last read; 0: never */
@@ -345,6 +346,7 @@ static void on_download_ended(void *owner, bool ok, const char *text)
     ready->fetch_at_ms = zclock_mono() + pause_ms;
     ready->listed_ms = zclock_mono();
     ready->is_list_unread = false;
+    ready->has_fetch_failed = !ok;
     if (!ok)
         set_state(ready, READY_ABSENT,
                   "the program of %s could not be fetched, and is tried again: %.250s",
@@ -504,7 +506,8 @@ static void test_driver_binary(struct ready *ready, const struct fetch_source *s
 {
     struct runtime_beside beside;
     struct fault fault;
-    bool wanted = ready->wanted && source->url && ready->config.download;
+    ready->can_fetch = source->url && ready->config.download;
+    bool wanted = ready->wanted && ready->can_fetch;
     if (!wanted && zclock_mono() < ready->fetch_at_ms)
         return;
     ready->wanted = false;
@@ -527,7 +530,8 @@ static void test_driver_binary(struct ready *ready, const struct fetch_source *s
         memcpy(beside.command, beside.confined, sizeof beside.command);
     if (good) {
         binary_command_add_text(&beside, "version");
-        good = run_driver_command(ready, &beside, DRIVER_TEST_MS, on_version_command_ended, &fault);
+        good = run_driver_command(ready, &beside, ready->is_slow ? SLOW_VERSION_MS : DRIVER_TEST_MS,
+                                  on_version_command_ended, &fault);
     }
     if (!good)
         set_state(ready, READY_ABSENT, "%s", fault.text);
@@ -567,7 +571,7 @@ void ready_poll_binary(struct ready *ready, const char *name, const struct fetch
         ready->text[0] = ready->reason[0] = '\0';
         ready->tested_file = (struct stat){0};
         ready->fetch_at_ms = ready->pause_ms = ready->listed_ms = 0;
-        ready->is_list_unread = false;
+        ready->is_list_unread = ready->has_fetch_failed = false;
     }
     if (!*name || ready->errand)
         return;
@@ -604,17 +608,6 @@ void ready_test_again(struct ready *ready)
 
 /* --- creation, destruction and accessors --- */
 
-bool ready_read_download_setting(const struct settings *settings, bool *download,
-                                 struct fault *fault)
-{
-    const char *variable = "DAEMON_ALLOW_DOWNLOAD_BINARIES", *text = getenv(variable);
-    if (!settings_is_default(settings, SETTING_PROCESS_DOWNLOAD))
-        *download = settings_bool(settings, SETTING_PROCESS_DOWNLOAD);
-    else if (text && *text)
-        return cosmovisor_flag(variable, download, fault);
-    return true;
-}
-
 struct ready *ready_create(const struct ready_config *config, struct fault *fault)
 {
     struct ready *ready = calloc(1, sizeof *ready);
@@ -639,15 +632,6 @@ enum ready_state ready_get_state(const struct ready *ready)
     return ready ? ready->state : READY_NOTHING;
 }
 
-const char *ready_state_name(enum ready_state state)
-{
-    static const char *const names[] = {
-        [READY_NOTHING] = "unknown", [READY_ABSENT] = "absent", [READY_FETCHING] = "fetching",
-        [READY_TESTING] = "looking", [READY_UNFIT] = "unfit",   [READY_UNTRIED] = "untried",
-        [READY_OK] = "ready"};
-    return names[state];
-}
-
 const char *ready_get_text(const struct ready *ready)
 {
     return ready ? ready->text : "";
@@ -661,6 +645,18 @@ const char *ready_get_version(const struct ready *ready)
 const char *ready_get_reason(const struct ready *ready)
 {
     return ready && *ready->reason ? ready->reason : ready_get_text(ready);
+}
+
+bool ready_is_trying(const struct ready *ready)
+{
+    enum ready_state state = ready_get_state(ready);
+    if (state == READY_FETCHING)
+        return !ready->has_fetch_failed;
+    if (state == READY_UNTRIED)
+        return ready->is_slow || (ready->errand && !ready->is_confined);
+    if (state == READY_UNFIT) /* an image is missing until its first download */
+        return ready->wanted && ready->can_fetch && ready->pause_ms == 0;
+    return ready && (state == READY_NOTHING || state == READY_TESTING);
 }
 
 bool ready_has_caveat(const struct ready *ready)
@@ -683,10 +679,4 @@ enum fetch_change ready_get_change(const struct ready *ready)
 bool ready_lacks_preupgrade(const struct ready *ready)
 {
     return ready_get_state(ready) == READY_OK && ready->lacks_preupgrade;
-}
-
-bool ready_is_binary_installed(const struct cosmovisor *tree, const char *name)
-{
-    char path[COSMOVISOR_PATH_MAX];
-    return cosmovisor_binary(tree, name, path, NULL) && binary_check_format(path, NULL);
 }

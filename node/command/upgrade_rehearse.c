@@ -30,6 +30,7 @@
 #include "node/upgrade/loss.h"
 #include "node/upgrade/rehearsal.h"
 #include "node/upgrade/upgrade.h"
+#include "proto/gossip/host_note.h"
 
 #define MB 1000000
 #define LOCK_TRIES 10
@@ -291,6 +292,18 @@ static int try_plan_name(struct command_call *call)
     return COMMAND_DONE;
 }
 
+/* Tells the agent which release the fork's genesis would name, before an export that can take
+ * long. */
+static void print_release(const struct rehearsal_setup *setup)
+{
+    json_t *release = rehearsal_ask_release(setup);
+    struct host_note note;
+    host_note_set_release(&note, release ? json_string_value(release) : "");
+    json_decref(release);
+    printf(REHEARSAL_RELEASE "%s\n", note.release);
+    (void)fflush(stdout);
+}
+
 /* Runs all parts in `folder`, and prints each when it begins and when it has ended. Returns the
  * exit status. */
 static int run_parts(struct command_call *call, const char *folder)
@@ -307,6 +320,8 @@ static int run_parts(struct command_call *call, const char *folder)
         return try_plan_name(call);
     if (only_exports(args))
         return list_exported_modules(call, export);
+    if (args->for_agent && !rehearsal.is_switch)
+        print_release(&args->setup);
     for (enum rehearsal_part part = 0; part < REHEARSAL_PART_COUNT; part++) {
         print_part(args, part, &(struct rehearsal_result){.state = REHEARSAL_RUNNING});
         rehearsal_run_part(&args->setup, part, &rehearsal);

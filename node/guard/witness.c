@@ -58,6 +58,11 @@ static bool is_own_node(const struct agent_witnesses *all, uint64_t id)
     return false;
 }
 
+bool witness_is_own_node(const struct agent *agent, const char *node_id)
+{
+    return is_own_node(&agent->witnesses, hash_node_id(node_id));
+}
+
 void witness_note_own_node(struct agent *agent, const char *node_id)
 {
     struct agent_witnesses *all = &agent->witnesses;

@@ -22,6 +22,7 @@ bool witness_is_fresh(const struct height_report *report);
 
 /* Takes note of one of the operator's own nodes. */
 void witness_note_own_node(struct agent *agent, const char *node_id);
+bool witness_is_own_node(const struct agent *agent, const char *node_id);
 /* Takes note of the own nodes that the config.toml in this home lists. */
 void witness_read_own_nodes(struct agent *agent, const char *home);
 

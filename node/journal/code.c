@@ -279,12 +279,13 @@ static void code_node(struct code *code, struct coord_node *n)
 
 static void code_plan(struct code *code, struct coord_plan *p)
 {
-    bool has_height = p->height.n > 0;
-    code_flags(code, (bool *const[]){&p->pending, &has_height}, 2);
+    bool has_height = p->height.n > 0, is_needed = p->busy_ms > 0;
+    code_flags(code, (bool *const[]){&p->pending, &has_height, &is_needed}, 3);
     p->voted_yes = code_flag(code, p->voted_yes);
     p->upgrade_time = code_instant(code, p->upgrade_time);
     p->height = has_height ? code_height(code, p->height) : HEIGHT_NONE;
     p->idle_ms = has_height ? code_signed(code, p->idle_ms) : 0;
+    p->busy_ms = is_needed ? code_signed(code, p->busy_ms) : 0;
 }
 
 static void code_peers(struct code *code, struct coord_peers *p)

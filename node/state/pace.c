@@ -159,6 +159,12 @@ int64_t pace_find_mean_ms(const struct agent *agent)
     return ms > 0 ? ms : agent_pace_ms(agent);
 }
 
+int64_t pace_estimate_far_block_ms(const struct agent *agent)
+{
+    const struct pace pace = pace_measure(agent);
+    return pace_is_uneven(pace) ? pace.idle_ms : pace_find_mean_ms(agent);
+}
+
 uint64_t pace_estimate_blocks(struct pace pace, int64_t ms)
 {
     if (ms <= 0)

@@ -48,6 +48,10 @@ int64_t pace_measure_mean_ms(const struct agent *agent);
 /* Returns the same, or else agent_pace_ms(). */
 int64_t pace_find_mean_ms(const struct agent *agent);
 
+/* Returns the time of a block by which every output dates a height that is ahead: the idle one on a
+ * chain that can idle, and otherwise the mean. */
+int64_t pace_estimate_far_block_ms(const struct agent *agent);
+
 /* Returns whether the time of a block depends on transactions. */
 static inline bool pace_is_uneven(struct pace pace)
 {

@@ -101,8 +101,20 @@ static struct advice advise_trustees(const struct agent *agent)
 static bool explain_close_height(const struct agent *agent, char *text, size_t size)
 {
     const struct coord *core = &agent->core;
+    struct coord spared = *core;
+    spared.plan.busy_ms = 0;
     if (core->plan.height.n == 0)
         return false;
+    if (core->plan.busy_ms > 0 && agent_is_ready(agent) &&
+        !coord_is_height_too_close(&spared, agent_view(agent))) {
+        snprintf(text, size,
+                 "the upgrade at height %" PRIu64 ", %" PRIu64
+                 " blocks ahead, cannot spare this validator, and other people's transactions "
+                 "could bring that height before the turn is over; the turn waits until more "
+                 "validators are ready, or until after the upgrade",
+                 core->plan.height.n, height_before(core->plan.height, core->head.n).n);
+        return true;
+    }
     snprintf(text, size,
              "a turn would not be finished before the upgrade at height %" PRIu64 ", %" PRIu64
              " blocks ahead: its own transactions make blocks, and the chain could halt there "

@@ -20,7 +20,8 @@ static bool is_only_own_concern(const struct prospect *prospect, enum message_le
 {
     const uint32_t *count = prospect->tally.count;
     bool is_own = prospect->own >= OUTLOOK_UNCONFIRMED && prospect->own <= OUTLOOK_FAILED;
-    if (!is_own || prospect->outlook.is_fatal ||
+    if (!is_own || prospect->outlook.is_fatal || prospect->is_needed_back ||
+        count[OUTLOOK_OTHER_RELEASE] > 0 ||
         count[OUTLOOK_UNCONFIRMED] + count[OUTLOOK_UNPREPARED] + count[OUTLOOK_FAILED] > 1)
         return false;
     for (uint32_t i = 0; i < all->count; i++)
@@ -30,13 +31,14 @@ static bool is_only_own_concern(const struct prospect *prospect, enum message_le
 }
 
 /* The key has no validator's name, so a change of names sends nothing. It gets longer, and is sent
- * again, when the warning becomes a page, or the stop one for good. */
+ * again, when the warning becomes a page, the stop one for good, or this validator is needed. */
 static void report_outlook(const struct agent *agent, const struct prospect *prospect,
                            enum message_level level, struct concerns *all)
 {
     char about[MESSAGE_ABOUT_MAX], text[PROSPECT_TEXT_MAX];
     snprintf(about, sizeof about, "%.100s%s%s", prospect->name,
-             level == MESSAGE_CRITICAL ? "!!" : "", prospect->outlook.is_fatal ? "!" : "");
+             level == MESSAGE_CRITICAL ? "!!" : "",
+             prospect->outlook.is_fatal || prospect->is_needed_back ? "!" : "");
     prospect_describe(prospect, "; `stagger upgrade status` shows which operators to call", text);
     struct concern *concern = concern_add(all, MESSAGE_FEW_READY, level, about, 0, "%s", text);
     if (!concern)
@@ -118,7 +120,8 @@ void concerns_check_outlook(const struct agent *agent, const struct upgrade_repo
         concern_keep_open(agent, all, MESSAGE_UNREADY, upgrade->name);
     check_passed_proposal(agent, upgrade, all);
     check_fallback(upgrade, all);
-    if (prospect.name && alert != OUTLOOK_QUIET && !is_only_own_concern(&prospect, level, all))
+    if (prospect.name && (alert != OUTLOOK_QUIET || prospect.is_needed_back) &&
+        !is_only_own_concern(&prospect, level, all))
         report_outlook(agent, &prospect, level, all);
     else if (is_outlook_open(agent, upgrade, &prospect))
         concern_keep_open(agent, all, MESSAGE_FEW_READY,

@@ -1,10 +1,13 @@
 /* Finds the concerns about upgrades that someone wants and that are not scheduled: proposals that a
- * Cosmos SDK chain is voting on, and a plan written by hand that cannot be read. */
+ * Cosmos SDK chain is voting on, one whose version runs already, and a plan written by hand that
+ * cannot be read. */
 #include <inttypes.h>
 
+#include "node/base/name_text.h"
 #include "node/chain/proposals.h"
 #include "node/home/upgrade_info.h"
 #include "node/status/concern.h"
+#include "node/upgrade/target.h"
 
 #define LISTED_MAX 8 /* anyone can propose, and real problems need the rest of the list */
 
@@ -33,12 +36,36 @@ static void check_handwritten_plan(const struct agent *agent, struct concerns *a
                           fault.text);
 }
 
+/* From the block after the approval, the SDK refuses to run a binary that knows the upgrade. */
+static void check_early_version(const struct agent *agent, struct concerns *all)
+{
+    const char *name = target_find_vote_on_running_version(agent);
+    const char *previous = agent->owner.life.way_back.previous;
+    char about[MESSAGE_ABOUT_MAX], line[SHELL_TEXT_MAX];
+    if (!name)
+        return;
+    const struct shell_line back =
+        SHELL_LINE("stagger", "reboot", "--to", *previous ? previous : "VERSION");
+    bool can_install = runtime_driver(agent->settings)->starts;
+    snprintf(about, sizeof about, "early %.100s", name);
+    struct concern *concern = concern_add(
+        all, MESSAGE_CARE, MESSAGE_WARNING, about, 0,
+        "its node already runs the version of upgrade %s, which is being voted on: a binary that "
+        "knows an upgrade stops as soon as that is approved, so return to the previous version "
+        "before then%s%s%s",
+        name_shorten(name).text, can_install ? ": `" : "",
+        can_install ? shell_write_line(&back, line) : "", can_install ? "`" : "");
+    if (concern_set_remedy(agent, concern, back))
+        concern->whose = CONCERN_UPGRADE;
+}
+
 void concerns_check_proposals(const struct agent *agent, struct concerns *all)
 {
     const struct chain_facts *facts = agent_facts(agent);
     const struct chain_proposals *proposals = facts->proposals;
     uint32_t listed = 0;
     check_handwritten_plan(agent, all);
+    check_early_version(agent, all);
     if (!proposals || !proposals->is_current)
         return;
     concern_mark_known(all, MESSAGE_PROPOSAL, !*proposals->trouble || proposals->height > 0);

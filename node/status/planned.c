@@ -3,6 +3,7 @@
 
 #include "node/feed/turns.h"
 #include "node/guard/guard.h"
+#include "node/guard/health.h"
 #include "node/status/alarm.h"
 #include "node/status/concern.h"
 #include "node/status/status.h"
@@ -102,16 +103,6 @@ static enum work_task classify_task(const struct coord_memory *memory)
                                                                              : WORK_RETURN;
 }
 
-/* Returns whether the node answers or signs, and has shown no failure since. */
-static bool is_node_up(const struct agent *agent)
-{
-    enum failure_kind failure = agent->guard.cause.line.kind;
-    bool has_exited = agent->runtime && runtime_has_exited(agent->runtime);
-    bool has_failed = failure != FAILURE_NONE && !agent->follow.halted;
-    return (status_node_answers(agent) || status_signs_without_rpc(agent)) && !has_exited &&
-           !has_failed && !guard_is_signer_away(agent);
-}
-
 /* Returns whether the node's silence is its own. That of a turn says nothing about the node. */
 static bool is_silent_without_excuse(const struct agent_alarm *alarm)
 {
@@ -130,7 +121,8 @@ static struct work_facts gather_facts(const struct agent *agent, const struct co
 {
     const struct agent_alarm *alarm = &agent->alarm;
     int64_t began_ms = alarm->work.began_ms, evidence_ms = alarm_measure_evidence_ms(agent);
-    bool is_up = is_node_up(agent), has_evidence = evidence_ms < zclock_mono() - began_ms;
+    bool is_up = health_is_running(health_judge_node(agent));
+    bool has_evidence = evidence_ms < zclock_mono() - began_ms;
     struct instant since;
     return (struct work_facts){
         .now_ms = zclock_mono(),

@@ -3,9 +3,9 @@
 
 #include "node/feed/turns.h"
 #include "node/guard/guard.h"
+#include "node/guard/health.h"
 #include "node/status/status.h"
 
-#define UNHEARD_BLOCKS 2
 #define AROUND_MS 3000
 #define LEAST_BLOCKS 3 /* the first blocks of a chain, and of a return, lack signatures of many */
 /* A spare counts as silent after so long and so many blocks. */
@@ -23,9 +23,7 @@ bool status_is_meant_to_run(const struct agent *agent)
 
 bool status_node_answers(const struct agent *agent)
 {
-    const struct chain_comparison *all = agent->chain ? chain_comparison(agent->chain) : NULL;
-    return agent->follow.blind || !agent->feed ? all && all->count > 0 && all->witnesses[0].answered
-                                               : feed_own(agent->feed)->answers;
+    return health_does_node_answer(agent);
 }
 
 int64_t status_measure_unsigned_ms(const struct agent *agent)
@@ -87,14 +85,6 @@ bool status_is_node_starting(const struct agent *agent)
            alarm->exits.latest_ms <= started_ms + AROUND_MS && !status_signs_without_rpc(agent);
 }
 
-/* Returns whether the validator is in the set, and the agent has just seen a new block. */
-static bool can_see_signatures(const struct agent *agent)
-{
-    return agent->feed && agent_is_ready(agent) && agent_in_set(agent) &&
-           zclock_mono() - agent->follow.block_seen_ms <
-               UNHEARD_BLOCKS * agent_pace_ms(agent) + AROUND_MS;
-}
-
 /* On a chain that idles, even a new block can bring a signature from long before the node fell
  * silent. Its header has the time of those votes. */
 bool status_signs_without_rpc(const struct agent *agent)
@@ -102,27 +92,14 @@ bool status_signs_without_rpc(const struct agent *agent)
     int64_t vote_age_ms = instant_since(agent_now(), agent->alarm.evidence.time);
     if (agent_may_idle(agent) && vote_age_ms > status_measure_unanswered_ms(agent))
         return false;
-    return !status_node_answers(agent) && can_see_signatures(agent) &&
+    return !status_node_answers(agent) && health_can_see_signatures(agent) &&
            status_measure_unanswered_ms(agent) >= SYMPTOM_GONE_MS &&
            status_measure_unsigned_ms(agent) == 0;
 }
 
 bool status_has_node_just_signed(const struct agent *agent)
 {
-    if (!can_see_signatures(agent) || settings_bool(agent->settings, SETTING_RUNTIME_SIGNS_ON) ||
-        (agent->runtime && runtime_health(agent->runtime) == RUNTIME_DOWN))
-        return false;
-    const struct view *view = agent_view(agent);
-    int64_t started_ms = agent->queries.node_started_ms;
-    int64_t since_ms = started_ms > 0 ? agent_now().ms - (zclock_mono() - started_ms) : 0;
-    struct height h = view_head(view);
-    for (uint32_t i = 0; i < LEAST_BLOCKS && h.n > 1; i++, h.n--) {
-        /* A block carries the signatures for the previous block. */
-        const struct view_pulse *before = view_pulse(view, height_before(h, 1));
-        if (before && before->time.ms >= since_ms && turns_sign(view, agent->core.self, h) == '1')
-            return true;
-    }
-    return false;
+    return health_has_node_just_signed(agent);
 }
 
 bool status_signs_nothing(const struct agent *agent, int64_t least_ms, struct instant *since)

@@ -76,7 +76,8 @@ struct checklist_facts {
 
     bool has_outlook;
     enum outlook_answer outlook;
-    bool awaits_rehearsal; /* only that keeps the network's answer from being known */
+    bool awaits_tries; /* only those keep the network's answer from being known */
+    uint32_t sentries; /* on which this node depends, and of which nothing is known */
     struct checklist_finding network;
     json_t *causes; /* sentences that name the validators to call; owned, or NULL */
 

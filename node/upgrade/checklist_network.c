@@ -1,5 +1,5 @@
-/* Builds the checklist's rows about the other validators: whether the network gets through the
- * upgrade, and whether it can return from one that fails (checklist.h). */
+/* Builds the checklist's rows about the other validators: who is ready for the upgrade, and
+ * whether the network can return from one that fails (checklist.h). */
 #include <inttypes.h>
 #include <string.h>
 
@@ -80,7 +80,7 @@ static void add_outlook_row(const struct checklist_facts *facts, json_t *rows)
         row = row_add(rows, "network", ROW_TASK, "not ready", "%s", reason);
     else
         row = row_add(rows, "network", ROW_OPEN,
-                      facts->awaits_rehearsal ? "not known yet" : "not known", "%s", reason);
+                      facts->awaits_tries ? "not known yet" : "not known", "%s", reason);
     row_set_command(row, &facts->network.command);
     for (size_t i = 0; i < json_array_size(facts->causes); i++)
         row_add_detail(row, "%s", in_list(facts->causes, i));
@@ -100,6 +100,17 @@ static void add_readiness_row(const struct report_readiness *sums, json_t *rows)
         row_add_detail(row, "not ready: %s", names);
     if (*list_names(sums->unknown.validators, sums->unknown.count, total, names))
         row_add_detail(row, "no report from an agent: %s", names);
+}
+
+static void add_sentries_row(const struct checklist_facts *facts, json_t *rows)
+{
+    json_t *row = row_add(rows, "sentries", ROW_OPEN, "not checked",
+                          "this node reaches the others only through %" PRIu32
+                          " peer%s, and the agent cannot see what %s prepared",
+                          facts->sentries, facts->sentries == 1 ? "" : "s",
+                          facts->sentries == 1 ? "that has" : "they have");
+    row_add_detail(row, "one sentry must have the new version, or this validator's vote is lost: "
+                        "check the upgrade on each");
 }
 
 /* The stage of KIRA's upgrade that the network has to reach next, by this host's state. */
@@ -213,6 +224,8 @@ void checklist_add_network_rows(const struct checklist_facts *facts, json_t *row
 {
     const struct upgrade_report *upgrade = facts->upgrade;
     bool has_power = upgrade->subject == REPORT_LADDER && !facts->is_left_behind;
+    if (facts->sentries > 0)
+        add_sentries_row(facts, rows);
     if (facts->has_outlook)
         add_outlook_row(facts, rows);
     else if (upgrade->readiness.is_known)

@@ -1,11 +1,12 @@
 /* Collects the checklist's facts that only the agent knows (checklist.h). */
 #include <string.h>
 
+#include "node/guard/health.h"
 #include "node/upgrade/agreed_internal.h"
 #include "node/upgrade/checklist.h"
 #include "node/upgrade/internal.h"
 #include "node/upgrade/missed_fork.h"
-#include "node/upgrade/readiness.h"
+#include "node/upgrade/releases.h"
 
 #define TEXT_SET(to, ...) text_fit(to, sizeof(to), __VA_ARGS__)
 
@@ -77,6 +78,21 @@ static void describe_rolling(const struct agent *agent, struct checklist_facts *
         facts->kind = NULL; /* it is installed in a turn, but it was a halt */
 }
 
+/* Adds what the node and its peers mean for a halt that is ahead. A lack of peers is among the
+ * report's hindrances already. */
+static void describe_node(const struct agent *agent, struct checklist_facts *facts)
+{
+    const struct node_health health = health_judge_node(agent);
+    if (facts->is_follower || !agent_is_ready(agent) || facts->upgrade->has_halted ||
+        agent_node_or_chain_is_upgrading(agent))
+        return;
+    facts->sentries = agent->upgrade->readiness.sentries.count;
+    if (!*facts->obstacle && !health_is_ready(health) && !health.is_alone) {
+        TEXT_SET(facts->obstacle, "its node does not work, so its vote would be missing");
+        facts->is_ready = false;
+    }
+}
+
 static void describe_halt(const struct agent *agent, struct checklist_facts *facts)
 {
     const struct halt *halt = &agent->upgrade->halt;
@@ -88,7 +104,10 @@ static void describe_halt(const struct agent *agent, struct checklist_facts *fac
     if (agent->follow.halted && facts->phase == CHECKLIST_AHEAD)
         facts->phase = CHECKLIST_RUNNING;
     describe_tracked_binary(agent, facts);
+    if (releases_explain_own(agent, facts->binary.reason))
+        facts->binary_state = READY_UNFIT;
     TEXT_SET(facts->obstacle, "%s", halt_describe_hindrance(halt));
+    describe_node(agent, facts);
 }
 
 static void describe_at_height(const struct agent *agent, struct checklist_facts *facts)
@@ -115,11 +134,7 @@ static void describe_at_height(const struct agent *agent, struct checklist_facts
                               !at_height_has_failed(at_height) &&
                               !life_awaits_upgrade(&agent->owner.life);
     TEXT_SET(facts->obstacle, "%s", at_height->hindrance.text);
-    if (!*facts->obstacle && !facts->is_follower && agent_is_ready(agent) &&
-        readiness_is_node_out_of_order(agent, facts->upgrade)) {
-        TEXT_SET(facts->obstacle, "its node does not work, so its vote would be missing");
-        facts->is_ready = false;
-    }
+    describe_node(agent, facts);
     if (!at_height->manages && !versions_are_switched(agent->settings, &why))
         TEXT_SET(facts->by_hand,
                  "this agent does not install it (%.150s): do it by hand, or let cosmovisor do it",
@@ -159,9 +174,9 @@ static void describe_network(const struct agent *agent, struct checklist_facts *
         prospect_explain_answer(&prospect, facts->network.reason);
         facts->has_outlook = true;
         facts->outlook = prospect_get_answer(&prospect);
-        if (facts->outlook == OUTLOOK_WILL_NOT)
+        if (facts->outlook == OUTLOOK_WILL_NOT || prospect.is_needed_back)
             facts->network.command = prospect_advise_on_plan(&prospect);
-        facts->awaits_rehearsal = prospect_awaits_rehearsal(&prospect);
+        facts->awaits_tries = prospect_awaits_tries(&prospect);
         facts->causes = prospect_list_causes(&prospect);
     }
     prospect_free(&prospect);

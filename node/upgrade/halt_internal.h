@@ -55,6 +55,8 @@ struct rehearsal_subject {
     char before[RUNTIME_TARGET_MAX]; /* the running version */
     char after[RUNTIME_TARGET_MAX];  /* the digest of the new binary or image; "" if unknown */
     bool is_accepted;                /* that can run outside the sandbox */
+    /* A name can get a different file, and a file different libraries. 0: it is not a file. */
+    uint64_t before_content, after_content;
 };
 
 /* The latest run of the rehearsal. Its results are among the notes (notes.h). */
@@ -284,7 +286,10 @@ void rehearse_if_due(struct halt *halt);
 /* Returns what is known about the present plan and binaries. A part that is about to begin counts
  * as running. */
 struct rehearsal rehearse_get_results(const struct halt *halt);
-/* Returns rehearsal_find_blocker() of that. */
+/* Returns the release that the new binary names in a fork's genesis. It is "" if that cannot be
+ * found out here, and NULL while the rehearsal is yet to ask for it. */
+const char *rehearse_get_release(const struct halt *halt);
+/* Returns rehearsal_find_blocker() of the results. */
 enum rehearsal_part rehearse_find_blocker(const struct halt *halt);
 /* Starts a child process that computes from this node's genesis the rollback_checksum that the
  * scheduled plan should have, into halt->announced.text. Does nothing if that is running or done,

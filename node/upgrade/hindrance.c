@@ -3,9 +3,11 @@
 #include <string.h>
 
 #include "node/base/node_options.h"
+#include "node/guard/health.h"
 #include "node/home/launch_settings.h"
 #include "node/home/places.h"
 #include "node/upgrade/internal.h"
+#include "node/upgrade/releases.h"
 
 static void append_sentence(char text[REPORT_TEXT_MAX], const char *sentence)
 {
@@ -76,6 +78,18 @@ static void add_replaced_binary(const struct agent *agent, struct upgrade_report
         upgrade->lacks_binary = true;
 }
 
+static void add_outvoted_release(const struct agent *agent, struct upgrade_report *upgrade)
+{
+    char why[FAULT_MAX], sentence[UPGRADE_TEXT_MAX], line[SHELL_TEXT_MAX];
+    if (!releases_explain_own(agent, why))
+        return;
+    const struct shell_line bring = versions_advise(agent, upgrade->name);
+    text_fit(sentence, sizeof sentence, "%s; bring that: `%s`", why,
+             shell_write_line(&bring, line));
+    add_hindrance(upgrade, true, sentence);
+    upgrade->lacks_binary = true;
+}
+
 static bool is_still_to_come(const struct agent *agent, const struct upgrade_report *upgrade)
 {
     bool has_date = upgrade->height > 0 || upgrade->has_countdown;
@@ -89,7 +103,7 @@ bool hindrance_applies_to_halt(const struct agent *agent)
     struct fault why;
     const struct query_plan *hindered = find_plan_against_settings(agent, &why);
     return upgrade_is_host_unfit(&agent->node.findings) || (hindered && !hindered->instate) ||
-           would_exit_for_own_signature(agent, false) ||
+           would_exit_for_own_signature(agent, false) || health_judge_node(agent).is_alone ||
            ready_get_change(agent->upgrade->program.ready) == FETCH_REPLACED_DESPITE_CHECKSUM;
 }
 
@@ -110,5 +124,11 @@ void hindrance_add_to_report(const struct agent *agent, struct upgrade_report *u
     const struct query_plan *hindered = find_plan_against_settings(agent, &why);
     if (hindered)
         add_host_hindrance(upgrade, !hindered->instate, why.text);
+    bool halts = upgrade->subject == REPORT_LADDER || report_is_at_height(upgrade);
+    if (halts && health_judge_node(agent).is_alone)
+        add_host_hindrance(upgrade, true,
+                           "its node has had no peers for over a minute, so it would not reach the "
+                           "halt: check its sentries, persistent_peers and the firewall");
     add_replaced_binary(agent, upgrade);
+    add_outvoted_release(agent, upgrade);
 }

@@ -4,7 +4,8 @@
  *     upgrade.c      creates the state, and passes on events and the operator's commands
  *     steps.c        passes on the steps that the owner of the node runs
  *     report.c       describes the present upgrade as one value (report.h)
- *     prospect*.c    answers whether the network will get through the halt (prospect.h)
+ *     prospect*.c    says who is ready for the halt, and whom to call (prospect.h)
+ *     readiness.c, releases.c, own_note.c, sentries.c  find that out (readiness.h)
  *     confirmed.c    remembers which plan the operator has confirmed
  *     at_height.c    upgrades at a height, as cosmovisor does; height.h decides, and
  *                    home/upgrade_info.h reads what the node asks for
@@ -38,8 +39,10 @@
 #include "node/upgrade/height.h"
 #include "node/upgrade/name_check.h"
 #include "node/upgrade/notes.h"
+#include "node/upgrade/sentries.h"
 #include "node/upgrade/upgrade.h"
 #include "node/upgrade/versions.h"
+#include "proto/gossip/host_note.h"
 
 /* --- plan.c --- */
 
@@ -412,6 +415,24 @@ bool rolling_is_patched(const struct agent *agent);
 
 /* Has the validators' records read again soon, if one without a YES has entered or left the set. */
 void prospect_refresh_records(struct agent *agent);
+/* Returns whether KIRA's scheduled plan is so near that a lack of ready hosts pages. */
+bool prospect_is_page_due(const struct agent *agent);
+
+/* --- own_note.c --- */
+
+struct upgrade_readiness {
+    int64_t trying_since_ms; /* the binary has been on its way; 0: it is not */
+    struct host_note told;   /* this agent's note at the latest poll */
+    struct sentry_watch sentries;
+    char release[HOST_NOTE_RELEASE_MAX + 1]; /* releases_get_leading() */
+};
+
+/* Follows what this agent's note rests on, and announces a change. Call it each second. */
+void own_note_poll(struct agent *agent);
+/* These return the note for KIRA's halt, and for the height in this report. */
+struct host_note own_note_build_for_halt(const struct agent *agent);
+struct host_note own_note_build_for_height(const struct agent *agent,
+                                           const struct upgrade_report *upgrade);
 
 /* --- loss.c --- */
 
@@ -506,8 +527,10 @@ struct upgrade {
     struct standing_plans standing;
     struct upgrade_services services;
     struct upgrade_loss loss;
+    struct upgrade_readiness readiness;
     struct plan_notes notes;
-    struct halt halt; /* halt_internal.h */
+    struct situation_watch *situation; /* situation.h */
+    struct halt halt;                  /* halt_internal.h */
 };
 
 /* Updates follow.halted. Call it after anything that might change halt_has_begun() or

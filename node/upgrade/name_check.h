@@ -31,7 +31,7 @@ void name_check_close(struct name_check *check);
  * being tested while the check runs, and as unfit if it has failed. */
 void name_check_add_to_report(const struct agent *agent, struct upgrade_report *upgrade);
 
-/* Returns what has to follow "the network will continue", or "" if the check has passed or is not
+/* Returns what has to follow a count that is enough, or "" if the check has passed or is not
  * for this upgrade. */
 struct rehearsal_text name_check_qualify_outlook(const struct upgrade_report *upgrade);
 

@@ -3,8 +3,10 @@
  *
  *     confirmed   a proposal that the operator has confirmed during its vote   confirmed.c
  *     rehearsed   the result of each part of the rehearsal                     rehearse.c
+ *     release     the release that the binary of a fork names                  rehearse.c
  *     previous    a mended build of the old version, brought during a halt     old_version.c
  *     installed   a rolling plan whose version was installed                   rolling_installed.c
+ *     halt        since when a halt and its situation have lasted             situation_watch.c
  *     records, export, lost   what an export loses, and has lost               loss.c */
 #ifndef STAGGER_NODE_UPGRADE_NOTES_H
 #define STAGGER_NODE_UPGRADE_NOTES_H

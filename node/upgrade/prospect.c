@@ -6,6 +6,7 @@
 #include "node/base/json_value.h"
 #include "node/upgrade/internal.h"
 #include "node/upgrade/readiness.h"
+#include "node/upgrade/releases.h"
 
 #define LISTED_MAX 100                      /* of each part */
 #define CANCEL_MS (INT64_C(30) * 60 * 1000) /* where people, and no voting time, set the pace */
@@ -25,17 +26,40 @@ static void add_validator(struct prospect *prospect, enum outlook_part part, jso
     json_decref(who);
 }
 
-/* --- a plan with a height --- */
-
-static void on_validator_visited(void *owner, enum outlook_part part, json_t *who)
+static void add_doubt(struct prospect *prospect, enum prospect_doubt doubt, json_t *who)
 {
-    add_validator(owner, part, who);
+    if (!prospect->unchecked[doubt])
+        prospect->unchecked[doubt] = json_array();
+    (void)json_array_append(prospect->unchecked[doubt], who);
 }
+
+/* Does the same for one of the set, and lists what its agent's note leaves open. What this host
+ * has not tried is in `untried`, with the reason. */
+static void add_host(void *owner, enum outlook_part part, const struct host_note *note, json_t *who)
+{
+    struct prospect *prospect = owner;
+    if (part == OUTLOOK_READY && !note->is_told)
+        add_doubt(prospect, DOUBT_OLDER_AGENT, who);
+    if (part == OUTLOOK_READY && (note->marks & HOST_HAS_SENTRIES))
+        add_doubt(prospect, DOUBT_SENTRIES, who);
+    if (part == OUTLOOK_READY && note->is_told && prospect->is_fork && !*note->release)
+        add_doubt(prospect, DOUBT_RELEASE, who);
+    if (part == OUTLOOK_READY && (note->marks & HOST_HAS_NOT_TRIED) && !in_bool(who, "me"))
+        add_doubt(prospect, DOUBT_UNTRIED, who);
+    if (prospect->releases && *note->release && outlook_get_share(part) != OUTLOOK_SHARE_NONE) {
+        if (!json_object_get(prospect->releases, note->release))
+            json_set(prospect->releases, note->release, json_array());
+        (void)json_array_append(json_object_get(prospect->releases, note->release), who);
+    }
+    add_validator(prospect, part, who);
+}
+
+/* --- a plan with a height --- */
 
 static void collect_at_height(const struct agent *agent, const struct upgrade_report *upgrade,
                               struct prospect *prospect)
 {
-    if (!readiness_visit_validators(agent, upgrade, on_validator_visited, prospect))
+    if (!readiness_visit_validators(agent, upgrade, add_host, prospect))
         return;
     prospect->name = upgrade->name;
     prospect->is_scheduled = true;
@@ -43,6 +67,7 @@ static void collect_at_height(const struct agent *agent, const struct upgrade_re
     prospect->timing.cancel_ms = CANCEL_MS;
     prospect->tally.awaits_rehearsal = upgrade->name_check.state == REHEARSAL_RUNNING;
     prospect->untried = name_check_qualify_outlook(upgrade);
+    prospect->is_needed_back = agent_is_in_maintenance(agent) && readiness_find_need(agent).n > 0;
 }
 
 /* --- a plan with a time --- */
@@ -127,6 +152,31 @@ static const struct query_plan *find_cancellation(const struct agent *agent, str
     return find_cancellation_before(agent_facts(agent), due, last_height);
 }
 
+bool prospect_is_page_due(const struct agent *agent)
+{
+    int64_t left_ms = instant_since(agent->upgrade->halt.core.memory.plan.time, upgrade_now(agent));
+    return outlook_is_page_due(&(struct outlook_timing){
+        .left_ms = left_ms,
+        .cancel_ms = estimate_cancellation_ms(agent_facts(agent), agent_block_ms(agent))});
+}
+
+/* Adds the validators of the set by what their agents report. */
+static void add_voters(const struct agent *agent, struct prospect *prospect)
+{
+    const struct halt *halt = &agent->upgrade->halt;
+    prospect->is_fork = halt->core.memory.plan.kind >= LADDER_FORK && halt->voters.roll.count > 1;
+    if (*releases_get_leading(agent)) {
+        prospect->release = releases_get_leading(agent);
+        prospect->releases = json_object();
+    }
+    for (uint32_t i = 0; i < halt->voters.roll.count; i++) {
+        const uint8_t *address = halt->voters.voters[i].validator;
+        const struct host_note note = readiness_read_note(agent, address);
+        add_host(prospect, halt_classify_voter(halt, i), &note,
+                 describe_validator(agent, address, halt->voters.voices[i].power));
+    }
+}
+
 static void collect_at_time(const struct agent *agent, struct prospect *prospect)
 {
     const struct chain_facts *facts = agent_facts(agent);
@@ -150,10 +200,8 @@ static void collect_at_time(const struct agent *agent, struct prospect *prospect
         return;
     prospect->cancellation = cancellation && !cancellation->vote_over ? cancellation->proposal : 0;
     prospect->tally.are_votes_unknown = !ballot || !facts->records_at.known;
-    for (uint32_t i = 0; has_reports && i < halt->voters.roll.count; i++)
-        add_validator(prospect, halt_classify_voter(halt, i),
-                      describe_validator(agent, halt->voters.voters[i].validator,
-                                         halt->voters.voices[i].power));
+    if (has_reports)
+        add_voters(agent, prospect);
     add_records(agent, ballot, !has_reports, prospect);
     if (has_reports) {
         const struct rehearsal rehearsal = rehearse_get_results(halt);
@@ -259,5 +307,8 @@ void prospect_free(struct prospect *prospect)
 {
     for (int part = 0; part < OUTLOOK_PART_COUNT; part++)
         json_decref(prospect->called[part]);
+    for (int doubt = 0; doubt < DOUBT_COUNT; doubt++)
+        json_decref(prospect->unchecked[doubt]);
+    json_decref(prospect->releases);
     *prospect = (struct prospect){.name = NULL};
 }

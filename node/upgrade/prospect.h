@@ -1,5 +1,5 @@
-/* Collects the facts for the answer before a halt (coord/outlook.h), and puts it into words: will
- * the network continue, why, and whom to call. Every output shows this one result. */
+/* Collects the facts for the answer before a halt (coord/outlook.h), and puts it into words: who is
+ * ready, how many can be spared, what was not checked, and whom to call. Every output shows this one result. */
 #ifndef STAGGER_NODE_UPGRADE_PROSPECT_H
 #define STAGGER_NODE_UPGRADE_PROSPECT_H
 
@@ -13,6 +13,15 @@
 
 struct agent;
 struct chain_facts;
+
+/* What was not checked of a validator that counts as ready. */
+enum prospect_doubt {
+    DOUBT_SENTRIES,
+    DOUBT_RELEASE,
+    DOUBT_UNTRIED,
+    DOUBT_OLDER_AGENT,
+    DOUBT_COUNT,
+};
 
 struct prospect {
     const char *name; /* of the upgrade; NULL: there is nothing to answer */
@@ -30,6 +39,11 @@ struct prospect {
     struct rehearsal_text untried;      /* why the new version has not passed here, or "" */
     enum outlook_part own;              /* of this validator */
     json_t *called[OUTLOOK_PART_COUNT]; /* the first validators of each part, or NULL */
+    json_t *unchecked[DOUBT_COUNT];     /* the validators with each doubt, or NULL */
+    bool is_fork;
+    const char *release; /* that counts for a fork, if the hosts have several; otherwise NULL */
+    json_t *releases;    /* an object with the validators of each, or NULL */
+    bool is_needed_back; /* this validator is in a maintenance, and cannot be spared */
 };
 
 /* Collects the facts, and decides. The report is borrowed until prospect_free(). */
@@ -50,13 +64,13 @@ const char *prospect_describe(const struct prospect *prospect, const char *hint,
 /* Returns the command that this host's operator types first. */
 struct shell_line prospect_advise(const struct prospect *prospect);
 /* These give the same in parts, for the checklist: the answer without the upgrade's name, a new
- * array with a sentence for each cause, and the command that saves or cancels a plan that is in
+ * array with a sentence for each cause and for what was not checked, and the command that saves or cancels a plan that is in
  * trouble, which can be empty. */
 const char *prospect_explain_answer(const struct prospect *prospect, char text[PROSPECT_TEXT_MAX]);
 json_t *prospect_list_causes(const struct prospect *prospect);
 struct shell_line prospect_advise_on_plan(const struct prospect *prospect);
-/* Returns whether only this host's rehearsal keeps the answer from being known. */
-bool prospect_awaits_rehearsal(const struct prospect *prospect);
+/* Returns whether only first tries, or this host's rehearsal, keep the answer from being known. */
+bool prospect_awaits_tries(const struct prospect *prospect);
 /* Returns the key outlook as a new value, which is null if there is nothing to answer. */
 json_t *prospect_build_json(const struct prospect *prospect);
 /* Returns the answer as it is shown. While votes can still come, there is none. */

@@ -1,6 +1,7 @@
 /* Puts the answer before a halt into words, and into JSON (prospect.h). */
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "node/base/json_value.h"
 #include "node/base/name_text.h"
@@ -9,6 +10,8 @@
 #define NAMED_MAX 4   /* of each cause, in a sentence */
 #define LISTED_MAX 80 /* the same in the checklist */
 #define JAIL_ADVICE "; a jailed validator cannot unpause, and needs a proposal that unjails it"
+#define NEEDED_BACK                                                                                \
+    "the upgrade cannot spare this validator, so end its maintenance before the height"
 
 /* The reasons to call a validator's operator, the worst first. */
 static const struct cause {
@@ -20,10 +23,12 @@ static const struct cause {
      "; the plan is safe only with each back in the set: `stagger unpause` there, or `stagger tx "
      "unpause` without an agent"},
     {OUTLOOK_FAILED, "rehearsal", "failed rehearsal", "; each needs a fixed binary"},
+    {OUTLOOK_OTHER_RELEASE, "release", "different release", ""}, /* write_releases() has it */
     {OUTLOOK_UNCONFIRMED, "unconfirmed", "not confirmed", "; each runs `stagger upgrade go`"},
     {OUTLOOK_UNPREPARED, "unprepared", "binary or host not ready",
      "; `stagger status` there shows what to do"},
     {OUTLOOK_NOT_SIGNING, "not-signing", "not signing now", ""},
+    {OUTLOOK_TRYING, "trying", "binary still being downloaded or tried", ""},
     {OUTLOOK_UNTOLD, "untold", "agent too old to report a confirmation", ""},
     {OUTLOOK_SILENT, "silent", "no report from an agent", ""},
     {OUTLOOK_LEAVING, "leaves", "no YES vote, so paused at the upgrade", ""},
@@ -67,10 +72,11 @@ static bool is_plan_bad(const struct prospect *prospect)
            outlook->total - prospect->tally.power[OUTLOOK_FAILED] < outlook->needed;
 }
 
-/* Returns whether this validator stops the chain, and can return to the set by itself. */
+/* Returns whether the halt needs this validator back in the set, and it can return by itself. */
 static bool can_unpause_help(const struct prospect *prospect)
 {
-    return prospect->own == OUTLOOK_BLOCKING && !prospect->is_blocker_jailed;
+    return prospect->is_needed_back ||
+           (prospect->own == OUTLOOK_BLOCKING && !prospect->is_blocker_jailed);
 }
 
 struct shell_line prospect_advise_on_plan(const struct prospect *prospect)
@@ -102,15 +108,20 @@ static bool rests_on_rehearsal(const struct prospect *prospect)
            prospect->outlook.ready >= prospect->outlook.needed;
 }
 
-bool prospect_awaits_rehearsal(const struct prospect *prospect)
+bool prospect_awaits_tries(const struct prospect *prospect)
 {
-    return rests_on_rehearsal(prospect) && prospect->tally.awaits_rehearsal;
+    const struct outlook *outlook = &prospect->outlook;
+    if (rests_on_rehearsal(prospect))
+        return prospect->tally.awaits_rehearsal;
+    return !prospect->timing.is_vote_open && outlook->answer == OUTLOOK_NOT_KNOWN &&
+           outlook->ready + outlook->trying >= outlook->needed;
 }
 
 static void write_grounds(FILE *out, const struct prospect *prospect)
 {
     const struct outlook *outlook = &prospect->outlook;
-    bool is_early = prospect_awaits_rehearsal(prospect);
+    bool is_early = prospect_awaits_tries(prospect);
+    char count[OUTLOOK_TEXT_MAX];
     if (prospect->timing.is_vote_open)
         fputs("its vote is still open", out);
     else if (outlook->is_fatal)
@@ -122,8 +133,7 @@ static void write_grounds(FILE *out, const struct prospect *prospect)
     else if (!prospect->is_scheduled)
         fputs("agents report once the plan is scheduled", out);
     else
-        fprintf(out, "%" PRId64 " of %" PRId64 " voting power is ready, %" PRId64 " is needed",
-                outlook->ready, outlook->total, outlook->needed);
+        fputs(outlook_describe_count(&prospect->tally, count), out);
     if (rests_on_rehearsal(prospect) && *prospect->untried.text)
         fprintf(out, "; but %s", prospect->untried.text);
     if (!prospect->is_scheduled || outlook->answer != OUTLOOK_NOT_KNOWN || is_early)
@@ -142,23 +152,19 @@ static void write_answer(FILE *out, const struct prospect *prospect)
 {
     static const char *const answers[] = {
         [OUTLOOK_NOT_KNOWN] = "it is not known whether the network gets through upgrade",
-        [OUTLOOK_WILL_CONTINUE] = "the network will continue after upgrade",
+        [OUTLOOK_WILL_CONTINUE] = "enough are ready for upgrade",
         [OUTLOOK_WILL_NOT] = "the network will not continue after upgrade"};
     fprintf(out, "%s %s: ",
-            prospect_awaits_rehearsal(prospect)
+            prospect_awaits_tries(prospect)
                 ? "it is not known yet whether the network gets through upgrade"
                 : answers[prospect_get_answer(prospect)],
             name_shorten(prospect->name).text);
     write_grounds(out, prospect);
 }
 
-/* Writes the cause with the names of at most `most` of its validators. */
-static void write_cause(FILE *out, const struct prospect *prospect, const struct cause *cause,
-                        uint32_t most)
+/* Writes the names of at most `most` of these `count` validators. */
+static void write_names(FILE *out, const json_t *list, size_t count, uint32_t most)
 {
-    const json_t *list = prospect->called[cause->part];
-    uint32_t count = prospect->tally.count[cause->part];
-    fprintf(out, "%s: ", cause->label);
     for (size_t i = 0; i < json_array_size(list) && i < most; i++) {
         const json_t *who = json_array_get(list, i);
         fputs(i > 0 ? ", " : "", out);
@@ -168,7 +174,70 @@ static void write_cause(FILE *out, const struct prospect *prospect, const struct
             fprintf(out, "%.8s", in_text(who, "address"));
     }
     if (count > most)
-        fprintf(out, " and %" PRIu32 " more", count - most);
+        fprintf(out, " and %zu more", count - most);
+}
+
+static void write_cause(FILE *out, const struct prospect *prospect, const struct cause *cause,
+                        uint32_t most)
+{
+    fprintf(out, "%s: ", cause->label);
+    write_names(out, prospect->called[cause->part], prospect->tally.count[cause->part], most);
+}
+
+static void write_release(FILE *out, const struct prospect *prospect, const char *release,
+                          uint32_t most)
+{
+    const json_t *list = json_object_get(prospect->releases, release);
+    fprintf(out, "%s (", release);
+    write_names(out, list, json_array_size(list), most);
+    fputc(')', out);
+}
+
+static bool do_releases_differ(const struct prospect *prospect)
+{
+    return json_object_size(prospect->releases) > 1 && !prospect->outlook.is_fatal;
+}
+
+/* Writes who has which release, the one that counts first, and the command for the others. */
+static void write_releases(FILE *out, const struct prospect *prospect, uint32_t most)
+{
+    const struct shell_line bring =
+        SHELL_LINE("stagger", "upgrade", "prepare", "--name", prospect->name, "--file", "FILE");
+    char line[SHELL_TEXT_MAX];
+    const char *release;
+    const json_t *unused;
+    size_t named = 0;
+    fputs("a fork needs one release, but the hosts have ", out);
+    write_release(out, prospect, prospect->release, most);
+    json_object_foreach(prospect->releases, release, unused)
+    {
+        if (strcmp(release, prospect->release) == 0 || named++ >= NAMED_MAX)
+            continue;
+        fputs(" and ", out);
+        write_release(out, prospect, release, most);
+    }
+    fprintf(out, "; each host without %s brings that with `%s`, or with --image", prospect->release,
+            shell_write_line(&bring, line));
+}
+
+/* Writes what was not checked of the validators that count as ready, after `lead`. It writes
+ * nothing if there is no such doubt. */
+static void write_unchecked(FILE *out, const struct prospect *prospect, const char *lead,
+                            enum prospect_doubt doubt, uint32_t most)
+{
+    static const char *const subjects[DOUBT_COUNT] = {
+        [DOUBT_SENTRIES] = "the sentries of",
+        [DOUBT_RELEASE] = "the release of",
+        [DOUBT_UNTRIED] = "whether the new version works for",
+        [DOUBT_OLDER_AGENT] = "the peers and sentries of"};
+    const json_t *list = prospect->unchecked[doubt];
+    bool is_older = doubt == DOUBT_OLDER_AGENT;
+    if (!list || prospect->outlook.is_fatal)
+        return;
+    fprintf(out, "%snot checked: %s ", lead,
+            is_older && prospect->is_fork ? "the release, peers and sentries of" : subjects[doubt]);
+    write_names(out, list, json_array_size(list), most);
+    fputs(is_older ? ", whose stagger is too old to report them" : "", out);
 }
 
 static const char *get_advice(const struct prospect *prospect, const struct cause *cause)
@@ -180,8 +249,8 @@ static const char *get_advice(const struct prospect *prospect, const struct caus
 /* If the chain stops for good, the hosts do not matter. */
 static bool does_cause_matter(const struct prospect *prospect, const struct cause *cause)
 {
-    return is_cause_named(prospect, cause->part) &&
-           !(prospect->outlook.is_fatal && cause->part < OUTLOOK_LEAVING);
+    return is_cause_named(prospect, cause->part) && cause->part != OUTLOOK_OTHER_RELEASE &&
+           !(prospect->outlook.is_fatal && outlook_get_share(cause->part) != OUTLOOK_SHARE_NONE);
 }
 
 static void write_way_out(FILE *out, const struct prospect *prospect)
@@ -204,7 +273,8 @@ static void write_way_out(FILE *out, const struct prospect *prospect)
 /* A pager shows only the first words, so the command follows the worst cause. */
 static void write_causes(FILE *out, const struct prospect *prospect, const char *hint)
 {
-    bool needs_way_out = prospect_get_answer(prospect) == OUTLOOK_WILL_NOT;
+    bool needs_way_out =
+        prospect_get_answer(prospect) == OUTLOOK_WILL_NOT && !prospect->is_needed_back;
     for (size_t i = 0; i < CAUSE_COUNT && ftell(out) < PROSPECT_TEXT_MAX / 2; i++) {
         if (!does_cause_matter(prospect, &causes[i]))
             continue;
@@ -234,7 +304,7 @@ static FILE *open_text(char *text, size_t size)
 const char *prospect_explain_answer(const struct prospect *prospect, char text[PROSPECT_TEXT_MAX])
 {
     static const char *const answers[] = {[OUTLOOK_NOT_KNOWN] = "",
-                                          [OUTLOOK_WILL_CONTINUE] = "the network will continue: ",
+                                          [OUTLOOK_WILL_CONTINUE] = "",
                                           [OUTLOOK_WILL_NOT] = "the network will not continue: "};
     FILE *out = open_text(text, PROSPECT_TEXT_MAX);
     if (!out)
@@ -245,6 +315,13 @@ const char *prospect_explain_answer(const struct prospect *prospect, char text[P
     return text;
 }
 
+/* Closes the stream of `text`, and appends that to the list. */
+static void append_text(json_t *list, FILE *out, const char *text)
+{
+    (void)fclose(out);
+    (void)json_array_append_new(list, json_text(text));
+}
+
 /* The plan's way out is left out where it is the row's command. */
 json_t *prospect_list_causes(const struct prospect *prospect)
 {
@@ -252,16 +329,28 @@ json_t *prospect_list_causes(const struct prospect *prospect)
     json_t *list = json_array();
     char text[LISTED_MAX * 40];
     FILE *out;
+    if (prospect->is_needed_back)
+        (void)json_array_append_new(list, json_string(NEEDED_BACK));
+    if (do_releases_differ(prospect) && (out = open_text(text, sizeof text))) {
+        write_releases(out, prospect, LISTED_MAX / 4);
+        append_text(list, out, text);
+    }
     for (const struct cause *cause = causes; cause < causes + CAUSE_COUNT; cause++) {
         if (!does_cause_matter(prospect, cause) || !(out = open_text(text, sizeof text)))
             continue;
         write_cause(out, prospect, cause, LISTED_MAX);
         if (cause->part == OUTLOOK_BLOCKING || cause->part == OUTLOOK_FAILED)
             fputs(get_advice(prospect, cause), out);
-        (void)fclose(out);
-        (void)json_array_append_new(list, json_text(text));
+        append_text(list, out, text);
     }
-    if (prospect_get_answer(prospect) != OUTLOOK_WILL_NOT || !(out = open_text(text, sizeof text)))
+    for (enum prospect_doubt doubt = 0; doubt < DOUBT_COUNT; doubt++) {
+        if (!prospect->unchecked[doubt] || !(out = open_text(text, sizeof text)))
+            continue;
+        write_unchecked(out, prospect, "", doubt, LISTED_MAX);
+        append_text(list, out, text);
+    }
+    if (prospect_get_answer(prospect) != OUTLOOK_WILL_NOT || prospect->is_needed_back ||
+        !(out = open_text(text, sizeof text)))
         return list;
     if (!shell_has_command(&command)) {
         fputs("call their operators; ", out);
@@ -271,8 +360,7 @@ json_t *prospect_list_causes(const struct prospect *prospect)
     } else {
         fputs("unless that is fixed in time, cancel the plan", out);
     }
-    (void)fclose(out);
-    (void)json_array_append_new(list, json_text(text));
+    append_text(list, out, text);
     return list;
 }
 
@@ -283,8 +371,16 @@ const char *prospect_describe(const struct prospect *prospect, const char *hint,
     if (!out)
         return text;
     write_answer(out, prospect);
+    if (prospect->is_needed_back)
+        fputs("; " NEEDED_BACK ": `stagger unpause`", out);
+    if (do_releases_differ(prospect)) {
+        fputs("; ", out);
+        write_releases(out, prospect, NAMED_MAX);
+    }
     if (prospect_get_answer(prospect) != OUTLOOK_WILL_CONTINUE)
         write_causes(out, prospect, hint);
+    for (enum prospect_doubt doubt = 0; doubt < DOUBT_COUNT; doubt++)
+        write_unchecked(out, prospect, "; ", doubt, NAMED_MAX);
     (void)fclose(out);
     return text;
 }

@@ -9,16 +9,15 @@
 #include "coord/digest.h"
 #include "coord/source.h"
 #include "node/base/json_value.h"
-#include "node/guard/absence.h"
-#include "node/guard/guard.h"
+#include "node/guard/health.h"
 #include "node/rollcall/rollcall.h"
 #include "node/upgrade/binary_groups.h"
 #include "node/upgrade/internal.h"
+#include "node/upgrade/releases.h"
 
 #define LISTED_MAX 1000
 #define MISSED_MIN 10     /* blocks in a row, which is more than a restart takes */
 #define MISSED_IDLE_MIN 3 /* the same on a chain that idles */
-#define DOWN_MS 10000     /* without an answer of the node */
 /* An idle chain does not show that a host has died, but the lack of its next record does. */
 #define OVERDUE_MS (GOSSIP_REFRESH_MS + 30000)
 
@@ -46,20 +45,9 @@ static void compute_plan_id(const struct upgrade_report *upgrade, uint8_t id[STA
     memcpy(id, hash, STATEMENT_PLAN_SIZE);
 }
 
-bool readiness_is_node_out_of_order(const struct agent *agent, const struct upgrade_report *upgrade)
-{
-    const struct feed_own *own = agent_get_own_node(agent);
-    if (upgrade->has_halted || agent_node_or_chain_is_upgrading(agent))
-        return false;
-    if (!own->answers)
-        return zclock_mono() - own->seen_ms >= DOWN_MS;
-    return own->conflict || !agent_is_own_validator(agent, own->address) ||
-           guard_is_crashing(agent) || guard_is_node_stuck(agent) || absence_is_node_mute(agent);
-}
-
 /* Builds this agent's statement. Its word is ROLL_SILENT if the agent cannot tell. */
 static struct statement build_own_statement(const struct agent *agent,
-                                            const struct upgrade_report *upgrade)
+                                            const struct upgrade_report *upgrade, unsigned marks)
 {
     const uint8_t *digest = ready_get_digest(agent->upgrade->program.ready);
     bool is_unarmed = upgrade->announced.is_shown && !upgrade->announced.is_armed;
@@ -70,11 +58,11 @@ static struct statement build_own_statement(const struct agent *agent,
     bool is_hindered =
         *upgrade->needs && (upgrade->binary == READY_OK || upgrade->binary == READY_NOTHING);
     /* A binary that is being fetched or tried needs no person so far, and is not ready either. */
-    bool is_open = upgrade->binary == READY_NOTHING || report_awaits_binary(upgrade);
-    is_hindered |= readiness_is_node_out_of_order(agent, upgrade);
+    bool is_open = upgrade->binary == READY_NOTHING || (marks & HOST_IS_TRYING);
+    is_hindered |= (marks & HOST_NODE_IS_DOWN) != 0;
     if (upgrade->name_check.state == REHEARSAL_FAILED)
         statement.missing = STATEMENT_UNFIT | STATEMENT_REHEARSAL_FAILED;
-    else if (is_hindered || upgrade->binary == READY_UNFIT)
+    else if (is_hindered || (upgrade->binary == READY_UNFIT && !is_open))
         statement.missing = STATEMENT_UNFIT;
     else if (is_open)
         statement.words.word = is_unarmed ? ROLL_PREPARING : ROLL_SILENT;
@@ -90,15 +78,25 @@ void readiness_write_record(const struct agent *agent, const struct upgrade_repo
 {
     if (!agent->gossip || !is_upgrade_at_height(agent, upgrade))
         return;
-    const struct statement statement = build_own_statement(agent, upgrade);
+    const struct host_note note = own_note_build_for_height(agent, upgrade);
+    const struct statement statement = build_own_statement(agent, upgrade, note.marks);
     statement_write(&statement, record);
+    host_note_write(&note, statement.plan, record);
+}
+
+void readiness_write_note(const struct agent *agent, struct record *record)
+{
+    const struct host_note note = own_note_build_for_halt(agent);
+    host_note_write(&note, agent->upgrade->halt.core.memory.plan.id, record);
 }
 
 /* --- everyone's words --- */
 
 struct voice {
     const struct view_validator *validator;
+    uint32_t index; /* in the view */
     struct statement statement;
+    struct host_note note;
     enum outlook_part part;
 };
 
@@ -115,20 +113,41 @@ static int64_t measure_record_age_ms(const struct agent *agent, uint32_t member,
     return made_ms > heard_ms ? made_ms : heard_ms;
 }
 
-static bool is_record_recent(const struct agent *agent, uint32_t member,
-                             const struct record *record)
+/* Reads a validator's record if it is recent. One that says that its node does not work can have an
+ * old head for that reason. */
+static bool read_recent_record(const struct agent *agent, const uint8_t address[ADDRESS_SIZE],
+                               const uint8_t plan[STATEMENT_PLAN_SIZE], struct record *record)
 {
-    int64_t age_ms = measure_record_age_ms(agent, member, record);
+    uint32_t member = agent->gossip ? gossip_find(agent->gossip, address) : VALIDATOR_NONE;
+    if (member == VALIDATOR_NONE || !gossip_record(agent->gossip, member, record))
+        return false;
+    int64_t age_ms = host_note_read(record, plan).marks & HOST_NODE_IS_DOWN
+                         ? gossip_entry(agent->gossip, member).heard_ms
+                         : measure_record_age_ms(agent, member, record);
     return !source_is_silent(age_ms) && (agent->upgrade->timed || age_ms < OVERDUE_MS);
+}
+
+static struct host_note read_other_note(const struct agent *agent,
+                                        const uint8_t address[ADDRESS_SIZE],
+                                        const uint8_t plan[STATEMENT_PLAN_SIZE])
+{
+    struct record record;
+    return read_recent_record(agent, address, plan, &record) ? host_note_read(&record, plan)
+                                                             : (struct host_note){.is_told = false};
+}
+
+struct host_note readiness_read_note(const struct agent *agent, const uint8_t address[ADDRESS_SIZE])
+{
+    if (memcmp(address, agent->self.validator, ADDRESS_SIZE) == 0)
+        return own_note_build_for_halt(agent);
+    return read_other_note(agent, address, agent->upgrade->halt.core.memory.plan.id);
 }
 
 bool readiness_read_statement(const struct agent *agent, const uint8_t address[ADDRESS_SIZE],
                               const uint8_t plan[STATEMENT_PLAN_SIZE], struct statement *statement)
 {
-    uint32_t member = agent->gossip ? gossip_find(agent->gossip, address) : VALIDATOR_NONE;
     struct record record;
-    if (member != VALIDATOR_NONE && gossip_record(agent->gossip, member, &record) &&
-        is_record_recent(agent, member, &record) && statement_read(&record, statement) &&
+    if (read_recent_record(agent, address, plan, &record) && statement_read(&record, statement) &&
         memcmp(statement->plan, plan, STATEMENT_PLAN_SIZE) == 0)
         return true;
     *statement = (struct statement){.words.word = ROLL_SILENT};
@@ -161,17 +180,35 @@ static bool has_stopped_signing(const struct agent *agent, const uint8_t address
                                           (agent_may_idle(agent) ? MISSED_IDLE_MIN : MISSED_MIN);
 }
 
+/* A node that is down on KIRA is only in doubt, since its agent might still take it through the
+ * halt. At a height, its statement says that it is not ready. */
+static enum outlook_part classify_validator(const struct agent *agent,
+                                            const uint8_t address[ADDRESS_SIZE],
+                                            const struct statement *statement,
+                                            const struct host_note *note, bool lacks_yes)
+{
+    unsigned missing = statement->missing;
+    bool is_down = note->marks & HOST_NODE_IS_DOWN;
+    if (!agent->upgrade->timed) /* a plan with a height needs no confirmation */
+        missing |= STATEMENT_CONFIRMED;
+    enum outlook_part host = classify_host(statement->words.word, missing);
+    if ((note->marks & HOST_IS_TRYING) && host != OUTLOOK_FAILED &&
+        (agent->upgrade->timed || !is_down))
+        host = OUTLOOK_TRYING;
+    else if (host == OUTLOOK_READY && releases_is_outvoted(agent, note->release))
+        host = OUTLOOK_OTHER_RELEASE;
+    return outlook_classify(&(struct outlook_validator){
+        .is_in_set = true,
+        .is_not_signing = is_down || has_stopped_signing(agent, address),
+        .lacks_yes = lacks_yes,
+        .host = host});
+}
+
 enum outlook_part readiness_classify(const struct agent *agent, const uint8_t address[ADDRESS_SIZE],
                                      const struct statement *statement, bool lacks_yes)
 {
-    unsigned missing = statement->missing;
-    if (!agent->upgrade->timed) /* a plan with a height needs no confirmation */
-        missing |= STATEMENT_CONFIRMED;
-    return outlook_classify(
-        &(struct outlook_validator){.is_in_set = true,
-                                    .is_not_signing = has_stopped_signing(agent, address),
-                                    .lacks_yes = lacks_yes,
-                                    .host = classify_host(statement->words.word, missing)});
+    const struct host_note note = readiness_read_note(agent, address);
+    return classify_validator(agent, address, statement, &note, lacks_yes);
 }
 
 static int compare_heaviest_first(const void *one, const void *other)
@@ -198,7 +235,8 @@ static struct voice *list_voices(const struct agent *agent, const struct upgrade
                                  uint32_t *count)
 {
     const struct view *view = agent_view(agent);
-    const struct statement own = build_own_statement(agent, upgrade);
+    const struct host_note note = own_note_build_for_height(agent, upgrade);
+    const struct statement own = build_own_statement(agent, upgrade, note.marks);
     struct voice *voices = calloc(view_count(view) + (size_t)1, sizeof *voices);
     assert(voices);
     *count = 0;
@@ -207,10 +245,13 @@ static struct voice *list_voices(const struct agent *agent, const struct upgrade
         if (!view_in_set(view, i, height_after(view_head(view), 1)))
             continue;
         struct voice *voice = &voices[(*count)++];
-        *voice = (struct voice){.validator = validator, .statement = own};
-        if (i != agent->core.self)
+        *voice = (struct voice){.validator = validator, .index = i, .statement = own, .note = note};
+        if (i != agent->core.self) {
             (void)readiness_read_statement(agent, validator->address, own.plan, &voice->statement);
-        voice->part = readiness_classify(agent, validator->address, &voice->statement, false);
+            voice->note = read_other_note(agent, validator->address, own.plan);
+        }
+        voice->part =
+            classify_validator(agent, validator->address, &voice->statement, &voice->note, false);
         if (shares_failed_binary(&own, &voice->statement))
             voice->part = OUTLOOK_FAILED;
     }
@@ -261,8 +302,9 @@ void readiness_add_sums(const struct agent *agent, struct upgrade_report *upgrad
         .is_known = true, .not_ready.validators = json_array(), .unknown.validators = json_array()};
     struct voice *voices = list_voices(agent, upgrade, &count);
     for (const struct voice *voice = voices; voice < voices + count; voice++) {
-        struct report_share *share =
-            voice->part <= OUTLOOK_NOT_SIGNING ? &sums->unknown : &sums->not_ready;
+        struct report_share *share = outlook_get_share(voice->part) == OUTLOOK_SHARE_UNKNOWN
+                                         ? &sums->unknown
+                                         : &sums->not_ready;
         json_t *who = describe_validator(agent, voice->validator);
         if (voice->part == OUTLOOK_READY) {
             sums->ready += voice->validator->power;
@@ -280,15 +322,76 @@ void readiness_add_sums(const struct agent *agent, struct upgrade_report *upgrad
 }
 
 bool readiness_visit_validators(const struct agent *agent, const struct upgrade_report *upgrade,
-                                void (*visit)(void *owner, enum outlook_part part, json_t *who),
-                                void *owner)
+                                readiness_visitor *visit, void *owner)
 {
     if (settings_watches_only(agent->settings) || !is_height_ahead(agent, upgrade))
         return false;
     uint32_t count = 0;
     struct voice *voices = list_voices(agent, upgrade, &count);
     for (const struct voice *voice = voices; voice < voices + count; voice++)
-        visit(owner, voice->part, describe_validator(agent, voice->validator));
+        visit(owner, voice->part, &voice->note, describe_validator(agent, voice->validator));
     free(voices);
     return true;
+}
+
+/* --- a validator that cannot be spared --- */
+
+/* Returns whether a validator of the set has just paused, or holds a permit that it has not
+ * used. */
+static bool is_about_to_leave(const struct agent *agent, uint32_t index)
+{
+    const struct view *view = agent_view(agent);
+    const struct draw *draw = agent_draw(agent);
+    const struct height pause = view_validator(view, index)->pause;
+    if (pause.n > 0 && pause.n == view_head(view).n)
+        return true;
+    return draw && pause.n <= draw->boundary.n &&
+           view_reason(view, draw, index, NULL) == VIEW_PERMIT;
+}
+
+/* An agent that has just started tries the binary again, which must not let a turn begin. */
+static bool would_own_vote_count(const struct agent *agent, const struct upgrade_report *upgrade)
+{
+    unsigned marks = own_note_build_for_height(agent, upgrade).marks;
+    if (agent_is_in_maintenance(agent))
+        marks &= ~(unsigned)HOST_NODE_IS_DOWN;
+    else if ((marks & HOST_NODE_IS_DOWN) || has_stopped_signing(agent, agent->self.validator))
+        return false;
+    return (marks & HOST_IS_TRYING) ||
+           build_own_statement(agent, upgrade, marks).words.word == ROLL_READY;
+}
+
+static bool is_validator_needed(const struct agent *agent, const struct upgrade_report *upgrade)
+{
+    struct outlook_tally others = {.are_votes_unknown = false}, staying = others;
+    uint32_t count = 0;
+    if (!would_own_vote_count(agent, upgrade))
+        return false;
+    struct voice *voices = list_voices(agent, upgrade, &count);
+    for (const struct voice *voice = voices; voice < voices + count; voice++) {
+        if (voice->index == agent->core.self)
+            continue;
+        outlook_count(&others, voice->part, voice->validator->power);
+        if (!is_about_to_leave(agent, voice->index))
+            outlook_count(&staying, voice->part, voice->validator->power);
+    }
+    free(voices);
+    return outlook_needs_validator(&others, &staying,
+                                   view_validator(agent_view(agent), agent->core.self)->power);
+}
+
+struct height readiness_find_need(const struct agent *agent)
+{
+    if (!agent->upgrade || agent->upgrade->timed || settings_watches_only(agent->settings) ||
+        agent_is_follower(agent) || !agent_is_ready(agent) ||
+        agent->upgrade->at_height.plan.height == 0)
+        return HEIGHT_NONE;
+    struct upgrade_report upgrade;
+    report_collect(agent, &upgrade);
+    const struct height height = height_at(upgrade.height);
+    bool is_needed = is_height_ahead(agent, &upgrade) &&
+                     height.n - view_head(agent_view(agent)).n <= OUTLOOK_NEAR_BLOCKS &&
+                     is_validator_needed(agent, &upgrade);
+    report_release(&upgrade);
+    return is_needed ? height : HEIGHT_NONE;
 }

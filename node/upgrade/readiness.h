@@ -9,8 +9,9 @@
  *                 see the node's versions, or still fetches or tries the binary; or its validator
  *                 has stopped signing
  *
- * It only informs: the chain halts at the height whoever is ready. These functions do nothing
- * unless the report is about such an upgrade. */
+ * The chain halts at the height whoever is ready. So the count only informs, except that a turn
+ * waits shortly before the height if it needs this validator. The functions that take a report do
+ * nothing unless it is about such an upgrade. The others serve KIRA's halts too. */
 #ifndef STAGGER_NODE_UPGRADE_READINESS_H
 #define STAGGER_NODE_UPGRADE_READINESS_H
 
@@ -19,27 +20,41 @@
 #include "coord/outlook.h"
 #include "node/state/state.h"
 #include "node/upgrade/report.h"
+#include "proto/gossip/host_note.h"
 #include "proto/gossip/statement.h"
 
 /* Writes whether this node is ready into its gossip record. */
 void readiness_write_record(const struct agent *agent, const struct upgrade_report *upgrade,
                             struct record *record);
 
-/* Returns whether the node would not bring its validator's vote to a height that is ahead. */
-bool readiness_is_node_out_of_order(const struct agent *agent,
-                                    const struct upgrade_report *upgrade);
+/* Writes this agent's note about KIRA's halt into a record that has its statement. */
+void readiness_write_note(const struct agent *agent, struct record *record);
+
+/* Returns whether this host's binary is still on its way, and needs no person so far. */
+bool readiness_is_trying(const struct agent *agent);
+
+/* Returns the note of a validator's agent about KIRA's halt. It can be this one's. */
+struct host_note readiness_read_note(const struct agent *agent,
+                                     const uint8_t address[ADDRESS_SIZE]);
+
+/* Returns the height of DCL's upgrade if transactions can bring it at any time, and enough are
+ * ready for it with this validator, but not without it. Otherwise it returns HEIGHT_NONE. In a
+ * maintenance, the validator counts as it would after that. */
+struct height readiness_find_need(const struct agent *agent);
 
 /* Adds the sums and the binaries to the report, unless the chain has halted for it. */
 void readiness_add_sums(const struct agent *agent, struct upgrade_report *upgrade);
 
+typedef void readiness_visitor(void *owner, enum outlook_part part, const struct host_note *note,
+                               json_t *who);
+
 /* Calls `visit` for each validator of the set, which takes ownership of `who`. Returns false if no
  * such upgrade is ahead. Without gossip only this host is known. */
 bool readiness_visit_validators(const struct agent *agent, const struct upgrade_report *upgrade,
-                                void (*visit)(void *owner, enum outlook_part part, json_t *who),
-                                void *owner);
+                                readiness_visitor *visit, void *owner);
 
-/* Returns what a validator of the set means for a halt of any kind, by its agent's statement and
- * its latest signatures. */
+/* Returns what a validator of the set means for KIRA's halt, by its agent's statement and note,
+ * and its latest signatures. */
 enum outlook_part readiness_classify(const struct agent *agent, const uint8_t address[ADDRESS_SIZE],
                                      const struct statement *statement, bool lacks_yes);
 

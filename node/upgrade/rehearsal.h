@@ -49,6 +49,14 @@ struct rehearsal_setup {
 void rehearsal_run_part(const struct rehearsal_setup *setup, enum rehearsal_part part,
                         struct rehearsal *rehearsal);
 
+/* The agent's rehearsal of a fork begins with a line of this and the release, which can be
+ * empty. */
+#define REHEARSAL_RELEASE "release:"
+
+/* Asks the new binary which release its genesis names. Returns a new string, or NULL if it does not
+ * tell, or cannot be run here. */
+json_t *rehearsal_ask_release(const struct rehearsal_setup *setup);
+
 /* Creates the home `copy` with the genesis and the application's data of the node in `home`, which
  * can be running. */
 MUST_CHECK bool rehearsal_copy_home(const char *home, const char *copy, struct fault *fault);
@@ -73,7 +81,7 @@ bool rehearsal_is_running(const struct rehearsal *rehearsal);
 struct rehearsal_text rehearsal_explain_result(const struct rehearsal_result *result);
 /* Returns why this host is not ready and what helps, or "". */
 struct rehearsal_text rehearsal_describe_blocker(const struct rehearsal *rehearsal);
-/* Returns what has to follow "the network will continue", or "" if the new version has passed. */
+/* Returns what has to follow a count that is enough, or "" if the new version has passed. */
 struct rehearsal_text rehearsal_qualify_outlook(const struct rehearsal *rehearsal);
 /* Returns what has to follow "a fallback is possible", or "" if the return has passed. */
 struct rehearsal_text rehearsal_qualify_fallback(const struct rehearsal *rehearsal);

@@ -111,7 +111,8 @@ static struct rehearsal_result open_example(const struct part_work *work, const 
                                 "rehearsal-1", "--home", home.text, NULL};
     struct fault fault = {""};
     int OPENED disk = disk_folder(folder, &fault);
-    if (disk >= 0 && !disk_has_room(disk, GENESIS_COPIES * state_root(work->state)->size, &fault))
+    uint64_t size = work->state ? state_root(work->state)->size : 0;
+    if (disk >= 0 && !disk_has_room(disk, GENESIS_COPIES * size, &fault))
         return rehearsal_skip(REHEARSAL_NO_ROOM, "%s", fault.text);
     const struct rehearsal_result result =
         throwaway_run_command(argv, folder, log.text, INIT_MS, false);
@@ -119,6 +120,38 @@ static struct rehearsal_result open_example(const struct part_work *work, const 
         return result;
     *example = state_open(join_path(home.text, "config/genesis.json").text, &fault);
     return *example ? result : rehearsal_fail("its command init has written no genesis");
+}
+
+struct release_work {
+    struct part_work work;
+    json_t *release;
+};
+
+static struct rehearsal_result try_release(void *owner, const char *folder)
+{
+    struct release_work *asked = owner;
+    struct state *example = NULL;
+    const struct rehearsal_result result =
+        open_example(&asked->work, asked->work.setup->after, folder, &example);
+    if (example)
+        asked->release = read_from_upgrade_module(example, "version");
+    state_close(&example);
+    return result;
+}
+
+json_t *rehearsal_ask_release(const struct rehearsal_setup *setup)
+{
+    struct release_work asked = {.work.setup = setup};
+    struct fault unused;
+    if (setup->is_confined && !program_can_be_confined(setup->after, setup->home, false, &unused))
+        return NULL;
+    if (setup->is_confined)
+        program_confine_binary(setup->after);
+    (void)throwaway_try(setup->scratch, try_release, &asked);
+    if (json_is_string(asked.release))
+        return asked.release;
+    json_decref(asked.release);
+    return NULL;
 }
 
 /* Judges a conversion that has failed. It would fail at the halt too, unless this host is short of
@@ -308,7 +341,8 @@ static struct rehearsal_result rehearse_switch(const struct part_work *with_expo
     if (result.state != REHEARSAL_PASSED)
         return result;
     return rehearsal_pass("the new version executes the plan, and makes blocks with %s",
-                          with_export->state ? "today's state" : "the chain's first state");
+                          with_export->state ? "an import of today's state, not the node's data"
+                                             : "the chain's first state");
 }
 
 /* --- the parts --- */

@@ -6,6 +6,7 @@
 #include "node/base/argv.h"
 #include "node/base/json_value.h"
 #include "node/base/name_text.h"
+#include "node/binary/fingerprint.h"
 #include "node/binary/unchanged.h"
 #include "node/upgrade/internal.h"
 #include "node/upgrade/loss.h"
@@ -18,6 +19,7 @@
 /* The results are read from this file, so no binary that is being tested may write to it. */
 #define LOG "rehearsal.log"
 #define NOTE "rehearsed"
+#define RELEASE_NOTE "release"
 #define OLDER_NOTE "rehearsal" /* of release 0.5.0: how the new version has failed */
 
 /* Starts a child process that ends with the agent. `done` is called even if it cannot be
@@ -51,6 +53,16 @@ static const char *identify_image(const struct halt *halt)
     return ready_get_version(halt->program->ready);
 }
 
+/* Returns the fingerprint of version `name` in cosmovisor's folders, with NULL that of the current
+ * one; or 0. An image's id stands for its content already. */
+static uint64_t fingerprint_folder(const struct halt *halt, const char *name)
+{
+    char path[COSMOVISOR_PATH_MAX];
+    bool is_file = halt->program->has_tree && runtime_driver(halt->agent->settings)->uses_tree &&
+                   cosmovisor_binary(&halt->program->tree, name, path, NULL);
+    return is_file ? fingerprint_read_version(path) : 0;
+}
+
 /* Returns the plan and the versions that a rehearsal would try now. */
 static struct rehearsal_subject identify_subject(const struct halt *halt)
 {
@@ -65,6 +77,8 @@ static struct rehearsal_subject identify_subject(const struct halt *halt)
     if (halt->agent->runtime)
         text_fit(subject.before, sizeof subject.before, "%s",
                  runtime_version(halt->agent->runtime));
+    subject.before_content = fingerprint_folder(halt, NULL);
+    subject.after_content = digest ? fingerprint_folder(halt, halt->kept.name) : 0;
     subject.is_accepted =
         !halt->asks || !program->has_tree || !fetch_is_from_plan(&program->tree, halt->kept.name);
     return subject;
@@ -74,7 +88,9 @@ static bool is_same_subject(const struct rehearsal_subject *one,
                             const struct rehearsal_subject *other)
 {
     return strcmp(one->plan, other->plan) == 0 && strcmp(one->before, other->before) == 0 &&
-           strcmp(one->after, other->after) == 0 && one->is_accepted == other->is_accepted;
+           strcmp(one->after, other->after) == 0 && one->is_accepted == other->is_accepted &&
+           one->before_content == other->before_content &&
+           one->after_content == other->after_content;
 }
 
 static struct rehearsal_result read_older_note(const struct halt *halt,
@@ -89,18 +105,31 @@ static struct rehearsal_result read_older_note(const struct halt *halt,
     return rehearsal_fail("%s", colon + strspn(colon, ": "));
 }
 
+/* Returns whether a note is about this content. Those of 0.6.0 do not tell, so that only a failure
+ * is taken over from them. */
+static bool is_note_of_content(const json_t *note, const char *key, uint64_t content)
+{
+    if (!json_object_get(note, key))
+        return rehearsal_result_from_json(note).state == REHEARSAL_FAILED;
+    return in_fingerprint(note, key) == content;
+}
+
 /* Returns the noted result of a part if it holds for this subject, and otherwise all zero. A pass
- * or a failure holds for the plan and the binary that it is about. What was not tried gets a new
- * chance with any change. */
+ * holds for the contents of the versions that it has run, and a failure for that which has failed.
+ * What was not tried gets a new chance with any change. */
 static struct rehearsal_result read_noted_result(const struct halt *halt, enum rehearsal_part part,
                                                  const struct rehearsal_subject *subject)
 {
     const json_t *note = json_object_get(plan_notes_get(&halt->agent->upgrade->notes, NOTE),
                                          rehearsal_get_key(part));
     const struct rehearsal_result result = rehearsal_result_from_json(note);
-    bool has_before = strcmp(in_text(note, "before"), subject->before) == 0;
-    bool has_after = strcmp(in_text(note, "after"), subject->after) == 0;
-    bool holds = part == REHEARSAL_NEW_VERSION ? has_after : has_before;
+    bool has_before = strcmp(in_text(note, "before"), subject->before) == 0 &&
+                      is_note_of_content(note, "before_content", subject->before_content);
+    bool has_after = strcmp(in_text(note, "after"), subject->after) == 0 &&
+                     is_note_of_content(note, "after_content", subject->after_content);
+    bool holds = has_before;
+    if (part == REHEARSAL_NEW_VERSION) /* it runs on what the old version has left */
+        holds = has_after && (has_before || result.state == REHEARSAL_FAILED);
     if (result.state == REHEARSAL_NOT_TRIED)
         holds = has_before && has_after && in_bool(note, "accepted") == subject->is_accepted;
     if (holds && strcmp(in_text(note, "plan"), subject->plan) == 0)
@@ -152,7 +181,41 @@ enum rehearsal_part rehearse_find_blocker(const struct halt *halt)
     return rehearsal_find_blocker(&rehearsal);
 }
 
+/* Returns the noted release of this subject's new binary, or NULL. */
+static const char *read_noted_release(const struct halt *halt,
+                                      const struct rehearsal_subject *subject)
+{
+    const json_t *note = plan_notes_get(&halt->agent->upgrade->notes, RELEASE_NOTE);
+    bool holds = *subject->after && strcmp(in_text(note, "after"), subject->after) == 0 &&
+                 in_fingerprint(note, "after_content") == subject->after_content;
+    return holds ? in_text(note, "release") : NULL;
+}
+
+const char *rehearse_get_release(const struct halt *halt)
+{
+    if (halt->core.memory.plan.kind < LADDER_FORK)
+        return "";
+    const struct rehearsal_subject subject = identify_subject(halt);
+    const char *release = read_noted_release(halt, &subject);
+    return release || check_beginning(halt, &subject).state == REHEARSAL_RUNNING ? release : "";
+}
+
 /* --- the rehearsal --- */
+
+/* Notes the release that the new binary names. A run that could not ask takes none back. */
+static void note_release(struct halt *halt, const char *release)
+{
+    const struct rehearsal_subject *subject = &halt->rehearsal.subject;
+    const char *known = read_noted_release(halt, subject);
+    if (halt->rehearsal.interrupted || halt->core.memory.plan.kind < LADDER_FORK ||
+        (known && (!*release || strcmp(known, release) == 0)))
+        return;
+    plan_notes_put(&halt->agent->upgrade->notes, RELEASE_NOTE,
+                   json_pack("{s:o, s:o, s:o}", "after", json_text(subject->after), "after_content",
+                             json_fingerprint(subject->after_content), "release",
+                             json_text(release)),
+                   NULL);
+}
 
 /* Notes the result of a part, so that it holds while a restarted agent rehearses again. */
 static void note_result(struct halt *halt, enum rehearsal_part part,
@@ -165,6 +228,8 @@ static void note_result(struct halt *halt, enum rehearsal_part part,
     json_t *note = json_pack("{s:s, s:o, s:o, s:b}", "plan", subject->plan, "before",
                              json_text(subject->before), "after", json_text(subject->after),
                              "accepted", subject->is_accepted);
+    json_set(note, "before_content", json_fingerprint(subject->before_content));
+    json_set(note, "after_content", json_fingerprint(subject->after_content));
     (void)json_object_update_new(note, rehearsal_result_to_json(&merged));
     json_t *all = json_pack("{s:o}", rehearsal_get_key(part), note);
     (void)json_object_update_missing(all, json_object_get(notes->all, NOTE));
@@ -179,11 +244,13 @@ static void note_result(struct halt *halt, enum rehearsal_part part,
     agent_changed(halt->agent);
 }
 
-/* Takes the result of a part from a line that begins with the part's key. */
+/* Takes the release, or the result of a part from a line that begins with the part's key. */
 static void on_rehearsal_line(void *owner, const char *line)
 {
     struct halt *halt = owner;
     struct rehearsal_result result;
+    if (strncmp(line, REHEARSAL_RELEASE, strlen(REHEARSAL_RELEASE)) == 0)
+        note_release(halt, line + strlen(REHEARSAL_RELEASE));
     for (enum rehearsal_part part = 0; part < REHEARSAL_PART_COUNT; part++) {
         size_t size = strlen(rehearsal_get_key(part));
         if (!halt->rehearsal.interrupted && strncmp(line, rehearsal_get_key(part), size) == 0 &&
@@ -220,6 +287,7 @@ static void on_rehearsal_ended(void *owner, bool ok, const char *text)
                      : rehearsal_skip(REHEARSAL_KILLED, "the rehearsal %s", text);
     rehearsal->errand = NULL;
     rehearsal->again_ms = rehearsal->interrupted ? 0 : choose_repeat_ms(halt);
+    note_release(halt, "");
     for (enum rehearsal_part part = 0; part < REHEARSAL_PART_COUNT; part++)
         if (!rehearsal->interrupted && !rehearsal->has_reported[part])
             note_result(halt, part, &cut);

@@ -8,6 +8,7 @@
 #include "node/base/name_text.h"
 #include "node/home/upgrade_info.h"
 #include "node/home/places.h"
+#include "node/state/sight.h"
 #include "node/upgrade/agreed.h"
 #include "node/upgrade/history.h"
 #include "node/upgrade/internal.h"
@@ -42,6 +43,42 @@ static const char *find_vote(const struct agent *agent, const char *target)
     for (uint32_t i = 0; facts->proposals && i < facts->proposals->count; i++)
         if (is_version_of_plan(agent, facts->proposals->list[i].name, target))
             return facts->proposals->list[i].name;
+    return NULL;
+}
+
+static const char *skip_letter_v(const char *name)
+{
+    return name + (*name == 'v' || *name == 'V');
+}
+
+/* Returns whether the node runs the version of an upgrade that is ahead, by the name under which it
+ * is installed, or by what it reports. The chain takes no name twice. */
+static bool runs_version_of(const struct agent *agent, const char *name, int64_t height)
+{
+    const char *installed = agent->runtime ? runtime_installed(agent->runtime) : "";
+    const char *reported = sight_get_version(agent);
+    if (!*name || height <= (int64_t)view_head(agent_view(agent)).n ||
+        strcasecmp(name, agent->owner.life.upgrade.name) == 0)
+        return false;
+    return (*installed && is_version_of_plan(agent, name, installed)) ||
+           (*reported && strcasecmp(skip_letter_v(name), skip_letter_v(reported)) == 0);
+}
+
+const char *target_find_vote_on_running_version(const struct agent *agent)
+{
+    const struct chain_facts *facts = agent_facts(agent);
+    if (!agent->upgrade || !agent_is_ready(agent))
+        return NULL;
+    for (uint32_t i = 0; i < facts->ballot_count; i++) {
+        const struct query_plan *plan = &facts->ballots[i].plan;
+        if (!facts->ballots[i].scheduled && runs_version_of(agent, plan->name, plan->height))
+            return plan->name;
+    }
+    for (uint32_t i = 0; facts->proposals && i < facts->proposals->count; i++) {
+        const struct query_proposal *proposal = &facts->proposals->list[i];
+        if (runs_version_of(agent, proposal->name, proposal->height))
+            return proposal->name;
+    }
     return NULL;
 }
 

@@ -10,6 +10,10 @@
 MUST_CHECK bool target_is_early(const struct agent *agent, const char *target, bool is_forced,
                                 char *text, size_t size);
 
+/* Returns the name of an upgrade at a height that is being voted on, if the node runs its version
+ * already; otherwise NULL. */
+const char *target_find_vote_on_running_version(const struct agent *agent);
+
 /* Returns whether an upgrade of the chain has replaced `target` for good. Writes the reason, and
  * what to run instead, to `text`. */
 MUST_CHECK bool target_is_obsolete(const struct agent *agent, const char *target, char *text,

@@ -11,6 +11,7 @@
 #include "node/binary/unchanged.h"
 #include "node/upgrade/agreed_internal.h"
 #include "node/upgrade/internal.h"
+#include "node/upgrade/releases.h"
 #include "node/upgrade/loss.h"
 
 /* --- events --- */
@@ -81,8 +82,10 @@ void upgrade_poll(struct agent *agent)
         verdict_follow_plans(agent);
     reopen_restart_if_due(&agent->upgrade->halt);
     era_follow_node(agent);
-    if (!upgrade->timed)
+    if (!upgrade->timed) {
+        own_note_poll(agent);
         return;
+    }
     rolling_detect_missed_halt(agent);
     plan_requests_poll(agent);
     prospect_refresh_records(agent);
@@ -95,6 +98,8 @@ void upgrade_poll(struct agent *agent)
         halt_poll(&agent->upgrade->halt);
     rolling_prepare(agent);
     apply_early_confirmation(agent);
+    own_note_poll(agent);
+    releases_poll(agent);
     upgrade_services_poll(agent);
     rolling_request_if_due(agent);
 }
@@ -415,6 +420,7 @@ void upgrade_destroy(struct agent *agent)
     at_height_close(agent);
     agreed_close(agent);
     halt_close(&agent->upgrade->halt);
+    sentries_close(agent, &agent->upgrade->readiness.sentries);
     loss_close(&agent->upgrade->loss);
     plan_notes_free(&agent->upgrade->notes);
     space_check_cancel(&agent->upgrade->room);

@@ -91,6 +91,7 @@ enum record_digest_kind {
     RECORD_DIGEST_CONFIG,
     RECORD_DIGEST_GENESIS, /* of the next chain */
     RECORD_DIGEST_STATE,   /* of a returned genesis: statement.h */
+    RECORD_DIGEST_NOTE,    /* not a hash: host_note.h */
 };
 
 struct record_digest {

@@ -256,6 +256,58 @@ class Readiness(idle.Connected):
         time.sleep(95)
         self.assertEqual(first.status()["outlook"]["answer"], "unknown")
 
+    def test_a_turn_that_cannot_be_spared_waits_unless_it_is_forced(self) -> None:
+        first, *_ = agents = self.start_connected_agents(3)
+        self.schedule_upgrade(100, node=3)
+        for agent in agents:
+            self.prepare(agent, NEW)
+        self.assertIn("none to spare", self.wait_for_answer(first, "continues"))
+        height = self.net.height(3)
+        first.command("pause", "--expected", "20m", "--reason", "a new disk")
+        time.sleep(30)
+        self.assertIn("cannot spare this validator", first.command("status")[1])
+        self.assertEqual(self.net.height(3), height)
+        first.command("cancel")
+        status, said = first.command("reboot", "--expected", "5s", "--wait")
+        self.assertEqual(status, 0, said)
+        self.wait_for_answer(first, "continues")
+
+        status, said = first.command("pause", "--force", "--stop", "--reason", "work", "--wait")
+        self.assertEqual(status, 0, said)
+        first.until(
+            lambda status: any(
+                (one["kind"], one.get("remedy")) == ("few-ready", "stagger unpause")
+                for one in status["concerns"]
+            ),
+            "it advises the end of the maintenance",
+        )
+
+    def test_a_slow_first_try_is_not_known_yet(self) -> None:
+        first, *_ = agents = self.start_connected_agents(3)
+        for agent in agents:
+            self.prepare(agent, NEW)
+            program = self.net.home_of(agent.number) / f"cosmovisor/upgrades/{PLAN}/bin/node"
+            slow = '[ "$1" = version ] && sleep 60'
+            program.write_text(program.read_text().replace("\nexec ", f"\n{slow}\nexec "))
+        self.schedule_upgrade(18, node=3)
+        answers = set()
+
+        def is_settled() -> bool:
+            answers.update((one.status()["outlook"] or {}).get("answer") for one in agents)
+            return (first.status()["outlook"] or {}).get("answer") == "continues"
+
+        poll(is_settled, "enough are ready", 600, 2)
+        self.assertNotIn("stops", answers)
+        self.assertEqual(self.sent.read_text(), "")
+
+    def test_a_version_that_runs_before_its_vote_warns(self) -> None:
+        agent = self.start_agent()
+        self.send_as(1, "propose-upgrade", "--name", f"v{OLD}", "--height", "1000")
+        agent.until(
+            lambda status: any("already runs" in one["text"] for one in status["concerns"]),
+            "it warns",
+        )
+
     def test_a_stopped_host_gives_no_answer_once_the_height_has_come(self) -> None:
         (agent,) = self.start_connected_agents(1)
         height = self.schedule_upgrade(VOTE_BLOCKS + 4, node=3)
@@ -265,7 +317,7 @@ class Readiness(idle.Connected):
         self.send_as(1, "propose-upgrade", "--name", "x", "--height", "99999")
         agent.until(lambda status: status["head"] >= height, "it sees the height")
         self.assertIsNone(agent.status()["outlook"])
-        self.assertNotIn("is ready", agent.command("upgrade", "status")[1])
+        self.assertNotIn("ready, and", agent.command("upgrade", "status")[1])
 
     def test_a_binary_that_cannot_be_tried_is_said_to_be_so(self) -> None:
         agents = self.start_connected_agents(3)

@@ -136,7 +136,7 @@ class Night(unittest.TestCase):
         )
         self.assertRegex(
             agent.command("upgrade", "status")[1],
-            r"network +not known +10 of 40 voting power is ready.*\n +binary or host not ready: "
+            r"network +not known +1 of 4 validators is ready.*\n +binary or host not ready: "
             r"validator-1\n +no report from an agent: validator-[23], validator-[23]\n",
         )
         metrics = self.read_metrics()

@@ -1,5 +1,4 @@
-"""Tests what agents say before KIRA's halt: whether the network will get through, and what an
-export would lose.
+"""Tests what agents say before KIRA's halt: who is ready, and what an export would lose.
 
     pytest tests/agent/test_upgrade_outlook.py
 """
@@ -132,7 +131,7 @@ class Outlook(Network):
         self.assertGreater(self.agent.status()["upgrade"]["left_ms"], (VOTE_S + 1) * 1000)
         self.type(self.agents[2], "upgrade go")
         self.wait_for_outlook("continues", "unconfirmed")
-        self.assertIn("the network will continue", self.type(self.agent, "status"))
+        self.assertIn("3 are needed: none to spare", self.type(self.agent, "status"))
         self.wait_for_state(self.agent, "ENROLLED")
         self.assertEqual(self.list_levels("few-ready"), ["warning", "critical"])
 
@@ -206,6 +205,31 @@ class Outlook(Network):
         self.wait_for(lambda _: '"patch"' in (self.agent.dir / "plan-notes.json").read_text())
         self.wait_for(lambda status: status["errand"] == "none" and status["signing"])
         self.assertEqual(self.list_levels("lose state"), ["warning"])
+
+
+class Releases(Network):
+    count = 3
+
+    def test_a_fork_needs_one_release_and_first_tries_alarm_no_one(self) -> None:
+        self.start_agents()
+        odd = self.agents[2]
+        self.prepare(odd, GOOD, f"{GOOD}-rc1")
+        for number, agent in enumerate(self.agents):
+            program = self.find_home(agent) / f"cosmovisor/upgrades/{GOOD}/bin/node"
+            slow = f'[ "$1" = version ] && sleep 60 && echo build {number} && exit'
+            program.write_text(program.read_text().replace("\nexec ", f"\n{slow}\nexec "))
+        self.schedule("--name", GOOD, "--new-chain-id", "alone-2", ahead_s=9000)
+        self.wait_for_outlook("unknown", *["trying"] * 3)
+        self.assertRegex(self.type(self.agent, "upgrade status"), "network +not known yet")
+        self.wait_for_outlook("stops", "release")
+        concern = self.wait_for_concern("will not continue")
+        self.assertRegex(concern["text"], rf"{GOOD} \(validator-[01], validator-[01]\) and .*-rc1")
+        self.assertIn("cancel-upgrade", concern["text"])
+        self.assertNotIn("host not ready", self.messages.read_text())
+        remedy = self.wait_for_concern("this host has prepared", odd)["remedy"]
+        self.type(odd, remedy.replace("FILE", str(self.write_binary(odd, GOOD))))
+        self.wait_for_outlook("continues")
+        self.assertGreater(len(self.agent.status()["upgrade"]["programs"]), 1)
 
 
 class Download(Network):

@@ -99,11 +99,21 @@ class OneHost(Rehearsed):
         self.wait_for_parts("passed passed passed")
 
     def test_an_export_that_breaks_later_is_noticed(self) -> None:
+        trouble = self.agent.place / "trouble"
+        outlook.refuse_command(self.home / "cosmovisor/genesis/bin/node", "export", trouble)
         self.start_agents()
         self.schedule("--name", GOOD, "--new-chain-id", "alone-2", ahead_s=650)
         self.wait_for_parts("passed passed passed")
-        self.break_export(self.agent)
+        trouble.touch()
         status = self.wait_for_parts("failed passed passed")
+        self.assertEqual(status["outlook"]["answer"], "stops")
+
+    def test_no_pass_outlives_the_content_of_the_running_version(self) -> None:
+        self.start_agents()
+        self.schedule("--name", GOOD, "--new-chain-id", "alone-2", ahead_s=86400)
+        self.wait_for_parts("passed passed passed")
+        self.break_export(self.agent)
+        status = self.wait_for_parts("failed not-tried not-tried")
         self.assertEqual(status["outlook"]["answer"], "stops")
         self.assertFalse(status["upgrade"]["lacks_binary"])
         self.assertRegex(self.read_fallback(self.agent), "^none +.*nil map")

@@ -93,6 +93,90 @@ static void missing_agents_page_no_one(void **state)
     assert_int_equal(choose_alert("rrus", DAY_MS, false), OUTLOOK_WARN);
 }
 
+/* Counts so many validators of power 1 that are ready, lack something, or try their binary. */
+static struct outlook_tally count_hosts(int ready, int lacking, int trying)
+{
+    struct outlook_tally tally = {.are_votes_unknown = false};
+    for (int i = 0; i < ready + lacking + trying; i++) {
+        enum outlook_part other = i < ready + lacking ? OUTLOOK_UNPREPARED : OUTLOOK_TRYING;
+        outlook_count(&tally, i < ready ? OUTLOOK_READY : other, 1);
+    }
+    return tally;
+}
+
+static void first_tries_alert_no_one(void **state)
+{
+    (void)state;
+    const struct outlook_timing soon = {1, CANCEL_MS, false, true};
+    struct outlook_tally tally = count_hosts(0, 1, 3);
+    struct outlook outlook = outlook_decide(&tally);
+    assert_int_equal(outlook.answer, OUTLOOK_NOT_KNOWN);
+    assert_int_equal(outlook_choose_alert(&outlook, &soon), OUTLOOK_QUIET);
+    tally = count_hosts(0, 2, 2);
+    outlook = outlook_decide(&tally);
+    assert_int_equal(outlook_choose_alert(&outlook, &soon), OUTLOOK_PAGE);
+}
+
+static void expect_count(struct outlook_tally tally, const char *expected)
+{
+    char text[OUTLOOK_TEXT_MAX];
+    assert_string_equal(outlook_describe_count(&tally, text), expected);
+}
+
+static void count_has_its_margin(void **state)
+{
+    (void)state;
+    expect_count(count_hosts(4, 1, 0),
+                 "4 of 5 validators are ready, and 4 are needed: none to spare");
+    expect_count(count_hosts(7, 0, 0), "7 of 7 validators are ready, and 5 are needed: 2 to spare");
+    expect_count(count_hosts(1, 1, 2), "1 of 4 validators is ready, and 3 are needed: 2 too few");
+    expect_count(count_hosts(1, 0, 0), "1 of 1 validator is ready, and 1 is needed: none to spare");
+    struct outlook_tally tally = count_hosts(1, 1, 0);
+    outlook_count(&tally, OUTLOOK_OUTSIDE, 0);
+    expect_count(tally, "1 of 2 validators is ready, and 2 are needed: 1 too few");
+    outlook_count(&tally, OUTLOOK_READY, 10);
+    expect_count(tally, "2 of 3 validators are ready, with 11 of 12 voting power, and 9 is needed: "
+                        "2 to spare");
+}
+
+static uint32_t choose_release(struct outlook_tally tally, struct outlook_release first,
+                               struct outlook_release second)
+{
+    return outlook_choose_release(&tally, (struct outlook_release[]){first, second}, 2);
+}
+
+static void release_that_gets_through_counts_and_else_the_plans(void **state)
+{
+    (void)state;
+    const struct outlook_release one = {1, 1, false}, two = {2, 2, false}, three = {3, 3, false};
+    const struct outlook_release planned = {1, 1, true};
+    assert_int_equal(choose_release(count_hosts(4, 0, 0), planned, three), 1);
+    assert_int_equal(choose_release(count_hosts(3, 0, 0), two, planned), 1);
+    assert_int_equal(choose_release(count_hosts(3, 0, 0), one, two), 1);
+    assert_int_equal(choose_release(count_hosts(4, 0, 0), two, two), 0);
+    /* With the host that is still trying, or whose release is not known, two can be enough. */
+    assert_int_equal(choose_release(count_hosts(3, 0, 1), planned, two), 1);
+    assert_int_equal(choose_release(count_hosts(4, 0, 0), planned, two), 1);
+}
+
+static bool is_needed(struct outlook_tally others, struct outlook_tally staying)
+{
+    return outlook_needs_validator(&others, &staying, 1);
+}
+
+static void validator_is_needed_only_if_it_decides(void **state)
+{
+    (void)state;
+    assert_true(is_needed(count_hosts(2, 1, 0), count_hosts(2, 1, 0)));
+    assert_false(is_needed(count_hosts(3, 0, 0), count_hosts(3, 0, 0)));
+    assert_false(is_needed(count_hosts(1, 2, 0), count_hosts(1, 2, 0)));
+    /* Its pause makes the set smaller, and three of four are enough. */
+    assert_false(is_needed(count_hosts(3, 1, 0), count_hosts(3, 1, 0)));
+    /* One or two others hold a permit. */
+    assert_true(is_needed(count_hosts(3, 1, 0), count_hosts(2, 1, 0)));
+    assert_true(is_needed(count_hosts(3, 1, 0), count_hosts(1, 1, 0)));
+}
+
 /* --- the wait for a fix --- */
 
 static struct roll_voice voices[4];
@@ -164,12 +248,17 @@ static void operator_and_others_end_the_wait(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(answer_counts_the_set_after_the_halt),
-                                       cmocka_unit_test(answer_weighs_power_and_needs_the_votes),
-                                       cmocka_unit_test(page_leaves_time_to_cancel),
-                                       cmocka_unit_test(missing_agents_page_no_one),
-                                       cmocka_unit_test(exits_end_an_attempt_that_saves_nothing),
-                                       cmocka_unit_test(restarts_do_not_renew_the_wait),
-                                       cmocka_unit_test(operator_and_others_end_the_wait)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(answer_counts_the_set_after_the_halt),
+        cmocka_unit_test(answer_weighs_power_and_needs_the_votes),
+        cmocka_unit_test(page_leaves_time_to_cancel),
+        cmocka_unit_test(missing_agents_page_no_one),
+        cmocka_unit_test(first_tries_alert_no_one),
+        cmocka_unit_test(count_has_its_margin),
+        cmocka_unit_test(release_that_gets_through_counts_and_else_the_plans),
+        cmocka_unit_test(validator_is_needed_only_if_it_decides),
+        cmocka_unit_test(exits_end_an_attempt_that_saves_nothing),
+        cmocka_unit_test(restarts_do_not_renew_the_wait),
+        cmocka_unit_test(operator_and_others_end_the_wait)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

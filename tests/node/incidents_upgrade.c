@@ -273,7 +273,7 @@ const struct night nights_of_upgrade[] = {
     {"few others are ready", .begins = plan_upgrade_with_others_unready,
      .ends = make_all_announce_ready, .whose = CONCERN_UPGRADE, .kind = MESSAGE_FEW_READY,
      .level = MESSAGE_WARNING,
-     .says = {"it is not known whether", "1 of 10 voting power is ready, 7 is needed"},
+     .says = {"it is not known whether", "1 of 10 validators is ready, and 7 are needed"},
      .remedy = "stagger upgrade status"},
     {"our program is missing, and the others go on", .begins = halt_node_at_height_without_binary,
      .ends = finish_upgrade_at_height, .whose = CONCERN_UPGRADE, .kind = MESSAGE_UNREADY,

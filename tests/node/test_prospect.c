@@ -1,4 +1,4 @@
-/* Tests the advice that comes with the answer before a halt (node/upgrade/prospect.h). */
+/* Tests what the count before a halt rests on, and its advice (node/upgrade/prospect.h). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -6,7 +6,11 @@
 
 #include <cmocka.h>
 
+#include "node/guard/health.h"
 #include "node/upgrade/prospect.h"
+#include "node/upgrade/sentries.h"
+#include "proto/gossip/host_note.h"
+#include "proto/gossip/statement.h"
 
 static void only_a_paused_validator_is_told_to_unpause(void **state)
 {
@@ -28,10 +32,100 @@ static void only_a_paused_validator_is_told_to_unpause(void **state)
     assert_null(strstr(prospect_describe(&prospect, "", text), "stagger unpause"));
 }
 
+static void node_without_peers_still_works_but_is_not_ready(void **state)
+{
+    (void)state;
+    struct health_facts facts = {.answers = true, .alone_ms = 59000, .new_block_ms = 600000};
+    assert_true(health_is_ready(health_decide(&facts)));
+    facts.alone_ms = 60000;
+    assert_false(health_is_ready(health_decide(&facts)));
+    assert_int_equal(health_decide(&facts).state, HEALTH_WORKS);
+    facts.new_block_ms = 6000;
+    assert_true(health_is_ready(health_decide(&facts)));
+}
+
+static void only_the_nodes_own_fault_ends_readiness(void **state)
+{
+    (void)state;
+    static const struct {
+        struct health_facts facts;
+        enum health_state state;
+    } cases[] = {
+        {{.signs = true, .unanswered_ms = 60000}, HEALTH_WORKS},
+        {{.answers = true, .is_silent = true}, HEALTH_SILENT},
+        {{.answers = true, .has_halted = true, .has_failed = true}, HEALTH_HALTED},
+        {{.unanswered_ms = 9000}, HEALTH_UNHEARD},
+        {{.answers = true, .signs = true, .has_exited = true}, HEALTH_UNHEARD},
+        {{.unanswered_ms = 10000}, HEALTH_BROKEN},
+        {{.answers = true, .signs = true, .has_failed = true}, HEALTH_BROKEN},
+        {{.answers = true, .has_halted = true, .cannot_sign = true}, HEALTH_BROKEN},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        const struct node_health health = health_decide(&cases[i].facts);
+        assert_int_equal(health.state, cases[i].state);
+        assert_int_equal(health_is_ready(health), cases[i].state != HEALTH_BROKEN);
+    }
+}
+
+static void sentries_are_own_or_few_peers_without_a_validator(void **state)
+{
+    (void)state;
+    struct sentry_facts facts = {.peers = 9, .own_peers = 8, .seeks_peers = true};
+    assert_false(sentries_hide_node(&facts));
+    facts.own_peers = 9;
+    assert_true(sentries_hide_node(&facts));
+    facts.has_validator = true;
+    assert_false(sentries_hide_node(&facts));
+    facts = (struct sentry_facts){.peers = 1, .seeks_peers = true};
+    assert_false(sentries_hide_node(&facts));
+    facts.knows_validators = true;
+    assert_true(sentries_hide_node(&facts));
+    facts.peers = 9;
+    assert_false(sentries_hide_node(&facts));
+    facts.seeks_peers = false;
+    assert_true(sentries_hide_node(&facts));
+}
+
+static void note_is_read_only_for_its_plan_and_leaves_the_statement(void **state)
+{
+    (void)state;
+    const struct statement statement = {.plan = {1, 2, 3, 4}, .words.word = ROLL_READY};
+    struct host_note note = {.is_told = true, .marks = HOST_HAS_SENTRIES};
+    struct statement read;
+    struct record record = {.sequence = 1};
+    host_note_set_release(&note, "v0.4.14-rc1");
+    statement_write(&statement, &record);
+    assert_false(host_note_read(&record, statement.plan).is_told);
+    host_note_write(&note, statement.plan, &record);
+    assert_true(statement_read(&record, &read));
+    statement_write(&read, &record);
+    const struct host_note same = host_note_read(&record, statement.plan);
+    assert_memory_equal(&same, &note, sizeof note);
+    assert_false(host_note_read(&record, (const uint8_t[]){1, 2, 3, 5}).is_told);
+    memcpy(record.digests[0].hash + HOST_NOTE_PLAN_SIZE + 1, "v1`x`", sizeof "v1`x`");
+    assert_null(strchr(host_note_read(&record, statement.plan).release, '`'));
+}
+
+static void long_releases_stay_different(void **state)
+{
+    (void)state;
+    struct host_note one, other;
+    host_note_set_release(&one, "v0.4.14-release-candidate-number-1");
+    host_note_set_release(&other, "v0.4.14-release-candidate-number-2");
+    assert_string_not_equal(one.release, other.release);
+    host_note_set_release(&other, one.release);
+    assert_string_equal(one.release, other.release);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_a_paused_validator_is_told_to_unpause),
+        cmocka_unit_test(node_without_peers_still_works_but_is_not_ready),
+        cmocka_unit_test(only_the_nodes_own_fault_ends_readiness),
+        cmocka_unit_test(sentries_are_own_or_few_peers_without_a_validator),
+        cmocka_unit_test(note_is_read_only_for_its_plan_and_leaves_the_statement),
+        cmocka_unit_test(long_releases_stay_different),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -200,6 +200,21 @@ def proposal_in_its_vote(world: World) -> None:
     world.ready()
 
 
+@scene("check_early_version", says="already runs the version", limit_s=150, chains=("cosmos",))
+def version_runs_before_its_vote(world: World) -> None:
+    """The operator has installed the release as a patch, and then someone proposes it."""
+    net = world.devnet()
+    world.ready(0, world.in_its_hands(0, NEXT))
+    world.run(0, f"stagger reboot --now --to {NEXT}")
+    poll(lambda: "DONE" in world.run(0, "stagger status --json").stdout, "the patch is installed")
+    account = Account(net, 1)
+    poll(
+        lambda: account.send(upgrade(account, "submit", NEXT, 100000))["code"] == 0,
+        "a node takes the proposal",
+        again_s=1,
+    )
+
+
 @scene("check_handwritten_plan", says="written by hand will not be installed", chains=("cosmos",))
 def plan_with_a_typo(world: World) -> Acts:
     """The operator has written upgrade-info.json by hand, with a comma too many."""

@@ -1,0 +1,80 @@
+/* Finds out whether a validator's node depends on sentries (sentries.h). */
+#include "node/upgrade/sentries.h"
+
+#include <string.h>
+
+#include "node/base/json_value.h"
+#include "node/base/node_options.h"
+#include "node/guard/witness.h"
+#include "node/home/places.h"
+#include "node/rpc/reply.h"
+#include "node/upgrade/internal.h"
+
+#define AGAIN_MS 15000
+#define FEW_PEERS 4
+
+bool sentries_hide_node(const struct sentry_facts *facts)
+{
+    if (facts->peers == 0 || facts->has_validator)
+        return false;
+    return facts->own_peers == facts->peers ||
+           (facts->knows_validators && (facts->peers <= FEW_PEERS || !facts->seeks_peers));
+}
+
+/* A sentry often has the name of its validator, so this one's does not count. */
+static bool is_name_of_other_validator(const struct agent *agent, const char *name)
+{
+    const struct chain_facts *facts = agent_facts(agent);
+    for (uint32_t i = 0; *name && i < facts->record_count; i++)
+        if (strcmp(facts->records[i].moniker, name) == 0 &&
+            memcmp(facts->records[i].consensus, agent->self.validator, ADDRESS_SIZE) != 0)
+            return true;
+    return false;
+}
+
+static bool does_node_seek_peers(const char *home)
+{
+    char value[NODE_CONFIG_VALUE_MAX];
+    return !home || !node_options_find_value(home, "pex", value) || strcmp(value, "false") != 0;
+}
+
+/* A node without peers shows nothing new about them. */
+static void on_peers_listed(void *owner, const struct rpc_answer *answer)
+{
+    struct agent *agent = owner;
+    struct sentry_watch *watch = &agent->upgrade->readiness.sentries;
+    const char *home = place_home(agent->settings);
+    json_t *ids = answer->outcome == RPC_OK ? reply_list_peer_ids(answer->result) : NULL;
+    struct sentry_facts facts = {.peers = (uint32_t)json_array_size(ids),
+                                 .knows_validators = agent_facts(agent)->record_count > 0 &&
+                                                     !settings_watches_only(agent->settings),
+                                 .seeks_peers = does_node_seek_peers(home)};
+    watch->ticket = 0;
+    if (home)
+        witness_read_own_nodes(agent, home);
+    for (uint32_t i = 0; i < facts.peers; i++) {
+        const json_t *peer = json_array_get(json_object_get(answer->result, "peers"), i);
+        facts.own_peers += witness_is_own_node(agent, in_list(ids, i));
+        facts.has_validator |= is_name_of_other_validator(
+            agent, in_text(json_object_get(peer, "node_info"), "moniker"));
+    }
+    if (facts.peers > 0)
+        watch->count = sentries_hide_node(&facts) ? facts.peers : 0;
+    json_decref(ids);
+}
+
+void sentries_poll(struct agent *agent, struct sentry_watch *watch)
+{
+    if (watch->ticket != 0 || agent_is_follower(agent) || !agent_get_own_node(agent)->answers ||
+        (watch->asked_ms != 0 && zclock_mono() - watch->asked_ms < AGAIN_MS))
+        return;
+    watch->asked_ms = zclock_mono();
+    watch->ticket = rpc_call(agent->rpc, "net_info", NULL, 0, on_peers_listed, agent);
+}
+
+void sentries_close(struct agent *agent, struct sentry_watch *watch)
+{
+    if (watch->ticket != 0)
+        rpc_cancel(agent->rpc, watch->ticket);
+    watch->ticket = 0;
+}
