@@ -5,6 +5,7 @@ import random
 from .catching_up_stories import CATCHING_UP_SEEDS, draw_catching_up_story
 from .handover.story import COPY_SEEDS, HANDOVER_SEEDS, draw_copy_story, draw_hand_over_story
 from .idle_stories import IDLE_SEEDS, draw_idle_story
+from .networks.count import COUNT_SEEDS, draw_count_story
 from .networks.leftovers import LEFTOVER_SEEDS, draw_leftover_story
 from .networks.outlook import OUTLOOK_SEEDS, draw_outlook_story
 from .networks.pool import POOL_SEEDS, draw_pool_story
@@ -99,6 +100,8 @@ def draw_any_story(seed: int) -> Story:
         return draw_paged_story(seed)
     if seed in OUTLOOK_SEEDS:
         return draw_outlook_story(seed)
+    if seed in COUNT_SEEDS:
+        return draw_count_story(seed)
     if seed in POOL_SEEDS:
         return draw_pool_story(seed)
     if seed in REHEARSAL_SEEDS:

@@ -32,6 +32,8 @@ SCRIPTS = {
     "chaos_mended": PLAY_SEEDS + ",".join(MENDED_HOSTS.split()),
     "chaos_mended_networks": PLAY_SEEDS + ",".join(MENDED_NETWORKS.split()),
     "chaos_outlook": PLAY_SEEDS + "200003,200007,200009,200011,200015",
+    "chaos_count": PLAY_SEEDS + "800001-800004",
+    "chaos_old_count": PLAY_SEEDS + "800001-800004 --released 1847fea --expect outlook-holds",
     "chaos_pool": PLAY_SEEDS + "700001-700005",
     "chaos_rehearsal": PLAY_SEEDS + "300001-300006",
     "chaos_old_rehearsal": PLAY_SEEDS + "300001,300006 --released df68e01 --expect tried-or-said",

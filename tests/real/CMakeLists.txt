@@ -54,6 +54,7 @@ foreach(story IN ITEMS switch registry container alone) # they need root; the la
     stagger_script(real_rehearsal_${story} real 2400 ${with_peers})
 endforeach()
 stagger_script(real_outlook_alerts real 1800 ${with_peers})
+stagger_script(real_outlook_releases real 1800 ${with_peers})
 stagger_script(real_outlook_loss real 1800 ${with_peers})
 stagger_script(real_kira_guide real 3600 ${with_peers})
 foreach(name IN ITEMS losses state_sync export mended_return)

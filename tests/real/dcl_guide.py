@@ -335,7 +335,7 @@ def upgrade_pool(fleet: GuidedFleet) -> None:
         first.wait_for_ready_hosts(count)
         first.wait_for_answer("continues" if count > 2 else "stops")
     lose_two_hosts(fleet)
-    assert "will continue" in first.follow(list_commands("A pool upgrade")[3])
+    assert "to spare" in first.follow(list_commands("A pool upgrade")[3])
     reach_height(fleet.net, height, fleet.hosts)
     for host in fleet.hosts:
         host.wait_for(lambda status: not status["upgrade"] and status["signing"], "has upgraded")

@@ -90,9 +90,9 @@ class GuidedHost(AskingHost):
     def wait_until_ready(self) -> None:
         self.wait_for_status(
             lambda status: (status["outlook"] or {}).get("answer") == "continues",
-            "knows that the network will continue",
+            "knows that enough are ready",
         )
-        assert "the network will continue" in self.follow("stagger upgrade status")
+        assert "to spare" in self.follow("stagger upgrade status")
 
 
 class GuidedFleet(RealForkFleet):

@@ -5,6 +5,8 @@ configuration of `stagger setup --yes`, and so asks for a confirmation.
 
     alerts   three validators, of which one is paused and does not vote; then a fork fails its
              rehearsal, and lacks a confirmation. The printed commands save the network
+    releases three validators have two releases for a fork, one of them in several builds. The
+             printed command saves the fork
     loss     one validator. An unused chain returns at once. With a dApp and a custody, a fixed
              binary saves both; without one, the network returns after the enrolment time
 """
@@ -27,6 +29,7 @@ from tests.real.peers import HANDLER, peer
 from tests.support.net import need_stagger
 
 NEXT, EXITS, FIX = "v2", "v2-exits", "fix"
+RELEASE, OTHER_RELEASE = "v0.4.13", "v0.4.14"
 VOTE_S, AHEAD_S, ENROLMENT_S = 45, 90, 300
 BOTH = re.compile(r"dApps and their bonds \(layer2\), the custody of accounts \(custody\)")
 DAPP = (
@@ -136,6 +139,35 @@ def play_alerts(fleet: AskingFleet) -> None:
     first.wait_until(lambda: first.seen() > ("fork-2", TRIAL), "has the fork's final block")
 
 
+def write_other_release(folder: Path) -> Path:
+    """Returns a copy of sekaid that differs only in the release that its genesis names."""
+    program = folder / "sekaid-other"
+    content = Path(peer("sekaid")).read_bytes()
+    program.write_bytes(content.replace(RELEASE.encode(), OTHER_RELEASE.encode()))
+    program.chmod(0o700)
+    return program
+
+
+def play_releases(fleet: AskingFleet) -> None:
+    first, second, odd = fleet.hosts
+    second.provide(NEXT, FIX)
+    odd.type(f"upgrade prepare --name {NEXT} --file {write_other_release(odd.dir)}")
+    due_at = fleet.propose(NEXT, 1, "fork-2", ahead_s=4 * AHEAD_S)
+    for host in fleet.hosts:
+        host.type("upgrade go")
+    text = first.wait_for_concern("a fork needs one release")["text"]
+    assert f"{OTHER_RELEASE} (node2)" in text and f"{RELEASE} (" in text, text
+    assert "will not continue" in text and "`stagger tx cancel-upgrade" in text, text
+    report(f"{due_at - time.time():.0f} s before the halt:\n{odd.type('upgrade status')}")
+    remedy = odd.wait_for_concern("this host has prepared")["remedy"]
+    assert f"`{remedy}`" in text, text
+    odd.type(remedy.replace("FILE", str(peer("sekaid"))))
+    first.wait_for_status(lambda status: status["outlook"]["answer"] == "continues", "is calm")
+    report(first.type("upgrade status"))
+    assert len(first.ask_status()["upgrade"]["programs"]) > 1
+    first.wait_until(lambda: first.seen() > ("fork-2", 3), "has blocks of the fork")
+
+
 def list_records(fleet: AskingFleet) -> list[bool]:
     """Returns whether sekaid's own queries show the dApp, and the custody."""
     net, node = fleet.net, ("--node", fleet.url(0), "--output", "json")
@@ -221,7 +253,11 @@ def play_loss(fleet: AskingFleet) -> None:
     assert Path(host.ask_status()["lost"][0]["data"], "application.db").is_dir()
 
 
-STORIES = {"alerts": (play_alerts, 3, [NEXT, EXITS]), "loss": (play_loss, 1, [EXITS, HANDLER, FIX])}
+STORIES = {
+    "alerts": (play_alerts, 3, [NEXT, EXITS]),
+    "releases": (play_releases, 3, [NEXT, FIX]),
+    "loss": (play_loss, 1, [EXITS, HANDLER, FIX]),
+}
 
 
 def main() -> None:

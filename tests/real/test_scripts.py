@@ -28,6 +28,7 @@ SCRIPTS = {
     "real_rehearsal_container": "tests.real.rehearsal container",
     "real_rehearsal_alone": "tests.real.rehearsal alone",
     "real_outlook_alerts": "tests.real.outlook alerts",
+    "real_outlook_releases": "tests.real.outlook releases",
     "real_outlook_loss": "tests.real.outlook loss",
     "real_kira_guide": "tests.real.kira_guide",
     "real_fork_losses": "tests.real.fork_losses",

@@ -12,8 +12,8 @@ from pathlib import Path
 from ..history import FIRST_CHAIN, FOREVER
 from ..host.node_user import NodeUser
 from ..machine.clock import now
-from ..machine.processes import Output, Processes
-from ..network import DEVNET, FOLDER, TEMPLATE
+from ..machine.processes import Output, Process, Processes
+from ..network import BLOCK_S, DEVNET, FOLDER, TEMPLATE
 from ..recorder import Recorder
 from .history import (
     FIRST_SOFTWARE,
@@ -79,10 +79,21 @@ class Chains:
             json.loads((FOLDER / "node/0/data/priv_validator_state.json").read_text())["height"]
         )
         user.give_tree(FOLDER)
-        processes.spawn(
-            user.launch([DEVNET, "devnet", "chain", "run", "--dir", FOLDER]),
-            Output(self.read_line).writer,
-        )
+        self.processes, self.user = processes, user
+        self.process = self.start()
+
+    def start(self) -> Process:
+        words = self.user.launch([DEVNET, "devnet", "chain", "run", "--dir", FOLDER])
+        return self.processes.spawn(words, Output(self.read_line).writer)
+
+    async def set_empty_blocks(self, interval: str) -> str:
+        """Restarts the process with this interval, and returns the old one."""
+        file = FOLDER / "settings.json"
+        settings = json.loads(file.read_text())
+        file.write_text(json.dumps(settings | {"empty_blocks": interval}))
+        await self.process.stop(BLOCK_S)
+        self.process = self.start()
+        return str(settings["empty_blocks"])
 
     @property
     def present(self) -> ChainRecord:

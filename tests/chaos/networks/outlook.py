@@ -2,6 +2,7 @@
 before the halt against what happens (`outlook-holds`)."""
 
 import random
+from typing import Any
 
 from ..judge.facts import Violation, Violations
 from ..story import Story, pick
@@ -11,6 +12,21 @@ OUTLOOK_SEEDS = range(200001, 300001)
 GAPS = ("no confirmation", "no binary", "failed rehearsal", "no vote", "paused without a vote")
 AHEAD_S = 210  # after the vote
 SETTLED_S = 90  # before the halt: no one acts any more, and all reports have spread
+ASKED_S = 31  # in which the harness asks each agent for its status
+
+
+def draw_plan(kind: str, gaps: list[str]) -> dict[str, Any]:
+    return {
+        "do": "upgrade the network",
+        "kind": kind,
+        "seconds": AHEAD_S,
+        "bad_build": "",
+        "version": {"behaviour": "good"},
+        "gaps": gaps,
+        "after": "the beginning",
+        "wait": 0,
+        "host": 0,
+    }
 
 
 def draw_outlook_story(seed: int) -> Story:
@@ -23,30 +39,41 @@ def draw_outlook_story(seed: int) -> Story:
     gaps += [""] * (count - 1 - len(gaps))
     chance.shuffle(gaps)
     kind = chance.choice(HALTING_KINDS[1:] if gap == "failed rehearsal" else HALTING_KINDS)
-    plan = {
-        "do": "upgrade the network",
-        "kind": kind,
-        "seconds": AHEAD_S,
-        "bad_build": "",
-        "version": {"behaviour": "good"},
-        "gaps": ["", *gaps],
-        "after": "the beginning",
-        "wait": 0,
-        "host": 0,
-    }
+    plan = draw_plan(kind, ["", *gaps])
     return Story({"chain": f"kira, {count} validators", "confirmation": "before the halt"}, [plan])
+
+
+def find_settled_time(history: NetworkHistory, upgrade: Upgrade) -> float:
+    """Returns from when the answers have to hold. A maintenance that an agent grants must not undo
+    the answer before it."""
+    requests = [
+        command.at - ASKED_S
+        for host in history.hosts
+        for command in host.history.commands
+        if upgrade.find_gap(host.number) == "busy ledger" and "stagger pause" in command.line
+    ]
+    return min([upgrade.due_at - SETTLED_S, *requests])
+
+
+def is_named_as_unchecked(history: NetworkHistory, upgrade: Upgrade, text: str) -> bool:
+    """Returns whether the sentries lack the binary, and the answer names those of each validator
+    that is behind them."""
+    sentries = [host for host in history.hosts if not host.is_validator]
+    named = text.partition("not checked: the sentries of ")[2].partition(";")[0].split(", ")
+    return (
+        bool(sentries)
+        and all(upgrade.find_gap(sentry.number) for sentry in sentries)
+        and all(f"validator-{host.number}" in named for host in history.hosts if host.is_hidden)
+    )
 
 
 def judge_answers(history: NetworkHistory, upgrade: Upgrade) -> Violations:
     """Every validator has an agent here, so one in the set has to know the answer."""
     has_continued = upgrade.continued_at < history.ending_began_at
     truth = "continues" if has_continued else "stops"
+    since = find_settled_time(history, upgrade)
     for host in history.hosts:
-        statuses = [
-            status
-            for status in host.history.statuses
-            if upgrade.due_at - SETTLED_S < status.at < upgrade.due_at - 5
-        ]
+        statuses = [one for one in host.history.statuses if since < one.at < upgrade.due_at - 5]
         if not statuses and upgrade.find_gap(host.number) != "paused without a vote":
             yield Violation(upgrade.due_at, "no answer before the halt", f"host {host.number}")
         for status in statuses:
@@ -57,6 +84,10 @@ def judge_answers(history: NetworkHistory, upgrade: Upgrade) -> Violations:
                 for one in status.answer["concerns"]
             )
             if outlook.get("answer") == "unknown" and not status.answer.get("in_set"):
+                continue
+            if outlook.get("answer") == "continues" != truth and is_named_as_unchecked(
+                history, upgrade, outlook["text"]
+            ):
                 continue
             if outlook.get("answer") != truth:
                 yield Violation(status.at, f"the network {truth} against the answer", detail)
