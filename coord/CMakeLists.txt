@@ -9,6 +9,7 @@ add_library(stagger_coord STATIC
     change.c
     charter.c
     command.c
+    diagnosis.c
     digest.c
     draw.c
     filler.c

@@ -150,9 +150,14 @@ static void on_plan(struct attempt_step *c)
     attempt_say(c, LINE_PLAN, 0, 0, 0);
 }
 
-/* Moves to READY if the preparation succeeded, and otherwise schedules a retry. */
+/* Moves to READY if the preparation succeeded, and otherwise schedules a retry. A launch that
+ * lacks its binary is repeated too, and is not counted as an exit of the version. */
 static void on_prepared(struct attempt_step *c)
 {
+    if (is_started(c->m) && !c->event->ok) {
+        attempt_again(c);
+        attempt_say_once(c, LINE_UNPREPARED, 0, 0);
+    }
     if (c->m->state != LADDER_PREPARING)
         return;
     if (c->event->ok)

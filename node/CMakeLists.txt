@@ -539,6 +539,7 @@ add_library(stagger_node STATIC
     status/concern_down.c
     status/concern_follower.c
     status/concern_group.c
+    status/concern_halt.c
     status/concern_key.c
     status/concern_list.c
     status/concern_memory.c
@@ -602,6 +603,11 @@ add_library(stagger_node STATIC
     upgrade/attempt.c
     upgrade/attempt_genesis.c
     upgrade/services.c
+    upgrade/situation_cause.c
+    upgrade/situation_facts.c
+    upgrade/situation_watch.c
+    upgrade/situation_words.c
+    upgrade/undone.c
     upgrade/node_height.c
     upgrade/height.c
     upgrade/hindrance.c

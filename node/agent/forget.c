@@ -9,11 +9,13 @@
 #include "node/base/file.h"
 #include "node/base/json_value.h"
 #include "node/base/record_file.h"
+#include "node/upgrade/undone.h"
 
 void agent_forget(struct agent *agent)
 {
     agent_say(agent, LEVEL_UNUSUAL,
               "the agent forgets the chain and the key that it knew, and starts from scratch");
+    undone_forget_upgrade(agent);
     agent->instance.forgets = true;
     agent_request_restart(agent);
 }

@@ -30,6 +30,7 @@ enum phrase {
     PHRASE_HELP_HINT,
     PHRASE_UNKNOWN_HELP_TOPIC,
     PHRASE_UNKNOWN_FLAG,    /* its name follows */
+    PHRASE_BAD_SETTING,     /* the node refuses its configuration */
     PHRASE_DATABASE_BROKEN, /* as a copy can be that was made while the node wrote */
 
     /* consensus */

@@ -85,17 +85,6 @@ static bool is_node_failing(const struct agent *agent)
 
 /* --- an upgrade --- */
 
-/* Returns whether anyone is seen to have blocks from after the upgrade's halt. */
-static bool is_upgrade_past(const struct agent *agent, const struct halt_progress *halt)
-{
-    uint64_t best = guard_chain_height(agent);
-    if (halt->first > 0)
-        return best > halt->first + PAST_BLOCKS || halt->seen > halt->first + PAST_BLOCKS;
-    uint64_t height = report_get_height(agent);
-    return height > 0 ? best > height + PAST_BLOCKS
-                      : guard_judge_chain(agent) == VERDICT_CHAIN_MOVES;
-}
-
 /* Returns whether the version is new to the node's data, and so might convert them. */
 static bool is_version_new(const struct agent *agent)
 {
@@ -140,27 +129,28 @@ static void watch_migration(struct agent *agent)
                                   !agent->node.fails && !guard_is_crashing(agent);
 }
 
-/* Adds the facts about an upgrade in progress. A migration that cannot be watched counts as a step
- * without progress. */
+/* Adds the facts about an upgrade in progress. Its diagnosis has a time for each situation, so the
+ * alarm waits until that is critical, or until blocks exist that the validator misses. Of a host
+ * that someone else upgrades, only a migration is known. */
 static void add_upgrade_facts(struct agent *agent, struct alarm_facts *facts)
 {
     struct agent_alarm *alarm = &agent->alarm;
+    struct upgrade_report upgrade;
     if (!agent_node_or_chain_is_upgrading(agent)) {
         facts->step_ms = track_duration_ms(&alarm->step_ms, false);
         return;
     }
-    const struct halt_progress halt = status_get_halt_progress(agent);
-    bool is_switching = agent_upgrade_has_node(agent) && !agent->instance.suspended &&
-                        agent->node.step != STEP_NONE && !agent->node.fails;
-    uint64_t mark = (uint64_t)agent->node.step << 8 | (uint8_t)agent->node.percent;
-    mark |= (uint64_t)halt.stage << 16;
-    if (mark != alarm->step_mark)
-        alarm->step_ms = 0;
-    alarm->step_mark = mark;
-    facts->step_ms = track_duration_ms(&alarm->step_ms, is_switching || halt.is_stepping ||
-                                                            alarm->might_migrate_unseen);
+    report_collect(agent, &upgrade);
+    const struct diagnosis *diagnosis = &upgrade.diagnosis;
+    bool is_diagnosed = diagnosis->situation != SITUATION_NONE;
+    bool is_in_time = is_diagnosed && diagnosis->situation != SITUATION_UNMANAGED &&
+                      diagnosis->level < DIAGNOSIS_CRITICAL;
+    facts->step_ms = track_duration_ms(&alarm->step_ms, alarm->might_migrate_unseen);
+    if (is_in_time)
+        facts->step_ms = 0;
     facts->is_migrating = alarm->is_migrating;
-    facts->is_upgrade_past = is_upgrade_past(agent, &halt);
+    facts->is_upgrade_past = !is_diagnosed || upgrade.facts.course != COURSE_UNSEEN;
+    report_release(&upgrade);
 }
 
 /* --- the other facts --- */

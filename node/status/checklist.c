@@ -38,7 +38,10 @@ static void add_trouble(const struct concerns *all, struct checklist_facts *fact
 {
     const struct concern *trouble =
         facts->phase >= CHECKLIST_RUNNING ? find_trouble(all, facts->phase) : NULL;
-    facts->is_stuck = trouble != NULL;
+    const struct diagnosis *diagnosis = &facts->upgrade->diagnosis;
+    facts->is_stuck = facts->upgrade->tells_halt ? diagnosis->level == DIAGNOSIS_WARNING ||
+                                                       diagnosis->level == DIAGNOSIS_CRITICAL
+                                                 : trouble != NULL;
     if (trouble && !is_checklist_command(&trouble->remedy))
         facts->remedy = trouble->remedy;
 }

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "node/base/json_value.h"
+#include "node/status/concern_halt.h"
 #include "node/status/concern_stopped.h"
 #include "node/status/follower.h"
 #include "node/status/draw_wait.h"
@@ -44,6 +45,7 @@ struct concerns *concerns_collect(const struct agent *agent)
     concerns_check_upgrade(agent, all);
     concerns_check_agreed(agent, all);
     concerns_check_network(agent, all);
+    concerns_check_halt(agent, all);
     concerns_check_group(agent, all);
     concerns_check_draw(agent, all);
     concerns_check_outage(agent, all);
@@ -52,6 +54,7 @@ struct concerns *concerns_collect(const struct agent *agent)
     for (uint32_t i = 0; i < all->count; i++)
         concern_restore_start_time(agent, &all->list[i]);
     sort_by_urgency(all);
+    concerns_put_halt_first(agent, all);
     concerns_join_outage(agent, all);
     return all;
 }
@@ -106,6 +109,7 @@ json_t *concerns_json(const struct agent *agent, const struct concerns *all)
     for (uint32_t i = 0; i < all->count; i++)
         json_array_append_new(list, build_concern_json(&all->list[i]));
     write_headline(agent, all, headline, sizeof headline);
-    return json_pack("{s:o, s:o, s:o}", "headline", json_text(headline), "concerns", list, "past",
-                     concerns_past_json(agent));
+    return json_pack("{s:o, s:o, s:o, s:o}", "headline", json_text(headline), "concerns", list,
+                     "past", concerns_past_json(agent), "situation",
+                     concerns_name_situation(agent));
 }

@@ -9,6 +9,7 @@
 #include "node/status/concern.h"
 #include "node/status/concern_standing.h"
 #include "node/status/status.h"
+#include "node/upgrade/report.h"
 
 #define JAIL_TEXT_MAX 100
 #define FIRST_LOOK_MS 3000 /* in which a node that works shows a new agent a signature */
@@ -26,7 +27,8 @@ static bool explains_silence(const struct agent *agent, const struct concern *co
     case MESSAGE_DIGEST:
         return true;
     case MESSAGE_UNREADY:
-        return agent->follow.halted;
+    case MESSAGE_FEW_READY:
+        return agent_node_or_chain_is_upgrading(agent);
     default:
         return false;
     }
@@ -55,14 +57,28 @@ static const char *describe_jail(const struct agent *agent, char text[JAIL_TEXT_
     return text;
 }
 
+/* Returns the latest block that others have. In KIRA's upgrade the chain can have begun again, and
+ * its heights are not compared with those of the old one. */
+static uint64_t find_others_height(const struct agent *agent)
+{
+    struct upgrade_report upgrade;
+    if (!agent->instance.suspended)
+        return guard_chain_height(agent);
+    report_collect(agent, &upgrade);
+    uint64_t height = upgrade.others_height;
+    report_release(&upgrade);
+    return height;
+}
+
 /* Describes the node as the alarm's own requests show it, and what to do about it. */
 static struct advice advise_on_silent_node(const struct agent *agent)
 {
     const struct alarm_sight *sight = &agent->alarm.sight;
     const struct advice log = remedy_advise_log(agent->settings);
-    uint64_t own = sight->block.height, head = guard_chain_height(agent);
+    uint64_t own = sight->block.height, head = find_others_height(agent);
     bool is_busy =
-        agent->alarm.is_loading || status_is_node_starting(agent) ||
+        agent_upgrade_has_node(agent) || agent->alarm.is_loading ||
+        status_is_node_starting(agent) ||
         (sight->answers && own + CONCERN_BEHIND_BLOCKS < head && guard_is_node_rising(agent));
     const struct advice cause =
         is_busy ? (struct advice){.text = ""} : advise_on_no_signature(agent);

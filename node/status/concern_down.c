@@ -2,7 +2,6 @@
  * again, unless planned work explains it (planned.h). */
 #include <inttypes.h>
 
-#include "node/base/phrase.h"
 #include "node/driver/remedy.h"
 #include "node/home/databases.h"
 #include "node/home/holder.h"
@@ -15,17 +14,22 @@
 #include "node/guard/guard.h"
 #include "node/guard/unseen.h"
 #include "node/guard/witness.h"
+#include "node/upgrade/situation.h"
 
 /* In multiples of limits.retry: the same for a node that is out of the set and has just been
  * started, and for one that replays blocks. */
 #define GONE_RETRIES 4
 #define SILENT_RETRIES 120
-#define HALT_BLOCKS 2 /* by which nodes can differ at a halt */
 
 bool status_does_upgrade_fail_alone(const struct agent *agent)
 {
-    return agent->node.fails && guard_judge_chain(agent) == VERDICT_CHAIN_MOVES &&
-           guard_chain_height(agent) > agent->guard.progress.height + HALT_BLOCKS;
+    struct upgrade_report upgrade;
+    if (!agent_node_or_chain_is_upgrading(agent))
+        return false;
+    report_collect(agent, &upgrade);
+    bool continues = upgrade.facts.course != COURSE_UNSEEN;
+    report_release(&upgrade);
+    return continues;
 }
 
 const char *status_describe_stillness(const struct agent *agent)
@@ -127,19 +131,6 @@ static struct advice advise_on_voting_node(const struct agent *agent)
     return advice;
 }
 
-/* Returns the cure, with its separator, if the node's error shows damaged data; or "". A database
- * that is locked, lacks a right or lacks room is not damaged. */
-static const char *advise_on_damage(const char *trouble)
-{
-    bool is_damaged = phrase_is_in(trouble, PHRASE_DATABASE_BROKEN) &&
-                      !phrase_is_in(trouble, PHRASE_HOST_LACKS) &&
-                      !phrase_is_in(trouble, PHRASE_DISK_FULL);
-    return is_damaged
-               ? "; unless its binary is the wrong one, its data are damaged, and need a backup "
-                 "or a snapshot"
-               : "";
-}
-
 /* Explains that the node is down because of `trouble`, and how to start it. If its own settings
  * have halted it, `trouble` already says what to do. */
 static struct advice advise_on_exited_node(const struct agent *agent, const char *trouble)
@@ -148,7 +139,7 @@ static struct advice advise_on_exited_node(const struct agent *agent, const char
         agent->node.halted ? advise_next_version(agent) : advise_start(agent);
     struct advice advice = {.remedy = next.remedy};
     text_fit(advice.text, sizeof advice.text, "its node is down: %.*s%s%s%s",
-             agent->node.halted ? FAULT_MAX : 250, trouble, advise_on_damage(trouble),
+             agent->node.halted ? FAULT_MAX : 250, trouble, situation_advise_on_exit(trouble),
              *next.text ? "; " : "", next.text);
     return advice;
 }
@@ -161,7 +152,7 @@ static struct advice advise_on_owed_start(const struct agent *agent, const char 
     text_fit(advice.text, sizeof advice.text,
              "its node is down: %.250s%s; its start is owed, and is repeated until it succeeds; "
              "`stagger pause --reason repair` ends that, and needs no turn; %s",
-             trouble, advise_on_damage(trouble), log.text);
+             trouble, situation_advise_on_exit(trouble), log.text);
     return advice;
 }
 

@@ -13,6 +13,7 @@
 #include "node/status/status.h"
 #include "node/guard/guard.h"
 #include "node/guard/witness.h"
+#include "node/upgrade/situation.h"
 
 #define ALONE_MS 60000
 #define CALLED_MAX 5
@@ -81,12 +82,15 @@ static const char *list_down_validators(const struct agent *agent, char text[DOW
 static void report_stopped_chain(const struct agent *agent, int64_t since_ms, struct concerns *all)
 {
     char down[DOWN_MAX], sums[ROLLCALL_SUMMARY_MAX];
+    const struct advice state = situation_is_signing_state_ahead(agent)
+                                    ? situation_advise_on_signing_state(agent)
+                                    : (struct advice){.text = ""};
     rollcall_summarize(rollcall_get(agent->rollcall), sums);
     concern_add(all, MESSAGE_HALTED, MESSAGE_CRITICAL, "", since_ms,
                 "the chain has stopped for everyone, after block %" PRIu64 ": keep this node "
-                "running, and contact the other operators%s%s",
-                view_head(agent_view(agent)).n, *sums ? "; " : list_down_validators(agent, down),
-                sums);
+                "running, and contact the other operators%s%s%s%s",
+                view_head(agent_view(agent)).n, *state.text ? "; " : "", state.text,
+                *sums ? "; " : list_down_validators(agent, down), sums);
 }
 
 /* Reports a node that seems to work on one block, as all nodes can at the end of an epoch. */
@@ -114,6 +118,8 @@ static uint64_t find_node_height(const struct agent *agent)
  * network might then have forked without it, which only a different node can show. */
 static struct advice advise_on_lone_node(const struct agent *agent)
 {
+    if (situation_is_signing_state_ahead(agent))
+        return situation_advise_on_signing_state(agent);
     bool was_restarted = status_measure_start_ms(agent) < alarm_measure_evidence_ms(agent);
     if (!was_restarted || witness_count_peers(agent) != 0 || rpc_endpoint_count(agent->rpc) > 1)
         return advise_restart(agent);

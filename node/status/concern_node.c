@@ -8,7 +8,7 @@
 #include "node/base/name_text.h"
 #include "node/base/phrase.h"
 #include "node/guard/guard.h"
-#include "node/guard/stopped.h"
+#include "node/guard/health.h"
 #include "node/chain/obstacle.h"
 #include "node/backup/backup.h"
 #include "node/backup/folder.h"
@@ -469,18 +469,6 @@ static void check_agent_disk(const struct agent *agent, struct concerns *all)
             room.remedy);
 }
 
-/* Returns whether the node is proven to work, so that concerns about it can end. One that answers
- * might still be stuck: it must also have shown or signed a new block, unless the chain has
- * none. */
-static bool is_node_known_healthy(const struct agent *agent)
-{
-    enum verdict_chain chain = guard_judge_chain(agent);
-    return status_node_answers(agent) && stopped_get_verdict(agent) != STOPPED_EXITING &&
-           (guard_is_node_rising(agent) || status_has_node_just_signed(agent) ||
-            agent->follow.halted || agent->instance.suspended || chain == VERDICT_CHAIN_HALTED ||
-            guard_is_node_resting(agent));
-}
-
 /* Returns whether the node's start is all that there is to say. A further start does not renew
  * that time, and one after a crash or in a repair does not end the outage. */
 static bool is_start_ordinary(const struct agent *agent)
@@ -508,7 +496,7 @@ void concerns_check_node(const struct agent *agent, struct concerns *all)
     bool is_away = agent->turn.started && !coord_between_turns(agent->core.memory.state);
     const char *waits = find_agent_trouble(agent), *new_chain = ours ? find_new_chain(agent) : NULL;
     struct advice advice;
-    concern_mark_known(all, MESSAGE_NODE, is_node_known_healthy(agent));
+    concern_mark_known(all, MESSAGE_NODE, health_judge_node(agent).is_proven);
     check_agent_disk(agent, all);
     bool down = ours && status_explain_node_down(agent, false, &advice);
     if (guard_signs_elsewhere(agent))

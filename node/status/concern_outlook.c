@@ -8,7 +8,6 @@
 #include "node/status/concern_standing.h"
 #include "node/upgrade/loss.h"
 #include "node/upgrade/prospect.h"
-#include "node/upgrade/versions.h"
 
 #define REPORTS_MS 45000 /* in which all agents have read a new plan, and have reported on it */
 
@@ -145,27 +144,4 @@ void concerns_check_loss(const struct agent *agent, struct concerns *all)
         }
     }
     json_decref(loss);
-}
-
-bool concerns_check_held_return(const struct agent *agent, const struct upgrade_report *upgrade,
-                                struct concerns *all)
-{
-    const char *name = upgrade->name;
-    char about[MESSAGE_ABOUT_MAX], records[UNEXPORTED_TEXT_MAX], line[SHELL_TEXT_MAX];
-    if (!loss_is_return_held(agent))
-        return false;
-    const struct shell_line fix = versions_advise(agent, name);
-    bool has_command = *shell_write_line(&fix, line) != '\0';
-    snprintf(about, sizeof about, "%.100s!", name);
-    struct concern *concern = concern_add(
-        all, MESSAGE_HALTED, MESSAGE_CRITICAL, about, 0,
-        "upgrade %s keeps exiting, and a return would lose state: provide a fixed binary%s%s%s "
-        "and run `stagger upgrade retry`, or accept the loss with `stagger upgrade give-up`; "
-        "otherwise this agent gives up at %s; at stake: %s; %.200s",
-        name_shorten(name).text, has_command ? " with `" : "", line, has_command ? "`" : "",
-        report_get_deadline(upgrade), unexported_list(loss_find_at_stake(agent), records),
-        agent->node.failure);
-    if (concern_set_remedy(agent, concern, fix))
-        concern->whose = CONCERN_UPGRADE;
-    return true;
 }

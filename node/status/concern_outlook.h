@@ -16,9 +16,4 @@ void concerns_check_outlook(const struct agent *agent, const struct upgrade_repo
 /* Adds to `all` that a fork or a return would lose records. */
 void concerns_check_loss(const struct agent *agent, struct concerns *all);
 
-/* Adds to `all` that the new version exits, and that the agent waits for a fix because a return
- * would lose records. Returns whether that is so. */
-bool concerns_check_held_return(const struct agent *agent, const struct upgrade_report *upgrade,
-                                struct concerns *all);
-
 #endif

@@ -1,14 +1,11 @@
-/* Finds the concerns about the next upgrade: its vote, what is missing for it, how the halt
- * goes, and how it ended. */
+/* Finds the concerns about the next upgrade: its vote, what is missing for it, and how it ended.
+ * concern_halt.c reports the halt. */
 #include <inttypes.h>
 #include <string.h>
-#include <strings.h>
 
 #include "node/base/json_value.h"
 #include "node/base/name_text.h"
 #include "node/driver/remedy.h"
-#include "node/guard/witness.h"
-#include "node/rollcall/rollcall.h"
 #include "node/runtime/services.h"
 #include "node/state/pace.h"
 #include "node/status/checklist.h"
@@ -19,19 +16,12 @@
 #include "node/upgrade/halt.h"
 #include "node/upgrade/loss.h"
 #include "node/upgrade/missed_fork.h"
-#include "node/upgrade/old_version.h"
+#include "node/upgrade/readiness.h"
 #include "node/upgrade/upgrade.h"
 #include "node/upgrade/versions.h"
-#include "proto/base/encoding.h"
 
 #define FEW_READY_MS 21600000 /* before an upgrade: time enough to reach people */
 #define SOON_MS 3600000       /* whatever is missing then cannot wait for the morning */
-#define LONG_MS 1800000       /* no halt that goes well takes so long */
-#define GOES_MS 60000         /* an agent that continues after a halt has begun by then */
-#define FEW_MS 300000         /* an operator who changes the node by hand is done by then */
-#define RETRY_MS 30000        /* in which a step that has failed once is tried again */
-#define EXITS_MIN 2           /* one exit can be a kill */
-#define CALLED_MAX 5
 
 /* Returns the text after the first ": ", or all of it if there is none. */
 static const char *skip_to_after_colon(const char *text)
@@ -113,18 +103,7 @@ static int64_t estimate_time_left_ms(const struct agent *agent, const struct upg
     int64_t blocks = count_blocks_left(agent, plan);
     if (plan->has_countdown)
         return plan->left_ms;
-    return blocks > 0 ? blocks * pace_measure(agent).idle_ms : FEW_READY_MS;
-}
-
-/* Returns whether the attempt fails on this host: its data cannot be built, or its node keeps
- * exiting. If the new chain makes no blocks for anyone, that is reported instead. */
-static bool does_attempt_fail_here(const struct halt_summary *summary)
-{
-    const struct ladder_memory *m = summary->ladder ? &summary->ladder->memory : NULL;
-    if (!m || m->state == LADDER_BUILDING)
-        return m && m->ends > 0;
-    bool has_blocks = m->state == LADDER_ENROLLED || m->state == LADDER_PROVEN;
-    return m->ends >= EXITS_MIN && (has_blocks || (m->state == LADDER_LAUNCHED && !summary->stops));
+    return blocks > 0 ? blocks * pace_estimate_far_block_ms(agent) : FEW_READY_MS;
 }
 
 /* That is more than having no concern, which a binary on its way, a mere proposal or a halt height
@@ -137,9 +116,9 @@ bool concerns_is_node_ready(const struct agent *agent, const struct upgrade_repo
     if (report_awaits_binary(plan) || (plan->is_proposed && plan->binary != READY_OK) ||
         (plan->announced.is_shown && is_unarmed))
         return false;
-    const struct halt_summary summary = halt_summarize(agent);
     return !is_something_missing(plan) && !plan->asks &&
-           !(agent->follow.halted && (agent->node.fails || does_attempt_fail_here(&summary)));
+           !(agent->follow.halted && agent->node.fails) && plan->facts.need == NEEDS_NOTHING &&
+           plan->facts.defect == DEFECT_NONE;
 }
 
 static json_t *summarize_upgrade(const struct agent *agent, const struct upgrade_report *plan)
@@ -236,7 +215,7 @@ static void check_own_readiness(const struct agent *agent, const struct upgrade_
     enum coord_state state = agent->core.memory.state;
     bool now = false, between = state == COORD_IDLE || state == COORD_DONE;
     char boot[FAULT_MAX];
-    if (plan->subject != REPORT_NOTHING && is_node_unready(plan))
+    if (plan->subject != REPORT_NOTHING && is_node_unready(plan) && !readiness_is_trying(agent))
         report_node_unready(agent, plan, estimate_time_left_ms(agent, plan), all);
     else if (between && agent->core.memory.errand == ERRAND_NONE && agent->node.services &&
              services_describe_pending_reboot(agent->node.services, boot, &now) && now)
@@ -257,181 +236,8 @@ static int64_t estimate_time_to_act_ms(const struct agent *agent, const struct u
     return estimate_time_left_ms(agent, plan);
 }
 
-/* --- the halt: planned, and no alarm as long as it goes as it should --- */
-
-/* Reports that the chain has halted and this node cannot continue, although the others might. */
-static void report_node_stuck_in_upgrade(const struct agent *agent,
-                                         const struct upgrade_report *plan, struct concerns *all)
-{
-    const char *needs = get_needs_text(plan);
-    const struct advice log = remedy_advise_log(agent->settings);
-    const struct shell_line remedy = find_plan_remedy(agent, plan);
-    bool has_remedy = shell_has_command(&remedy);
-    char about[MESSAGE_ABOUT_MAX];
-    snprintf(about, sizeof about, "%.100s!!", plan->name);
-    if (!*plan->needs && plan->asks)
-        concern_set_remedy(
-            agent,
-            concern_add(
-                all, MESSAGE_UNREADY, MESSAGE_CRITICAL, about, 0,
-                "the chain has halted for upgrade %s, and this node is ready and needs your "
-                "confirmation: `stagger upgrade go`",
-                name_shorten(plan->name).text),
-            SHELL_LINE("stagger", "upgrade", "go"));
-    else
-        concern_set_remedy(agent,
-                           concern_add(all, MESSAGE_UNREADY, MESSAGE_CRITICAL, about, 0,
-                                       "its node is stuck in upgrade %s: %s%s%s",
-                                       name_shorten(plan->name).text, needs, has_remedy ? "" : "; ",
-                                       has_remedy ? "" : log.text),
-                           has_remedy ? remedy : log.remedy);
-}
-
-static void report_attempt_failing_here(const struct agent *agent,
-                                        const struct halt_summary *summary, struct concerns *all)
-{
-    const struct advice log = remedy_advise_log(agent->settings);
-    bool builds = summary->ladder->memory.state == LADDER_BUILDING;
-    char about[MESSAGE_ABOUT_MAX], mend[FAULT_MAX];
-    const char *why = summary->failure;
-    snprintf(about, sizeof about, "%.100s!!", summary->name);
-    struct concern *concern =
-        concern_add(all, MESSAGE_UNREADY, MESSAGE_CRITICAL, about, 0,
-                    "upgrade %s fails on this host, where %s: %s%sthe agent keeps trying; %s%s",
-                    name_shorten(summary->name).text,
-                    builds ? "its data cannot be built" : "its node keeps exiting", why,
-                    *why ? "; " : "", builds ? "`stagger explain` shows what was tried" : log.text,
-                    old_version_advise(agent, mend));
-    if (concern_set_remedy(agent, concern, builds ? SHELL_LINE("stagger", "explain") : log.remedy))
-        concern->settle_ms = RETRY_MS;
-}
-
-/* Writes the other validators that the upgrade waits for, as in "anna, 7A3F and 12 more". */
-static void list_awaited_validators(const struct agent *agent, const struct upgrade_report *plan,
-                                    char *text, size_t size)
-{
-    char own[2 * ADDRESS_SIZE + 1];
-    const json_t *who;
-    size_t i, count = 0, used = 0;
-    *text = '\0';
-    hex_encode(agent->self.validator, ADDRESS_SIZE, own);
-    json_array_foreach(plan->ladder.missing, i, who)
-    {
-        const char *name = in_text(who, "moniker"), *address = in_text(who, "address");
-        if (strcasecmp(address, own) == 0 || count++ >= CALLED_MAX || used >= size)
-            continue;
-        used += (size_t)snprintf(text + used, size - used, "%s%.*s", used ? ", " : "",
-                                 *name ? 40 : 8, *name ? name_cut(name, 40).text : address);
-    }
-    if (count > CALLED_MAX && used < size)
-        snprintf(text + used, size - used, " and %zu more", count - CALLED_MAX);
-}
-
-/* Reports, and returns true, if too little voting power takes part in the upgrade and no new block
- * has come, `stood_ms` after the halt. Validators
- * without an agent are not counted, because nothing reports that they have begun. */
-static bool report_too_few_continuing(const struct agent *agent, const struct upgrade_report *plan,
-                                      const struct halt_summary *summary, int64_t stood_ms,
-                                      struct concerns *all)
-{
-    const struct report_power *power = &plan->ladder.power;
-    int64_t go = stood_ms > GOES_MS ? power->halted : power->ready;
-    if (summary->stops)
-        go = power->launched;
-    bool late = stood_ms > FEW_MS;
-    char who[400], about[MESSAGE_ABOUT_MAX];
-    const char *failure = summary->failure;
-    if (plan->subject != REPORT_LADDER || go >= power->needed || plan->ladder.seen > 0)
-        return false;
-    list_awaited_validators(agent, plan, who, sizeof who);
-    snprintf(about, sizeof about, "%.100s%s", plan->name, late ? CONCERN_AFTER_OUTLOOK : "");
-    concern_set_remedy(
-        agent,
-        concern_add(
-            all, MESSAGE_FEW_READY, late ? MESSAGE_CRITICAL : MESSAGE_WARNING, about, 0,
-            "the chain has halted for upgrade %s as planned, but only "
-            "%" PRId64 " of %" PRId64 " voting power is continuing: it needs %" PRId64 "; call "
-            "%s; `stagger upgrade status` shows how far each is%s%s",
-            name_shorten(plan->name).text, go, power->total, power->needed,
-            *who ? who : "the other operators", *failure ? "; on this host, " : "", failure),
-        SHELL_LINE("stagger", "upgrade", "status"));
-    return true;
-}
-
-/* Returns what holds up a halt that is no alarm yet, or NULL if it goes as planned. Without the
- * agents' reports, nothing is promised while the other validators' votes cannot be seen. */
-static const char *describe_halt_delay(const struct agent *agent,
-                                       const struct halt_summary *summary)
-{
-    const json_t *votes = rollcall_get(agent->rollcall);
-    const struct ladder_memory *m = summary->ladder ? &summary->ladder->memory : NULL;
-    if (m && m->ends > 0 && m->state == LADDER_BUILDING)
-        return "has failed to build its data on this host";
-    if (m && m->ends > 0 && m->state == LADDER_LAUNCHED)
-        return "has failed to start on this host";
-    if (in_number(votes, "lacking") > 0)
-        return "waits for more validators";
-    return votes && !summary->ladder ? "is in progress" : NULL;
-}
-
-/* Reports how the halt for an upgrade goes: as planned, too slowly, with too little voting power,
- * or stuck because the new chain makes no blocks. Agents give that up after half an hour; operators
- * who are told can do so at once. */
-static void report_halt_progress(const struct agent *agent, const struct upgrade_report *plan,
-                                 const struct halt_summary *summary, struct concerns *all)
-{
-    bool stops = summary->stops;
-    int64_t silent_ms = agent_silent_ms(agent, 0), due_ms = -plan->left_ms;
-    int64_t stood_ms = silent_ms > due_ms ? silent_ms : due_ms;
-    bool is_long = !stops && stood_ms > LONG_MS;
-    char about[MESSAGE_ABOUT_MAX], stood[INPUT_DURATION_MAX], who[ROLLCALL_SUMMARY_MAX] = "";
-    bool hears_others = !agent_is_follower(agent);
-    if (hears_others && report_too_few_continuing(agent, plan, summary, stood_ms, all))
-        return;
-    if (!stops && !is_long && does_attempt_fail_here(summary))
-        return; /* that is reported already */
-    if (stops && hears_others)
-        list_awaited_validators(agent, plan, who, sizeof who);
-    snprintf(about, sizeof about, "%.100s%s", plan->name, stops || is_long ? "!" : "");
-    enum message_level level = MESSAGE_INFO;
-    const char *trouble = describe_halt_delay(agent, summary), *advice = *who ? "; call " : "";
-    if (stops) {
-        level = MESSAGE_CRITICAL;
-        trouble = "is stuck";
-    } else if (is_long) {
-        level = MESSAGE_WARNING;
-        trouble = "has taken ";
-        advice = hears_others ? "; `stagger upgrade status` shows who is missing" : "";
-    }
-    if (!stops && *rollcall_summarize(rollcall_get(agent->rollcall), who))
-        advice = "; ";
-    struct concern *concern = concern_add(
-        all, MESSAGE_HALTED, level, about, stood_ms > 0 && !stops ? agent_now().ms - stood_ms : 0,
-        "upgrade %s %s%s: %.700s%s%s", name_shorten(plan->name).text,
-        trouble ? trouble : "goes as planned",
-        is_long ? concern_format_duration(stood_ms, stood) : "", skip_to_after_colon(plan->text),
-        advice, who);
-    concern_set_remedy(agent, concern, summary->remedy);
-    if (is_long || stops)
-        concern_set_remedy(agent, concern, SHELL_LINE("stagger", "upgrade", "status"));
-    if (concern)
-        concern->whose = CONCERN_UPGRADE;
-}
-
-/* Returns whether the list already reports a differing genesis, the upgrade's outcome, or a new
- * chain that can still be rolled back. The last is not enough once that chain `stops`. */
-static bool has_attempt_concern(const struct concerns *all, bool stops)
-{
-    for (uint32_t i = 0; i < all->count; i++)
-        if (all->list[i].kind == MESSAGE_DIGEST || (all->list[i].kind == MESSAGE_TRIAL && !stops) ||
-            all->list[i].kind == MESSAGE_VERDICT)
-            return true;
-    return false;
-}
-
-/* During a halt for an upgrade, reports that this node is stuck, or else the halt's progress.
- * Before it, reports whether this node and the network are ready. In the halt, only a ready binary
- * ends a concern about readiness; nothing shows that blocks come again. */
+/* Before a halt, reports whether this node and the network are ready. In the halt, a concern about
+ * readiness ends only when this host lacks nothing, and has KIRA's binary or waits for others. */
 static void check_upgrade_plan(const struct agent *agent, const struct halt_summary *summary,
                                const struct upgrade_report *plan, struct concerns *all)
 {
@@ -440,22 +246,13 @@ static void check_upgrade_plan(const struct agent *agent, const struct halt_summ
     bool passes = facts->next.present && plan->subject == REPORT_NOTHING &&
                   settings_chain(agent->settings)->plans_have_time;
     bool known = agent->turn.started && facts->plan_at.known && !passes;
-    bool stands = agent->follow.halted;
-    bool there = summary->ladder && plan->binary == READY_OK;
+    bool stands = agent->follow.halted || plan->tells_halt;
+    bool there = (summary->ladder && plan->binary == READY_OK) ||
+                 plan->diagnosis.situation == SITUATION_TOO_FEW;
     concern_mark_known(all, MESSAGE_UNREADY, stands && there);
     if (halt_has_network_left(agent))
         return; /* that is the node's concern */
-    if (concerns_check_held_return(agent, plan, all))
-        return;
-    if (stands && (agent->node.fails || is_node_unready(plan) || plan->risks_jail)) {
-        report_node_stuck_in_upgrade(agent, plan, all);
-    } else if (stands) {
-        bool fails_here = does_attempt_fail_here(summary);
-        if (fails_here)
-            report_attempt_failing_here(agent, summary, all);
-        if (!has_attempt_concern(all, summary->stops && !fails_here))
-            report_halt_progress(agent, plan, summary, all);
-    } else if (known) {
+    if (!stands && known) {
         concern_mark_known(all, MESSAGE_UNREADY, true);
         check_own_readiness(agent, plan, all);
     }
@@ -463,32 +260,7 @@ static void check_upgrade_plan(const struct agent *agent, const struct halt_summ
         concerns_check_outlook(agent, plan, estimate_time_to_act_ms(agent, plan), all);
 }
 
-/* --- its genesis and its end --- */
-
-/* Reports a critical concern if, while the agents compare the new chain's genesis, a different one
- * has a third of the voting power, or at least as much as this node's. */
-static void check_genesis_agreement(const struct agent *agent, const struct halt_summary *summary,
-                                    struct concerns *all)
-{
-    const struct ladder_memory *m = &summary->ladder->memory;
-    const struct roll_question same = {
-        .ask = ROLL_GENESIS, .attempt = m->attempt, .hash = m->genesis, .except = summary->self};
-    int64_t ours = summary->self == VALIDATOR_NONE ? 0 : summary->roll->voices[summary->self].power;
-    int64_t with = roll_power(summary->roll, same) + ours, rival = roll_rival(summary->roll, same);
-    if (m->state == LADDER_AGREEING && rival > 0 &&
-        (rival >= with || roll_third(summary->roll, rival)))
-        concern_set_remedy(
-            agent,
-            concern_add(
-                all, MESSAGE_DIGEST, MESSAGE_CRITICAL, summary->name, 0,
-                "%" PRId64 " of %" PRId64 " voting power has a different genesis for upgrade "
-                "%s, and %" PRId64
-                " has this node's: compare the exports, then run `stagger upgrade retry`, or "
-                "`stagger upgrade trust` if this node's is right. The node starts when more than "
-                "two thirds agree",
-                rival, summary->roll->total, name_shorten(summary->name).text, with),
-            SHELL_LINE("stagger", "upgrade", "retry"));
-}
+/* --- its end --- */
 
 /* Adds a concern and returns it, or NULL if the list is full. Below the level of an error it is
  * notified once, with no message when it ends. */
@@ -551,14 +323,16 @@ static void report_upgrade_verdict(const struct agent *agent, const struct halt_
                  m->seen.n, *loss ? "; " : ". You need to do nothing", loss);
         add_event_concern(all, MESSAGE_VERDICT, fresh && !*loss ? MESSAGE_INFO : MESSAGE_WARNING,
                           about, text);
-    } else if (left > 0) {
+    } else if (left > 0 || plan->facts.is_return) {
         snprintf(about, sizeof about, "%.100s failed", summary->name);
-        text_fit(text, sizeof text,
-                 "upgrade %s has failed, and the network returns to the old version: %s",
-                 summary->name, skip_to_after_colon(plan->text));
-        concern_set_remedy(agent,
-                           add_event_concern(all, MESSAGE_VERDICT, MESSAGE_ERROR, about, text),
-                           summary->remedy);
+        if (plan->diagnosis.situation == SITUATION_RETURNING)
+            text_fit(text, sizeof text, "%s", plan->text);
+        else
+            text_fit(text, sizeof text,
+                     "upgrade %s has failed, and the network returns to the old version%s%s",
+                     summary->name, plan->tells_halt ? "" : ": ",
+                     plan->tells_halt ? "" : skip_to_after_colon(plan->text));
+        add_event_concern(all, MESSAGE_VERDICT, MESSAGE_ERROR, about, text);
     }
 }
 
@@ -585,7 +359,6 @@ void concerns_check_upgrade(const struct agent *agent, struct concerns *all)
     concern_mark_known(all, MESSAGE_VERDICT, some || agent->turn.started);
     check_upgrade_votes(agent, all);
     if (some) {
-        check_genesis_agreement(agent, &summary, all);
         report_upgrade_verdict(agent, &summary, plan, all);
         report_upgrade_trial(&summary, plan, all);
         report_unsaved_settings(&summary, all);
@@ -595,55 +368,4 @@ void concerns_check_upgrade(const struct agent *agent, struct concerns *all)
         all->known &= ~(1u << MESSAGE_UNREADY | 1u << MESSAGE_DIGEST);
     concerns_check_loss(agent, all);
     report_release(&report);
-}
-
-/* --- for the last alarm --- */
-
-/* Returns the greatest height of the ladder's present attempt or a later one that other agents or
- * the nodes of chain.others report. Those can have a new chain id. */
-static uint64_t find_ladder_height(const struct agent *agent, const struct halt_summary *summary)
-{
-    const struct chain_comparison *all = chain_comparison(agent->chain);
-    uint64_t best = 0;
-    for (uint32_t i = 0; i < summary->roll->count; i++) {
-        const struct roll_record *record = &summary->roll->voices[i].record;
-        if (record->attempt >= summary->attempt.attempt && record->seen.n > best)
-            best = record->seen.n;
-    }
-    for (uint32_t i = 1; i < all->count; i++)
-        if (witness_is_other_current(agent, i) &&
-            (uint64_t)all->witnesses[i].status.latest_height > best)
-            best = (uint64_t)all->witnesses[i].status.latest_height;
-    return best;
-}
-
-/* Returns whether the ladder is on its way from the halt to the attempt's first block, and nothing
- * has failed here. It has deadlines of its own for the other validators. */
-static bool is_ladder_stepping(const struct halt_summary *summary)
-{
-    const struct ladder_memory *m = summary->ladder ? &summary->ladder->memory : NULL;
-    if (!m || m->state < LADDER_HALTED || m->state == LADDER_ENROLLED || m->state == LADDER_PROVEN)
-        return false;
-    return m->ends < (m->state == LADDER_BUILDING ? 1 : EXITS_MIN);
-}
-
-/* Returns whether the ladder waits for other agents, and hears none: they might have continued. */
-static bool is_ladder_cut_off(const struct agent *agent, enum ladder_state state)
-{
-    bool waits = state == LADDER_HALTED || state == LADDER_AGREEING || state == LADDER_FAILED;
-    return waits && agent->gossip && gossip_stats(agent->gossip).silent_ms > GOES_MS;
-}
-
-struct halt_progress status_get_halt_progress(const struct agent *agent)
-{
-    const struct halt_summary summary = halt_summarize(agent);
-    if (!summary.ladder)
-        return (struct halt_progress){.stage = 0};
-    bool has_begun = summary.ladder->memory.begun;
-    return (struct halt_progress){.stage = summary.ladder->memory.state,
-                                  .is_stepping =
-                                      is_ladder_stepping(&summary) &&
-                                      !is_ladder_cut_off(agent, summary.ladder->memory.state),
-                                  .first = has_begun ? summary.attempt.first.n : 0,
-                                  .seen = has_begun ? find_ladder_height(agent, &summary) : 0};
 }

@@ -44,19 +44,8 @@ struct validator_status status_compute(const struct agent *agent);
 
 /* Returns the phrase for a time without new blocks. It blames the chain only if that is proven. */
 const char *status_describe_stillness(const struct agent *agent);
-/* Returns whether an upgrade at a height fails on this host while the chain is seen to move. */
+/* Returns whether the chain is seen to continue after an upgrade that this node has not finished. */
 bool status_does_upgrade_fail_alone(const struct agent *agent);
-
-/* How far an upgrade with a halt has come; all zero if there is none. */
-struct halt_progress {
-    uint32_t stage; /* changes with each of its steps */
-    /* it is on its way to the attempt's first block, and nothing has failed here */
-    bool is_stepping;
-    uint64_t first; /* that block; 0: no attempt has begun */
-    uint64_t seen;  /* the latest block of this attempt or a later one that others report */
-};
-
-struct halt_progress status_get_halt_progress(const struct agent *agent); /* concern_upgrade.c */
 
 #define STATUS_PEERS_MAX 48
 /* Writes "; it has 3 peers", or "" if that is not known. Returns `text`. */

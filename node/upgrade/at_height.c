@@ -297,8 +297,8 @@ static void remember_early_upgrade_info(struct upgrade_at_height *at_height)
 }
 
 /* Sets facts->halted and node.halted if the operator's halt-height or halt-time has stopped the
- * node. Sets at_height->is_stuck if a new binary hangs, or if those settings were removed while the
- * node answers: it reads them only at its start. One that has exited is started by its driver. */
+ * node. Sets at_height->is_stuck if a new binary hangs, or if those settings or its signing state
+ * were reset while it answers: it reads them only at its start, and no turn comes in an upgrade. */
 static void check_halt_settings(struct agent *agent, bool ours)
 {
     struct upgrade_at_height *at_height = &agent->upgrade->at_height;
@@ -327,7 +327,8 @@ static void check_halt_settings(struct agent *agent, bool ours)
     else if (!at_height->is_stuck && hangs)
         agent_say(agent, LEVEL_INFO, "upgrade %s: its binary hangs, and the node is started again",
                   name_shorten(agent->owner.life.upgrade.name).text);
-    at_height->is_stuck = at_height->manages && (is_freed || hangs);
+    bool has_stale_state = agent->guard.signing.needs_restart && agent->node.awaits_upgrade;
+    at_height->is_stuck = at_height->manages && (is_freed || hangs || has_stale_state);
 }
 
 /* Notes an upgrade as needed if the node's log says that its data are from after it, as

@@ -14,8 +14,7 @@
 #define OPENS_MS 120000   /* a node that has nothing to convert answers by then */
 #define UNHEARD_MS 300000 /* half of the ten minutes that the SDK's default forgives */
 
-/* Returns whether the upgrade that is reported has been installed, and has not succeeded yet. */
-static bool is_on_trial(const struct agent *agent)
+bool at_height_is_on_trial(const struct agent *agent)
 {
     const struct life *life = &agent->owner.life;
     return life_awaits_upgrade(life) && life_is_about(life, &agent->upgrade->at_height.plan);
@@ -43,11 +42,12 @@ const char *at_height_explain_verdict(const struct agent *agent, enum verdict ve
     return zclock_mono() - at_height->answers_ms >= WELL_MS ? NULL : "";
 }
 
-/* Returns the last block that nodes can have stored before they run the version on trial. At a
- * halt-height, SDK 0.50 up to 0.50.9 refuses only the block after it. */
-static uint64_t find_last_old_block(const struct agent *agent)
+/* At a halt-height, SDK 0.50 up to 0.50.9 refuses only the block after it. */
+uint64_t at_height_find_last_old_block(const struct agent *agent)
 {
-    const struct height_plan *plan = &agent->owner.life.upgrade;
+    const struct life *life = &agent->owner.life;
+    const struct height_plan *plan =
+        life_awaits_upgrade(life) ? &life->upgrade : &agent->upgrade->at_height.plan;
     const struct agreed_record *record = &agent->upgrade->agreed->record;
     return plan->height + (agreed_is_plan(record, plan) && record->sdk != SDK_EXITS);
 }
@@ -60,7 +60,8 @@ bool at_height_has_halted(const struct agent *agent)
         return plan->height > 0 && at_height->facts.head == plan->height;
     /* the others do not run it yet either */
     bool first = life_awaits_upgrade(&agent->owner.life) &&
-                 at_height->facts.head <= find_last_old_block(agent) && !agent->node.halted;
+                 at_height->facts.head <= at_height_find_last_old_block(agent) &&
+                 !agent->node.halted;
     return at_height->early || at_height_is_switching(agent) || at_height_has_failed(at_height) ||
            first || height_find_due_plan(&at_height->facts).height > 0 ||
            at_height->machine.stands.ms > 0;
@@ -77,12 +78,12 @@ enum ready_state at_height_get_readiness(const struct agent *agent, const char *
 {
     const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
     enum ready_state state = versions_get_readiness(agent, text);
-    if (is_on_trial(agent) && at_height_is_overruled(agent)) {
+    if (at_height_is_on_trial(agent) && at_height_is_overruled(agent)) {
         *text = "the version that you have forced is installed; "
                 "if the node halts at that height with it, the upgrade is repeated";
         return READY_OK;
     }
-    if (is_on_trial(agent)) {
+    if (at_height_is_on_trial(agent)) {
         *text = agent_is_follower(agent)
                     ? "it is installed, and the node is not in sync with it yet"
                     : "it is installed, and this validator has not signed with it yet";
@@ -100,7 +101,7 @@ bool at_height_lacks_version(const struct agent *agent)
     const struct next_binary *program = &agent->upgrade->program;
     const char *text;
     enum ready_state state = versions_get_readiness(agent, &text);
-    if (at_height->early || (at_height_get_failing_name(agent) && is_on_trial(agent)))
+    if (at_height->early || (at_height_get_failing_name(agent) && at_height_is_on_trial(agent)))
         return true;
     if (versions_are_unseen(agent)) /* only reinit can find that out */
         return *at_height->failure.text && runtime_has_reinit_failed(agent->runtime);
@@ -137,7 +138,7 @@ static int64_t measure_silence_ms(const struct agent *agent)
 bool at_height_risks_jail(const struct agent *agent)
 {
     int64_t tolerated_ms = agent_tolerated_downtime_ms(agent);
-    if (!is_on_trial(agent) || !settings_watches_only(agent->settings) ||
+    if (!at_height_is_on_trial(agent) || !settings_watches_only(agent->settings) ||
         agent_is_follower(agent) || agent->node.halted || does_other_node_answer(agent))
         return false;
     return measure_silence_ms(agent) >= (tolerated_ms > 0 ? tolerated_ms / 2 : UNHEARD_MS);
@@ -169,98 +170,22 @@ static void describe_reminder(const struct agent *agent, char *text, size_t size
                  name_shorten(plan->name).text, plan->height, why.text);
 }
 
-static const char *describe_current_step(const struct agent *agent)
+const char *at_height_describe_step(const struct agent *agent)
 {
     static const char *const steps[] = {
-        [STEP_NONE] = "it cannot continue without the new version",
+        [STEP_NONE] = "the node has halted, and cannot continue without the new version",
         [STEP_STOP] = "the node is being stopped",
         [STEP_REINIT] = "its data is backed up, and the new version is installed",
         [STEP_START] = "the new version is starting"};
     enum coord_step_kind step = at_height_is_switching(agent) ? agent->node.step : STEP_NONE;
+    if (step == STEP_NONE && at_height_is_on_trial(agent))
+        return agent->guard.progress.answers ? "its version runs" : steps[STEP_START];
     if (step == STEP_REINIT && !runtime_makes_backups(agent->runtime))
         return "the new version is installed, without a backup";
     return steps[step];
 }
 
-/* Describes an installed version that does not work. Only a voted plan can be skipped. */
-static void describe_failing_version(const struct agent *agent, char *text, size_t size)
-{
-    const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
-    const struct height_plan *plan = &at_height->plan;
-    const struct shell_line bring = versions_advise(agent, plan->name);
-    char line[SHELL_TEXT_MAX], skip[FAULT_MAX] = "";
-    if (!agreed_is_plan(&agent->upgrade->agreed->record, plan))
-        snprintf(skip, sizeof skip,
-                 "; the previous one can follow only if the network skips the upgrade with "
-                 "--unsafe-skip-upgrades %" PRIu64 " (\"An upgrade fails\" in OPERATOR.md)",
-                 plan->height);
-    snprintf(text, size,
-             "upgrade %s at height %" PRIu64 " does not work here: %.200s; bring a binary "
-             "that works, and it is used at once: `%s`%s",
-             name_shorten(plan->name).text, plan->height, at_height->failure.text,
-             shell_write_line(&bring, line),
-             *skip ? skip : " (the previous one cannot follow this chain any more)");
-}
-
-/* Describes an upgrade whose latest try has failed, or whose version does not work. */
-static void describe_failure(const struct agent *agent, char *text, size_t size)
-{
-    const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
-    const struct height_plan *plan = &at_height->plan;
-    const struct shell_line bring = versions_advise(agent, plan->name);
-    char line[SHELL_TEXT_MAX];
-    int used = 0;
-    if (versions_advise_earlier(agent, at_height->failure.text).count > 0)
-        snprintf(text, size,
-                 "upgrade %s at height %" PRIu64 " has come too early for the node's data: "
-                 "`%s`" VERSIONS_EARLIER_EFFECT,
-                 name_shorten(plan->name).text, plan->height, shell_write_line(&bring, line));
-    else if (is_on_trial(agent) && !at_height_is_switching(agent))
-        describe_failing_version(agent, text, size);
-    else
-        used = snprintf(text, size,
-                        "the node has halted at height %" PRIu64 " for upgrade %s: the last try "
-                        "failed, and the next one follows: %.200s",
-                        plan->height, name_shorten(plan->name).text, at_height->failure.text);
-    if (used > 0 && (size_t)used < size && versions_are_unseen(agent) &&
-        at_height_lacks_version(agent))
-        snprintf(text + used, size - (size_t)used,
-                 "; if your version has a different name, `%s` installs it",
-                 shell_write_line(&bring, line));
-}
-
-/* Describes a node that has halted for the upgrade. `readiness` is the text about its version. */
-static void describe_halt(const struct agent *agent, const char *readiness, char *text, size_t size)
-{
-    const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
-    const struct height_plan *plan = &at_height->plan;
-    const struct shell_line bring = versions_advise(agent, plan->name);
-    bool works = at_height_is_switching(agent);
-    char line[SHELL_TEXT_MAX];
-    const char *unused;
-    if (!works && versions_get_readiness(agent, &unused) == READY_ABSENT)
-        snprintf(text, size,
-                 "the node has halted at height %" PRIu64 " for upgrade %s: it cannot continue "
-                 "without the new version: `%s` brings it (%.*s)",
-                 plan->height, name_shorten(plan->name).text, shell_write_line(&bring, line),
-                 (int)strcspn(readiness, ";"), readiness);
-    else
-        snprintf(text, size, "the node has halted at height %" PRIu64 " for upgrade %s: %s%s%s",
-                 plan->height, name_shorten(plan->name).text, describe_current_step(agent),
-                 works ? "" : ": ", works ? "" : readiness);
-}
-
-static void describe_early_version(const struct agent *agent, char *text, size_t size)
-{
-    const struct height_plan *plan = &agent->upgrade->at_height.plan;
-    const struct shell_line back = versions_advise(agent, plan->name);
-    char line[SHELL_TEXT_MAX];
-    snprintf(text, size,
-             "the version of upgrade %s is installed, and cannot run before height %" PRIu64
-             ": `%s` brings the previous one back",
-             name_shorten(plan->name).text, plan->height, shell_write_line(&back, line));
-}
-
+/* In a halt the diagnosis replaces this sentence, unless someone else upgrades the host. */
 bool at_height_describe(const struct agent *agent, char *text, size_t size)
 {
     const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
@@ -271,21 +196,15 @@ bool at_height_describe(const struct agent *agent, char *text, size_t size)
         return false;
     if (!at_height->manages)
         describe_reminder(agent, text, size);
-    else if (at_height->early)
-        describe_early_version(agent, text, size);
     else if (at_height_has_failed(at_height))
-        describe_failure(agent, text, size);
-    else if (at_height_risks_jail(agent))
-        snprintf(text, size,
-                 "upgrade %s at height %" PRIu64 ": its version has not opened its RPC, and "
-                 "might still be converting the data; without chain.others the agent cannot tell "
-                 "whether the chain continues, and this validator would be jailed then",
-                 name_shorten(plan->name).text, plan->height);
-    else if (is_on_trial(agent) && !at_height_is_switching(agent))
+        snprintf(text, size, "upgrade %s at height %" PRIu64 " does not work here: %.200s",
+                 name_shorten(plan->name).text, plan->height, at_height->failure.text);
+    else if (at_height_is_on_trial(agent) && !at_height_is_switching(agent))
         snprintf(text, size, "upgrade %s at height %" PRIu64 ": %s", name_shorten(plan->name).text,
                  plan->height, readiness);
     else if (at_height_has_halted(agent))
-        describe_halt(agent, readiness, text, size);
+        snprintf(text, size, "the node has halted at height %" PRIu64 " for upgrade %s: %s",
+                 plan->height, name_shorten(plan->name).text, readiness);
     else
         snprintf(text, size, "upgrade %s comes at height %" PRIu64 "%s: %s",
                  name_shorten(plan->name).text, plan->height,

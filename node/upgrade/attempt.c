@@ -199,6 +199,15 @@ uint32_t attempt_read_exported(const char *home, const char *plan, uint32_t atte
                : 0;
 }
 
+bool attempt_has_export_failed(const char *home, const char *plan)
+{
+    struct fault ignored;
+    struct attempt_work work = {.fault = &ignored};
+    char note[SMALL];
+    return locate_upgrade_folder(home, &work) &&
+           read_plan_note(work.store, ATTEMPT_EXPORT_FAILED, plan, note);
+}
+
 bool attempt_keep_halt_data(const char *home, const char *plan, struct fault *fault)
 {
     struct attempt_work work = {.fault = fault};

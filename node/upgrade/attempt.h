@@ -13,6 +13,7 @@
  *         0/fix                  the version that it names instead, since a fixed binary has come
  *         0/fixed                its SHA-256 with that version
  *         0/exported             the modules of chain/unexported.h whose records the export has
+ *         export-failed          the old version's latest export has failed
  *         keep                   the upgrade has lost records, which only halt/ still has
  *
  *     attempt_make()      copies the data of the halt --> N/data
@@ -44,6 +45,7 @@
 #include "node/home/cosmovisor.h"
 #include "node/settings/settings.h"
 
+#define ATTEMPT_EXPORT_FAILED "export-failed"
 #define ATTEMPT_PLAN_MAX 65     /* with its terminator */
 #define ATTEMPT_VERSION_MAX 128 /* of a genesis, likewise */
 
@@ -121,6 +123,8 @@ struct attempt_genesis attempt_read_genesis(const char *home, uint32_t attempt,
 
 /* Returns the modules of chain/unexported.h whose records were in the export for this attempt. */
 uint32_t attempt_read_exported(const char *home, const char *plan, uint32_t attempt);
+/* Returns whether the old version's latest export for this plan has failed. */
+bool attempt_has_export_failed(const char *home, const char *plan);
 /* Keeps later upgrades from removing the data of this plan's halt (A1). */
 MUST_CHECK bool attempt_keep_halt_data(const char *home, const char *plan, struct fault *fault);
 /* Writes where those data are, or "" if they are gone. Returns `path`. */

@@ -14,6 +14,7 @@
 #include "node/genesis/rollback.h"
 #include "node/genesis/update.h"
 #include "node/base/disk.h"
+#include "node/base/file.h"
 #include "node/chain/session.h"
 #include "node/chain/unexported.h"
 #include "node/upgrade/attempt.h"
@@ -51,6 +52,19 @@ static bool create_export_home(const struct attempt_work *work, const char *home
     good = good && symlink(from, to) == 0;
     snprintf(to, sizeof to, "%.3000s/data", home);
     return (good && symlink(work->halt, to) == 0) || disk_fault(home, work->fault);
+}
+
+/* Notes whether the old version has exported a state. Only one that has not can be replaced. */
+static void note_export(const struct attempt_work *work, bool has_worked)
+{
+    char line[ATTEMPT_PLAN_MAX + 2];
+    struct fault ignored;
+    int OPENED store = disk_folder(work->store, &ignored);
+    snprintf(line, sizeof line, "%s \n", work->attempt->plan);
+    if (store >= 0 && has_worked)
+        (void)unlinkat(store, ATTEMPT_EXPORT_FAILED, 0);
+    else if (store >= 0)
+        (void)!file_put(store, ATTEMPT_EXPORT_FAILED, line, strlen(line), true, &ignored);
 }
 
 /* Checks that the export is of the chain's last block, which its node has stored and not
@@ -357,9 +371,10 @@ bool attempt_write_genesis(const struct attempt_work *work, const char *folder,
     snprintf(path, sizeof path, "%.3000s/genesis.json", folder);
     if (!create_export_home(work, home))
         return false;
-    bool whole =
-        program_run_with_arguments(attempt->program, words, home, out, EXPORT_MS, work->fault) &&
-        (export = state_open(out, work->fault)) && check_export_height(work, export);
+    if (program_run_with_arguments(attempt->program, words, home, out, EXPORT_MS, work->fault))
+        export = state_open(out, work->fault);
+    note_export(work, export != NULL);
+    bool whole = export && check_export_height(work, export);
     bool good = (whole ? convert_export(work, export, path, genesis)
                        : fetch_genesis_from_others(work, path, genesis)) &&
                 attempt_set_owner(work, path);

@@ -16,10 +16,9 @@ struct halt_summary {
     const struct ladder *ladder;
     const char *name;
     struct ladder_rung attempt;
-    bool stops;                     /* it makes no blocks, or no more */
-    bool is_past_return;            /* that has happened too late to abandon the attempt */
+    bool is_past_return;            /* it makes no blocks, and it is too late to abandon it */
     bool lacks_settings;            /* the new version runs, and a return could not restore them */
-    struct shell_line remedy;       /* for what it waits for */
+    struct ladder_say wait;         /* what it waits for */
     char failure[HALT_FAILURE_MAX]; /* the latest error of this host's build or node, or "" */
     const struct roll *roll;
     const struct journal_voter *voters; /* the validators that `roll` counts */
@@ -29,5 +28,11 @@ struct halt_summary {
 
 /* Returns the summary of the upgrade with a halt; its `ladder` is NULL if there is none. */
 struct halt_summary halt_summarize(const struct agent *agent);
+
+struct halt;
+
+/* Tells the state machine that the attempt's node has exited, or could not be started. A missing
+ * binary is no exit of the version. */
+void halt_steps_report_exit(struct halt *halt);
 
 #endif

@@ -12,10 +12,8 @@
 #include "node/upgrade/binary_groups.h"
 #include "node/upgrade/internal.h"
 #include "node/upgrade/missed_fork.h"
-#include "node/upgrade/old_version.h"
 #include "node/upgrade/readiness.h"
 #include "coord/upgrade_say.h"
-#include "node/upgrade/versions.h"
 
 #define LISTED_MAX 100
 #define LATE_MS 60000 /* after its time, a plan no longer "comes" */
@@ -204,7 +202,7 @@ static bool is_voter_awaited(const struct halt *halt, uint32_t who, const struct
     const struct roll_record record = get_voter_record(halt, who);
     if (is_before_halt(halt)) {
         enum outlook_part part = halt_classify_voter(halt, who);
-        return part < OUTLOOK_READY && part != OUTLOOK_UNTOLD;
+        return outlook_get_share(part) > OUTLOOK_SHARE_READY && part != OUTLOOK_UNTOLD;
     }
     if (halt_is_planned(halt))
         return record.word < ROLL_READY;
@@ -312,10 +310,11 @@ static const char *describe_missing_files(const struct halt *halt)
     const struct ladder_memory *m = &halt->core.memory;
     enum ready_state program = ready_get_state(halt->program->ready);
     bool absent = program == READY_ABSENT || program == READY_UNFIT;
+    bool is_launch_barred = (m->state == LADDER_LAUNCHED || m->state == LADDER_ENROLLED) &&
+                            (program == READY_ABSENT || halt->kept.placed == 0);
+    bool is_needed = absent && m->attempt == 0 && (m->state < LADDER_AGREEING || is_launch_barred);
     if (!halt_is_planned(halt))
-        return absent && m->attempt == 0 && m->state < LADDER_AGREEING
-                   ? ready_get_text(halt->program->ready)
-                   : "";
+        return is_needed ? ready_get_text(halt->program->ready) : "";
     if (*halt_describe_hindrance(halt))
         return halt_describe_hindrance(halt);
     return program != READY_OK ? ready_get_text(halt->program->ready) : "";
@@ -363,28 +362,6 @@ static struct statement build_own_statement(const struct halt *halt)
     return statement;
 }
 
-/* Returns the command that the operator can run to end a wait, or an empty one. `line` is the
- * LINE_WAIT_* id of the message about that wait, and the command is the first that this message
- * recommends. */
-static struct shell_line find_remedy(const struct halt *halt, uint32_t line)
-{
-    switch (line) {
-    case LINE_WAIT_GENESIS:
-        return SHELL_LINE("stagger", "upgrade", "trust");
-    case LINE_WAIT_STALLED:
-    case LINE_WAIT_GIVEN_UP:
-    case LINE_WAIT_NO_BLOCKS:
-        return SHELL_LINE("stagger", "upgrade", "give-up");
-    case LINE_WAIT_BLOCKS:
-    case LINE_WAIT_OURS:
-        return SHELL_LINE("stagger", "upgrade", "retry");
-    case LINE_WAIT_PATCH:
-        return versions_advise(halt->agent, halt->kept.name);
-    default:
-        return (struct shell_line){.count = 0};
-    }
-}
-
 /* Returns whether the new version is installed and on trial, and the old one's settings are not
  * saved. */
 static bool lacks_saved_settings(const struct halt *halt)
@@ -403,11 +380,10 @@ struct halt_summary halt_summarize(const struct agent *agent)
         return (struct halt_summary){.name = "", .self = VALIDATOR_NONE};
     bool waits = find_wait(halt, &wait);
     struct halt_summary summary = {
-        .remedy = waits ? find_remedy(halt, wait.say.line) : (struct shell_line){.count = 0},
+        .wait = waits ? wait.say : (struct ladder_say){.line = LINE_NONE},
         .ladder = &halt->core,
         .name = halt->kept.name,
         .attempt = halt_get_attempt(halt),
-        .stops = halt->core.memory.begun && waits && is_waiting_for_blocks(&wait),
         .is_past_return = waits && is_wait_past_return(&wait),
         .lacks_settings = lacks_saved_settings(halt),
         .roll = &halt->voters.roll,
@@ -469,36 +445,31 @@ static void describe_return(const struct halt *halt, const struct report_power *
                      : "");
 }
 
-/* Describes an upgrade whose chain has halted. The error of a build or of the node comes before
- * the rest, since alerts cut long texts. */
-static void describe_attempt(const struct halt *halt, const struct ladder_wait *wait,
-                             const char *waiting, char *text, size_t size)
+const char *halt_describe_step(const struct halt *halt)
 {
     const struct ladder_memory *m = &halt->core.memory;
-    char failure[HALT_FAILURE_MAX], more[FAULT_MAX] = "";
-    const char *state = describe_ladder_state(m->state);
-    bool has_failed = *halt_describe_failure(halt, failure) != '\0';
-    if (is_waiting_for_blocks(wait)) {
-        snprintf(text, size, "upgrade %s: %s%s%s", name_shorten(halt->kept.name).text, failure,
-                 has_failed ? "; " : "", waiting);
-        return;
-    }
-    if (m->state == LADDER_LAUNCHED && m->ends > 0) {
-        state = "the node has exited without a block, and is started again";
-        waiting = "";
-    } else if (m->state == LADDER_BUILDING && m->ends > 0) {
-        state = "data and genesis could not be made, and that is tried again";
-        old_version_advise(halt->agent, more);
-    } else if (m->state == LADDER_ENROLLED) {
+    if (m->state < LADDER_HALTED)
+        return "the chain has halted";
+    if (m->state == LADDER_LAUNCHED && halt->agent->guard.progress.answers)
+        return "its node runs, and has no block yet";
+    if (m->state == LADDER_LAUNCHED && m->ends > 0)
+        return "its node has exited without a block, and is started again";
+    return describe_ladder_state(m->state);
+}
+
+/* Describes an attempt whose chain this node follows. Before that, the diagnosis speaks. */
+static void describe_attempt(const struct halt *halt, char *text, size_t size)
+{
+    const struct ladder_memory *m = &halt->core.memory;
+    char more[FAULT_MAX] = "";
+    if (m->state == LADDER_ENROLLED)
         snprintf(more, sizeof more,
-                 "%s nothing is final before block %" PRIu64 ": a rollback loses it",
-                 has_failed ? ";" : ", and", halt_get_attempt(halt).first.n + halt->policy.trial);
-    } else {
+                 ", and nothing is final before block %" PRIu64 ": a rollback loses it",
+                 halt_get_attempt(halt).first.n + halt->policy.trial);
+    else
         linger_describe(halt, more, sizeof more);
-    }
-    snprintf(text, size, "upgrade %s, attempt %" PRIu32 ": %s%s%s%s%s%s",
-             name_shorten(halt->kept.name).text, m->attempt, state, has_failed ? ": " : "", failure,
-             more, *waiting ? "; " : "", waiting);
+    snprintf(text, size, "upgrade %s, attempt %" PRIu32 ": %s%s",
+             name_shorten(halt->kept.name).text, m->attempt, describe_ladder_state(m->state), more);
 }
 
 void halt_describe(const struct halt *halt, char *text, size_t size)
@@ -506,7 +477,6 @@ void halt_describe(const struct halt *halt, char *text, size_t size)
     const struct ladder_memory *m = &halt->core.memory;
     const struct report_power count = halt_sum_power(halt);
     char when[TURNS_TIME_MAX], network[160] = "", waiting[300] = "";
-    struct ladder_wait wait = {.question.ask = ROLL_HEARD};
     const struct rehearsal_text needs = describe_missing_needs(halt);
     const char *why = *needs.text ? needs.text : ready_get_text(halt->program->ready);
     bool is_ready = get_own_record(halt).word == ROLL_READY && !halt->is_host_unfit &&
@@ -516,8 +486,6 @@ void halt_describe(const struct halt *halt, char *text, size_t size)
                  name_shorten(halt->kept.name).text, turns_time(m->plan.time, when));
         return;
     }
-    if (find_wait(halt, &wait))
-        ladder_sentence(&wait.say, waiting, sizeof waiting);
     if (halt_is_planned(halt))
         describe_return(halt, &count, waiting, sizeof waiting);
     if (halt->voters.roll.count > 1 && !agent_is_follower(halt->agent))
@@ -533,7 +501,7 @@ void halt_describe(const struct halt *halt, char *text, size_t size)
             why, network, halt->asks ? "; it needs your confirmation: `stagger upgrade go`" : "",
             *waiting ? "; " : "", waiting);
     else
-        describe_attempt(halt, &wait, waiting, text, size);
+        describe_attempt(halt, text, size);
 }
 
 /* --- the report --- */

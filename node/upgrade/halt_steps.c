@@ -399,14 +399,37 @@ static void report_build_result(struct halt *halt, bool ok)
     halt->event(halt, event);
 }
 
+/* Returns whether the new version cannot have run, as its file or image is gone. Only a test shows
+ * that of an image, and the first failed installation asks for one. */
+static bool is_new_binary_missing(const struct halt *halt)
+{
+    const struct next_binary *program = halt->program;
+    if (!halt_get_attempt(halt).new_program)
+        return false;
+    if (program->has_tree && runtime_driver(halt->agent->settings)->uses_tree)
+        return !ready_is_binary_installed(&program->tree, halt->kept.name);
+    return halt->kept.placed == 0 && ready_get_state(program->ready) != READY_OK;
+}
+
+void halt_steps_report_exit(struct halt *halt)
+{
+    bool is_missing = is_new_binary_missing(halt);
+    bool is_in_doubt = halt->kept.placed == 0 && halt->core.memory.ends == 0;
+    if ((is_missing || is_in_doubt) && ready_get_state(halt->program->ready) == READY_OK)
+        ready_poll_binary(halt->program->ready, "", NULL, false); /* it is looked for again */
+    halt_exit_record(halt);
+    halt->event(halt, (struct ladder_event){.kind = is_missing ? LADDER_PREPARED : LADDER_ENDED});
+}
+
 void halt_steps_end_change(struct halt *halt, enum owner_goal goal, bool ok)
 {
     if (goal == WANT_BUILD) {
         report_build_result(halt, ok);
     } else if (goal == WANT_STOP) {
+        uint32_t *failed_stops = &halt->agent->upgrade->situation.failed_stops;
+        *failed_stops = ok ? 0 : *failed_stops + 1;
         halt->event(halt, (struct ladder_event){.kind = LADDER_STOPPED, .ok = ok});
     } else if (!ok) {
-        halt_exit_record(halt);
-        halt->event(halt, (struct ladder_event){.kind = LADDER_ENDED});
+        halt_steps_report_exit(halt);
     }
 }

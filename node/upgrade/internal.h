@@ -40,6 +40,7 @@
 #include "node/upgrade/name_check.h"
 #include "node/upgrade/notes.h"
 #include "node/upgrade/sentries.h"
+#include "node/upgrade/situation.h"
 #include "node/upgrade/upgrade.h"
 #include "node/upgrade/versions.h"
 #include "proto/gossip/host_note.h"
@@ -529,8 +530,8 @@ struct upgrade {
     struct upgrade_loss loss;
     struct upgrade_readiness readiness;
     struct plan_notes notes;
-    struct situation_watch *situation; /* situation.h */
-    struct halt halt;                  /* halt_internal.h */
+    struct situation_watch situation;
+    struct halt halt; /* halt_internal.h */
 };
 
 /* Updates follow.halted. Call it after anything that might change halt_has_begun() or

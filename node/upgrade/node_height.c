@@ -243,10 +243,8 @@ void node_height_record_exit(struct agent *agent)
     struct halt *halt = &agent->upgrade->halt;
     if (upgrade_now(agent).ms >= halt->kept.memory.plan.time.ms)
         agent->upgrade->node.falls++;
-    if (!halt_is_launched(halt))
-        return;
-    halt_exit_record(halt);
-    halt->event(halt, (struct ladder_event){.kind = LADDER_ENDED});
+    if (halt_is_launched(halt))
+        halt_steps_report_exit(halt);
 }
 
 /* --- the chain's height --- */

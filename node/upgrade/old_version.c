@@ -22,13 +22,27 @@ void old_version_get(const struct agent *agent, char before[RUNTIME_TARGET_MAX])
         snprintf(before, RUNTIME_TARGET_MAX, "%s", runtime_way_back(agent->runtime));
 }
 
+/* Returns whether the old version's export has failed, or cannot even be run. A build can fail for
+ * many other reasons, for which a different version must not become the one of a return. */
+static bool is_old_version_at_fault(const struct agent *agent)
+{
+    const struct halt *halt = &agent->upgrade->halt;
+    char plan[HEX_TEXT(HASH_SIZE)], before[RUNTIME_TARGET_MAX];
+    struct runtime_beside old;
+    struct fault ignored;
+    hex_encode(halt->core.memory.plan.id, HASH_SIZE, plan);
+    old_version_get(agent, before);
+    return attempt_has_export_failed(halt->home, plan) ||
+           !runtime_beside(agent->runtime, before, &old, &ignored);
+}
+
 bool old_version_can_be_replaced(const struct agent *agent, const char *version)
 {
     const struct halt *halt = &agent->upgrade->halt;
     const struct ladder_memory *m = &halt->core.memory;
     return agent->instance.suspended && agent->runtime && m->state == LADDER_BUILDING &&
            m->ends > 0 && halt_get_attempt(halt).form != FORM_DATA &&
-           strcasecmp(version, halt->kept.name) != 0;
+           strcasecmp(version, halt->kept.name) != 0 && is_old_version_at_fault(agent);
 }
 
 bool old_version_replace(struct agent *agent, const char *version, struct fault *fault)

@@ -9,7 +9,7 @@
 /* Writes the name by which the driver knows the old version. */
 void old_version_get(const struct agent *agent, char before[RUNTIME_TARGET_MAX]);
 
-/* Returns whether the attempt's genesis cannot be built, so that `version` can take its place. */
+/* Returns whether the old version cannot export its state, so that `version` can take its place. */
 bool old_version_can_be_replaced(const struct agent *agent, const char *version);
 
 /* Saves that `version` is the old version of this upgrade, and has the attempt built again. */

@@ -6,6 +6,7 @@
 
 #include "node/upgrade/internal.h"
 #include "node/upgrade/readiness.h"
+#include "proto/base/encoding.h"
 
 #define RELEASES_MAX 16 /* further ones cannot be the one that counts */
 
@@ -89,4 +90,60 @@ bool releases_explain_own(const struct agent *agent, char text[FAULT_MAX])
              "a fork needs one release, but this host has prepared %s, and others %s%s", own,
              leading, releases_is_of_plan(agent, leading) ? ", which the plan names" : "");
     return true;
+}
+
+/* --- in the halt --- */
+
+#define DIGEST_BYTES (HOST_NOTE_RELEASE_MAX / 2) /* that fit into the place of a name */
+
+/* Returns a note whose release is the beginning of this digest, or "" if that is NULL or zeros. */
+static struct host_note name_by_digest(const uint8_t *digest)
+{
+    static const uint8_t none[DIGEST_BYTES];
+    struct host_note note = {.is_told = true};
+    if (digest && memcmp(digest, none, sizeof none) != 0)
+        hex_encode(digest, DIGEST_BYTES, note.release);
+    return note;
+}
+
+static struct host_note read_voter_release(const struct agent *agent, uint32_t who, bool is_named)
+{
+    const struct halt *halt = &agent->upgrade->halt;
+    const uint8_t *address = halt->voters.voters[who].validator;
+    struct statement statement;
+    if (is_named)
+        return readiness_read_note(agent, address);
+    if (who == halt->voters.self)
+        return name_by_digest(ready_get_digest(halt->program->ready));
+    (void)readiness_read_statement(agent, address, halt->core.memory.plan.id, &statement);
+    return name_by_digest(statement.program);
+}
+
+enum halt_release releases_compare_own(const struct agent *agent)
+{
+    const struct halt *halt = &agent->upgrade->halt;
+    struct host_note own = readiness_read_note(agent, agent->self.validator);
+    struct release_list list = {.count = 0};
+    bool is_named = *own.release != '\0', has_rival_of_plan = false;
+    int64_t ours = 0, rival = 0;
+    if (!is_named)
+        own = name_by_digest(ready_get_digest(halt->program->ready));
+    for (uint32_t i = 0; *own.release && i < halt->voters.roll.count; i++) {
+        const struct host_note note = read_voter_release(agent, i, is_named);
+        struct outlook_release *sums =
+            *note.release ? find_or_add_release(&list, note.release) : NULL;
+        if (!sums)
+            continue;
+        sums->prepared += halt->voters.voices[i].power;
+        if (strcmp(note.release, own.release) == 0)
+            ours = sums->prepared;
+        else if (sums->prepared > rival)
+            rival = sums->prepared;
+        has_rival_of_plan |= releases_is_of_plan(agent, note.release);
+    }
+    if (rival > 0 && releases_is_of_plan(agent, own.release))
+        return RELEASE_LEADS;
+    if (rival > 0 && (has_rival_of_plan || rival > ours))
+        return RELEASE_OUTSIDE;
+    return rival > 0 && rival < ours ? RELEASE_LEADS : RELEASE_UNDECIDED;
 }

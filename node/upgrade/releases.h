@@ -4,6 +4,7 @@
 #ifndef STAGGER_NODE_UPGRADE_RELEASES_H
 #define STAGGER_NODE_UPGRADE_RELEASES_H
 
+#include "coord/diagnosis.h"
 #include "node/state/state.h"
 #include "proto/gossip/host_note.h"
 
@@ -19,5 +20,9 @@ bool releases_is_of_plan(const struct agent *agent, const char *release);
 
 /* Writes why this host's binary does not count, and returns whether that is so. */
 bool releases_explain_own(const struct agent *agent, char text[FAULT_MAX]);
+
+/* Compares this host's release with the others' in a halt: the plan's leads, or else that with most
+ * power. If this host does not know its release, as in a switch, each binary counts as one. */
+enum halt_release releases_compare_own(const struct agent *agent);
 
 #endif

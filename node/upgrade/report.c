@@ -12,6 +12,15 @@
 #include "node/binary/plan_info.h"
 #include "node/binary/unchanged.h"
 
+static void copy_sentence(const struct agent *agent, char text[UPGRADE_TEXT_MAX])
+{
+    struct upgrade_report report;
+    report_collect(agent, &report);
+    if (*report.text)
+        text_fit(text, UPGRADE_TEXT_MAX, "%s", report.text);
+    report_release(&report);
+}
+
 json_t *report_refuse_turn(const struct agent *agent)
 {
     const struct upgrade *upgrade = agent->upgrade;
@@ -25,13 +34,11 @@ json_t *report_refuse_turn(const struct agent *agent)
     if (!held && together && halt_is_ready(&upgrade->halt))
         snprintf(text, sizeof text, "upgrade %s needs your confirmation: `stagger upgrade go`",
                  name_shorten(upgrade->halt.kept.name).text);
-    else if (halt_is_active(&upgrade->halt))
-        halt_describe(&upgrade->halt, text, sizeof text);
-    else if (agent_is_in_maintenance(agent))
+    else if (!halt_is_active(&upgrade->halt) && agent_is_in_maintenance(agent))
         snprintf(text, sizeof text,
                  "an upgrade waits for the maintenance: `stagger unpause` ends that");
     else
-        (void)!at_height_describe(agent, text, sizeof text);
+        copy_sentence(agent, text);
     const char *advice = "";
     if (!over && !strchr(text, '`'))
         advice = held ? "; `stagger upgrade retry` starts the node again"
@@ -187,6 +194,7 @@ static void fill_unmanaged(const struct agent *agent, struct upgrade_report *rep
     report_begin(report, REPORT_UNMANAGED, plan->name, READY_NOTHING, text);
     report_set_needs(report, "");
     (void)chain_doubt(agent->chain, report->doubt);
+    situation_add_to_report(agent, report);
 }
 
 /* --- any upgrade --- */
@@ -280,6 +288,7 @@ void report_collect(const struct agent *agent, struct upgrade_report *report)
     name_check_add_to_report(agent, report);
     hindrance_add_to_report(agent, report);
     readiness_add_sums(agent, report);
+    situation_add_to_report(agent, report);
 }
 
 void report_collect_any_plan(const struct agent *agent, struct upgrade_report *report)

@@ -12,8 +12,10 @@
 
 #include <jansson.h>
 
+#include "coord/diagnosis.h"
 #include "coord/upgrade.h"
 #include "proto/base/utc.h"
+#include "node/base/shell.h"
 #include "node/binary/ready.h"
 #include "node/chain/chain.h"
 #include "node/genesis/rollback.h"
@@ -129,6 +131,13 @@ struct upgrade_report {
     int64_t left_ms; /* until that time, if it has a countdown */
     bool has_halted; /* the upgrade keeps this node from following the chain */
     char text[REPORT_TEXT_MAX];
+
+    /* These are set from the halt until this node follows the chain again (situation.h). */
+    struct diagnosis diagnosis;
+    struct diagnosis_facts facts;
+    bool tells_halt; /* otherwise the node's own concerns tell of it */
+    struct shell_line remedy;
+    uint64_t others_height; /* a block from after the halt that this node lacks, or 0 */
 
     enum ready_state binary;
     bool lacks_binary;

@@ -78,6 +78,7 @@ void upgrade_poll(struct agent *agent)
         confirmed_check_plan(agent);
         at_height_poll(agent);
     }
+    situation_watch_halt(agent);
     if (agent->turn.started && !agent->follow.halted && !life_awaits_upgrade(&agent->owner.life))
         verdict_follow_plans(agent);
     reopen_restart_if_due(&agent->upgrade->halt);
@@ -416,6 +417,7 @@ void upgrade_destroy(struct agent *agent)
 {
     if (!agent->upgrade)
         return;
+    situation_close(agent);
     node_height_close(agent);
     at_height_close(agent);
     agreed_close(agent);

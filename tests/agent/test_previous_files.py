@@ -59,7 +59,7 @@ class RepairedUpgrade(Case):
         world.net.wait_height(height, 1)
         for number in (1, 2, 3):
             world.by_hand(number, NEXT)
-        world.agents[0].says("is stuck in upgrade")
+        world.agents[0].says(f"`stagger upgrade prepare --name {NEXT} --file FILE`")
         self.await_copy(self.binary)
         self.type(f"stagger upgrade prepare --name {NEXT} --file {self.make_binary(NEXT)}")
         world.agents[0].says(f"upgrade {NEXT} has succeeded")

@@ -8,6 +8,7 @@ The chain makes a block for each transaction alone, so every height comes when t
 """
 
 import os
+import re
 import signal
 import subprocess
 import time
@@ -187,9 +188,9 @@ class Script(Host):  # type: ignore[misc]
         text = self.told(stands=True, height=height)
         self.assertIn("COSMOVISOR_CUSTOM_PREUPGRADE ended with status 1: no room on /mnt", text)
         self.agent.asked(
-            lambda: (
-                f"critical its node is stuck in upgrade v1.6.0: {text.partition(': ')[2]}"
-                in self.news.read_text()
+            lambda: re.search(
+                "critical its node is stuck in upgrade v1.6.0.*no room on /mnt",
+                self.news.read_text(),
             ),
             "the operator is told",
         )
@@ -228,7 +229,7 @@ class Script(Host):  # type: ignore[misc]
         self.agent.runs()
         self.reach(self.plan("v1.6.0", 4))
         self.agent.says(
-            "is stuck in upgrade v1.6.0: dcld ended with status 3",
+            "upgrade v1.6.0 does not work here: dcld ended with status 3",
             "`stagger upgrade prepare --name v1.6.0 --file FILE`",
         )
         self.assertEqual(os.readlink(self.tree / "current"), str(self.tree / "upgrades/v1.6.0"))
@@ -270,7 +271,7 @@ class Script(Host):  # type: ignore[misc]
         self.reach(4)
         self.agent.runs()
         self.reach(self.plan("v1.6.0", 4))
-        self.agent.says("is stuck in upgrade v1.6.0")
+        self.agent.says("upgrade v1.6.0 does not work here")
         program.unlink()
         self.assertTrue(self.agent.talk("reboot", to="genesis", force=True)["ok"])
         self.agent.says("current is genesis")

@@ -158,7 +158,7 @@ def switch_without_export(world: World) -> None:
 # --- the halt ---
 
 
-@scene("report_node_stuck_in_upgrade", "is stuck in upgrade", limit_s=200)
+@scene("report_situation", says="is stuck in upgrade", limit_s=200)
 def halts_without(world: World) -> Acts:
     """The chain has halted for it, and the binary is missing."""
     start_single_validator(world)
@@ -237,7 +237,7 @@ def no_program_for_height(world: World) -> Acts:
     return {"put .* there|prepare": lambda: world.bring(0, NEXT)}
 
 
-@scene("report_node_stuck_in_upgrade", "is stuck in upgrade", limit_s=200, chains=("dcl", "cosmos"))
+@scene("report_situation", says="does not work here", limit_s=200, chains=("dcl", "cosmos"))
 def fails_at_height(world: World) -> Acts:
     """The new version exits at each start. The operator supplies a working one when status asks for
     it."""
@@ -255,15 +255,13 @@ def fails_at_height(world: World) -> Acts:
     return {"put .* there|prepare": lambda: world.bring(0, NEXT)}
 
 
-@scene("report_halt_progress", "goes as planned", informs=True, limit_s=150)
+@scene("report_situation", says="goes as planned", informs=True, limit_s=150)
 def as_planned(world: World) -> None:
     start_single_validator(world, GOOD)
     propose_upgrade(world, GOOD, "--new-chain-id", "next-1")
 
 
-@scene(
-    "report_node_stuck_in_upgrade", "needs your confirmation", "has halted for upgrade", limit_s=150
-)
+@scene("report_situation", says="has halted for it, and it needs", limit_s=150)
 def halted_without_a_word(world: World) -> None:
     """Everything is ready, but the operator has not confirmed the upgrade by the halt."""
     start_single_validator(world, GOOD, upgrade__mode="ask")
@@ -330,7 +328,7 @@ def slept(world: World) -> None:
     upgrade_only_the_others(world, "ask")
 
 
-@scene("report_too_few_continuing", says="voting power is continuing", limit_s=200)
+@scene("report_situation", says="voting power is continuing", limit_s=200)
 def few_go(world: World) -> Acts:
     """The other operators have not confirmed the upgrade by the halt."""
     world.devnet("kira", 4, *VOTES)
@@ -342,7 +340,7 @@ def few_go(world: World) -> Acts:
     return {"; call ": lambda: [world.run(number, "stagger upgrade go") for number in (1, 2, 3)]}
 
 
-@scene("check_genesis_agreement", "has a different genesis", limit_s=200)
+@scene("report_situation", says="has a different genesis", limit_s=200)
 def other_genesis(world: World) -> Acts:
     """A different validator's binary exports a different state."""
     world.devnet("kira", 2, *VOTES)
@@ -403,7 +401,7 @@ def away_over_a_fork(world: World) -> Acts:
     return {"set up a new node": set_up_new_node}
 
 
-@scene("report_attempt_failing_here", says="its data cannot be built", limit_s=200)
+@scene("report_situation", says="its data cannot be built", limit_s=200)
 def export_fails(world: World) -> Acts:
     """The old binary fails to export the state."""
     start_single_validator(world, GOOD)
@@ -426,7 +424,7 @@ def settings_are_not_saved(world: World) -> None:
     propose_upgrade(world, GOOD, "--new-chain-id", "next-1")
 
 
-@scene("concerns_check_held_return", says="a return would lose state", limit_s=200)
+@scene("report_situation", says="a return would lose state", limit_s=200)
 def switch_awaits_fix(world: World) -> Acts:
     """The new version exits, and a return would lose a dApp."""
     start_single_validator(world, GOOD)
@@ -487,15 +485,22 @@ def paused_at_upgrade(world: World) -> None:
     propose_upgrade(world, GOOD, "--instate", "--skip-handler", votes=(1, 2, 3))
 
 
-@scene("report_halt_progress", "goes as planned", says="is stuck", limit_s=200)
-def makes_no_blocks(world: World) -> Acts:
-    """The new version starts everywhere, and signs nothing."""
+@scene("report_situation", says="once more than two thirds do", limit_s=900)
+def makes_no_blocks(world: World) -> None:
+    """The new version starts everywhere, and signs nothing. Two other operators have given up."""
     world.devnet("kira", 4, *VOTES)
     start_all_agents(world, NO_BLOCKS, upgrade__mode="auto")
     propose_upgrade(world, NO_BLOCKS, "--instate")
-    return {
-        "; call ": lambda: [world.run(number, "stagger upgrade give-up") for number in (1, 2, 3)]
-    }
+    for number in (1, 2):
+        poll(
+            lambda number=number: (
+                (world.status(number).get("upgrade") or {}).get("state") == "LAUNCHED"
+            ),
+            "the new version is started",
+            4 * SOON_S,
+            1,
+        )
+        world.run(number, "stagger upgrade give-up")
 
 
 # --- an agreed height ---

@@ -1,0 +1,133 @@
+/* Reports the diagnosis of an upgrade's halt (coord/DIAGNOSIS.md) as one concern. It judges
+ * nothing: level, sentence and command are those of the report. */
+#include "node/status/concern_halt.h"
+
+#include <string.h>
+
+#include "node/status/concern_outlook.h"
+
+#define RETRY_MS 30000 /* in which a step that has failed once is tried again */
+
+/* How a situation is notified. Receivers choose by the kind, and a longer key is sent again. */
+struct alert_case {
+    enum message_kind kind;
+    const char *suffix;
+};
+
+static struct alert_case choose_case(const struct upgrade_report *upgrade)
+{
+    const struct diagnosis *diagnosis = &upgrade->diagnosis;
+    const struct diagnosis_facts *facts = &upgrade->facts;
+    bool is_critical = diagnosis->level == DIAGNOSIS_CRITICAL;
+    bool is_hindered = facts->need != NEEDS_NOTHING || facts->defect != DEFECT_NONE;
+    if (diagnosis->situation == SITUATION_DISAGREEMENT && facts->dispute == DISPUTE_GENESIS)
+        return (struct alert_case){MESSAGE_DIGEST, ""};
+    if (diagnosis->situation == SITUATION_DISAGREEMENT ||
+        diagnosis->situation == SITUATION_CANNOT_VOTE || diagnosis->advice == ADVISE_FIX_OR_LOSE)
+        return (struct alert_case){MESSAGE_HALTED, "!"};
+    if (diagnosis->situation == SITUATION_TOO_FEW && facts->absence == ABSENCE_UNBEGUN)
+        return (struct alert_case){MESSAGE_FEW_READY, is_critical ? CONCERN_AFTER_OUTLOOK : ""};
+    if (diagnosis->situation == SITUATION_SKIPPED)
+        return (struct alert_case){MESSAGE_UNREADY, "!!!"};
+    if (is_hindered || facts->risks_jail || facts->course == COURSE_CONTINUES)
+        return (struct alert_case){MESSAGE_UNREADY, is_critical ? "!!" : ""};
+    return (struct alert_case){MESSAGE_HALTED, ""};
+}
+
+/* Returns whether the concern only shows that the node takes or signs no blocks. */
+static bool is_symptom(const struct concern *concern)
+{
+    if (concern->kind == MESSAGE_NODE)
+        return strcmp(concern->about, "down") == 0 || strcmp(concern->about, "sync") == 0;
+    return (concern->kind == MESSAGE_SIGNING || concern->kind == MESSAGE_HALTED) &&
+           *concern->about == '\0';
+}
+
+/* Removes the symptoms, whose advice knows nothing of the upgrade (C1). Missed blocks are still
+ * paged (C8). */
+static void remove_symptoms(struct concerns *all)
+{
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < all->count; i++)
+        if (!is_symptom(&all->list[i]))
+            all->list[kept++] = all->list[i];
+    all->count = kept;
+}
+
+/* Returns whether the node's own concern has the same cause, and its remedy. */
+static bool is_told_by_node(const struct diagnosis *diagnosis, const struct concerns *all)
+{
+    return concern_has_node_error(all) &&
+           (diagnosis->advice == ADVISE_MAKE_ROOM || diagnosis->advice == ADVISE_START_SIGNER ||
+            diagnosis->advice == ADVISE_CHOOSE_SIGNING_STATE);
+}
+
+static void report_situation(const struct agent *agent, const struct upgrade_report *upgrade,
+                             struct concerns *all)
+{
+    static const enum message_level levels[] = {[DIAGNOSIS_INFO] = MESSAGE_INFO,
+                                                [DIAGNOSIS_WARNING] = MESSAGE_WARNING,
+                                                [DIAGNOSIS_ERROR] = MESSAGE_ERROR,
+                                                [DIAGNOSIS_CRITICAL] = MESSAGE_CRITICAL};
+    const struct diagnosis *diagnosis = &upgrade->diagnosis;
+    const struct alert_case alert = choose_case(upgrade);
+    int64_t since_ms = alert.kind == MESSAGE_HALTED ? agent_now().ms - upgrade->facts.halted_ms : 0;
+    char about[MESSAGE_ABOUT_MAX];
+    snprintf(about, sizeof about, "%.100s%s", upgrade->name, alert.suffix);
+    struct concern *concern = concern_add(all, alert.kind, levels[diagnosis->level], about,
+                                          since_ms, "%.*s", MESSAGE_TEXT_MAX - 1, upgrade->text);
+    if (!concern_set_remedy(agent, concern, upgrade->remedy))
+        return;
+    concern->whose = CONCERN_UPGRADE;
+    if (diagnosis->advice == ADVISE_MEND_STEP && upgrade->subject == REPORT_LADDER)
+        concern->settle_ms = RETRY_MS;
+    if (alert.kind == MESSAGE_UNREADY && diagnosis->level == DIAGNOSIS_INFO)
+        concern->settle_ms = CONCERN_NEVER_SENT; /* it only finishes later than the others */
+}
+
+void concerns_check_halt(const struct agent *agent, struct concerns *all)
+{
+    struct upgrade_report upgrade;
+    report_collect(agent, &upgrade);
+    const struct diagnosis *diagnosis = &upgrade.diagnosis;
+    bool has_blocks = upgrade.facts.course != COURSE_UNSEEN ||
+                      (diagnosis->situation == SITUATION_NONE && agent->instance.suspended &&
+                       upgrade.subject == REPORT_LADDER);
+    bool names_cause = diagnosis->level == DIAGNOSIS_CRITICAL &&
+                       diagnosis->situation != SITUATION_UNMANAGED &&
+                       diagnosis->situation < SITUATION_WORKING;
+    /* The upgrade's verdict tells of a return, unless that is overdue. */
+    bool is_return = diagnosis->situation == SITUATION_RETURNING && !names_cause;
+    if (upgrade.tells_halt && !has_blocks)
+        all->known &= ~(1u << MESSAGE_HALTED);
+    concern_mark_known(all, MESSAGE_HALTED, has_blocks);
+    concern_mark_known(all, MESSAGE_FEW_READY, has_blocks);
+    if (upgrade.tells_halt && !is_return && !is_told_by_node(diagnosis, all)) {
+        if (names_cause)
+            remove_symptoms(all);
+        report_situation(agent, &upgrade, all);
+    }
+    report_release(&upgrade);
+}
+
+void concerns_put_halt_first(const struct agent *agent, struct concerns *all)
+{
+    uint32_t at = 0;
+    while (at < all->count && all->list[at].kind == MESSAGE_SIGNING)
+        at++;
+    if (at == all->count || all->list[at].whose != CONCERN_UPGRADE ||
+        all->list[at].level != MESSAGE_CRITICAL || !agent_node_or_chain_is_upgrading(agent))
+        return;
+    const struct concern diagnosis = all->list[at];
+    memmove(&all->list[1], &all->list[0], at * sizeof diagnosis);
+    all->list[0] = diagnosis;
+}
+
+json_t *concerns_name_situation(const struct agent *agent)
+{
+    struct upgrade_report upgrade;
+    report_collect_any_plan(agent, &upgrade);
+    const char *name = diagnosis_name_situation(upgrade.diagnosis.situation);
+    report_release(&upgrade);
+    return name ? json_string(name) : json_null();
+}

@@ -1,0 +1,65 @@
+/* Finds why a node does not run or cannot vote, in an upgrade or outside of one (situation.h). */
+#include <inttypes.h>
+
+#include "node/base/phrase.h"
+#include "node/guard/guard.h"
+#include "node/guard/witness.h"
+#include "node/upgrade/situation.h"
+
+/* The order matters: a database that is locked, lacks a right or lacks room is not damaged. */
+enum halt_defect situation_classify_failure(const char *error)
+{
+    static const struct {
+        enum phrase phrase;
+        enum halt_defect defect;
+    } causes[] = {
+        {PHRASE_BINARY_TOO_EARLY, DEFECT_TOO_EARLY}, {PHRASE_DISK_FULL, DEFECT_RESOURCES},
+        {PHRASE_HOST_LACKS, DEFECT_RESOURCES},       {PHRASE_ADDRESS_IN_USE, DEFECT_RESOURCES},
+        {PHRASE_UNKNOWN_FLAG, DEFECT_SETTING},       {PHRASE_BAD_SETTING, DEFECT_SETTING},
+        {PHRASE_DATABASE_BROKEN, DEFECT_DATA}};
+    for (size_t i = 0; i < sizeof causes / sizeof *causes; i++)
+        if (phrase_is_in(error, causes[i].phrase))
+            return causes[i].defect;
+    return DEFECT_BINARY;
+}
+
+const char *situation_advise_on_exit(const char *error)
+{
+    enum halt_defect defect = situation_classify_failure(error);
+    if (defect == DEFECT_DATA)
+        return "; unless its binary is the wrong one, its data are damaged, and need a backup or a "
+               "snapshot";
+    if (defect == DEFECT_SETTING)
+        return "; correct that setting in the node's configuration or arguments";
+    return phrase_is_in(error, PHRASE_BEFORE_MISSING_PLAN)
+               ? "; its binary is older than its data, so install the version of that upgrade"
+               : "";
+}
+
+bool situation_is_signing_state_ahead(const struct agent *agent)
+{
+    const struct guard_progress *progress = &agent->guard.progress;
+    const struct guard_signing *signing = &agent->guard.signing;
+    uint64_t next = progress->height + 1;
+    if (!progress->answers || !guard_is_node_stalled(agent) || signing->is_file_lower ||
+        progress->height == 0 || agent_is_follower(agent))
+        return false;
+    bool are_others_ahead =
+        (witness_is_fresh(&progress->others) && progress->others.height > next) ||
+        (witness_is_fresh(&progress->peers) && progress->peers.height > next + 1);
+    return signing->copy.point.height > next && !are_others_ahead;
+}
+
+struct advice situation_advise_on_signing_state(const struct agent *agent)
+{
+    const struct guard_signing *signing = &agent->guard.signing;
+    struct advice advice = {.text = ""};
+    text_fit(advice.text, sizeof advice.text,
+             "its signing state is at height %" PRIu64 ", so it signs nothing before that; only if "
+             "all validators have agreed to return, %s`stagger signing-state reset` lets it sign "
+             "these heights again, which risks a double signature%s",
+             signing->copy.point.height,
+             signing->is_put_back ? "" : "put the backup's file in its place, after which ",
+             SEE_ENTRY("This validator cannot vote"));
+    return advice;
+}

@@ -1,0 +1,517 @@
+/* Gathers the facts for the diagnosis of a halt (situation.h). */
+#include <string.h>
+
+#include "node/base/json_value.h"
+#include "node/guard/guard.h"
+#include "node/guard/witness.h"
+#include "node/rollcall/rollcall.h"
+#include "node/upgrade/agreed_internal.h"
+#include "node/upgrade/internal.h"
+#include "node/upgrade/loss.h"
+#include "node/upgrade/missed_fork.h"
+#include "node/upgrade/readiness.h"
+#include "node/upgrade/releases.h"
+
+#define EXITS_MIN 2          /* one exit can be a kill */
+#define BEGINS_MS 60000      /* in which an agent begins after a halt, and a node after its start */
+#define STEP_PAUSE_MS 300000 /* a step or a start can show no progress for so long */
+#define STILL_BLOCKS 5
+
+#define SET_TEXT(field, source) text_fit(field, sizeof(field), "%s", source)
+
+/* Returns how long ago `at_ms` was by agent_clock(), or 0 if it is not set. */
+static int64_t measure_age_ms(const struct agent *agent, int64_t at_ms)
+{
+    int64_t age_ms = agent_clock(agent).ms - at_ms;
+    return at_ms != 0 && age_ms > 0 ? age_ms : 0;
+}
+
+/* Returns whether the zclock_mono() time `at_ms` is set, and less than `span_ms` ago. */
+static bool is_recent(int64_t at_ms, int64_t span_ms)
+{
+    return at_ms != 0 && zclock_mono() - at_ms < span_ms;
+}
+
+/* Returns after how long without a block a chain counts as standing. */
+static int64_t choose_still_ms(const struct agent *agent)
+{
+    int64_t blocks_ms = agent_may_idle(agent) ? 0 : STILL_BLOCKS * agent_pace_ms(agent);
+    return blocks_ms > HALTED_MS ? blocks_ms : HALTED_MS;
+}
+
+/* --- the node, in any kind of upgrade --- */
+
+/* Notes that others have this block, which is from after the halt and which this node lacks. On a
+ * chain that idles, that is all there is to see. */
+static void add_others_height(const struct agent *agent, uint64_t height,
+                              struct situation_facts *facts)
+{
+    const struct situation_watch *watch = &agent->upgrade->situation;
+    facts->others_height = height;
+    if (height > watch->others_height || agent_may_idle(agent) ||
+        measure_age_ms(agent, watch->rose_ms) < choose_still_ms(agent))
+        facts->of.course = COURSE_CONTINUES;
+}
+
+/* Returns whether the validator has signed for the block that the chain waits for, and its node has
+ * long lacked that vote, as after a restore that has lost the WAL. */
+static bool has_lost_own_vote(const struct agent *agent, const json_t *call)
+{
+    const struct guard_signing *signing = &agent->guard.signing;
+    return json_is_false(json_object_get(call, "own_vote")) && !signing->is_file_lower &&
+           !is_recent(agent->guard.progress.height_ms, BEGINS_MS) &&
+           signing->copy.point.height == agent->guard.progress.height + 1 &&
+           (int64_t)signing->copy.point.round >= in_number(call, "round");
+}
+
+static enum halt_muteness find_muteness(const struct agent *agent)
+{
+    const json_t *call = rollcall_get(agent->rollcall);
+    bool has_own_vote = in_bool(call, "own_vote");
+    if (guard_is_signer_away(agent))
+        return MUTE_SIGNER;
+    if (witness_measure_alone_ms(agent) > 0)
+        return !has_own_vote && in_number(call, "back") > 0 ? MUTE_CUT_OFF : MUTE_ALONE;
+    return !has_own_vote && agent->guard.progress.answers &&
+                   (situation_is_signing_state_ahead(agent) || has_lost_own_vote(agent, call))
+               ? MUTE_SIGNING_STATE
+               : MUTE_NOT;
+}
+
+static enum halt_activity find_activity_of_node(const struct agent *agent, bool continues)
+{
+    const struct guard_progress *progress = &agent->guard.progress;
+    const struct agent_alarm *alarm = &agent->alarm;
+    if (progress->answers) {
+        bool joins = continues && is_recent(progress->height_ms, HALTED_MS);
+        if (joins || guard_is_node_rising(agent))
+            return ACTIVITY_WORKS;
+        return guard_is_node_executing(agent) ? ACTIVITY_UNSEEN : ACTIVITY_READY;
+    }
+    if (alarm->is_loading || is_recent(alarm->node_started_ms, BEGINS_MS))
+        return ACTIVITY_WORKS;
+    return alarm->might_migrate_unseen ? ACTIVITY_UNSEEN : ACTIVITY_NONE;
+}
+
+static enum halt_activity find_activity_of_step(const struct agent *agent)
+{
+    return measure_age_ms(agent, agent->upgrade->situation.worked_ms) < STEP_PAUSE_MS
+               ? ACTIVITY_WORKS
+               : ACTIVITY_UNSEEN;
+}
+
+/* Returns what this host does between the halt and its first step. */
+static enum halt_activity find_activity_before_steps(const struct agent *agent,
+                                                     const struct upgrade_report *report)
+{
+    if (report_awaits_binary(report) || agent->node.step != STEP_NONE)
+        return find_activity_of_step(agent);
+    return measure_age_ms(agent, agent->upgrade->situation.worked_ms) < BEGINS_MS ? ACTIVITY_WORKS
+                                                                                  : ACTIVITY_NONE;
+}
+
+static void add_votes(const struct agent *agent, struct situation_facts *facts)
+{
+    const json_t *call = rollcall_get(agent->rollcall);
+    if (!agent->guard.progress.answers || !rollcall_is_counted(call))
+        return;
+    facts->is_counted = true;
+    facts->back = in_number(call, "back");
+    if (in_number(call, "lacking") == 0)
+        facts->of.votes = VOTES_NOT_LACKING;
+    else if (!json_is_false(json_object_get(call, "own_vote")))
+        facts->of.votes = VOTES_LACKING;
+    else
+        facts->of.votes = agent_may_idle(agent) ? VOTES_LACK_OWN_IDLE : VOTES_LACK_OWN;
+}
+
+static void add_defect(const char *error, struct situation_facts *facts)
+{
+    facts->of.defect = situation_classify_failure(error);
+    SET_TEXT(facts->cause, error);
+}
+
+/* Adds the facts about a node that was started for the upgrade. `error` says why it exits or hangs,
+ * and is NULL if it does not. While the chain stands, a wrong hash can be the proposer's. A node
+ * that votes has not failed, whatever it did before. */
+static void add_started_node(const struct agent *agent, const char *error,
+                             struct situation_facts *facts)
+{
+    const struct guard_cause *cause = &agent->guard.cause;
+    const struct guard_progress *progress = &agent->guard.progress;
+    const struct failure_line *logged =
+        cause->line.kind != FAILURE_NONE ? &cause->line : &cause->rejection;
+    bool continues = facts->of.course == COURSE_CONTINUES;
+    bool rejects = logged->kind == FAILURE_WRONG_HASH && progress->answers && !continues;
+    bool votes = progress->answers && in_bool(rollcall_get(agent->rollcall), "own_vote");
+    facts->is_started = true;
+    facts->of.activity = find_activity_of_node(agent, continues);
+    facts->of.muteness = find_muteness(agent);
+    add_votes(agent, facts);
+    if (logged->kind == FAILURE_DISK_FULL) {
+        facts->of.need = NEEDS_ROOM;
+        SET_TEXT(facts->cause, logged->text);
+    } else if (rejects && !is_recent(progress->height_ms, HALTED_MS)) {
+        facts->of.dispute = DISPUTE_HASH;
+        SET_TEXT(facts->cause, logged->text);
+    } else if (facts->of.muteness == MUTE_SIGNER || agent->node.halted) {
+        return;
+    } else if (error && !votes) {
+        add_defect(error, facts);
+    } else if (logged->kind != FAILURE_NONE && !rejects && !votes && progress->answers &&
+               (logged == &cause->line || logged->kind == FAILURE_WRONG_HASH)) {
+        add_defect(logged->text, facts);
+    }
+}
+
+static void add_need(enum halt_need need, const char *cause, struct situation_facts *facts)
+{
+    facts->of.need = need;
+    SET_TEXT(facts->cause, cause);
+}
+
+/* --- an upgrade at a height --- */
+
+/* Returns whether the version is installed, and its node has not got going with it. That can be so
+ * after the chain's own halt is over. */
+static bool is_node_held_at_height(const struct agent *agent)
+{
+    const struct guard_progress *progress = &agent->guard.progress;
+    if (!at_height_is_on_trial(agent) || agent->node.halted || guard_is_node_rising(agent))
+        return false;
+    return progress->height <= at_height_find_last_old_block(agent) || guard_is_node_stuck(agent) ||
+           agent_silent_ms(agent, HALTED_MS) > 0;
+}
+
+static void add_host_at_height(const struct agent *agent, const struct upgrade_report *report,
+                               struct situation_facts *facts)
+{
+    const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
+    const char *readiness, *failure = at_height->failure.text;
+    enum ready_state state = at_height_get_readiness(agent, &readiness);
+    bool is_installed = at_height_is_on_trial(agent) && !life_owes_install(&agent->owner.life);
+    bool is_unready = state != READY_OK && !report_awaits_binary(report) &&
+                      !(state == READY_NOTHING && versions_are_unseen(agent));
+    if (at_height->early) {
+        facts->of.defect = DEFECT_TOO_EARLY;
+        SET_TEXT(facts->cause, "its version is installed, and cannot run before its height");
+    } else if (is_installed) {
+        add_started_node(agent, *failure ? failure : NULL, facts);
+    } else if (*failure) {
+        add_need(NEEDS_STEP, failure, facts);
+    } else if (at_height_is_switching(agent)) {
+        facts->of.activity = find_activity_of_step(agent);
+    } else if (is_unready && !(at_height->manages && at_height->facts.there)) {
+        add_need(report->lacks_binary || state == READY_UNTRIED ? NEEDS_BINARY : NEEDS_HOST,
+                 readiness, facts);
+    } else {
+        facts->of.activity = find_activity_before_steps(agent, report);
+    }
+}
+
+static bool gather_at_height(const struct agent *agent, const struct upgrade_report *report,
+                             struct situation_facts *facts)
+{
+    const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
+    const struct situation_watch *watch = &agent->upgrade->situation;
+    uint64_t best = guard_chain_height(agent), own = agent->guard.progress.height;
+    bool is_left_at_height =
+        !at_height->manages && own <= report->height && at_height->facts.head > report->height;
+    if (!report->has_halted && !is_node_held_at_height(agent) && !is_left_at_height)
+        return false;
+    if (best > at_height_find_last_old_block(agent) && best > own)
+        add_others_height(agent, best, facts);
+    facts->of.is_unmanaged = !at_height->manages || agent_is_in_maintenance(agent);
+    facts->of.risks_jail = report->risks_jail;
+    facts->step = at_height_describe_step(agent);
+    add_host_at_height(agent, report, facts);
+    if (watch->answer == PLAN_SKIPPED && watch->asked.height == report->height &&
+        strcmp(watch->asked.name, report->name) == 0)
+        facts->of.course = COURSE_SKIPPED;
+    return true;
+}
+
+/* --- KIRA's fork or switch: the other validators --- */
+
+static struct roll_question ask_others(const struct halt *halt, enum roll_ask ask)
+{
+    return (struct roll_question){
+        .ask = ask, .attempt = halt->core.memory.attempt, .except = halt->voters.self};
+}
+
+static int64_t get_own_power(const struct halt *halt)
+{
+    const struct halt_voters *voters = &halt->voters;
+    return voters->self == VALIDATOR_NONE ? 0 : voters->voices[voters->self].power;
+}
+
+/* Returns the latest block of the present attempt that other nodes show. A chain under a new id
+ * has heights of its own, which are never compared with those of the old one. */
+static uint64_t find_height_of_nodes(const struct agent *agent)
+{
+    const struct halt *halt = &agent->upgrade->halt;
+    const struct chain_comparison *all = chain_comparison(agent->chain);
+    const struct height_report *peers = &agent->guard.progress.peers;
+    if (!halt_get_attempt(halt).new_id)
+        return guard_chain_height(agent);
+    bool are_peers_new = halt->core.memory.answered && guard_is_report_rising(agent, peers) &&
+                         peers->since_ms > agent->guard.progress.height_ms;
+    uint64_t best = are_peers_new ? peers->height - 1 : 0;
+    for (uint32_t i = 1; i < all->count; i++) {
+        const struct reply_status *status = &all->witnesses[i].status;
+        if (witness_is_other_current(agent, i) && (uint64_t)status->latest_height > best &&
+            strcmp(status->chain_id, halt->kept.chain_id) == 0)
+            best = (uint64_t)status->latest_height;
+    }
+    return best;
+}
+
+/* Adds the blocks of the attempt that this node lacks. Agents count only with a third of the power,
+ * so that one of them is honest. */
+static void add_attempt_course(const struct agent *agent, struct situation_facts *facts)
+{
+    const struct halt *halt = &agent->upgrade->halt;
+    const struct ladder_memory *m = &halt->core.memory;
+    const struct roll *roll = &halt->voters.roll;
+    struct roll_question seen = ask_others(halt, ROLL_SEEN);
+    seen.height = m->seen.n > 0 ? height_after(m->seen, 2) : halt_get_attempt(halt).first;
+    if (m->state < LADDER_HALTED) /* the attempt's heights are not known yet */
+        return;
+    uint64_t best = find_height_of_nodes(agent);
+    bool is_told = roll_third(roll, roll_power(roll, seen));
+    for (uint32_t i = 0; is_told && i < roll->count; i++)
+        if (roll_says(roll, i, &seen) && roll->voices[i].record.seen.n > best)
+            best = roll->voices[i].record.seen.n;
+    if (best >= seen.height.n)
+        add_others_height(agent, best, facts);
+}
+
+/* Returns the power of the validators whose agents are known not to have reached `word` in the
+ * present attempt, or have fallen silent. With `counts_unheard`, those without an agent count. */
+static int64_t sum_absent_power(const struct agent *agent, enum roll_word word, bool counts_unheard)
+{
+    const struct halt *halt = &agent->upgrade->halt;
+    const struct halt_voters *voters = &halt->voters;
+    int64_t power = 0;
+    for (uint32_t i = 0; i < voters->roll.count; i++) {
+        const struct roll_record *record = &voters->voices[i].record;
+        struct statement unused;
+        if (i == voters->self || (record->word == ROLL_SILENT && !counts_unheard))
+            continue;
+        bool has_reached = record->word >= word &&
+                           (word <= ROLL_HALTED || record->attempt >= halt->core.memory.attempt);
+        if (!has_reached || !readiness_read_statement(agent, voters->voters[i].validator,
+                                                      halt->core.memory.plan.id, &unused))
+            power += voters->voices[i].power;
+    }
+    return power;
+}
+
+/* Adds what the agents report of the voting power for this host's next step. */
+static void add_reported_votes(const struct agent *agent, const struct upgrade_report *report,
+                               struct situation_facts *facts)
+{
+    const struct halt *halt = &agent->upgrade->halt;
+    const struct report_power *power = &report->ladder.power;
+    enum ladder_state state = halt->core.memory.state;
+    int64_t spare = power->total - power->needed;
+    bool is_early = facts->of.halted_ms < BEGINS_MS;
+    if (agent_is_follower(agent)) /* it hears no agents */
+        return;
+    if (sum_absent_power(agent, is_early ? ROLL_READY : ROLL_HALTED, true) > spare)
+        facts->of.absence = ABSENCE_UNBEGUN;
+    else if (facts->is_started && sum_absent_power(agent, ROLL_LAUNCHED, true) <= spare)
+        facts->of.absence = ABSENCE_MUTE;
+    if (facts->is_counted)
+        return;
+    if (state == LADDER_HALTED)
+        facts->back = power->halted;
+    else if (state == LADDER_AGREEING)
+        facts->back = power->genesis;
+    else if (state == LADDER_FAILED)
+        facts->back =
+            roll_power(&halt->voters.roll, ask_others(halt, ROLL_LEFT)) + get_own_power(halt);
+    else
+        facts->back = power->total - sum_absent_power(agent, ROLL_LAUNCHED, false);
+    facts->of.votes = facts->back < power->needed ? VOTES_LACKING : VOTES_NOT_LACKING;
+}
+
+/* A genesis is in dispute if it can no longer reach two thirds, or another has as much power. */
+static void add_genesis_dispute(const struct halt *halt, struct situation_facts *facts)
+{
+    const struct roll *roll = &halt->voters.roll;
+    struct roll_question same = ask_others(halt, ROLL_GENESIS);
+    int64_t reported = roll_power(roll, same);
+    same.hash = halt->core.memory.genesis;
+    facts->other_genesis = reported - roll_power(roll, same);
+    facts->same_genesis = reported - facts->other_genesis + get_own_power(halt);
+    if (facts->other_genesis > 0 &&
+        (3 * facts->other_genesis >= roll->total || roll_rival(roll, same) >= facts->same_genesis))
+        facts->of.dispute = DISPUTE_GENESIS;
+}
+
+static enum halt_way_back find_way_back(const struct agent *agent,
+                                        const struct halt_summary *summary)
+{
+    const struct halt *halt = &agent->upgrade->halt;
+    const struct ladder_memory *m = &halt->core.memory;
+    bool can_join = m->begun && !m->blind && !m->given_up && !summary->is_past_return &&
+                    m->state != LADDER_STOPPING && m->state != LADDER_FAILED;
+    if (m->over)
+        return RETURN_OVER;
+    if (loss_is_return_held(agent))
+        return RETURN_HELD;
+    return can_join && roll_power(&halt->voters.roll, ask_others(halt, ROLL_STOPPED)) > 0
+               ? RETURN_CALLED
+               : RETURN_UNCALLED;
+}
+
+/* --- KIRA's fork or switch: this host --- */
+
+/* Returns why the attempt's node exits or hangs, or NULL. Its exits are counted until its next
+ * block, so they are past if it has answered for a while, or migrates. */
+static const char *explain_attempt_failure(const struct agent *agent,
+                                           const struct halt_summary *summary)
+{
+    const struct agent_alarm *alarm = &agent->alarm;
+    const struct guard_progress *progress = &agent->guard.progress;
+    bool is_past = progress->answers ? !is_recent(progress->height_ms, BEGINS_MS) &&
+                                           !is_recent(alarm->exits.latest_ms, BEGINS_MS)
+                                     : alarm->is_migrating;
+    if (summary->ladder->memory.ends >= EXITS_MIN && !is_past)
+        return *summary->failure ? summary->failure : "it keeps exiting";
+    bool hangs = !progress->answers && !alarm->might_migrate_unseen &&
+                 is_recent(alarm->node_started_ms, INT64_MAX) &&
+                 !is_recent(alarm->node_started_ms, STEP_PAUSE_MS) &&
+                 !is_recent(alarm->worked_ms, STEP_PAUSE_MS) &&
+                 !is_recent(progress->shown_ms, STEP_PAUSE_MS);
+    return hangs ? "it hangs, without an answer and without any work" : NULL;
+}
+
+static void add_host_in_attempt(const struct agent *agent, const struct upgrade_report *report,
+                                const struct halt_summary *summary, struct situation_facts *facts)
+{
+    const struct halt *halt = &agent->upgrade->halt;
+    const struct ladder_memory *m = &halt->core.memory;
+    bool is_launching = m->state == LADDER_LAUNCHED || m->state == LADDER_ENROLLED;
+    bool is_installed = is_launching && halt->kept.placed == m->attempt + 1;
+    bool is_building = m->state == LADDER_BUILDING || (is_launching && !is_installed);
+    bool lacks_binary = report->binary == READY_ABSENT || report->binary == READY_UNFIT;
+    bool is_unready = *report->needs && !report_awaits_binary(report);
+    bool is_barred = m->state == LADDER_BARRED && facts->of.course == COURSE_CONTINUES;
+    if (is_unready)
+        add_need(lacks_binary ? NEEDS_BINARY : NEEDS_HOST, report->needs, facts);
+    if (report->asks && (!is_unready || report->binary == READY_UNTRIED))
+        add_need(NEEDS_CONFIRMATION, "", facts);
+    if (facts->of.need != NEEDS_NOTHING)
+        return;
+    if ((is_building && m->ends > 0) || agent->upgrade->situation.failed_stops >= EXITS_MIN)
+        add_need(NEEDS_STEP, *summary->failure ? summary->failure : agent->node.failure, facts);
+    else if (is_installed)
+        add_started_node(agent, explain_attempt_failure(agent, summary), facts);
+    else if (m->state < LADDER_HALTED)
+        facts->of.activity = find_activity_before_steps(agent, report);
+    else if (is_building || m->state == LADDER_STOPPING || is_barred || agent_is_follower(agent))
+        facts->of.activity = find_activity_of_step(agent);
+    else
+        facts->of.activity = ACTIVITY_READY;
+}
+
+static bool gather_in_attempt(const struct agent *agent, const struct upgrade_report *report,
+                              struct situation_facts *facts)
+{
+    const struct halt *halt = &agent->upgrade->halt;
+    const struct ladder_memory *m = &halt->core.memory;
+    int64_t since_ms = measure_age_ms(agent, m->since.ms);
+    bool is_following = m->state == LADDER_ENROLLED && m->ends < EXITS_MIN && !m->given_up &&
+                        since_ms < choose_still_ms(agent);
+    if (halt_has_network_left(agent)) {
+        facts->of.course = COURSE_CONTINUES;
+        return true;
+    }
+    if (!halt_has_begun(halt) || is_following)
+        return false;
+    const struct halt_summary summary = halt_summarize(agent);
+    bool has_left = m->state == LADDER_FAILED || (m->state == LADDER_STOPPING && m->begun);
+    if (m->attempt == 0 && m->seen.n == 0 && -report->left_ms > facts->of.halted_ms)
+        facts->of.halted_ms = -report->left_ms;
+    facts->of.is_return = m->attempt > 0 || (has_left && !m->over);
+    facts->of.is_unmanaged = report->asks && agent_is_in_maintenance(agent);
+    facts->of.way_back = find_way_back(agent, &summary);
+    facts->step = halt_describe_step(halt);
+    if (!has_left)
+        add_attempt_course(agent, facts);
+    add_host_in_attempt(agent, report, &summary, facts);
+    add_reported_votes(agent, report, facts);
+    if (m->state == LADDER_AGREEING)
+        add_genesis_dispute(halt, facts);
+    if (facts->of.dispute != DISPUTE_NONE && m->attempt == 0)
+        facts->of.release = releases_compare_own(agent);
+    return true;
+}
+
+/* --- any upgrade --- */
+
+/* Adds the facts about a switch after which the others have continued. It is installed in a
+ * turn. */
+static bool gather_after_missed_switch(const struct agent *agent,
+                                       const struct upgrade_report *report,
+                                       struct situation_facts *facts)
+{
+    facts->of.course = COURSE_CONTINUES;
+    facts->of.is_unmanaged = agent_is_in_maintenance(agent);
+    if (*report->needs && !report_awaits_binary(report))
+        facts->of.need = NEEDS_BINARY;
+    else if (report->asks)
+        facts->of.need = NEEDS_CONFIRMATION;
+    else if (report->turn != REPORT_TURN_FAILED)
+        facts->of.activity = ACTIVITY_WORKS;
+    return *agent->node.missed != '\0';
+}
+
+static bool has_halted_unmanaged(const struct agent *agent)
+{
+    const struct query_plan *plan = plan_find_scheduled(agent, METHOD_HALT);
+    return plan && upgrade_now(agent).ms >= chain_upgrade_time(plan).ms &&
+           guard_is_node_stalled(agent);
+}
+
+static bool gather_by_subject(const struct agent *agent, const struct upgrade_report *report,
+                              struct situation_facts *facts)
+{
+    switch (report->subject) {
+    case REPORT_HEIGHT:
+        return gather_at_height(agent, report, facts);
+    case REPORT_LADDER:
+        return gather_in_attempt(agent, report, facts);
+    case REPORT_JOURNAL:
+        return report->has_halted;
+    case REPORT_ROLLING:
+    case REPORT_SETTLED:
+        return gather_after_missed_switch(agent, report, facts);
+    case REPORT_UNMANAGED:
+        facts->of.is_unmanaged = true;
+        return has_halted_unmanaged(agent);
+    default:
+        return false;
+    }
+}
+
+bool situation_gather_facts(const struct agent *agent, const struct upgrade_report *report,
+                            struct situation_facts *facts)
+{
+    const struct situation_watch *watch = &agent->upgrade->situation;
+    *facts =
+        (struct situation_facts){.of = {.halted_ms = measure_age_ms(agent, watch->began_ms),
+                                        .unchanged_ms = measure_age_ms(agent, watch->changed_ms),
+                                        .known = watch->known,
+                                        .known_ms = measure_age_ms(agent, watch->known_ms)},
+                                 .step = ""};
+    if (!gather_by_subject(agent, report, facts))
+        return false;
+    if (guard_awaits_signing_choice(agent))
+        facts->of.need = NEEDS_SIGNING_CHOICE;
+    if (watch->muteness != MUTE_NOT)
+        facts->of.mute_ms = measure_age_ms(agent, watch->mute_ms);
+    return true;
+}

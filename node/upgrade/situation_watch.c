@@ -1,0 +1,202 @@
+/* Watches an upgrade's halt over time: how long each thing has lasted, and whether the others have
+ * skipped the plan (situation.h). The halt's beginning and its latest lasting row are noted, so
+ * that a restart of the agent lowers no level. */
+#include <string.h>
+
+#include "node/base/json_value.h"
+#include "node/guard/guard.h"
+#include "node/guard/witness.h"
+#include "node/home/places.h"
+#include "node/upgrade/agreed_internal.h"
+#include "node/upgrade/internal.h"
+
+#define LASTS_MS 15000   /* a row that applies for less does not interrupt the one before it */
+#define HEARS_MS 20000   /* in which a new agent learns what was so before its start */
+#define SAMPLES_MS 60000 /* a step that has lasted so long is watched for work on the databases */
+#define ASK_MS 5000
+
+/* --- whether the chain has applied the plan --- */
+
+static void on_applied_height(void *owner, const struct rpc_answer *answer)
+{
+    struct agent *agent = owner;
+    struct situation_watch *watch = &agent->upgrade->situation;
+    struct reply_query reply;
+    struct fault ignored;
+    int64_t height;
+    watch->ticket = 0;
+    if (answer->outcome != RPC_OK || !reply_query(answer->result, &reply, &ignored))
+        return;
+    bool is_past = reply.height == 0 || (uint64_t)reply.height >= watch->asked.height;
+    if (reply.code == 0 && is_past &&
+        query_applied_read(reply.value, reply.value_size, &height, &ignored))
+        watch->answer = height > 0 ? PLAN_APPLIED : PLAN_SKIPPED;
+    reply_query_destroy(&reply);
+}
+
+/* A plan that was announced, written by hand or cancelled is never applied either. */
+static bool is_plan_voted(const struct agent *agent)
+{
+    const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
+    const struct height_plan *plan = &at_height->plan;
+    bool was_scheduled = at_height->named.height == plan->height ||
+                         (uint64_t)agent->upgrade->open.height == plan->height;
+    return !agreed_is_plan(agreed_summarize(agent).record, plan) && !at_height->facts.by_hand &&
+           !at_height->facts.off && (was_scheduled || at_height->facts.says_so);
+}
+
+/* Asks the nodes of chain.others that are past the height, one after the other. The question is
+ * repeated after a skip, since that node can be wrong. */
+static void ask_whether_applied(struct agent *agent)
+{
+    struct situation_watch *watch = &agent->upgrade->situation;
+    const struct height_plan *plan = &agent->upgrade->at_height.plan;
+    const struct chain_comparison *all = chain_comparison(agent->chain);
+    struct query query;
+    if (watch->ticket != 0 || agent->upgrade->timed || all->count < 2 || !is_plan_voted(agent))
+        return;
+    if (watch->asked.height != plan->height || strcmp(watch->asked.name, plan->name) != 0)
+        watch->answer = PLAN_NOT_KNOWN;
+    if (watch->answer == PLAN_APPLIED || agent_clock(agent).ms - watch->asked_ms < ASK_MS)
+        return;
+    watch->asked = *plan;
+    watch->endpoint = watch->endpoint % (all->count - 1) + 1;
+    const struct chain_witness *other = &all->witnesses[watch->endpoint];
+    bool is_past = (uint64_t)other->status.latest_height > plan->height;
+    if (!is_past && guard_chain_height(agent) > plan->height) /* the comparison is from before */
+        (void)chain_compare(agent->chain, NULL, NULL);
+    if (!is_past && guard_chain_height(agent) <= plan->height)
+        return;
+    watch->asked_ms = agent_clock(agent).ms;
+    if (!is_past || strcmp(other->status.chain_id, agent->self.chain_id) != 0 ||
+        !witness_is_other_current(agent, watch->endpoint))
+        return;
+    query_applied(plan->name, &query);
+    watch->ticket = rpc_call(agent->rpc, "abci_query", params_query(&query, 0), watch->endpoint,
+                             on_applied_height, agent);
+}
+
+/* --- how long things have lasted --- */
+
+static enum situation parse_situation(const char *name)
+{
+    for (enum situation one = SITUATION_SKIPPED; one < SITUATION_COUNT; one++)
+        if (strcmp(name, diagnosis_name_situation(one)) == 0)
+            return one;
+    return SITUATION_NONE;
+}
+
+/* Begins to watch a halt, or continues where an earlier agent has left off. */
+static void open_watch(struct agent *agent, const struct upgrade_report *report)
+{
+    struct situation_watch *watch = &agent->upgrade->situation;
+    const json_t *note = plan_notes_get(&agent->upgrade->notes, SITUATION_NOTE);
+    int64_t now_ms = agent_clock(agent).ms;
+    watch->opened_ms = watch->began_ms = watch->changed_ms = watch->worked_ms = now_ms;
+    if (strcmp(in_text(note, "name"), report->name) != 0 || in_number(note, "since_ms") > now_ms)
+        return;
+    watch->began_ms = in_number(note, "began_ms");
+    watch->known = parse_situation(in_text(note, "row"));
+    watch->known_ms = watch->changed_ms = in_number(note, "since_ms");
+    if (watch->known != SITUATION_WORKING)
+        watch->worked_ms = watch->known_ms;
+}
+
+static void track_row(struct agent *agent, const char *name, enum situation row)
+{
+    struct situation_watch *watch = &agent->upgrade->situation;
+    int64_t now_ms = agent_clock(agent).ms;
+    if (row != watch->present)
+        watch->present_ms = now_ms;
+    watch->present = row;
+    if (row == watch->known || now_ms - watch->present_ms < LASTS_MS)
+        return;
+    watch->known = row;
+    watch->known_ms = watch->present_ms;
+    plan_notes_put(&agent->upgrade->notes, SITUATION_NOTE,
+                   json_pack("{s:o, s:I, s:s, s:I}", "name", json_text(name), "began_ms",
+                             (json_int_t)watch->began_ms, "row", diagnosis_name_situation(row),
+                             "since_ms", (json_int_t)watch->known_ms),
+                   NULL);
+}
+
+/* Notes when a step begins, shows progress, or more voting power comes. What a new agent finds out
+ * at first is no news. */
+static void track_progress(struct agent *agent, const struct upgrade_report *report,
+                           const struct situation_facts *facts)
+{
+    struct situation_watch *watch = &agent->upgrade->situation;
+    int64_t now_ms = agent_clock(agent).ms;
+    uint32_t stage = report->ladder.attempt << 16 | (uint32_t)report->ladder.state << 8 |
+                     (uint32_t)agent->node.step << 1 | facts->is_counted;
+    bool is_news = now_ms - watch->opened_ms >= HEARS_MS || watch->began_ms == watch->opened_ms;
+    if (is_news && (stage != watch->stage || facts->back > watch->back))
+        watch->changed_ms = now_ms;
+    if (is_news && (stage != watch->stage || agent->node.percent != watch->percent))
+        watch->worked_ms = now_ms;
+    if (stage != watch->stage || facts->back > watch->back)
+        watch->back = facts->back;
+    watch->stage = stage;
+    watch->percent = agent->node.percent;
+    bool is_step_slow =
+        agent->upgrade->halt.work.errand && now_ms - watch->changed_ms >= SAMPLES_MS;
+    if (!is_step_slow)
+        watch->works = (struct node_progress){.sampled_ms = 0};
+    else if (node_progress_is_active(&watch->works, 0, place_home(agent->settings)))
+        watch->worked_ms = now_ms;
+}
+
+static void track_others_and_vote(struct agent *agent, const struct situation_facts *facts)
+{
+    struct situation_watch *watch = &agent->upgrade->situation;
+    int64_t now_ms = agent_clock(agent).ms;
+    bool is_still_alone = watch->muteness >= MUTE_ALONE && facts->of.muteness >= MUTE_ALONE;
+    if (facts->others_height > watch->others_height) {
+        watch->others_height = facts->others_height;
+        watch->rose_ms = now_ms;
+    }
+    if (facts->of.is_return && agent->upgrade->halt.core.memory.state == LADDER_FAILED)
+        watch->others_height = 0; /* the next attempt has heights of its own */
+    if (facts->of.muteness != watch->muteness && !is_still_alone)
+        watch->mute_ms = now_ms;
+    watch->muteness = facts->of.muteness;
+}
+
+/* Forgets the halt once it is known to be over. A new agent first has to find out where it is. */
+static void close_watch(struct agent *agent)
+{
+    struct situation_watch *watch = &agent->upgrade->situation;
+    if (watch->opened_ms != 0 || guard_is_node_rising(agent))
+        plan_notes_put(&agent->upgrade->notes, SITUATION_NOTE, NULL, NULL);
+    situation_close(agent);
+}
+
+void situation_watch_halt(struct agent *agent)
+{
+    struct upgrade_report report;
+    struct situation_facts facts;
+    if (!agent_node_or_chain_is_upgrading(agent)) {
+        close_watch(agent);
+        return;
+    }
+    report_collect(agent, &report);
+    if (report.diagnosis.situation != SITUATION_NONE && agent->upgrade->situation.opened_ms == 0)
+        open_watch(agent, &report);
+    if (situation_gather_facts(agent, &report, &facts)) {
+        track_progress(agent, &report, &facts);
+        track_others_and_vote(agent, &facts);
+        track_row(agent, report.name, report.diagnosis.row);
+        ask_whether_applied(agent);
+    } else {
+        close_watch(agent);
+    }
+    report_release(&report);
+}
+
+void situation_close(struct agent *agent)
+{
+    struct situation_watch *watch = &agent->upgrade->situation;
+    if (watch->ticket != 0)
+        rpc_cancel(agent->rpc, watch->ticket);
+    *watch = (struct situation_watch){.opened_ms = 0};
+}
