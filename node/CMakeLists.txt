@@ -290,8 +290,10 @@ add_library(stagger_node STATIC
     docker/look.c
     docker/pair.c
     docker/pull.c
+    docker/query.c
     docker/ready.c
     docker/recreate.c
+    docker/start_command.c
     docker/watch.c
     driver/binary_command.c
     driver/bus.c
@@ -473,6 +475,7 @@ add_library(stagger_node STATIC
     runtime/services_record.c
     runtime/start.c
     runtime/start_gate.c
+    runtime/start_obstacle.c
     settings/file.c
     settings/installed.c
     settings/limits.c
@@ -638,6 +641,7 @@ add_library(stagger_node STATIC
     upgrade/loss.c
     upgrade/missed_fork.c
     upgrade/missed_switch.c
+    upgrade/prepared_image.c
     upgrade/prospect.c
     upgrade/prospect_report.c
     upgrade/own_note.c

@@ -19,6 +19,7 @@
 #include "node/home/cosmovisor.h"
 #include "node/runtime/describe.h"
 #include "node/runtime/hook_check.h"
+#include "node/runtime/start_obstacle.h"
 #include "node/status/concern.h"
 #include "node/upgrade/target.h"
 #include "node/upgrade/versions.h"
@@ -462,7 +463,9 @@ json_t *agent_begin_dry_run(struct agent *agent, struct control_client *client,
         measure_room_and_answer(agent);
     else if (request->brings_file && runtime_traits(agent->runtime)->keeps_tree)
         check_without_binary(agent);
-    else
+    else {
+        runtime_force_next(agent->runtime, request->force);
         runtime_check(agent->runtime, request->target, request->restore, on_version_checked);
+    }
     return NULL;
 }

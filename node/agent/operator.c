@@ -15,6 +15,8 @@
 #include "node/base/json_value.h"
 #include "node/upgrade/agreed.h"
 #include "node/upgrade/target.h"
+#include "node/upgrade/turn_refusal.h"
+#include "node/runtime/start_obstacle.h"
 #include "node/guard/guard.h"
 #include "node/state/permit.h"
 #include "node/status/planned.h"
@@ -375,7 +377,9 @@ static json_t *aim_reboot(struct agent *agent, const struct agent_request *reque
 static void say_refusal(struct agent *agent, json_t *answer)
 {
     const char *target = agent->desk->reboot.target, *text = in_text(answer, "text");
-    if (!in_bool(answer, "ok")) {
+    if (!in_bool(answer, "ok") && agent->desk->reboot.owner == REQUEST_OF_PLAN) {
+        rolling_note_refusal(agent, text);
+    } else if (!in_bool(answer, "ok")) {
         if (!*target)
             agreed_note_turn_refusal(agent, text);
         agent_say(agent, LEVEL_UNUSUAL, "no turn is requested to install %.80s: %.250s", target,
@@ -499,6 +503,7 @@ static json_t *check_reboot(struct agent *agent, struct control_client *client,
     if (!agent_open_check(agent, client, request, &busy))
         return busy;
     guard_forget_version_name(agent);
+    runtime_force_next(agent->runtime, request->force);
     runtime_check(agent->runtime, request->target, request->restore, on_checked);
     return NULL;
 }

@@ -4,10 +4,12 @@
 #include <string.h>
 
 #include "node/agent/internal.h"
+#include "node/agent/precheck.h"
 #include "node/agent/restart.h"
 #include "node/group/group.h"
 #include "node/guard/guard.h"
 #include "node/notify/queue.h"
+#include "node/runtime/start_obstacle.h"
 #include "node/upgrade/steps.h"
 #include "node/upgrade/target.h"
 
@@ -26,11 +28,17 @@ static bool is_last_signature_due(const struct agent *agent)
            view_head(agent_view(agent)).n < height_after(pause, 2).n;
 }
 
+static void run_turn_step(struct agent *agent, enum coord_step_kind step)
+{
+    runtime_force_next(agent->runtime, precheck_is_turn_forced(agent));
+    runtime_step(agent->runtime, step);
+}
+
 void agent_begin_held_stop(struct agent *agent)
 {
     wake_stop(agent->node.wake);
     agent->node.held = false;
-    runtime_step(agent->runtime, agent->node.step);
+    run_turn_step(agent, agent->node.step);
 }
 
 void agent_runtime_block(struct agent *agent)
@@ -80,7 +88,7 @@ static void begin_turn_step(struct agent *agent, enum coord_step_kind step)
     if (node->held)
         wake_set(node->wake, LAST_SIGNATURE_MS);
     else
-        runtime_step(agent->runtime, step);
+        run_turn_step(agent, step);
 }
 
 /* --- a step that changes no version --- */

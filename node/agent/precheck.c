@@ -12,6 +12,7 @@
 #include "node/home/cosmovisor.h"
 #include "node/home/places.h"
 #include "node/runtime/hook_check.h"
+#include "node/runtime/start_obstacle.h"
 #include "node/upgrade/report.h"
 #include "node/upgrade/upgrade.h"
 
@@ -50,7 +51,9 @@ static void check_host(struct agent *agent, bool is_full)
     findings->can_be_repaired = check_has_repairing_script(settings);
     text_fit(findings->of_host, sizeof findings->of_host, "%s",
              worst.result == RESULT_FAILED ? worst.text : "");
-    if (!hook_check_all_commands(settings, &fault)) { /* it allows for what a hook can bring */
+    (void)fault_set(&fault, "%s", runtime_get_start_obstacle(agent->runtime));
+    /* No hook repairs the first, and the second allows for what a hook can bring. */
+    if (*fault.text || !hook_check_all_commands(settings, &fault)) {
         text_fit(findings->of_host, sizeof findings->of_host, "%s", fault.text);
         findings->can_be_repaired = false;
     }
@@ -133,12 +136,13 @@ static bool is_request_checked(const struct agent *agent, const struct agent_req
            !agent_names_previous_version(agent, request) && would_stop_working_node(agent);
 }
 
-static bool has_forced_request(const struct requests *requests)
+bool precheck_is_turn_forced(const struct agent *agent)
 {
+    const struct requests *requests = &agent->owner.requests;
     for (uint32_t i = 0; i < requests->count; i++)
         if (requests->list[i].stage == REQUEST_WAITING && requests->list[i].is_forced)
             return true;
-    return false;
+    return agent->core.memory.forced;
 }
 
 /* Returns whether a turn is yet to stop a working node for a restart or a patch, without force. */
@@ -146,9 +150,9 @@ static bool is_turn_checked(const struct agent *agent)
 {
     const struct coord_memory *turn = &agent->core.memory;
     bool is_before_stop = turn->state != COORD_OFFLINE || turn->step == STEP_STOP;
-    return turn->errand == ERRAND_REBOOT && is_before_stop && !turn->forced &&
-           !has_forced_request(&agent->owner.requests) && !agent->owner.life.wants_return &&
-           !guard_is_way_back_queued(agent) && would_stop_working_node(agent);
+    return turn->errand == ERRAND_REBOOT && is_before_stop && !precheck_is_turn_forced(agent) &&
+           !agent->owner.life.wants_return && !guard_is_way_back_queued(agent) &&
+           would_stop_working_node(agent);
 }
 
 static bool is_upgrade_ahead(const struct agent *agent)

@@ -30,4 +30,7 @@ void precheck_poll(struct agent *agent);
 /* Returns whether the stop that is about to happen has to be given up. */
 bool precheck_withdraws_stop(struct agent *agent);
 
+/* Returns whether the operator has overruled these checks for the present turn. */
+bool precheck_is_turn_forced(const struct agent *agent);
+
 #endif

@@ -8,6 +8,7 @@
 #include "node/group/group.h"
 #include "node/guard/guard.h"
 #include "node/guard/unseen.h"
+#include "node/runtime/start_obstacle.h"
 #include "node/state/permit.h"
 #include "node/upgrade/steps.h"
 #include "node/upgrade/upgrade.h"
@@ -144,6 +145,7 @@ json_t *restart_begin(struct agent *agent, const struct agent_request *request)
               request->now ? " --now" : "");
     agent->desk->restart.stage = RESTART_TYPED;
     agent->desk->restart.request = *request;
+    runtime_force_next(agent->runtime, request->force);
     restart_node(agent);
     if (is_plain_reboot_queued(agent))
         replace_queued_reboot(agent);

@@ -27,6 +27,7 @@ static const char *const *const wordings[PHRASE_COUNT] = {
     [PHRASE_STACK_FIELD] = ANY_OF(" stack="),
     [PHRASE_COMMAND_ERROR] = ANY_OF("Error: "),
     [PHRASE_ERROR_LINE] = ANY_OF("Error: ", "Error response"),
+    [PHRASE_NO_IMAGE] = ANY_OF("No such image", "image not known"),
     [PHRASE_HELP_HINT] = ANY_OF("Use \""),
     [PHRASE_UNKNOWN_FLAG] = ANY_OF("unknown flag: "),
     [PHRASE_UNKNOWN_HELP_TOPIC] = ANY_OF("Unknown help topic"),

@@ -19,6 +19,7 @@ enum phrase {
     PHRASE_HOST_LACKS,  /* memory, descriptors, threads or a right */
     PHRASE_CANNOT_LOAD, /* the binary is for a different processor, or lacks a library */
     PHRASE_NEEDS_NEWER_LIBC,
+    PHRASE_NO_IMAGE, /* of Docker or podman */
 
     /* programs in Go */
     PHRASE_PANIC,

@@ -29,7 +29,8 @@ struct image_watch {
     struct docker_ready check;
     struct docker_pull pull;
     struct upgrade_image image;
-    char tag[RUNTIME_TARGET_MAX], planned[RUNTIME_TARGET_MAX]; /* "": the plan specifies none */
+    char tag[RUNTIME_TARGET_MAX];
+    char told_id[DOCKER_ID_MAX]; /* of the image about which the owner has heard last */
     bool is_checking, is_pulling, is_urgent;
     int64_t checked_ms, pulled_ms; /* zclock_mono() of the latest end; 0: none yet */
     struct fault pull_error;
@@ -53,7 +54,9 @@ __attribute__((format(printf, 3, 4))) static void set_state(struct image_watch *
     va_start(list, format);
     (void)vsnprintf(text, sizeof text, format, list);
     va_end(list);
-    bool is_new = strcmp(text, watch->image.text) != 0;
+    bool is_new =
+        strcmp(text, watch->image.text) != 0 || strcmp(watch->image.id, watch->told_id) != 0;
+    memcpy(watch->told_id, watch->image.id, sizeof watch->told_id);
     watch->image.state = state;
     memcpy(watch->image.text, text, sizeof text);
     memcpy(watch->image.reason, text, sizeof text);
@@ -143,26 +146,27 @@ static void handle_missing_image(struct image_watch *watch)
     char name[SHELL_TEXT_MAX];
     int64_t pause_ms = watch->is_urgent ? URGENT_PULL_MS : PULL_MS;
     bool is_due = watch->pulled_ms == 0 || zclock_mono() - watch->pulled_ms >= pause_ms;
-    if (*watch->planned && watch->config.download && is_due && !watch->is_pulling) {
+    if (*watch->image.planned && watch->config.download && is_due && !watch->is_pulling) {
         watch->is_pulling = true;
         docker_pull(&watch->pull);
     }
-    if (!*watch->planned)
+    if (!*watch->image.planned)
         set_state(watch, READY_ABSENT,
                   "the image %s is not on this host; give yours that tag, or run `stagger upgrade "
                   "prepare --name %s --image IMAGE`",
                   watch->tag, shell_quote_word(watch->image.upgrade, name));
     else if (*watch->pull_error.text)
         set_state(watch, READY_ABSENT, "the plan's image %s could not be pulled: %.250s",
-                  watch->planned, watch->pull_error.text);
+                  watch->image.planned, watch->pull_error.text);
     else if (watch->is_pulling)
-        set_state(watch, READY_FETCHING, "the plan's image %s is being pulled", watch->planned);
+        set_state(watch, READY_FETCHING, "the plan's image %s is being pulled",
+                  watch->image.planned);
     else
         set_state(watch, READY_ABSENT,
                   "the plan's image %s is not on this host; `stagger upgrade prepare` pulls it, "
                   "and so does the agent with process.download = yes",
-                  watch->planned);
-    if (!*watch->planned)
+                  watch->image.planned);
+    if (!*watch->image.planned)
         text_fit(watch->image.reason, sizeof watch->image.reason,
                  "the image %s is not on this host", watch->tag);
 }
@@ -184,8 +188,8 @@ static void on_checked(void *owner, bool ok, const char *text)
     struct image_watch *watch = owner;
     const char *id = watch->check.look.seen.image; /* NULL: the check did not get as far */
     bool is_missing = id && !*id;
-    if (is_missing && *watch->planned && strcmp(watch->check.target, watch->tag) == 0) {
-        start_check(watch, watch->planned);
+    if (is_missing && *watch->image.planned && strcmp(watch->check.target, watch->tag) == 0) {
+        start_check(watch, watch->image.planned);
         return;
     }
     watch->is_checking = false;
@@ -193,6 +197,7 @@ static void on_checked(void *owner, bool ok, const char *text)
     watch->image.is_container_fit = ok || is_missing;
     snprintf(watch->image.id, sizeof watch->image.id, "%s", id ? id : "");
     text_fit(watch->image.name, sizeof watch->image.name, "%s", watch->check.target);
+    watch->image.is_tag = strcmp(watch->check.target, watch->tag) == 0;
     bool needs_try = strcmp(watch->tried_id, watch->image.id) != 0 ||
                      (watch->repeat_at_ms > 0 && zclock_mono() >= watch->repeat_at_ms);
     if (ok && !watch->errand && !watch->is_urgent && needs_try)
@@ -222,11 +227,18 @@ void image_watch_poll(struct image_watch *watch, const char *name, const char *i
     char planned[RUNTIME_TARGET_MAX];
     (void)plan_image_find(info, plan_info_get_platform(), planned);
     /* The chain forgets the info at the height, and older nodes do not write it into their file. */
-    bool has_other_image = *info && strcmp(planned, watch->planned) != 0;
-    if (strcmp(name, watch->image.upgrade) != 0 || has_other_image) {
+    if (!*info && strcmp(name, watch->image.upgrade) == 0)
+        memcpy(planned, watch->image.planned, sizeof planned);
+    image_watch_poll_image(watch, name, planned, is_urgent);
+}
+
+void image_watch_poll_image(struct image_watch *watch, const char *name, const char *planned,
+                            bool is_urgent)
+{
+    if (strcmp(name, watch->image.upgrade) != 0 || strcmp(planned, watch->image.planned) != 0) {
         reset_watch(watch);
         snprintf(watch->image.upgrade, sizeof watch->image.upgrade, "%s", name);
-        memcpy(watch->planned, planned, sizeof planned);
+        snprintf(watch->image.planned, sizeof watch->image.planned, "%s", planned);
         binary_command_name_upgrade_image(watch->config.settings, name, watch->tag,
                                           sizeof watch->tag);
     }
@@ -266,7 +278,7 @@ static void init_check(struct image_watch *watch)
 struct image_watch *image_watch_create(const struct ready_config *config, struct fault *fault)
 {
     const struct settings *settings = config->settings;
-    bool download = false;
+    bool download = config->download;
     if (!runtime_settings_good(settings, fault) ||
         !ready_read_download_setting(settings, &download, fault))
         return NULL;
@@ -280,7 +292,7 @@ struct image_watch *image_watch_create(const struct ready_config *config, struct
     watch->config.download = download;
     watch->docker = docker;
     watch->pull = (struct docker_pull){.docker = docker,
-                                       .image = watch->planned,
+                                       .image = watch->image.planned,
                                        .owner = watch,
                                        .say = on_pull_progress,
                                        .done = on_pull_ended};

@@ -1,4 +1,4 @@
-/* Checks, long before an upgrade's height, whether its image is on this host and the node's
+/* Checks, long before an upgrade, whether its image is on this host and the node's
  * container can be created from it.
  *
  *     the tag upgrade:NAME --missing--> the plan's image --missing--> pulled, with process.download
@@ -22,7 +22,9 @@ struct upgrade_image {
     char text[READY_TEXT_MAX];
     char reason[READY_TEXT_MAX];   /* the same without the command that brings a different image */
     char name[RUNTIME_TARGET_MAX]; /* the tag, or the plan's image */
-    char id[DOCKER_ID_MAX];        /* "": it is not here, or the Engine does not answer */
+    char planned[RUNTIME_TARGET_MAX]; /* the plan's image; "": it specifies none */
+    bool is_tag;                      /* `name` is the tag */
+    char id[DOCKER_ID_MAX];           /* "": it is not here, or the Engine does not answer */
     bool is_container_fit;
 };
 
@@ -37,6 +39,10 @@ void image_watch_destroy(struct image_watch **watch);
  * once a second. `is_urgent` means that the node waits: it checks more often, and runs nothing. */
 void image_watch_poll(struct image_watch *watch, const char *name, const char *info,
                       bool is_urgent);
+
+/* Does the same for a plan that names the image `planned`, or none with "". */
+void image_watch_poll_image(struct image_watch *watch, const char *name, const char *planned,
+                            bool is_urgent);
 
 const struct upgrade_image *image_watch_get(const struct image_watch *watch);
 

@@ -247,6 +247,14 @@ static void on_digest_computed(void *owner, bool ok, const char *text)
                   *ready->line ? ready->line : text);
 }
 
+/* Returns whether the try has failed because Docker or podman does not have the image. */
+static bool is_image_missing(const struct ready *ready)
+{
+    return ready->config.driver_command &&
+           errand_has_exited_with(ready->result, STATUS_OF_ENGINE) &&
+           phrase_is_in(ready->line, PHRASE_NO_IMAGE);
+}
+
 /* Judges from its command `version` whether the binary runs here, and then has its digest
  * computed. */
 static void on_version_command_ended(void *owner, bool ok, const char *text)
@@ -270,6 +278,9 @@ static void on_version_command_ended(void *owner, bool ok, const char *text)
         report_untried(ready, fault.text);
     else if (ready->is_slow)
         report_slow(ready, text);
+    else if (is_image_missing(ready))
+        set_state(ready, ready->can_fetch && ready->pause_ms == 0 ? READY_FETCHING : READY_ABSENT,
+                  "%.200s is not on this host", ready->path);
     else if (!ok)
         set_state(ready, READY_UNFIT, "%.200s does not run here: its command version %s%s%s",
                   ready->path, text, *ready->line ? "; it says: " : "", ready->line);
@@ -506,7 +517,7 @@ static void test_driver_binary(struct ready *ready, const struct fetch_source *s
 {
     struct runtime_beside beside;
     struct fault fault;
-    ready->can_fetch = source->url && ready->config.download;
+    ready->can_fetch = source->url && !*source->trouble && ready->config.download;
     bool wanted = ready->wanted && ready->can_fetch;
     if (!wanted && zclock_mono() < ready->fetch_at_ms)
         return;
@@ -654,7 +665,7 @@ bool ready_is_trying(const struct ready *ready)
         return !ready->has_fetch_failed;
     if (state == READY_UNTRIED)
         return ready->is_slow || (ready->errand && !ready->is_confined);
-    if (state == READY_UNFIT) /* an image is missing until its first download */
+    if (state == READY_UNFIT) /* the plan's own image is yet to be fetched */
         return ready->wanted && ready->can_fetch && ready->pause_ms == 0;
     return ready && (state == READY_NOTHING || state == READY_TESTING);
 }

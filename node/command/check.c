@@ -16,6 +16,7 @@
 #include "node/command/check_finding.h"
 #include "node/command/control.h"
 #include "node/driver/compose_risk.h"
+#include "node/driver/container.h"
 #include "node/driver/driver.h"
 #include "node/driver/remedy.h"
 #include "node/home/free_space.h"
@@ -314,6 +315,15 @@ static void check_compose_keeps_image(struct host_check *check, const struct set
                     "%s", why.text);
 }
 
+static void check_container_starts_node(struct host_check *check, const struct settings *settings)
+{
+    struct fault why;
+    if (!container_check_start(settings, settings_text(settings, SETTING_DOCKER_SOCKET),
+                               settings_find_agent_dir(settings), &why))
+        add_finding(check, TOPIC_SETTINGS, RESULT_WARNING, "the agent cannot restart the node: %s",
+                    why.text);
+}
+
 static void check_room(struct host_check *check, const struct settings *settings)
 {
     struct backup backup;
@@ -376,6 +386,7 @@ static void check_settings(struct host_check *check, const struct settings *sett
                            const char *file)
 {
     const struct runtime_driver *driver = runtime_driver(settings);
+    check_container_starts_node(check, settings);
     check_compose_keeps_image(check, settings);
     if (driver->reinit && !settings_given(settings, driver->reinit))
         add_finding(check, TOPIC_SETTINGS, RESULT_NOTE,

@@ -20,15 +20,17 @@
 static bool pull_image(struct command_call *call, const char *folder)
 {
     const struct prepare_wishes *args = call->wishes;
-    const char *const pull[] = {args->docker, "--host",   args->host, "pull",
-                                "--quiet",    args->from, NULL};
+    const char *const pull[] = {
+        args->docker, binary_command_find_host_option(), args->host, "pull", "--quiet", args->from,
+        NULL};
     return program_run(pull, folder, PULL_MS, &call->fault);
 }
 
 static bool tag_image(struct command_call *call, const char *image, const char *folder)
 {
     const struct prepare_wishes *args = call->wishes;
-    const char *const tag[] = {args->docker, "--host", args->host, "tag", image, args->tag, NULL};
+    const char *const tag[] = {
+        args->docker, binary_command_find_host_option(), args->host, "tag", image, args->tag, NULL};
     return program_run(tag, folder, PULL_MS, &call->fault);
 }
 
@@ -108,8 +110,8 @@ static const char *find_dockerfile(const char *before, const char *word)
 static bool run_docker_build(const struct prepare_wishes *args, const char *folder,
                              struct fault *fault)
 {
-    const char *argv[BUILD_WORDS + 10] = {args->docker, "--host", args->host,
-                                          "build",      "--tag",  args->tag};
+    const char *argv[BUILD_WORDS + 10] = {
+        args->docker, binary_command_find_host_option(), args->host, "build", "--tag", args->tag};
     char context[PROGRAM_PATH_MAX], file[PROGRAM_PATH_MAX];
     char **words = settings_words(args->sources.build, fault);
     size_t count = 6;

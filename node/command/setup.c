@@ -11,6 +11,7 @@
 #include "node/base/shell.h"
 #include "node/command/commands.h"
 #include "node/command/setup.h"
+#include "node/driver/container.h"
 #include "node/home/node_user.h"
 #include "node/settings/limits.h"
 #include "node/setup/access.h"
@@ -379,6 +380,12 @@ static bool build_new_config(struct setup *setup, struct fault *fault)
     return true;
 }
 
+static bool listens_inside_container(const struct host_node *node)
+{
+    return node->keeper == KEEPER_CONTAINER && node->runs &&
+           (strstr(node->listens, "//127.0.0.1:") || strstr(node->listens, "//localhost:"));
+}
+
 /* Fills `setup->network` from the node's RPC, or guesses the chain from its files, and sets
  * `setup->same_node`. Adds a note if the node has no RPC. A discovered RPC on a different chain
  * than the node's genesis is noted and ignored. */
@@ -396,6 +403,11 @@ static void probe_node_rpc(struct setup *setup)
                        setup->node->keeper == KEEPER_CONTAINER
                            ? "publish the container's port 26657 (127.0.0.1:26657:26657)"
                            : "set laddr in [rpc] of its config.toml to tcp://127.0.0.1:26657");
+    if (!setup->network.answers && setup->node && listens_inside_container(setup->node))
+        setup_add_line(setup->notes,
+                       "the node's RPC listens on its container's loopback, which a published port "
+                       "does not reach: set laddr in [rpc] of its config.toml to "
+                       "tcp://0.0.0.0:26657, and restart the node");
     setup->same_node = answers_match_node(setup->before, setup->node);
     const char *id = setup->node ? setup->node->chain_id : "";
     if (!setup->network.answers || named || !*id || strcmp(id, setup->network.chain_id) == 0)
@@ -448,6 +460,18 @@ static void note_compose_hook(struct setup *setup)
                    "after a patch or an upgrade, docker compose up would bring the old image "
                    "back: `%s` prevents that",
                    shell_write_line(&enable, line));
+}
+
+/* Warns if the node would stay down in a restarted container. */
+static void note_unknown_start_command(struct setup *setup)
+{
+    const char *dir = settings_text(setup->after, SETTING_AGENT_DIR);
+    char socket[HOST_PATH_MAX], agent_dir[HOST_PATH_MAX];
+    struct fault why;
+    host_resolve_path(&setup->host, settings_text(setup->after, SETTING_DOCKER_SOCKET), socket);
+    host_resolve_path(&setup->host, dir ? dir : "", agent_dir);
+    if (!container_check_start(setup->after, socket, dir ? agent_dir : NULL, &why))
+        setup_add_line(setup->notes, "warning: the agent cannot restart the node: %s", why.text);
 }
 
 /* Prints the result, and carries out --start. Its steps follow the text, and are a part of the
@@ -509,6 +533,7 @@ static bool run_setup_steps(struct setup *setup, struct fault *fault)
         return true;
     }
     note_unreadable_journal(setup);
+    note_unknown_start_command(setup);
     note_compose_hook(setup);
     setup_print_config(setup);
     if (setup->dry_run && !setup_rehearse_writing(setup, fault))

@@ -115,12 +115,14 @@ static bool find_images(struct command_call *call)
     if (!(args->setup.home = place_home(settings)))
         return fault_set(&call->fault, "process.home is not set: expected where this host has the "
                                        "node's home");
-    if (!container_find_program(settings, images->program, sizeof images->program, &call->fault))
+    if (!container_check_can_rehearse(settings, &call->fault) ||
+        !container_find_program(settings, images->program, sizeof images->program, &call->fault))
         return false;
     snprintf(args->container, sizeof args->container, "%.100s.stagger-rehearsal",
              settings_text(settings, SETTING_DOCKER_CONTAINER));
     program_image_use_engine(
         &(struct program_engine){.client = binary_command_find_engine(),
+                                 .host_option = binary_command_find_host_option(),
                                  .socket = settings_text(settings, SETTING_DOCKER_SOCKET),
                                  .entrypoint = images->program,
                                  .container = args->container});

@@ -8,9 +8,8 @@
 #include "node/base/filter.h"
 #include "node/base/json_value.h"
 #include "node/base/rights.h"
-#include "node/base/wake.h"
 #include "node/docker/docker.h"
-#include "node/docker/look.h"
+#include "node/docker/query.h"
 
 #define ANSWER_MS 10000
 #define CONFIG_MAX ((size_t)1 << 20)
@@ -27,36 +26,6 @@ static const char script[] =
     "for file in $variables; do set -- \"$@\" --env-file \"$file\"; done\n"
     "cd \"$folder\" 2>/dev/null && exec docker compose \"$@\" config --format json "
     "$option 2>/dev/null\n";
-
-struct inspection {
-    zloop_t *loop;
-    json_t *container;
-};
-
-static void on_inspected(void *owner, const struct docker_reply *reply)
-{
-    struct inspection *inspection = owner;
-    inspection->container = reply->ok ? json_incref(reply->body) : NULL;
-    zloop_timer(inspection->loop, 1, 1, loop_end, NULL);
-}
-
-/* Returns the Engine's description of the container (json_decref), or NULL. */
-static json_t *inspect_container(const char *socket, const char *name)
-{
-    struct inspection inspection = {.loop = zloop_new()};
-    const struct docker_request request = {.owner = &inspection, .done = on_inspected};
-    struct docker_call *call = NULL;
-    struct fault unused;
-    assert(inspection.loop);
-    struct docker *docker = docker_create(inspection.loop, socket, ANSWER_MS, &unused);
-    if (docker) {
-        docker_send(docker, &call, &request, "/containers/%s/json", name);
-        zloop_start(inspection.loop);
-    }
-    docker_destroy(&docker);
-    zloop_destroy(&inspection.loop);
-    return inspection.container;
-}
 
 /* Writes the image that `docker compose config OPTION` shows for the service in these labels, or
  * "". */
@@ -90,7 +59,7 @@ static void ask_for_image(const char *socket, const json_t *labels, const char *
 bool compose_file_read(const char *socket, const char *container, struct compose_file *file)
 {
     RIGHTS_AS(0);
-    json_t *about = docker_name_is_valid(container) ? inspect_container(socket, container) : NULL;
+    json_t *about = docker_query_container(socket, container);
     const json_t *config = json_object_get(about, "Config");
     const json_t *labels = json_object_get(config, "Labels");
     bool is_composed = *in_text(labels, LABEL "project") != '\0';

@@ -9,6 +9,7 @@
 #include "node/base/json_value.h"
 #include "node/base/launch.h"
 #include "node/base/stall.h"
+#include "node/docker/start_command.h"
 
 #define SAVED_FILE "docker-start"
 #define PROCESSES_MAX 4096     /* bounds the walk up a chain of parents */
@@ -108,16 +109,37 @@ static int64_t find_exec_root(const json_t *processes, const struct columns *col
     return 0;
 }
 
-/* Stores the absolute path at the start of a command line such as "/sekaid start --home /sekai",
- * or "" if it has none, and marks it as unsaved if it has changed. */
-static void remember_binary_path(struct docker_inside *inside, const char *line)
+/* Returns the command line in a row of Docker's process list. */
+static const char *read_command_line(const json_t *process)
 {
-    size_t length = *line == '/' ? strcspn(line, BLANKS) : 0;
-    if (length >= sizeof inside->program ||
-        (strncmp(line, inside->program, length) == 0 && inside->program[length] == '\0'))
+    return in_list(process, json_array_size(process) - 1);
+}
+
+/* Returns the node's binary as an entry point would name it, or "". A bare name in the process list
+ * need not be on the PATH, unless the Engine itself has found it there for an exec. */
+static const char *find_binary_path(const struct docker_inside *inside, const json_t *processes)
+{
+    const char *name = inside->name_in_list;
+    const char *starter = in_list(json_object_get(inside->how, "Cmd"), 0);
+    bool has_scaller = start_command_is_scaller(starter);
+    for (size_t i = 0; i < json_array_size(processes); i++)
+        has_scaller |= start_command_is_scaller(read_command_line(json_array_get(processes, i)));
+    if (has_scaller && strcmp(name, launch_base_name(SCALLER_NODE_BINARY)) == 0)
+        return SCALLER_NODE_BINARY;
+    return *name == '/' || strcmp(name, starter) == 0 ? name : "";
+}
+
+/* Stores the first word of the node's command line and the path of its binary, and marks that as
+ * unsaved if it has changed. */
+static void remember_binary(struct docker_inside *inside, const json_t *processes, const char *line)
+{
+    size_t length = strcspn(line, BLANKS);
+    if (length >= sizeof inside->name_in_list)
         return;
-    (void)snprintf(inside->program, sizeof inside->program, "%.*s", (int)length, line);
-    inside->program_unsaved = true;
+    (void)snprintf(inside->name_in_list, sizeof inside->name_in_list, "%.*s", (int)length, line);
+    const char *path = find_binary_path(inside, processes);
+    inside->program_unsaved |= strcmp(path, inside->program) != 0;
+    (void)snprintf(inside->program, sizeof inside->program, "%s", path);
 }
 
 /* Searches Docker's process list for the node, or else for a process that is starting it, and
@@ -132,12 +154,12 @@ static void find_node_process(struct docker_inside *inside, const json_t *top)
         return;
     json_array_foreach(processes, index, process)
     {
-        const char *line = in_list(process, json_array_size(process) - 1);
+        const char *line = read_command_line(process);
         bool node = launch_is_node(line);
         if (!launch_starts_node(line) || inside->process == DOCKER_PROCESS_RUNS)
             continue;
         if (node)
-            remember_binary_path(inside, line);
+            remember_binary(inside, processes, line);
         inside->process = node ? DOCKER_PROCESS_RUNS : DOCKER_PROCESS_BEGINS;
         inside->pid = read_number_column(process, columns.pid);
         inside->root = find_exec_root(processes, &columns, in_number(state, "Pid"), inside->pid);
@@ -166,17 +188,17 @@ static bool has_started_node(const struct docker_inside *inside, const json_t *e
             launch_starts_node(line) || json_equal(words, json_object_get(inside->how, "Cmd")));
 }
 
-/* Returns the API body that repeats an exec, and takes ownership of its argv, `words`. Returns NULL
- * for an interactive shell, because what was typed in it is not known. */
-static json_t *make_start_request(const json_t *config, json_t *words)
+/* Returns the API body that starts the node like an exec with the argv `words`, or NULL if no safe
+ * command follows from that. */
+static json_t *make_start_request(const struct docker_inside *inside, const json_t *config,
+                                  const json_t *words)
 {
     const char *user = in_text(config, "user");
-    if (launch_is_shell(in_text(config, "entrypoint")) && json_array_size(words) == 1) {
-        json_decref(words);
+    json_t *command = start_command_choose(words, inside->name_in_list);
+    if (command == NULL)
         return NULL;
-    }
     json_t *how =
-        json_pack("{s:o, s:b}", "Cmd", words, "Privileged", in_bool(config, "privileged"));
+        json_pack("{s:o, s:b}", "Cmd", command, "Privileged", in_bool(config, "privileged"));
     if (*user != '\0')
         (void)json_object_set_new(how, "User", json_string(user));
     return how;
@@ -188,7 +210,7 @@ static json_t *make_start_request(const json_t *config, json_t *words)
 static bool save_start_request(struct docker_inside *inside, json_t *how, struct fault *fault)
 {
     bool same = how == NULL || inside->given || json_equal(how, inside->how);
-    bool known = how == NULL || (same && !inside->program_unsaved);
+    bool known = how == NULL || inside->folder == NULL || (same && !inside->program_unsaved);
     json_t *kept = known ? NULL
                          : json_pack("{s:s, s:O, s:s}", "container", inside->name, "exec", how,
                                      "program", inside->program);
@@ -217,23 +239,26 @@ static json_t *load_saved_file(const struct docker_inside *inside)
  * container would otherwise not know that a new image leaves the binary as it is. */
 static void save_binary_path(struct docker_inside *inside)
 {
+    if (inside->folder == NULL)
+        return;
     json_t *kept = load_saved_file(inside);
     json_set(kept, "program", json_text(inside->program));
     inside->program_unsaved = !json_save(inside->folder, SAVED_FILE, kept, NULL);
 }
 
-/* Erases the saved start command, once the container is seen to start the node itself. If the
- * container were slow to do so next time, the saved command would start a second node. The binary's
- * path stays, as no process shows it once the node has halted. */
+/* Erases the saved start command. The binary's path stays, as no process shows it once the node has
+ * halted. */
 static void forget_start_request(struct docker_inside *inside)
 {
-    if (inside->given || (inside->how == NULL && !inside->program_unsaved))
+    if (inside->given || inside->how == NULL)
+        return;
+    json_decref(inside->how);
+    inside->how = NULL;
+    if (inside->folder == NULL)
         return;
     json_t *kept =
         json_pack("{s:s, s:o}", "container", inside->name, "program", json_text(inside->program));
     inside->program_unsaved = !json_save(inside->folder, SAVED_FILE, kept, NULL);
-    json_decref(inside->how);
-    inside->how = NULL;
 }
 
 static void inspect_next_exec(struct docker_inside *inside);
@@ -255,7 +280,13 @@ static void on_exec_inspected(void *owner, const struct docker_reply *reply)
         inside->process = DOCKER_PROCESS_RUNS;
         inside->pid = in_number(reply->body, "Pid");
     }
-    bool ok = save_start_request(inside, make_start_request(config, words), &fault);
+    inside->has_exec = true;
+    json_t *how = make_start_request(inside, config, words);
+    /* Release 0.6.0 has saved any command, and only the running node shows what some of them are. */
+    if (how == NULL && json_equal(words, json_object_get(inside->how, "Cmd")))
+        forget_start_request(inside);
+    json_decref(words);
+    bool ok = save_start_request(inside, how, &fault);
     report_done(inside, ok, fault.text);
 }
 
@@ -266,20 +297,24 @@ static void inspect_next_exec(struct docker_inside *inside)
     const struct docker_request request = {.owner = inside, .done = on_exec_inspected};
     const json_t *ids = json_object_get(inside->container, "ExecIDs");
     const char *id = in_list(ids, inside->exec++);
-    if (*id == '\0' || inside->own)
-        report_done(inside, true, "");
-    else
+    if (*id != '\0' && !inside->own) {
         docker_send(inside->docker, &inside->call, &request, "/exec/%.80s/json", id);
+        return;
+    }
+    inside->has_exec = false;
+    report_done(inside, true, "");
 }
 
 /* Updates the state of the node's process from the container's process list, then inspects the
- * execs. If the container's own command runs the node, it erases the saved start command. */
+ * execs. If the container's own command runs the node, it erases the saved start command,
+ * which would start a second node if the container were slow to do so next time. */
 static void on_processes_listed(void *owner, const struct docker_reply *reply)
 {
     struct docker_inside *inside = owner;
     inside->inspected_ms = zclock_mono(); /* the previous observation counted until now */
     inside->process = DOCKER_NO_PROCESS;
     inside->root = inside->pid = 0;
+    inside->name_in_list[0] = '\0';
     if (reply->ok)
         find_node_process(inside, reply->body);
     inside->own = inside->container != NULL && !inside->container_idles &&
@@ -382,12 +417,15 @@ static json_t *make_configured_request(char *const words[])
 }
 
 /* Returns the saved body of the exec that starts the node, and restores the binary's path. Returns
- * NULL if none is saved for a container of this name. */
+ * NULL if no safe one is saved for a container of this name. */
 static json_t *load_start_request(struct docker_inside *inside)
 {
-    json_t *kept = load_saved_file(inside), *how = json_object_get(kept, "exec");
-    how = json_array_size(json_object_get(how, "Cmd")) > 0 ? json_incref(how) : NULL;
+    json_t *kept = load_saved_file(inside), *exec = json_object_get(kept, "exec");
     (void)snprintf(inside->program, sizeof inside->program, "%.199s", in_text(kept, "program"));
+    json_t *command = start_command_choose(json_object_get(exec, "Cmd"), inside->program);
+    json_t *how = command != NULL ? json_incref(exec) : NULL;
+    if (how != NULL)
+        json_set(how, "Cmd", command);
     json_decref(kept);
     return how;
 }
@@ -396,7 +434,7 @@ void docker_inside_load_command(struct docker_inside *inside, char *const words[
 {
     json_decref(inside->how);
     inside->given = words != NULL;
-    inside->how = load_start_request(inside);
+    inside->how = inside->folder != NULL ? load_start_request(inside) : NULL;
     if (words == NULL)
         return;
     json_decref(inside->how);
@@ -409,11 +447,16 @@ void docker_inside_reset(struct docker_inside *inside)
     inside->ended = inside->begun = false;
 }
 
+bool docker_inside_lacks_command(const struct docker_inside *inside)
+{
+    return inside->how == NULL && (inside->container_idles || inside->has_exec);
+}
+
 void docker_inside_copy_state(const struct docker_inside *inside, struct docker_seen *seen)
 {
     int64_t patience_ms = inside->begun ? START_TIMEOUT_MS : inside->grace_ms;
     seen->inside = inside->how != NULL && !inside->own;
-    seen->lost = inside->container_idles && inside->how == NULL;
+    seen->lost = docker_inside_lacks_command(inside);
     seen->process = inside->process;
     seen->ended = inside->ended;
     seen->begun = inside->begun;
@@ -427,13 +470,22 @@ int64_t docker_inside_pid(const struct docker_inside *inside)
     return runs ? inside->pid : 0;
 }
 
+/* Continues with the container's present execs, so that the start command is known long before a
+ * stop needs it. By then the node might have exited. */
+static void on_container_inspected(void *owner, const struct docker_reply *reply)
+{
+    struct docker_inside *inside = owner;
+    docker_inside_inspect(inside, reply->ok ? reply->body : inside->container);
+}
+
 bool docker_inside_runs(struct docker_inside *inside)
 {
+    const struct docker_request request = {.owner = inside, .done = on_container_inspected};
     int64_t age_ms = zclock_mono() - inside->inspected_ms;
     bool runs = inside->process == DOCKER_PROCESS_RUNS && age_ms < OBSERVATION_VALID_MS;
     if (inside->call == NULL && age_ms >= REINSPECT_MS) {
         inside->done = inside->sight;
-        docker_inside_inspect(inside, inside->container);
+        docker_send(inside->docker, &inside->call, &request, "/containers/%s/json", inside->name);
     }
     return runs;
 }

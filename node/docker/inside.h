@@ -12,6 +12,8 @@
  *    erased.
  * N2 The start command is durable before the node is stopped, so an agent that crashes in between
  *    finds it.
+ * N3 An observed or saved command is repeated only if it does nothing but start the node
+ *    (start_command.h).
  */
 #ifndef STAGGER_NODE_DOCKER_INSIDE_H
 #define STAGGER_NODE_DOCKER_INSIDE_H
@@ -24,7 +26,7 @@ struct docker_inside {
      * within the call, and not if it is cancelled. */
     struct docker *docker;
     const char *name;   /* docker.container */
-    const char *folder; /* the agent's, where `how` is saved */
+    const char *folder; /* the agent's, where `how` is saved; NULL: nothing is saved */
     int64_t grace_ms;   /* how long the node gets to exit */
     /* fingerprints of a run of the node, and of its file when that was first seen */
     uint64_t seen_run, seen_binary;
@@ -41,12 +43,14 @@ struct docker_inside {
     enum docker_process process; /* of the node */
     int64_t pid;                 /* of the node; 0: none */
     int64_t inspected_ms;
-    bool container_idles; /* the container's own command only waits */
-    bool own;             /* the container's own command runs the node */
-    bool given;           /* `how` comes from the setting docker.start */
-    json_t *how;          /* the body of POST /containers/ID/exec that starts the node */
-    char program[200];    /* the node's binary, from its command line; "": not seen */
-    bool program_unsaved; /* `program` has changed and is not saved yet */
+    bool container_idles;   /* the container's own command only waits */
+    bool own;               /* the container's own command runs the node */
+    bool has_exec;          /* an exec that still runs has started the node */
+    bool given;             /* `how` comes from the setting docker.start */
+    json_t *how;            /* the body of POST /containers/ID/exec that starts the node */
+    char name_in_list[200]; /* the first word of the node's command line; "": it does not run */
+    char program[200];      /* the node's binary, as an entry point would name it; "": not known */
+    bool program_unsaved;   /* `program` has changed and is not saved yet */
 
     bool ended, begun; /* a stop or a start was sent since docker_inside_reset() */
     int64_t sent_ms;
@@ -68,6 +72,9 @@ void docker_inside_stop_node(struct docker_inside *inside);
  * inside->how, which must not be NULL. */
 void docker_inside_start_node(struct docker_inside *inside);
 
+/* Returns whether the node would stay down in a restarted container, since an exec has to start it
+ * and no command for that is known. */
+bool docker_inside_lacks_command(const struct docker_inside *inside);
 /* Copies what is known about the node's process into `seen`, for the driver's next decision. */
 void docker_inside_copy_state(const struct docker_inside *inside, struct docker_seen *seen);
 /* Returns whether the node's process was seen recently. If that is getting old, it also starts a

@@ -8,6 +8,7 @@
 #include "node/base/launch.h"
 #include "node/base/node_options.h"
 #include "node/docker/body.h"
+#include "node/docker/start_command.h"
 
 #define OFF "no"
 #define SHARED "container:"
@@ -121,14 +122,20 @@ static bool read_config(const struct field *top, struct docker_container *out)
                       sizeof out->replaced_restart);
 }
 
-/* ["/sekaid", "start", "--home", ...] */
+/* ["/sekaid", "start", "--home", ...]: the last word before `start` that is no option or its value */
 static void read_program(const json_t *top, struct docker_container *out)
 {
     const json_t *args = json_object_get(top, "Args");
-    const char *word = in_text(top, "Path");
+    const char *word = in_text(top, "Path"), *before = "";
     size_t at = 0;
-    while (at < json_array_size(args) && strcmp(in_list(args, at), "start") != 0)
-        word = in_list(args, at++);
+    for (; at < json_array_size(args) && strcmp(in_list(args, at), "start") != 0; at++) {
+        bool is_value = strcmp(before, "--home") == 0 || strncmp(before, "--log", 5) == 0;
+        if (*in_list(args, at) != '-' && (!is_value || strchr(before, '=') != NULL))
+            word = in_list(args, at);
+        before = in_list(args, at);
+    }
+    if (start_command_is_scaller(word))
+        word = SCALLER_NODE_BINARY;
     if (at < json_array_size(args) && strlen(word) < sizeof out->program)
         (void)snprintf(out->program, sizeof out->program, "%s", word);
 }
@@ -246,8 +253,8 @@ bool docker_check_inside(const struct docker_seen *seen, struct fault *fault)
     return !seen->lost ||
            fault_set(
                fault,
-               "the container %s only waits, and how the node is started in it cannot be seen: "
-               "set docker.start to the command, such as /scaller start",
+               "the container %s does not start the node by itself, and no command is known that "
+               "only starts it: set docker.start to one, such as /scaller start",
                seen->name);
 }
 

@@ -51,9 +51,10 @@ static void on_processes_inspected(void *owner, bool ok, const char *text)
     const struct docker_request others = {.owner = ready, .done = on_containers_listed};
     struct fault fault;
     docker_inside_copy_state(&ready->inside, &ready->look.seen);
+    ready->lacks_command = ok && ready->look.seen.lost;
     if (!ok)
         finish_check(ready, false, text);
-    else if (!docker_check_inside(&ready->look.seen, &fault))
+    else if (!ready->is_forced && !docker_check_inside(&ready->look.seen, &fault))
         finish_check(ready, false, fault.text);
     else
         docker_send(ready->docker, &ready->others, &others, "/containers/json");
@@ -77,6 +78,7 @@ void docker_ready(struct docker_ready *ready, const char *target)
 {
     docker_ready_end(ready);
     (void)snprintf(ready->target, sizeof ready->target, "%s", target);
+    ready->lacks_command = false;
     ready->inside.owner = ready;
     ready->inside.done = on_processes_inspected;
     ready->look = (struct docker_look){

@@ -17,10 +17,12 @@ struct docker_ready {
     struct docker *docker;
     const char *name;            /* docker.container */
     struct docker_inside inside; /* with the configured or saved start command */
+    bool is_forced;              /* the node need not run again in the container */
     void *owner;
     void (*done)(void *owner, bool ok, const char *text);
 
     char target[DOCKER_IMAGE_MAX];
+    bool lacks_command; /* the latest check has found no command that starts the node */
     struct docker_look look;
     struct docker_call *others;
 };

@@ -4,15 +4,20 @@
 #include <limits.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "node/base/disk.h"
+#include "node/base/launch.h"
 #include "node/base/spawn.h"
 #include "node/docker/pair.h"
 #include "node/home/places.h"
 #include "node/home/binary_check.h"
 #include "proto/base/stranger.h"
+
+#define SHIM_MAX 512 /* bytes of the script `docker` in podman's package */
 
 void binary_command_add_text(struct runtime_beside *line, const char *text)
 {
@@ -92,10 +97,24 @@ static void add_bind_mount(struct runtime_beside *line, const char *folder)
     binary_command_add_word(line, "--mount=type=bind,source=%s,target=%s", folder, folder);
 }
 
+/* Returns whether this command `docker` is a link to podman, or podman's script of that name. */
+static bool leads_to_podman(const char *path)
+{
+    char real[PATH_MAX], script[SHIM_MAX];
+    return (realpath(path, real) && strcmp(launch_base_name(real), "podman") == 0) ||
+           (disk_text(path, script, sizeof script) && strstr(script, "/podman \"$@\""));
+}
+
 const char *binary_command_find_engine(void)
 {
     char path[PATH_MAX];
-    return !spawn_find("docker", path) && spawn_find("podman", path) ? "podman" : "docker";
+    bool has_docker = spawn_find("docker", path) && !leads_to_podman(path);
+    return !has_docker && spawn_find("podman", path) ? "podman" : "docker";
+}
+
+const char *binary_command_find_host_option(void)
+{
+    return strcmp(binary_command_find_engine(), "podman") == 0 ? "--url" : "--host";
 }
 
 /* Sets line->confined to a second `docker run` command without mounts, network or capabilities,
@@ -104,7 +123,8 @@ static void write_confined_image(struct runtime_beside *line, const struct binar
 {
     struct runtime_beside alone = {.bad = false};
     binary_command_add_word(&alone, "%s", binary_command_find_engine());
-    binary_command_add_word(&alone, "--host=unix://%s", about->socket);
+    binary_command_add_word(&alone, "%s=unix://%s", binary_command_find_host_option(),
+                            about->socket);
     binary_command_add_text(&alone,
                             "run --rm --pull=never --network=none --log-driver=none --cap-drop=ALL "
                             "--security-opt=no-new-privileges");
@@ -133,7 +153,7 @@ bool binary_command_run_image(struct runtime_beside *line, const struct binary_i
     line->needs_root = true;
     snprintf(line->name, sizeof line->name, "the image %.280s", about->image);
     binary_command_add_word(line, "%s", binary_command_find_engine());
-    binary_command_add_word(line, "--host=unix://%s", about->socket);
+    binary_command_add_word(line, "%s=unix://%s", binary_command_find_host_option(), about->socket);
     /* only the capabilities that are needed for files of a different user */
     binary_command_add_text(line,
                             "run --rm --pull=never --network=none --log-driver=none --cap-drop=ALL "
@@ -158,9 +178,10 @@ bool binary_command_pull_image(struct runtime_beside *line, const struct setting
     *line = (struct runtime_beside){.needs_root = true};
     snprintf(line->name, sizeof line->name, "the image %.250s", url);
     binary_command_add_text(line, "sh -c");
-    binary_command_add_word(line, "\"$3\" --host=\"$0\" pull --quiet \"$1\" && "
-                                  "\"$3\" --host=\"$0\" tag \"$1\" \"$2\"");
-    binary_command_add_word(line, "unix://%s", settings_text(settings, SETTING_DOCKER_SOCKET));
+    binary_command_add_word(line, "\"$3\" \"$0\" pull --quiet \"$1\" && "
+                                  "\"$3\" \"$0\" tag \"$1\" \"$2\"");
+    binary_command_add_word(line, "%s=unix://%s", binary_command_find_host_option(),
+                            settings_text(settings, SETTING_DOCKER_SOCKET));
     binary_command_add_word(line, "%s", url);
     binary_command_add_word(line, "%s", image);
     binary_command_add_word(line, "%s", binary_command_find_engine());

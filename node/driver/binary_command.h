@@ -45,13 +45,17 @@ MUST_CHECK bool binary_command_run_program(struct runtime_beside *line,
 void binary_command_name_upgrade_image(const struct settings *settings, const char *name,
                                        char *image, size_t room);
 
-/* Returns "docker", or "podman" if only that is installed; it takes the same arguments. */
+/* Returns "docker", or "podman" if only that is installed, or if `docker` only leads to it. */
 const char *binary_command_find_engine(void);
+
+/* Returns the option with which that command takes the Engine's address. podman before 4.2 lacks
+ * Docker's. All other arguments are the same. */
+const char *binary_command_find_host_option(void);
 
 /* The fault, with the container's name, if it is not known which binary that starts. */
 #define BINARY_COMMAND_NO_PROGRAM                                                                  \
-    "the container %s is started by a script: set docker.program to the node's program in its "    \
-    "image, such as sekaid"
+    "the container %s is started by a script: set docker.program to the path of the node's "       \
+    "binary in its image, such as /sekaid"
 
 /* Describes how to run the node's binary in a separate container. */
 struct binary_image {

@@ -1,5 +1,6 @@
 #include "node/driver/container.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
@@ -8,16 +9,20 @@
 #include <sys/stat.h>
 
 #include "node/docker/look.h"
+#include "node/docker/query.h"
 #include "node/base/disk.h"
 #include "node/base/field.h"
+#include "node/base/json_value.h"
 #include "node/base/node_options.h"
 #include "node/base/rights.h"
+#include "node/base/wake.h"
 #include "node/home/places.h"
 #include "node/driver/binary_command.h"
 #include "proto/base/text.h"
 
 #define STOP_MAX_S 3600
 #define STATUS_KILLED (128 + SIGKILL)
+#define ANSWER_MS 10000
 #define ENTRY_POINT_S 60 /* in which an entry point can still copy files */
 
 bool container_check_name(const struct settings *settings, struct fault *fault)
@@ -147,20 +152,86 @@ void container_name_image(const struct settings *settings, const char *version,
         binary_command_name_upgrade_image(settings, version, image, DOCKER_IMAGE_MAX);
 }
 
+static void on_inside_inspected(void *loop, bool ok, const char *text)
+{
+    (void)ok, (void)text;
+    zloop_timer(loop, 1, 1, loop_end, NULL);
+}
+
+/* Fills `inside` with what the agent has saved and what runs in the container now, and saves
+ * nothing. The caller clears it. */
+static void inspect_inside_now(const struct settings *settings, const char *socket,
+                               const char *agent_dir, struct docker_inside *inside)
+{
+    const char *name = settings_text(settings, SETTING_DOCKER_CONTAINER);
+    struct fault unused;
+    *inside = (struct docker_inside){
+        .name = name ? name : "", .folder = agent_dir, .done = on_inside_inspected};
+    if (inside->folder) {
+        RIGHTS_OF_AGENT(inside->folder);
+        docker_inside_load_command(inside, NULL);
+    }
+    inside->folder = NULL;
+    RIGHTS_AS(0);
+    zloop_t *loop = inside->owner = zloop_new();
+    assert(loop);
+    json_t *container = docker_query_container(socket, inside->name);
+    inside->docker = container ? docker_create(loop, socket, ANSWER_MS, &unused) : NULL;
+    if (inside->docker) {
+        docker_inside_inspect(inside, container);
+        zloop_start(loop);
+        docker_cancel(&inside->call);
+    }
+    json_decref(container);
+    docker_destroy(&inside->docker);
+    zloop_destroy(&loop);
+}
+
 bool container_find_program(const struct settings *settings, char *program, size_t room,
                             struct fault *fault)
 {
-    struct docker_inside inside = {.name = settings_text(settings, SETTING_DOCKER_CONTAINER),
-                                   .folder = settings_find_agent_dir(settings)};
+    struct docker_inside inside;
     if (settings_given(settings, SETTING_DOCKER_PROGRAM))
         snprintf(program, room, "%s", settings_text(settings, SETTING_DOCKER_PROGRAM));
-    if (!*program && inside.folder) {
-        RIGHTS_OF_AGENT(inside.folder);
-        docker_inside_load_command(&inside, NULL);
-        snprintf(program, room, "%s", inside.program);
-        docker_inside_clear(&inside);
-    }
+    if (*program)
+        return true;
+    inspect_inside_now(settings, settings_text(settings, SETTING_DOCKER_SOCKET),
+                       settings_find_agent_dir(settings), &inside);
+    snprintf(program, room, "%s", inside.program);
+    docker_inside_clear(&inside);
     return *program || fault_set(fault, BINARY_COMMAND_NO_PROGRAM, inside.name);
+}
+
+bool container_check_start(const struct settings *settings, const char *socket,
+                           const char *agent_dir, struct fault *fault)
+{
+    struct docker_inside inside;
+    if (!runtime_driver(settings)->takes_image || settings_text(settings, SETTING_DOCKER_START))
+        return true;
+    inspect_inside_now(settings, socket, agent_dir, &inside);
+    const struct docker_seen seen = {.name = inside.name,
+                                     .lost = docker_inside_lacks_command(&inside)};
+    docker_inside_clear(&inside);
+    return docker_check_inside(&seen, fault);
+}
+
+bool container_check_can_rehearse(const struct settings *settings, struct fault *fault)
+{
+    RIGHTS_AS(0);
+    json_t *about = docker_query_path(settings_text(settings, SETTING_DOCKER_SOCKET), "/info");
+    const json_t *options = json_object_get(about, "SecurityOptions");
+    const char *mode = NULL;
+    for (size_t i = 0; i < json_array_size(options); i++) {
+        if (strcmp(in_list(options, i), "name=rootless") == 0)
+            mode = "is rootless";
+        else if (strcmp(in_list(options, i), "name=userns") == 0 && !mode)
+            mode = "uses userns-remap";
+    }
+    json_decref(about);
+    return !mode || fault_set(fault,
+                              "this container engine cannot rehearse: it %s, so its containers "
+                              "cannot use the rehearsal's folder (DOCKER.md, Engines)",
+                              mode);
 }
 
 bool container_run_version(const struct container *container, const struct docker_inside *inside,

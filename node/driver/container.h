@@ -40,11 +40,21 @@ void container_report_kill(struct runtime *runtime, const struct docker_seen *se
 void container_name_image(const struct settings *settings, const char *version,
                           char image[DOCKER_IMAGE_MAX]);
 
-/* Finds the node's binary in its image, for a command outside of the agent. `program` comes with
- * what the container starts, or "". docker.program replaces that, and what the agent has seen
- * completes it. */
+/* The next three are for commands outside of the agent, and wait for the Engine. */
+
+/* Finds the node's binary in its image. `program` comes with what the container starts, or "".
+ * docker.program replaces that, and the node's process or the agent's record completes it. */
 MUST_CHECK bool container_find_program(const struct settings *settings, char *program, size_t room,
                                        struct fault *fault);
+
+/* Checks that the agent could start the node again after a stop. It passes if the driver is a
+ * different one, or the Engine does not show the container. `agent_dir` can be NULL. */
+MUST_CHECK bool container_check_start(const struct settings *settings, const char *socket,
+                                      const char *agent_dir, struct fault *fault);
+
+/* Checks that the Engine's containers can use a folder of this host as its owner, which a rehearsal
+ * needs. */
+MUST_CHECK bool container_check_can_rehearse(const struct settings *settings, struct fault *fault);
 
 /* Builds the command that runs a version's binary in a container like the node's. */
 MUST_CHECK bool container_run_version(const struct container *container,

@@ -17,6 +17,7 @@
 #include "node/driver/docker_state.h"
 #include "node/home/places.h"
 #include "node/runtime/runtime.h"
+#include "node/runtime/start_obstacle.h"
 
 #define ROUNDS_MAX 60 /* things to do in a step, waiting not counted */
 #define CONFLICTS_MAX 30
@@ -40,6 +41,14 @@ static void note_node(struct driver *d, const struct docker_container *node)
         runtime_fell(d->runtime, "%s", text);
     if (!fell || d->node.health == RUNTIME_UP)
         runtime_changed(d->runtime, "%s", d->node.text);
+}
+
+/* Tells the runtime whether the node would stay down after a stop. */
+static void report_start_obstacle(struct driver *d, bool lacks_command)
+{
+    struct fault why = {""};
+    (void)!docker_check_inside(&(struct docker_seen){.name = d->name, .lost = lacks_command}, &why);
+    runtime_set_start_obstacle(d->runtime, why.text);
 }
 
 /* --- the end of a step --- */
@@ -350,6 +359,10 @@ static void on_inside(void *owner, bool ok, const char *text)
     struct driver *d = owner;
     docker_inside_copy_state(&d->inside, &d->look.seen);
     d->pid = docker_inside_pid(&d->inside);
+    if (d->look.seen.lost && d->job->step == STEP_STOP && runtime_is_step_forced(d->runtime)) {
+        d->look.seen.lost = false;
+        d->look.seen.inside = true; /* the node still gets its time to exit */
+    }
     if (ok)
         decide(d);
     else
@@ -455,7 +468,12 @@ static void kill_node(void *driver)
 
 static void on_ready(void *owner, bool ok, const char *text)
 {
-    runtime_checked(((struct driver *)owner)->runtime, ok, "%s", text);
+    struct driver *d = owner;
+    bool can_be_forced = d->ready.lacks_command && !d->ready.is_forced;
+    if (ok || can_be_forced)
+        report_start_obstacle(d, d->ready.lacks_command);
+    runtime_checked(d->runtime, ok, "%s%s", text,
+                    can_be_forced ? "; after --force, you have to start the node yourself" : "");
 }
 
 static void check(void *driver, const char *target)
@@ -463,6 +481,7 @@ static void check(void *driver, const char *target)
     struct driver *d = driver;
     if (!d->ready.inside.given)
         docker_inside_load_command(&d->ready.inside, NULL);
+    d->ready.is_forced = runtime_is_check_forced(d->runtime);
     docker_ready(&d->ready, target);
 }
 
@@ -485,6 +504,7 @@ static void on_sight(void *owner, bool ok, const char *text)
     if (!ok || d->job != NULL)
         return;
     d->pid = pid;
+    report_start_obstacle(d, docker_inside_lacks_command(&d->inside));
     if (before != 0 && pid != before)
         runtime_fell(d->runtime, "the node in the container %s has exited%s", d->name,
                      pid != 0 ? ", and was started again" : "");
@@ -499,7 +519,7 @@ static void on_seen(void *owner, const struct docker_container *node)
     note_node(d, node);
     if (!node->running || runtime_falls(d->runtime) != falls)
         d->pid = 0; /* it went with its container */
-    if (node->running && d->inside.how != NULL)
+    if (node->running)
         (void)docker_inside_runs(&d->inside);
 }
 

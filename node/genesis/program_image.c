@@ -81,7 +81,7 @@ static void begin_command(struct client_command *command, const char *verb)
 {
     command->count = command->used = 0;
     add_word(command, "%s", engine.client);
-    add_word(command, "--host=unix://%s", engine.socket);
+    add_word(command, "%s=unix://%s", engine.host_option, engine.socket);
     add_word(command, "%s", verb);
 }
 

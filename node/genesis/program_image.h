@@ -13,10 +13,11 @@
 
 /* All strings are borrowed until the process exits. */
 struct program_engine {
-    const char *client;     /* "docker" or "podman" */
-    const char *socket;     /* of the Engine */
-    const char *entrypoint; /* the binary, as the images have it */
-    const char *container;  /* a name that only this node's tests use */
+    const char *client;      /* "docker" or "podman" */
+    const char *host_option; /* with which that takes the socket */
+    const char *socket;      /* of the Engine */
+    const char *entrypoint;  /* the binary, as the images have it */
+    const char *container;   /* a name that only this node's tests use */
 };
 
 void program_image_use_engine(const struct program_engine *engine);

@@ -162,6 +162,8 @@ static void job_begin(struct runtime *runtime, const struct runtime_job *job)
         runtime->begun && step == STEP_START && (health == RUNTIME_UP || health == RUNTIME_UNKNOWN);
     runtime->begun = runtime->is_unrestored = runtime->has_started = runtime->is_hurried = false;
     runtime->refused_ms = 0;
+    runtime->is_step_forced = runtime->is_next_forced;
+    runtime->is_next_forced = false;
     if (step != STEP_START)
         runtime->pre_start = PRE_START_DUE;
     if (step != STEP_START && runtime->has_own_hook && runtime->runs[0].errand)
@@ -253,6 +255,8 @@ void runtime_check(struct runtime *runtime, const char *target, bool returns,
     runtime->checked = checked;
     text_fit(runtime->checked_target, sizeof runtime->checked_target, "%s", target);
     runtime->checked_due = false;
+    runtime->is_check_forced = runtime->is_next_forced;
+    runtime->is_next_forced = false;
     struct fault fault;
     if (!runtime_target_is_valid(target))
         runtime_checked(runtime, false, "\"%.40s\" is not a target", target);

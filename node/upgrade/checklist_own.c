@@ -6,6 +6,7 @@
 #include "node/upgrade/checklist.h"
 #include "node/upgrade/internal.h"
 #include "node/upgrade/missed_fork.h"
+#include "node/upgrade/prepared_image.h"
 #include "node/upgrade/releases.h"
 
 #define TEXT_SET(to, ...) text_fit(to, sizeof(to), __VA_ARGS__)
@@ -37,12 +38,11 @@ static void describe_tracked_binary(const struct agent *agent, struct checklist_
 static void describe_proposed_binary(const struct agent *agent, const struct query_plan *plan,
                                      struct checklist_facts *facts)
 {
-    const struct next_binary *program = &agent->upgrade->program;
     struct resource source;
     struct fault ignored;
     facts->needs_no_binary = plan_leaves_node_unchanged(agent, plan);
     facts->binary_state = READY_NOTHING;
-    if (program->has_tree && ready_is_binary_installed(&program->tree, plan->name)) {
+    if (next_binary_is_in_place(agent, plan->name)) {
         facts->binary_state = READY_UNTRIED;
         TEXT_SET(facts->binary.reason, "it is in place, and is tried once the plan is scheduled");
     } else if (resource_find_binary(plan, agent->settings, &source, &ignored)) {
@@ -62,17 +62,31 @@ static void describe_proposal(const struct agent *agent, const struct query_plan
         facts->needs_confirmation && !confirmed_has_proposal(&agent->upgrade->notes, plan);
 }
 
-static void describe_rolling(const struct agent *agent, struct checklist_facts *facts)
+/* Describes the image that a rolling upgrade's turn installs. */
+static void describe_turn_image(const struct agent *agent, struct checklist_facts *facts)
 {
     const struct next_binary *program = &agent->upgrade->program;
-    const char *needs = "";
+    const char *text;
+    facts->binary_state = prepared_image_get_state(agent, &text);
+    bool has_no_source = facts->binary_state == READY_ABSENT && *program->trouble;
+    TEXT_SET(facts->binary.reason, "%s",
+             has_no_source ? resource_explain_lack(&program->source, agent->settings) : text);
+}
+
+static void describe_rolling(const struct agent *agent, struct checklist_facts *facts)
+{
+    const char *needs = "", *binary;
     bool is_pending = rolling_is_pending(agent) && agent->runtime;
-    if (is_pending)
-        (void)!rolling_is_ready(agent, &needs);
-    facts->needs_no_binary = !is_pending || !rolling_needs_binary(agent);
+    bool has_image = prepared_image_is_for_turn(agent);
+    if (is_pending && rolling_is_ready(agent, &needs) && rolling_is_allowed(agent))
+        needs = rolling_get_lasting_refusal(agent);
+    facts->needs_no_binary = !has_image && !rolling_needs_binary(agent);
     facts->needs_confirmation = is_pending && upgrade_mode(agent) == UPGRADE_ASK;
-    describe_tracked_binary(agent, facts);
-    if (needs != ready_get_text(program->ready))
+    if (has_image)
+        describe_turn_image(agent, facts);
+    else
+        describe_tracked_binary(agent, facts);
+    if (rolling_get_binary_state(agent, &binary) == READY_NOTHING || needs != binary)
         TEXT_SET(facts->obstacle, "%s", needs);
     if (*agent->node.missed)
         facts->kind = NULL; /* it is installed in a turn, but it was a halt */

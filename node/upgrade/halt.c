@@ -328,7 +328,10 @@ static void remember_new_plan(struct halt *halt, const struct query_plan *plan,
     snprintf(kept->name, sizeof kept->name, "%s", plan->name);
     snprintf(kept->chain_id, sizeof kept->chain_id, "%s",
              kind == LADDER_FORK_ID ? plan->new_chain_id : halt->agent->self.chain_id);
-    kept->go = false;
+    /* The first report to the other agents already has a confirmation from the time of the vote. */
+    kept->go = confirmed_has_proposal(&halt->agent->upgrade->notes, plan) &&
+               agent_now().ms < chain_upgrade_time(plan).ms;
+    halt_update_confirmation_need(halt);
     kept->placed = 0;
     halt->agent->upgrade->node.falls = 0;
 }

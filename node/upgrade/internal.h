@@ -23,6 +23,7 @@
  *     verdict.c      records the outcome of each upgrade in the history (history.h)
  *     rolling_installed.c  keeps a rolling plan done when a patch follows it
  *     next_binary.c  prepares the binary that the upgrade needs
+ *     prepared_image.c  follows its image on KIRA (prepared_image.h)
  *     services.c     follows the other services that the plan lists
  *     era.c          watches which version follows the chain in which era
  *     plan.c         classifies plans */
@@ -93,6 +94,8 @@ bool plan_is_cancellation_known(const struct agent *agent, struct instant due);
 /* Returns KIRA's scheduled plan, or else a proposed one, of which one that has passed comes first.
  * Returns NULL if there is none. */
 const struct query_plan *plan_find_coming(const struct chain_facts *facts);
+/* Returns the first plan with a time that is not scheduled yet, or NULL. */
+const struct query_plan *plan_find_proposed(const struct chain_facts *facts);
 /* Returns the votes on the plan, which can be NULL. Returns NULL if none is known. */
 const struct chain_ballot *plan_find_ballot(const struct chain_facts *facts,
                                             const struct query_plan *plan);
@@ -122,7 +125,7 @@ struct next_binary {
     bool has_tree;
     enum versions_kind kind;    /* for upgrades at a height, as are the next two */
     bool is_run_by_command;     /* `ready` tries it through the driver's setting `program` */
-    struct image_watch *images; /* NULL unless the kind is VERSIONS_AS_IMAGES */
+    struct image_watch *images; /* NULL unless the driver takes images */
     struct ready *ready; /* NULL: the driver provides the binary, and nothing is known of it */
     struct unchanged_watch *unchanged; /* whether it is the version that runs */
     struct resource source;            /* where the plan says that the binary is */
@@ -144,6 +147,8 @@ void next_binary_read_plan(struct agent *agent, const struct query_plan *plan);
 /* Finds, downloads and tests the binary of upgrade `name` ("" for none). `info` is the text of a
  * plan with a height, or NULL. Does nothing while a turn has the node down. */
 void next_binary_prepare(struct agent *agent, const char *name, const char *info);
+/* Returns whether the file or the image of a proposed upgrade is on this host already. */
+bool next_binary_is_in_place(const struct agent *agent, const char *name);
 /* Returns whether the node's image is built from sources, and so has the name that an upgrade
  * gives it. */
 bool next_binary_is_image_built_here(const struct agent *agent);
@@ -367,6 +372,8 @@ struct upgrade_rolling {
     bool fallen;        /* it exits at each start, perhaps for another reason */
     uint64_t confirmed; /* text_hash() of its name, if that was confirmed before the halt */
     int64_t again_ms;
+    struct fault refusal; /* of the latest request for its turn; "": none */
+    uint32_t refusals;    /* in a row */
 };
 
 /* Restores the rolling upgrade and its stage from the journal. */
@@ -395,6 +402,13 @@ bool rolling_is_pending(const struct agent *agent);
 bool rolling_is_overtaken(const struct agent *agent);
 /* Returns whether the pending rolling upgrade needs a binary that next_binary.c must prepare. */
 bool rolling_needs_binary(const struct agent *agent);
+/* Returns the state of the binary or image that the pending rolling upgrade needs, and sets `text`
+ * to a sentence about it. The state is READY_NOTHING with "" if the agent follows none. */
+enum ready_state rolling_get_binary_state(const struct agent *agent, const char **text);
+/* Returns why the request for the turn keeps being refused, or "". */
+const char *rolling_get_lasting_refusal(const struct agent *agent);
+/* Forgets the refusals, and lets the next request come at once. */
+void rolling_forget_refusal(struct agent *agent);
 /* Returns whether the upgrade can be installed now. `needs` receives what is missing, or "". */
 bool rolling_is_ready(const struct agent *agent, const char **needs);
 /* Returns whether the operator or upgrade.mode allows the turn to be requested. */

@@ -138,7 +138,7 @@ static void export_if_due(struct agent *agent, int64_t left_ms)
     sight_request(agent); /* commands know the version only as the node reports it */
     upgrade->loss.tried = found;
     upgrade->loss.exported_ms = zclock_mono();
-    upgrade->loss.errand = agent_start_child(agent, config, "upgrade.log", &fault);
+    upgrade->loss.errand = agent_start_child(agent, config, REHEARSAL_LOG, &fault);
     if (!upgrade->loss.errand)
         on_export_ended(agent, false, fault.text);
 }

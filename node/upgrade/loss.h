@@ -15,6 +15,8 @@
  * It is "fork" or "switch". With "export", the command only exports, and prints the modules whose
  * records the export has. */
 #define REHEARSAL_VARIABLE "REHEARSAL_FOR_AGENT"
+/* The agent reads that command's results from this file, so nothing else may write to it. */
+#define REHEARSAL_LOG "rehearsal.log"
 
 struct agent;
 

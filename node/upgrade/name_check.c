@@ -187,7 +187,7 @@ static void start_check(struct agent *agent, struct name_check *check)
                                          .last = check->line,
                                          .owner = agent,
                                          .done = on_check_ended};
-    check->errand = agent_start_child(agent, config, "upgrade.log", &fault);
+    check->errand = agent_start_child(agent, config, REHEARSAL_LOG, &fault);
     if (!check->errand)
         on_check_ended(agent, false, fault.text);
 }

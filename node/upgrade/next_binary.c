@@ -8,6 +8,7 @@
 #include "node/driver/binary_command.h"
 #include "node/home/places.h"
 #include "node/upgrade/internal.h"
+#include "node/upgrade/prepared_image.h"
 #include "node/state/pace.h"
 #include "proto/base/encoding.h"
 
@@ -90,7 +91,7 @@ bool next_binary_open(struct agent *agent, struct fault *fault)
                                         .owner = agent,
                                         .changed = on_readiness_changed};
     program->ready = ready_create(&config, fault);
-    return program->ready != NULL;
+    return program->ready && (!driver->takes_image || prepared_image_open(agent, config, fault));
 }
 
 void next_binary_read_plan(struct agent *agent, const struct query_plan *plan)
@@ -138,13 +139,13 @@ static void compare_with_running(const struct agent *agent, const char *name)
     const struct next_binary *program = &agent->upgrade->program;
     if (!program->unchanged)
         return;
-    if (!*name || !agent->runtime || !runtime_driver(agent->settings)->takes_image) {
+    if (!*name || !agent->runtime || !program->images) {
         unchanged_poll_binary(program->unchanged, program->has_tree ? &program->tree : NULL, name);
         return;
     }
     struct cosmovisor tree;
     const struct volume_binary binary = runtime_find_volume_binary(agent->runtime);
-    const struct upgrade_image *image = program->images ? image_watch_get(program->images) : NULL;
+    const struct upgrade_image *image = program->ready ? NULL : image_watch_get(program->images);
     bool is_here = image ? *image->id != '\0' : ready_get_state(program->ready) == READY_OK;
     if (is_here && !binary.is_lasting)
         unchanged_poll_image(program->unchanged, image ? image->id : program->image);
@@ -161,13 +162,15 @@ void next_binary_prepare(struct agent *agent, const char *name, const char *info
     const struct coord_memory *m = &agent->core.memory;
     bool is_in_turn = m->state == COORD_OFFLINE && m->errand == ERRAND_REBOOT;
     compare_with_running(agent, name);
-    if (!program->images && (!program->ready || is_in_turn))
+    if (program->ready ? is_in_turn : !program->images)
         return;
     program->name = name;
-    if (program->images) {
+    if (!program->ready) {
         image_watch_poll(program->images, name, info, agent->follow.halted);
         return;
     }
+    if (program->images)
+        prepared_image_poll(agent, name);
     if (program->is_run_by_command)
         ready_retry_download_soon(program->ready);
     const struct fetch_source source =
@@ -175,6 +178,13 @@ void next_binary_prepare(struct agent *agent, const char *name, const char *info
              : resource_to_fetch_source(&program->source, program->trouble);
     ready_set_time_left(program->ready, estimate_time_left_ms(agent));
     ready_poll_binary(program->ready, name, &source, is_confirmed(agent, name, info));
+}
+
+bool next_binary_is_in_place(const struct agent *agent, const char *name)
+{
+    const struct next_binary *program = &agent->upgrade->program;
+    return prepared_image_has_tag(agent, name) ||
+           (program->has_tree && ready_is_binary_installed(&program->tree, name));
 }
 
 /* --- what a turn installs for a rolling upgrade --- */
@@ -218,7 +228,7 @@ const char *next_binary_get_target(const struct agent *agent)
         return "";
     if (next_binary_is_image_built_here(agent))
         return program->image;
-    return runtime_traits(agent->runtime)->takes_image ? program->source.url
+    return runtime_traits(agent->runtime)->takes_image ? prepared_image_choose_target(agent)
                                                        : agent->upgrade->rolling.name;
 }
 

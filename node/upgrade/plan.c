@@ -129,6 +129,14 @@ const struct query_plan *plan_find_coming(const struct chain_facts *facts)
     return found;
 }
 
+const struct query_plan *plan_find_proposed(const struct chain_facts *facts)
+{
+    for (uint32_t i = 0; i < facts->ballot_count; i++)
+        if (!facts->ballots[i].scheduled && facts->ballots[i].plan.upgrade_time_s > 0)
+            return &facts->ballots[i].plan;
+    return NULL;
+}
+
 const struct chain_ballot *plan_find_ballot(const struct chain_facts *facts,
                                             const struct query_plan *plan)
 {

@@ -16,8 +16,7 @@
 #define LAST_MS 30000 /* before the halt: none is begun later */
 #define CHECKSUM_MS 600000
 #define AGAIN_MS 300000
-/* The results are read from this file, so no binary that is being tested may write to it. */
-#define LOG "rehearsal.log"
+#define CHECKSUM_LOG "checksum.log" /* its result is read from there, so no other child shares it */
 #define NOTE "rehearsed"
 #define RELEASE_NOTE "release"
 #define OLDER_NOTE "rehearsal" /* of release 0.5.0: how the new version has failed */
@@ -327,7 +326,7 @@ static void start_rehearsal(struct halt *halt, const struct rehearsal_subject *s
     argv_add(&words, "--name=%s", halt->kept.name);
     argv_add(&words, "--upgrade-mode=%s", halt->asks ? "ask" : "auto");
     *rehearsal = (struct halt_rehearsal){.subject = *subject, .began_ms = zclock_mono()};
-    start_child_command(halt, &rehearsal->errand, LOG,
+    start_child_command(halt, &rehearsal->errand, REHEARSAL_LOG,
                         (struct errand_config){.argv = words.list,
                                                .environment = variables.list,
                                                .timeout_ms = REHEARSE_MS,
@@ -386,7 +385,7 @@ void rehearse_compute_checksum(struct halt *halt)
     argv_add_own_command(&words, "genesis", "rollback");
     argv_add(&words, "--upgrade-time=%" PRId64, time_s);
     argv_add(&words, "--announce=%s/config/genesis.json", halt->home);
-    start_child_command(halt, &announced->errand, "upgrade.log",
+    start_child_command(halt, &announced->errand, CHECKSUM_LOG,
                         (struct errand_config){.argv = words.list,
                                                .timeout_ms = CHECKSUM_MS,
                                                .last = announced->text,

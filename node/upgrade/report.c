@@ -54,13 +54,18 @@ static void fill_rolling(const struct agent *agent, struct upgrade_report *repor
 {
     const struct upgrade_rolling *rolling = &agent->upgrade->rolling;
     char text[UPGRADE_TEXT_MAX], *when = report->time;
-    const char *needs;
+    const char *needs, *unused;
     bool ready = rolling_is_ready(agent, &needs), asks = !rolling_is_allowed(agent);
     const char *state = "not ready: ";
+    bool is_refused = ready && !asks && *rolling->refusal.text;
 
-    if (ready)
+    if (is_refused) {
+        needs = rolling_get_lasting_refusal(agent);
+        state = *needs ? state : "its turn was refused, and is requested again";
+    } else if (ready) {
         state =
             asks ? "ready, and needs your confirmation: `stagger upgrade go`" : "turn requested";
+    }
     const char *due = "is installed in this node's next turn, and takes effect at";
     if (*agent->node.missed) /* the time of a plan that the agent has never seen is not known */
         due = agent->upgrade->missed.proposal ? "halted the chain at" : "halted the chain before";
@@ -68,14 +73,12 @@ static void fill_rolling(const struct agent *agent, struct upgrade_report *repor
     snprintf(text, sizeof text, "upgrade %s %s %s%s: %s%s", name_shorten(rolling->name).text, due,
              when, *agent->node.missed ? ", and the others have continued without this node" : "",
              state, needs);
-    report->turn = ready && !asks ? REPORT_TURN_REQUESTED : REPORT_TURN_WAITS;
+    report->turn = ready && !asks && !is_refused ? REPORT_TURN_REQUESTED : REPORT_TURN_WAITS;
     if (*agent->node.missed)
         report->turn = REPORT_TURN_MISSED;
-    enum ready_state binary = READY_NOTHING;
-    if (services_are_pulling_images(agent->node.services))
-        binary = READY_FETCHING;
-    else if (rolling_needs_binary(agent))
-        binary = ready_get_state(agent->upgrade->program.ready);
+    enum ready_state binary = services_are_pulling_images(agent->node.services)
+                                  ? READY_FETCHING
+                                  : rolling_get_binary_state(agent, &unused);
     report_begin(report, REPORT_ROLLING, rolling->name, binary, text);
     report_set_needs(report, needs);
     report->kind = "rolling";
@@ -137,18 +140,13 @@ static bool fill_settled(const struct agent *agent, struct upgrade_report *repor
  * false if there is none. */
 static bool fill_proposal(const struct agent *agent, struct upgrade_report *report)
 {
-    const struct chain_facts *facts = agent_facts(agent);
-    const struct query_plan *plan = NULL;
+    const struct query_plan *plan = plan_find_proposed(agent_facts(agent));
     struct resource program;
     struct fault fault = {""};
     char text[UPGRADE_TEXT_MAX], *when = report->time;
-    for (uint32_t i = 0; i < facts->ballot_count && !plan; i++)
-        if (!facts->ballots[i].scheduled && facts->ballots[i].plan.upgrade_time_s > 0)
-            plan = &facts->ballots[i].plan;
     if (!plan || !runtime_driver(agent->settings)->starts)
         return false;
-    const struct next_binary *next = &agent->upgrade->program;
-    bool is_there = next->has_tree && ready_is_binary_installed(&next->tree, plan->name);
+    bool is_there = next_binary_is_in_place(agent, plan->name);
     bool has_source = resource_find_binary(plan, agent->settings, &program, &fault);
     char binary[UPGRADE_TEXT_MAX] = "its binary is in place";
     if (!is_there)
@@ -236,10 +234,12 @@ static void fill_subject(const struct agent *agent, struct upgrade_report *repor
 }
 
 /* Returns whether the upgrade's binary is missing or unfit, or has failed its trial. */
-static bool lacks_binary(const struct agent *agent)
+static bool lacks_binary(const struct agent *agent, const struct upgrade_report *report)
 {
     const struct upgrade *upgrade = agent->upgrade;
-    enum ready_state state = ready_get_state(upgrade->program.ready);
+    enum ready_state state = report->subject == REPORT_ROLLING
+                                 ? report->binary
+                                 : ready_get_state(upgrade->program.ready);
     if (upgrade->at_height.plan.height > 0)
         return at_height_lacks_version(agent);
     return state == READY_ABSENT || state == READY_UNFIT ||
@@ -280,7 +280,7 @@ void report_collect(const struct agent *agent, struct upgrade_report *report)
     report->has_read_chain = agent->chain != NULL;
     if (agent->chain)
         (void)chain_doubt(agent->chain, report->doubt);
-    report->lacks_binary = lacks_binary(agent);
+    report->lacks_binary = lacks_binary(agent, report);
     if (!report->services)
         report->services = upgrade_services_json(agent, NULL);
     report->ladder.is_checked = is_binary_checked(agent, report);

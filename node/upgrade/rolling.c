@@ -13,9 +13,12 @@
 #include "node/backup/backup.h"
 #include "node/base/name_text.h"
 #include "node/upgrade/internal.h"
+#include "node/upgrade/prepared_image.h"
+#include "node/upgrade/turn_refusal.h"
 #include "proto/base/text.h"
 
-#define AGAIN_MS 60000
+#define AGAIN_MS 10000
+#define REFUSALS_LASTING 2 /* one can be an accident, as when another request is being checked */
 #define STUCK_MS 3000
 #define OTHER_CONTENT 1 /* which no plan has */
 
@@ -190,6 +193,8 @@ static enum rolling_stage choose_first_stage(const struct agent *agent,
         return ROLLING_OFF;
     if (*agent->node.missed)
         return rolling->confirmed == text_hash(plan->name) ? ROLLING_GO : ROLLING_SEEN;
+    if (confirmed_has_proposal(&agent->upgrade->notes, plan))
+        return ROLLING_GO;
     bool is_changed = rolling->stage == ROLLING_GONE &&
                       strcmp(rolling->withdrawn, plan->name) == 0 &&
                       rolling->content != plan_compute_content(plan);
@@ -215,7 +220,7 @@ static void follow_rolling_plan(struct agent *agent)
     rolling->time_s = plan->upgrade_time_s;
     rolling->content = plan_compute_content(plan);
     rolling->confirmed = 0; /* it was said for this plan alone */
-    rolling->again_ms = 0;
+    rolling_forget_refusal(agent);
     agent_say(agent, *agent->node.missed ? LEVEL_UNUSUAL : LEVEL_INFO,
               *agent->node.missed
                   ? "the others continued after the halt for upgrade %s without this node"
@@ -237,6 +242,15 @@ bool rolling_needs_binary(const struct agent *agent)
            (runtime_traits(agent->runtime)->keeps_tree || next_binary_is_image_built_here(agent));
 }
 
+enum ready_state rolling_get_binary_state(const struct agent *agent, const char **text)
+{
+    if (prepared_image_is_for_turn(agent))
+        return prepared_image_get_state(agent, text);
+    const struct ready *ready = rolling_needs_binary(agent) ? agent->upgrade->program.ready : NULL;
+    *text = ready_get_text(ready);
+    return ready_get_state(ready);
+}
+
 bool rolling_has_withdrawn_binary(const struct agent *agent)
 {
     const struct upgrade_rolling *rolling = &agent->upgrade->rolling;
@@ -252,6 +266,8 @@ static bool might_install_earlier_binary(const struct agent *agent)
     const struct upgrade *upgrade = agent->upgrade;
     if (upgrade->rolling.stage != ROLLING_CHANGED || upgrade->program.unneeded || !agent->runtime)
         return false;
+    if (prepared_image_has_tag(agent, upgrade->rolling.name))
+        return true;
     if (!rolling_needs_binary(agent))
         return !runtime_traits(agent->runtime)->takes_image;
     return ready_get_state(upgrade->program.ready) == READY_OK &&
@@ -286,10 +302,9 @@ bool rolling_is_ready(const struct agent *agent, const char **needs)
     const struct runtime_driver *driver = runtime_traits(agent->runtime);
     const char *beside = services_find_obstacle(agent->node.services),
                *room = agent->upgrade->room.text;
-    bool fetched = driver->takes_image && !program->unneeded && !rolling_needs_binary(agent);
-    bool there =
-        !rolling_needs_binary(agent) || ready_get_state(agent->upgrade->program.ready) == READY_OK;
-    bool installs = fetched ? !*program->trouble && *program->source.url : driver->starts;
+    const char *binary;
+    bool there = rolling_get_binary_state(agent, &binary) == READY_OK ||
+                 (!rolling_needs_binary(agent) && !prepared_image_is_for_turn(agent));
     if (driver->takes_image && rolling_is_overtaken(agent)) {
         *needs = "a later upgrade is planned: install this one's image with `stagger reboot --to`";
         return false;
@@ -311,16 +326,16 @@ bool rolling_is_ready(const struct agent *agent, const char **needs)
     if (*beside)
         *needs = beside;
     else if (!there)
-        *needs = ready_get_text(agent->upgrade->program.ready);
+        *needs = binary;
     else if (*room)
         *needs = room;
-    else if (installs)
+    else if (driver->starts)
         *needs = "";
     else if (*program->trouble)
         *needs = program->trouble;
     else
         *needs = "runtime.driver is none: install it by hand, after `stagger pause`";
-    return !*beside && there && !*room && installs;
+    return !*beside && there && !*room && driver->starts;
 }
 
 /* --- the turn --- */
@@ -357,9 +372,35 @@ bool rolling_is_allowed(const struct agent *agent)
     return (upgrade_mode(agent) == UPGRADE_AUTO && !asks) || rolling->stage == ROLLING_GO;
 }
 
-/* Requests the turn that installs the rolling upgrade's version. A refusal is logged, and the
- * request is repeated after AGAIN_MS. Call it only if the operator has requested nothing, which
- * comes first. */
+void rolling_note_refusal(struct agent *agent, const char *text)
+{
+    struct upgrade_rolling *rolling = &agent->upgrade->rolling;
+    const struct fault before = rolling->refusal;
+    (void)fault_set(&rolling->refusal, "its turn is refused: %s", text);
+    if (rolling->refusals < REFUSALS_LASTING)
+        rolling->refusals++;
+    if (strcmp(before.text, rolling->refusal.text) != 0)
+        agent_say(agent, LEVEL_UNUSUAL, "upgrade %s: no turn is requested, trying again: %.250s",
+                  name_shorten(rolling->name).text, text);
+    agent_changed(agent);
+}
+
+void rolling_forget_refusal(struct agent *agent)
+{
+    struct upgrade_rolling *rolling = &agent->upgrade->rolling;
+    rolling->refusal.text[0] = '\0';
+    rolling->refusals = 0;
+    rolling->again_ms = 0;
+}
+
+const char *rolling_get_lasting_refusal(const struct agent *agent)
+{
+    const struct upgrade_rolling *rolling = &agent->upgrade->rolling;
+    return rolling->refusals >= REFUSALS_LASTING ? rolling->refusal.text : "";
+}
+
+/* Requests the turn that installs the rolling upgrade's version. After a refusal, the request is
+ * repeated in AGAIN_MS. Call it only if the operator has requested nothing, which comes first. */
 static void request_upgrade_turn(struct agent *agent)
 {
     struct upgrade_rolling *rolling = &agent->upgrade->rolling;
@@ -367,8 +408,7 @@ static void request_upgrade_turn(struct agent *agent)
     rolling->again_ms = zclock_mono() + AGAIN_MS;
     if (!agent->callbacks.turn(agent, REQUEST_OF_PLAN, compute_fingerprint(rolling),
                                next_binary_get_target(agent), &fault))
-        agent_say(agent, LEVEL_UNUSUAL, "upgrade %s: no turn is requested, trying again: %.250s",
-                  name_shorten(rolling->name).text, fault.text);
+        rolling_note_refusal(agent, fault.text);
 }
 
 void rolling_repeat_request(struct agent *agent, uint64_t plan)
@@ -437,10 +477,11 @@ void rolling_request_if_due(struct agent *agent)
         return;
     if (is_upgrade_turn_requested(agent)) {
         rolling->stage = ROLLING_ASKED;
+        rolling_forget_refusal(agent);
         rolling->again_ms = zclock_mono() + STUCK_MS;
         save_rolling_state(agent);
     } else if (agent->core.memory.errand != ERRAND_NONE) {
-        rolling->again_ms = 0; /* ours follows at once, even if this one fails */
+        rolling_forget_refusal(agent); /* ours follows at once, even if this one fails */
     } else if (rolling_is_allowed(agent) && rolling_is_ready(agent, &needs) &&
                zclock_mono() >= rolling->again_ms)
         request_upgrade_turn(agent);

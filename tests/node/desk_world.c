@@ -20,6 +20,7 @@
 #include "node/upgrade/missed_fork.h"
 #include "node/upgrade/old_version.h"
 #include "node/upgrade/prospect.h"
+#include "node/upgrade/turn_refusal.h"
 #include "node/upgrade/upgrade.h"
 #include "node/state/permit.h"
 
@@ -201,6 +202,11 @@ struct agreed_summary agreed_summarize(const struct agent *agent)
 }
 
 void agreed_note_turn_refusal(struct agent *agent, const char *text)
+{
+    (void)agent, (void)text;
+}
+
+void rolling_note_refusal(struct agent *agent, const char *text)
 {
     (void)agent, (void)text;
 }

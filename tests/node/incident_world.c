@@ -13,6 +13,7 @@
 #include <cmocka.h>
 
 #include "node/agent/internal.h"
+#include "node/runtime/internal.h"
 #include "node/status/alarm.h"
 #include "node/status/planned.h"
 #include "node/status/concern.h"
@@ -400,6 +401,7 @@ static void run_agent_tick(void)
     agent->owner.life.stage = agent->core.memory.trial ? LIFE_ON_TRIAL : LIFE_PROVEN;
     upgrade_update_halted(agent);
     guard_poll_progress(agent);
+    situation_watch_halt(agent);
     status_track_node_downtime(agent);
     agent_notifications_poll(agent);
     answer_messages();
@@ -540,7 +542,8 @@ static void start_agent(void)
     agent->charter = night.chain.charter;
     agent->core = night.chain.core;
     agent->feed = (struct feed *)placeholder;
-    agent->runtime = (struct runtime *)placeholder;
+    static struct runtime runtime;
+    agent->runtime = &runtime;
     agent->journal = (struct journal *)placeholder;
     agent->gossip = (struct gossip *)placeholder;
     memcpy(agent->self.validator, view_validator(night.chain.view, US)->address, ADDRESS_SIZE);
@@ -613,6 +616,7 @@ static void copy_durable_state(struct agent *agent, const struct agent *before)
     halt->asks = of_before->asks;
     memcpy(halt->voters.voices, of_before->voters.voices, MEMBERS * sizeof *halt->voters.voices);
     agent->upgrade->at_height = before->upgrade->at_height;
+    agent->upgrade->situation = before->upgrade->situation;
 }
 
 void night_restart_agent(void)

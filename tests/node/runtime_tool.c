@@ -44,6 +44,7 @@
 #include "node/driver/binary_command.h"
 #include "node/runtime/runtime.h"
 #include "node/runtime/services.h"
+#include "node/runtime/start_obstacle.h"
 
 #define LENGTH(array) (sizeof(array) / sizeof((array)[0]))
 #define ROOM 4096
@@ -445,6 +446,8 @@ static int obey(struct tool *tool, char *line)
         take_health(tool, rest);
     else if (strcmp(line, "check") == 0)
         runtime_check(tool->runtime, rest, false, on_checked);
+    else if (strcmp(line, "force") == 0)
+        runtime_force_next(tool->runtime, true);
     else if (strcmp(line, "ahead") == 0)
         runtime_ahead(tool->runtime, rest);
     else if (strcmp(line, "plan") == 0)

@@ -19,6 +19,7 @@ import time
 import unittest
 from pathlib import Path
 
+from tests.support.net import poll
 from tests.support.runtime_case import AT_ONCE, TOOL, Tool
 
 SEED = int(os.environ.get("DOCKER_SEED", "1"))
@@ -315,6 +316,47 @@ class Inside(Case):
         self.assertIn("can be created anew", tool.ask("check ", "checked ok", "checked failed"))
         self.ends(tool, "start", "and the node in it")
         self.assertEqual(node.did, [" /scaller start --restart 5"])
+
+    def test_what_has_set_the_home_up_is_not_repeated(self):
+        node = Waiting(self.engine, ["/scaller", "join", "--remote-signer"])
+        tool = self.tool()
+        self.ends(tool, "stop")
+        self.ends(tool, "start", "and the node in it")
+        self.assertEqual(node.did, ["end", "stop", "start", "7 /scaller start"])
+        self.assertEqual(json.loads(Path(self.folder, "docker-start").read_text())["program"], "/sekaid")
+
+    def test_what_an_earlier_release_has_saved_is_judged_too(self):
+        for saved, runs, did in ((["/scaller", "join"], False, [" /scaller start"]), (["/boot.sh", "start"], False, []), (["/boot", "start"], True, [])):
+            node = Waiting(self.engine, saved)
+            node.runs = runs
+            Path(self.folder, "docker-start").touch(0o600)
+            Path(self.folder, "docker-start").write_text(json.dumps({"container": "node", "exec": {"Cmd": saved}, "program": ""}))
+            tool = self.tool()
+            self.assertIn("can be created anew" if did else "set docker.start", tool.ask("check ", "checked"))
+            self.ends(tool, "start")
+            self.assertEqual(node.did, did)
+            tool.quit()
+
+    def test_a_script_is_not_repeated_even_by_force(self):
+        """It does not matter whether the container's own command is known to wait."""
+        node = Waiting(self.engine, ["/boot.sh"])
+        node.own = ["supervisord"]
+        tool = self.tool()
+        tool.say("force")
+        self.assertIn("can be created anew", tool.ask("check ", "checked"))
+        self.ends(tool, "stop", "set docker.start", how="failed")
+        tool.say("force")
+        self.ends(tool, "stop")
+        self.ends(tool, "start")
+        self.assertEqual(node.did, ["end", "stop", "start"])
+
+    def test_its_command_is_learned_before_the_node_exits(self):
+        node = Waiting(self.engine)
+        tool = self.tool()
+        saved = Path(self.folder, "docker-start")
+        poll(lambda: saved.exists() and "exec" in saved.read_text(), "the command is saved")
+        node.runs = False
+        self.ends(tool, "start", "and the node in it")
 
     def test_its_container_starts_it_by_itself_now(self):
         """That takes a while, and how it was started before is no reason for a second node."""

@@ -56,7 +56,9 @@ def pack_image(files: dict[str, str], config: dict[str, Any]) -> list[bytes]:
 
 
 @contextlib.contextmanager
-def serve_image(files: dict[str, str], config: dict[str, Any]) -> Iterator[str]:
+def serve_image(
+    files: dict[str, str], config: dict[str, Any], address: str = "127.0.0.1"
+) -> Iterator[str]:
     """Yields the name and digest of an image that has these files (name: path)."""
     parts = pack_image(files, config)
     blobs = {"": b"{}", **{format_digest(part): part for part in parts}}
@@ -79,9 +81,9 @@ def serve_image(files: dict[str, str], config: dict[str, Any]) -> Iterator[str]:
         def log_message(self, *_: Any) -> None:
             pass
 
-    with ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
+    with ThreadingHTTPServer((address, 0), Handler) as server:
         threading.Thread(target=server.serve_forever, daemon=True).start()
         try:
-            yield f"127.0.0.1:{server.server_port}/node@{format_digest(parts[0])}"
+            yield f"{address}:{server.server_port}/node@{format_digest(parts[0])}"
         finally:
             server.shutdown()
