@@ -31,6 +31,10 @@ SCRIPTS = {
     "real_outlook_releases": "tests.real.outlook releases",
     "real_outlook_loss": "tests.real.outlook loss",
     "real_kira_guide": "tests.real.kira_guide",
+    "real_kira_guide_docker": "tests.real.kira_guide_docker",
+    "real_kira_guide_docker_plans": (
+        "tests.real.kira_guide_docker switch_to_prepared_image fork_to_plan_image"
+    ),
     "real_fork_losses": "tests.real.fork_losses",
     "real_fork_state_sync": "tests.real.fork_rescue state-sync",
     "real_fork_export": "tests.real.fork_rescue export",
