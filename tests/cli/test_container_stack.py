@@ -18,13 +18,13 @@ class Stack(Host):
     def setUp(self) -> None:
         super().setUp()
         self.make_home("/srv/sekai", chain="kira-1")
-        self.folder = self.root / "var/run"
+        self.sockets = self.root / "var/run"
         self.stack = self.enterContext(
-            StackEngine(self.folder, self.root / "srv/sekai", ["/scaller", "start"])
+            StackEngine(self.sockets, self.root / "srv/sekai", ["/scaller", "start"])
         )
         self.stack.socket_path.chmod(0o666)
         self.stack.images["upgrade:v2"] = make_image_id("v2")
-        self.path = f"{self.folder}:{os.environ['PATH']}"
+        self.path = f"{self.sockets}:{os.environ['PATH']}"
 
     def run_with_settings(self, line: str, docker: str = "") -> str:
         self.write(
@@ -61,7 +61,7 @@ class Stack(Host):
 
     def test_the_binary_behind_scaller_is_found_without_an_agent(self) -> None:
         self.run_with_settings("upgrade rehearse --name v2")
-        self.assertIn("--entrypoint=/sekaid ", (self.folder / "calls").read_text())
+        self.assertIn("--entrypoint=/sekaid ", (self.sockets / "calls").read_text())
 
     def test_an_engine_with_other_user_ids_says_why_it_cannot_rehearse(self) -> None:
         for option, reason in (("name=rootless", "is rootless"), ("name=userns", "userns-remap")):
@@ -69,13 +69,13 @@ class Stack(Host):
             self.assertRegex(
                 self.run_with_settings("upgrade rehearse --name v2"), f"cannot rehearse.*{reason}"
             )
-        self.assertFalse((self.folder / "calls").exists())
+        self.assertFalse((self.sockets / "calls").exists())
 
     def test_podman_gets_the_option_that_all_its_releases_know(self) -> None:
-        shutil.copy(self.folder / "docker", self.folder / "podman")
-        (self.folder / "docker").write_text('#!/bin/sh\nexec /usr/bin/podman "$@"\n')
+        shutil.copy(self.sockets / "docker", self.sockets / "podman")
+        (self.sockets / "docker").write_text('#!/bin/sh\nexec /usr/bin/podman "$@"\n')
         self.run_with_settings(f"upgrade prepare --name v2 --image {make_image_id('v2')}")
         self.run_with_settings("upgrade rehearse --name v2")
-        calls = (self.folder / "calls").read_text()
+        calls = (self.sockets / "calls").read_text()
         self.assertRegex(calls, r"(?s)^--url unix://\S+ tag .*\n--url=unix://\S+ run ")
         self.assertNotIn("--host", calls)
