@@ -197,10 +197,7 @@ static struct agent_reason explain_no_blocks(const struct agent *agent)
         status_does_upgrade_fail_alone(agent)) /* the others may have gone on */
         return reason_format("upgrade", true, "this node has not finished its upgrade yet");
     if (agent->follow.halted)
-        return reason_format(
-            "upgrade", true,
-            "the chain has halted for an upgrade; it continues when enough nodes run the new "
-            "version");
+        return reason_format("upgrade", true, "the chain has halted for an upgrade");
     return reason_format("still", true, "%s; the agent waits for one",
                          status_describe_stillness(agent));
 }

@@ -283,13 +283,12 @@ static void remember_early_upgrade_info(struct upgrade_at_height *at_height)
     struct height_facts *facts = &at_height->facts;
     uint64_t asked = facts->off ? 0 : facts->asked.height;
     bool before = asked > 0 && facts->node == HEIGHT_NODE_ANSWERS && facts->stored < asked;
-    bool early = before && height_is_by_hand(facts);
     if (before)
         at_height->noted = asked;
     else if (at_height->noted != asked)
         at_height->noted = 0;
     facts->noted = at_height->noted > 0;
-    if (early)
+    if (before && height_is_by_hand(facts))
         at_height->by_hand = asked;
     else if (at_height->by_hand != asked)
         at_height->by_hand = 0;

@@ -88,8 +88,8 @@ static void describe_votes(const struct wording *w, char text[PART_MAX])
         text_fit(text, PART_MAX, "%s", rollcall_summarize(rollcall_get(w->agent->rollcall), sums));
     else
         text_fit(text, PART_MAX,
-                 "%s; only %" PRId64 " of %" PRId64 " voting power is continuing, and %" PRId64
-                 " is needed",
+                 "%s; only %" PRId64 " of %" PRId64 " validators have come that far, and %" PRId64
+                 " are needed",
                  w->facts->step, w->facts->back, power->total, power->needed);
 }
 
@@ -115,8 +115,8 @@ static void describe_dispute(const struct wording *w, char text[PART_MAX])
         text_fit(text, PART_MAX, "its node rejects the proposed blocks: \"%s\"", w->facts->cause);
     else
         text_fit(text, PART_MAX,
-                 "%" PRId64 " of %" PRId64 " voting power has a different genesis, and %" PRId64
-                 " has this node's",
+                 "a different genesis was built by %" PRId64 " of %" PRId64
+                 " validators, and this node's by %" PRId64,
                  w->facts->other_genesis, w->report->ladder.power.total, w->facts->same_genesis);
 }
 

@@ -401,6 +401,9 @@ static void run_agent_tick(void)
     agent->owner.life.stage = agent->core.memory.trial ? LIFE_ON_TRIAL : LIFE_PROVEN;
     upgrade_update_halted(agent);
     guard_poll_progress(agent);
+    if (agent->node.step == STEP_REINIT ||
+        agent->upgrade->halt.core.memory.state == LADDER_BUILDING) /* these steps make progress */
+        agent->node.percent = (int)(night.chain.now.ms / MINUTE_MS % 100);
     situation_watch_halt(agent);
     status_track_node_downtime(agent);
     agent_notifications_poll(agent);
@@ -617,6 +620,8 @@ static void copy_durable_state(struct agent *agent, const struct agent *before)
     memcpy(halt->voters.voices, of_before->voters.voices, MEMBERS * sizeof *halt->voters.voices);
     agent->upgrade->at_height = before->upgrade->at_height;
     agent->upgrade->situation = before->upgrade->situation;
+    if (before->upgrade->at_height.plan.height > 0) /* a new agent repeats the step */
+        agent->node.step = before->node.step;
 }
 
 void night_restart_agent(void)

@@ -80,11 +80,6 @@ static void halt_without_binary(void)
     night_set_upgrade(LADDER_HALTED, 0);
 }
 
-static void provide_binary(void)
-{
-    set_binary_readiness(READY_OK, "");
-}
-
 static void make_upgrade_ready(void)
 {
     set_binary_readiness(READY_OK, "");
@@ -135,11 +130,6 @@ static void halt_with_different_genesis(void)
     announce_genesis_of_others(1, 2);
 }
 
-static void make_others_announce_our_genesis(void)
-{
-    announce_genesis_of_others(1, 1);
-}
-
 /* Halts our node at an upgrade's height, as on DCL, while the new binary is missing. */
 static void halt_node_at_height_without_binary(void)
 {
@@ -157,6 +147,7 @@ static void finish_upgrade_at_height(void)
 {
     night.agent->upgrade->at_height.machine.stands.ms = 0;
     night.agent->upgrade->at_height.plan.height = 0;
+    night.agent->node.step = STEP_NONE;
     unhang_our_node();
 }
 
@@ -168,11 +159,33 @@ static void halt_with_others_silent(void)
     night_set_upgrade(LADDER_HALTED, 0);
 }
 
-/* Halts the chain for the upgrade, with all agents announcing the halt. */
+/* Halts the chain for the upgrade. All agents announce that, and ours builds the new data. */
 static void halt_for_upgrade(void)
 {
     halt_with_others_silent();
     set_all_announcements(ROLL_HALTED);
+    night_set_upgrade(LADDER_BUILDING, 0);
+}
+
+static void provide_binary(void)
+{
+    set_binary_readiness(READY_OK, "");
+    night_set_upgrade(LADDER_BUILDING, 0);
+}
+
+static void make_others_announce_our_genesis(void)
+{
+    announce_genesis_of_others(1, 1);
+    night_set_upgrade(LADDER_BUILDING, 0);
+}
+
+/* Halts the chain, and starts the new version on every host. */
+static void launch_everywhere(enum ladder_state state)
+{
+    halt_for_upgrade();
+    set_all_announcements(ROLL_LAUNCHED);
+    night_set_upgrade(state, 0);
+    night.agent->upgrade->halt.kept.placed = 1;
 }
 
 static void halt_with_others_silent_for_minutes(void)
@@ -183,18 +196,27 @@ static void halt_with_others_silent_for_minutes(void)
 
 static void launch_version_without_blocks(void)
 {
-    halt_for_upgrade();
-    set_all_announcements(ROLL_LAUNCHED);
-    night_set_upgrade(LADDER_LAUNCHED, 0);
-    night_advance(MINUTE_MS);
+    launch_everywhere(LADDER_LAUNCHED);
+    night_advance(6 * MINUTE_MS);
 }
 
 static void stop_after_first_blocks(void)
 {
+    launch_everywhere(LADDER_ENROLLED);
+    night_advance(6 * MINUTE_MS);
+}
+
+/* Lets another validator's agent report that it has given the new version up. */
+static void let_another_give_up(void)
+{
+    launch_version_without_blocks();
+    night.agent->upgrade->halt.voters.voices[US + 1].record.word = ROLL_STALLED;
+}
+
+static void halt_for_half_an_hour(void)
+{
     halt_for_upgrade();
-    set_all_announcements(ROLL_LAUNCHED);
-    night_set_upgrade(LADDER_ENROLLED, 0);
-    night_advance(MINUTE_MS);
+    night_advance(30 * MINUTE_MS);
 }
 
 static void halt_for_an_hour(void)
@@ -227,7 +249,7 @@ static void cancel_upgrade(void)
     night_set_upgrade(LADDER_NONE, 0);
 }
 
-/* Halts the chain at an upgrade's height, with all that our node needs in place. */
+/* Halts the chain at an upgrade's height, where our agent installs the new version. */
 static void halt_chain_at_height_with_binary(void)
 {
     struct upgrade_at_height *at_height = &night.agent->upgrade->at_height;
@@ -235,6 +257,7 @@ static void halt_chain_at_height_with_binary(void)
     at_height->plan.height = night.chain.height;
     snprintf(at_height->plan.name, sizeof at_height->plan.name, "%s", "v2");
     at_height->machine.stands = night.chain.now;
+    night.agent->node.step = STEP_REINIT;
     stop_chain_for_all();
 }
 
@@ -283,12 +306,12 @@ const struct night nights_of_upgrade[] = {
     {"others have a different genesis", .before = advance_to_planned_upgrade,
      .begins = halt_with_different_genesis, .ends = make_others_announce_our_genesis,
      .whose = CONCERN_UPGRADE, .kind = MESSAGE_DIGEST, .level = MESSAGE_CRITICAL,
-     .says = {"has a different genesis for upgrade v2"}, .remedy = "stagger upgrade retry",
-     .then = "upgrade v2 goes as planned"},
+     .says = {"the validators disagree after upgrade v2", "a different genesis was built by 9"},
+     .remedy = "stagger upgrade retry", .then = "upgrade v2 goes as planned"},
     {"too few go over the halt", .before = advance_to_planned_upgrade,
      .begins = halt_with_others_silent_for_minutes, .ends = complete_upgrade,
      .whose = CONCERN_UPGRADE, .kind = MESSAGE_FEW_READY, .level = MESSAGE_CRITICAL,
-     .says = {"the chain has halted for upgrade v2 as planned, but only 1 of 10", "call "},
+     .says = {"upgrade v2 waits for more validators", "only 1 of 10", "call "},
      .remedy = "stagger upgrade status", .never = "goes as planned",
      .then = "You need to do nothing"},
     {"a halt that goes well", .before = advance_to_planned_upgrade, .begins = halt_for_upgrade,
@@ -298,17 +321,25 @@ const struct night nights_of_upgrade[] = {
     {"the new version makes no blocks", .before = advance_to_planned_upgrade,
      .begins = launch_version_without_blocks, .ends = complete_upgrade, .whose = CONCERN_UPGRADE,
      .kind = MESSAGE_HALTED, .level = MESSAGE_CRITICAL,
-     .says = {"upgrade v2 is stuck", "makes no blocks", "call "},
+     .says = {"the agent cannot tell why upgrade v2 has no new block"}, .remedy = "journalctl",
+     .never = "give-up", .then = "You need to do nothing", .allows_more = true},
+    {"another agent gives the new version up", .before = advance_to_planned_upgrade,
+     .begins = let_another_give_up, .ends = complete_upgrade, .whose = CONCERN_UPGRADE,
+     .kind = MESSAGE_HALTED, .level = MESSAGE_CRITICAL, .says = {"other agents report the same"},
      .remedy = "stagger upgrade give-up", .then = "You need to do nothing", .allows_more = true},
     {"the new version stops after its first blocks", .before = advance_to_planned_upgrade,
      .begins = stop_after_first_blocks, .ends = complete_upgrade, .whose = CONCERN_UPGRADE,
      .kind = MESSAGE_HALTED, .level = MESSAGE_CRITICAL,
-     .says = {"upgrade v2 is stuck", "makes no blocks"}, .remedy = "stagger upgrade give-up",
+     .says = {"the agent cannot tell why upgrade v2 has no new block"}, .remedy = "journalctl",
      .then = "You need to do nothing", .allows_more = true},
     {"a halt that takes an hour", .before = advance_to_planned_upgrade, .begins = halt_for_an_hour,
      .ends = complete_upgrade, .whose = CONCERN_UPGRADE, .kind = MESSAGE_HALTED,
-     .level = MESSAGE_WARNING, .says = {"upgrade v2"}, .then = "You need to do nothing",
+     .level = MESSAGE_CRITICAL, .says = {"upgrade v2 takes long"}, .then = "You need to do nothing",
      .allows_more = true},
+    {"a halt that takes half an hour", .before = advance_to_planned_upgrade,
+     .begins = halt_for_half_an_hour, .ends = complete_upgrade, .whose = CONCERN_UPGRADE,
+     .kind = MESSAGE_HALTED, .level = MESSAGE_WARNING, .says = {"upgrade v2 takes long"},
+     .then = "You need to do nothing", .allows_more = true},
     {"the node is stopped for the halt", .before = advance_to_planned_upgrade,
      .begins = halt_and_stop_our_node, .ends = start_our_node_and_complete_upgrade,
      .whose = CONCERN_UPGRADE, .kind = MESSAGE_HALTED, .level = MESSAGE_INFO,

@@ -108,9 +108,9 @@ static void expect_no_contradiction(const struct night_outputs *outputs)
         {"and signing", "CRITICAL: its node does not answer"},
         {"is signing blocks", "in the set, but"},
         {"can no longer be abandoned", "can be rolled back"},
-        {"goes as planned", "fails on this host"},
+        {"goes as planned", "does not work here"},
         {"goes as planned", "has exited"},
-        {"goes as planned", "v2 is stuck"},
+        {"goes as planned", "CRITICAL: its node is stuck"},
     };
     for (size_t i = 0; i < sizeof pairs / sizeof *pairs; i++)
         expect_that(outputs,
@@ -462,12 +462,13 @@ static void a_version_that_exits_does_not_go_as_planned(void **state)
     struct ladder_memory *upgrade = begin_upgrade_incident("a halt that goes well");
     night_set_upgrade(LADDER_LAUNCHED, 0);
     assert_status_says("goes as planned", "failed");
+    night.agent->upgrade->halt.kept.placed = 1;
+    stop_our_node();
+    night_advance(WORLD_BLOCK_MS);
     snprintf(night.agent->node.failure, sizeof night.agent->node.failure, "no such module");
-    upgrade->ends = 1;
-    assert_status_says("has failed to start on this host", "as planned");
-    assert_status_says("no such module", "is starting");
     upgrade->ends = 2;
-    assert_status_says("fails on this host, where its node keeps exiting", "as planned");
+    assert_status_says("does not work here", "as planned");
+    assert_status_says("no such module", "is starting");
     json_t *summary = concerns_summarize_upgrade(night.agent);
     assert_true(json_is_false(json_object_get(summary, "ready")));
     json_decref(summary);

@@ -328,7 +328,7 @@ def slept(world: World) -> None:
     upgrade_only_the_others(world, "ask")
 
 
-@scene("report_situation", says="voting power is continuing", limit_s=200)
+@scene("report_situation", says="validators have come that far", limit_s=200)
 def few_go(world: World) -> Acts:
     """The other operators have not confirmed the upgrade by the halt."""
     world.devnet("kira", 4, *VOTES)
@@ -337,10 +337,10 @@ def few_go(world: World) -> Acts:
     world.until(
         lambda: "comes at" in world.run(0, "stagger upgrade go").stdout, "our agent has the plan"
     )
-    return {"; call ": lambda: [world.run(number, "stagger upgrade go") for number in (1, 2, 3)]}
+    return {"call ": lambda: [world.run(number, "stagger upgrade go") for number in (1, 2, 3)]}
 
 
-@scene("report_situation", says="has a different genesis", limit_s=200)
+@scene("report_situation", says="a different genesis was built", limit_s=200)
 def other_genesis(world: World) -> Acts:
     """A different validator's binary exports a different state."""
     world.devnet("kira", 2, *VOTES)
