@@ -25,6 +25,7 @@ struct worker {
     size_t question_size, answer_size;
     void *question, *draft, *answer;
     bool is_working;
+    bool is_awaited; /* the loop waits for it, and can stall in that wait for any time */
     struct aside_reply latest;
     int64_t asked_ms;
     pthread_cond_t changed;
@@ -93,8 +94,8 @@ static void *run_worker(void *argument)
         int64_t left_ms = worker->asked_ms + IDLE_MS - zclock_mono();
         if (worker->is_working)
             find_answer(worker);
-        else if (left_ms > 0)
-            await_change(worker, left_ms);
+        else if (left_ms > 0 || worker->is_awaited)
+            await_change(worker, left_ms > 0 ? left_ms : IDLE_MS);
         else
             break;
     }
@@ -161,10 +162,11 @@ static bool try_work(struct worker *worker)
     if (rested_ms < began_ms)
         rested_ms = began_ms;
     const int64_t until_ms = began_ms + ASIDE_WAIT_MS - (rested_ms - began_ms) / WAITING_PART;
-    worker->is_working = true;
+    worker->is_working = worker->is_awaited = true;
     pthread_cond_broadcast(&worker->changed);
     for (int64_t now_ms = began_ms; worker->is_working && now_ms < until_ms; now_ms = zclock_mono())
         await_change(worker, until_ms - now_ms);
+    worker->is_awaited = false;
     rested_ms += (zclock_mono() - began_ms) * WAITING_PART;
     if (rested_ms > zclock_mono() + (int64_t)ASIDE_WAIT_MS * WAITING_PART) /* it was frozen */
         rested_ms = zclock_mono() + (int64_t)ASIDE_WAIT_MS * WAITING_PART;

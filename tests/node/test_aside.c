@@ -24,11 +24,13 @@
 
 #define AGAIN_MS 5
 #define LOG_LINES 20000
+#define FROZEN_MS 120000
 
 static pthread_mutex_t gate = PTHREAD_MUTEX_INITIALIZER;
 static atomic_int list_reads;
 static atomic_bool hides_locks; /* as if their holders were in a different container */
 static _Atomic int64_t later_ms;
+static _Thread_local int readings_to_freeze; /* of the clock by this thread; 0: no freeze is due */
 static char home[] = "/tmp/stagger-aside-XXXXXX";
 
 static void pass_gate(void)
@@ -62,6 +64,8 @@ int __wrap_syncfs(int file)
 
 int64_t __wrap_zclock_mono(void)
 {
+    if (readings_to_freeze > 0 && --readings_to_freeze == 0)
+        later_ms += FROZEN_MS;
     return __real_zclock_mono() + later_ms;
 }
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
@@ -201,6 +205,25 @@ static void a_log_that_is_not_read_keeps_its_order_and_counts_its_losses(void **
     assert_int_equal(lines + strtol(at, NULL, 10), LOG_LINES);
 }
 
+/* Repeats the question. The process is frozen just after the answer has got its date. */
+static void answer_before_freeze(const void *question, void *answer)
+{
+    *(int64_t *)answer = *(const int64_t *)question;
+    readings_to_freeze = 2;
+}
+
+static void an_answer_outlasts_a_stall_of_the_loop_that_waits_for_it(void **state)
+{
+    const int64_t question = 42;
+    int64_t answer = 0;
+    const struct aside_job job = {answer_before_freeze, &question, sizeof question, &answer,
+                                  sizeof answer,        false};
+    (void)state;
+    while (!aside_ask(job).is_known)
+        zclock_sleep(AGAIN_MS);
+    assert_int_equal(answer, question);
+}
+
 static int enter_home(void **state)
 {
     (void)state;
@@ -226,6 +249,7 @@ int main(void)
         cmocka_unit_test(packages_count_as_locked_without_a_recent_answer),
         cmocka_unit_test(a_sync_covers_only_what_was_written_before_its_ticket),
         cmocka_unit_test(a_log_that_is_not_read_keeps_its_order_and_counts_its_losses),
+        cmocka_unit_test(an_answer_outlasts_a_stall_of_the_loop_that_waits_for_it),
     };
     return cmocka_run_group_tests(tests, enter_home, remove_home);
 }
