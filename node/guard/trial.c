@@ -381,7 +381,8 @@ static enum verdict judge_version(struct agent *agent, const struct verdict_sigh
 static const char *find_defect(struct agent *agent, int64_t limit_ms)
 {
     int64_t cut_ms = agent->node.unlinked_ms;
-    if (cut_ms != 0 && zclock_mono() - cut_ms >= (limit_ms < UNLINKED_MS ? limit_ms : UNLINKED_MS))
+    int64_t patience_ms = limit_ms < UNLINKED_MS ? limit_ms : UNLINKED_MS;
+    if (cut_ms != 0 && stall_measure_awake_ms(cut_ms) >= patience_ms)
         return "with it, this sentry had no connection to its validator";
     return guard_find_ignored_install(agent, agent->owner.life.version);
 }

@@ -382,7 +382,7 @@ class Links(Case):
             }
 
         validator = self.enterContext(Proxy(self.net.urls[0], {"net_info": cut_off}))
-        agent = self.start_member(
+        agent = self.sentry = self.start_member(
             4, [validator.here, *self.net.urls[4:6]], "v2", limits__trial="5m"
         )
         self.await_group(agent, 3)
@@ -409,6 +409,22 @@ class Links(Case):
     def test_a_link_that_comes_late_and_breaks_once_passes(self):
         agent = self.patch_sentry(lambda number: number > 100 and number != 110)
         self.assertIn("has passed its trial", agent.log())
+
+    def test_a_link_that_comes_during_a_stall_of_the_agent_passes(self):
+        """The three minutes that a link gets would end within the stall."""
+        asked, has_stalled = [], threading.Event()
+
+        def is_listed(_):
+            asked.append(time.monotonic())
+            if asked[-1] - asked[0] >= 150 and not has_stalled.is_set():
+                has_stalled.set()
+                self.sentry.signal(signal.SIGSTOP)
+                time.sleep(45)
+                self.sentry.signal(signal.SIGCONT)
+            return has_stalled.is_set()
+
+        self.assertIn("has passed its trial", self.patch_sentry(is_listed).log())
+        self.assertTrue(has_stalled.is_set())
 
 
 class Paused(Case):
