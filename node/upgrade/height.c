@@ -95,8 +95,10 @@ enum height_effect height_decide(struct height_machine *machine, const struct he
         return HEIGHT_NOTHING;
     struct height_plan due = height_find_due_plan(facts);
     uint64_t asked = facts->asked.height;
-    if (facts->unfinished.height > 0 && !facts->was_polled)
-        return HEIGHT_NOTHING; /* someone might have finished it by hand */
+    /* Someone might have finished it by hand. The poll of a node that keeps exiting is not awaited,
+     * since each start cancels it. */
+    if (facts->unfinished.height > 0 && !facts->was_polled && facts->node != HEIGHT_NODE_ENDS)
+        return HEIGHT_NOTHING;
     if (due.height > 0 && facts->there)
         return delay_stop_for_peers(machine, facts) ? HEIGHT_NOTHING : HEIGHT_SWITCH;
     if (facts->needs_start && due.height == 0)

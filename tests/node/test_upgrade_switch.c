@@ -62,6 +62,9 @@ static void test_only_the_agents_own_stop_is_continued(void **state)
     assert_int_equal(height_decide(&machine, &facts), HEIGHT_NOTHING);
     facts.was_polled = true;
     assert_int_equal(height_decide(&machine, &facts), HEIGHT_SWITCH);
+    facts.was_polled = false;
+    facts.node = HEIGHT_NODE_ENDS;
+    assert_int_equal(height_decide(&machine, &facts), HEIGHT_SWITCH);
 }
 
 static void test_an_owed_start_installs_nothing(void **state)
