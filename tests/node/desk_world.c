@@ -20,6 +20,7 @@
 #include "node/upgrade/missed_fork.h"
 #include "node/upgrade/old_version.h"
 #include "node/upgrade/prospect.h"
+#include "node/upgrade/readiness.h"
 #include "node/upgrade/turn_refusal.h"
 #include "node/upgrade/upgrade.h"
 #include "node/state/permit.h"
@@ -101,6 +102,12 @@ void prospect_free(struct prospect *prospect)
 }
 
 bool prospect_is_overtaken(const struct agent *agent)
+{
+    (void)agent;
+    return false;
+}
+
+bool readiness_is_trying(const struct agent *agent)
 {
     (void)agent;
     return false;
