@@ -267,7 +267,7 @@ class Switch(Scripted):
         self.await_remedy("stagger reboot --to")
         self.assertEqual(self.agent.command("reboot", "--to", "broken")[0], 0)
         self.agent.until(
-            lambda status: "does not work here" in status["upgrade"]["text"], "the version fails"
+            lambda status: status["situation"] in ("version_fails", "behind"), "the version fails"
         )
         self.await_remedy("stagger reboot --to")
         self.assertEqual(self.agent.command("reboot", "--to", "good")[0], 0)
@@ -303,7 +303,7 @@ class Overruled(Scripted):
         if others_continue:
             self.start_others(NEW)
         self.agent.until(
-            lambda status: "does not work here" in status["upgrade"]["text"], "the version fails"
+            lambda status: status["situation"] in ("version_fails", "behind"), "the version fails"
         )
 
     def test_an_earlier_version_runs_until_it_halts_again(self):

@@ -237,7 +237,12 @@ def no_program_for_height(world: World) -> Acts:
     return {"put .* there|prepare": lambda: world.bring(0, NEXT)}
 
 
-@scene("report_situation", says="does not work here", limit_s=200, chains=("dcl", "cosmos"))
+@scene(
+    "report_situation",
+    says="does not work here|continues without this node",
+    limit_s=200,
+    chains=("dcl", "cosmos"),
+)
 def fails_at_height(world: World) -> Acts:
     """The new version exits at each start. The operator supplies a working one when status asks for
     it."""
