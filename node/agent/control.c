@@ -80,7 +80,9 @@ static void await_latest_facts(void *owner)
     bool is_upgrade = agent->desk->urgent.request.question == ASK_UPGRADE;
     bool is_outdated =
         is_upgrade ? refresh_upgrade(agent, since_ms) : are_blocks_outdated(agent, since_ms);
-    if (is_outdated && zclock_mono() - since_ms < (is_upgrade ? UPGRADE_WAIT_MS : BLOCKS_WAIT_MS))
+    int64_t limit_ms = is_upgrade ? UPGRADE_WAIT_MS : BLOCKS_WAIT_MS;
+    if (look_is_awaited(&agent->look) ||
+        (is_outdated && stall_measure_awake_ms(since_ms) < limit_ms))
         wake_set(agent->desk->urgent.wake, BLOCKS_AGAIN_MS);
     else
         carry_out_urgent_request(agent);

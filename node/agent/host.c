@@ -482,7 +482,8 @@ static void on_pre_reboot(void *owner, struct web_exchange *exchange)
         answer_fleet_lock_error(exchange, 409, "called-off", "the turn for this was cancelled");
         return;
     }
-    if (!asked && held_ms < (patient ? LISTENS_MS : LOOKS_MS) && web_hold_request(exchange))
+    bool is_early = !asked && held_ms < (patient ? LISTENS_MS : LOOKS_MS);
+    if ((is_early || look_is_awaited(&agent->look)) && web_hold_request(exchange))
         return;
     enum reboot_answer answer = request_reboot_turn(agent, who, &why);
     host->held =

@@ -15,17 +15,27 @@
 #define LASTING_SILENCE_MS 60000
 #define PROOF_BLOCKS 3
 
+/* Returns whether the node has just shown a new block, and is being asked for its signatures. Two
+ * late answers in a row take longer than the look after a stall. */
+static bool awaits_signatures(const struct agent *agent)
+{
+    const struct alarm_sight *sight = &agent->alarm.sight;
+    return sight->ticket != 0 && sight->answers && !alarm_watches_sentry(agent) &&
+           sight->block.height > sight->checked_height &&
+           zclock_mono() - sight->block.made_ms < HALTED_MS;
+}
+
 /* Returns whether the chain makes no blocks, or the node has missed an upgrade and so signs
  * nothing. In a halt for an upgrade it is false: the upgrade decides. The agent must have followed
  * the chain for a while, as blocks that were just read can end long before the chain does. A node
- * that keeps voting, or a fresh signature, shows that only the agent gets no blocks. */
+ * that keeps voting, a fresh signature or a new block shows that only the agent is behind. */
 static bool has_chain_stopped(const struct agent *agent, const struct coord_node *node)
 {
     bool asked = agent->turn.asked_ms > agent->follow.block_seen_ms;
     int64_t least_ms = asked || !node->reachable ? HALTED_MS : UNATTENDED_HALT_MS;
     bool followed = zclock_mono() - agent->follow.ready_ms >= HALTED_MS;
-    bool is_disproved =
-        unseen_is_node_voting(agent) || alarm_measure_evidence_ms(agent) < HALTED_MS;
+    bool is_disproved = unseen_is_node_voting(agent) || awaits_signatures(agent) ||
+                        alarm_measure_evidence_ms(agent) < HALTED_MS;
     return agent_is_ready(agent) && !agent_node_or_chain_is_upgrading(agent) &&
            (*agent->node.missed ||
             (followed && !is_disproved && agent_silent_ms(agent, least_ms) > 0));
@@ -58,7 +68,7 @@ static bool is_restart_harmless(const struct agent *agent, const struct coord_no
     bool crashes = (guard_is_crashing(agent) || agent_turn_cannot_start(agent)) && !node->reachable;
     bool is_asked = agent->turn.asked_ms > agent->alarm.evidence.made_ms;
     bool is_overdue = is_asked && agent->alarm.answer_for_restart == ALARM_RINGS &&
-                      !unseen_is_node_signing(agent);
+                      !unseen_is_node_signing(agent) && !awaits_signatures(agent);
     if (agent->core.memory.errand != ERRAND_REBOOT)
         return false;
     if (agent_node_is_upgrading(agent))

@@ -10,6 +10,7 @@
 #include "node/guard/unseen.h"
 #include "node/runtime/start_obstacle.h"
 #include "node/state/permit.h"
+#include "node/status/alarm.h"
 #include "node/upgrade/steps.h"
 #include "node/upgrade/upgrade.h"
 
@@ -143,8 +144,10 @@ json_t *restart_begin(struct agent *agent, const struct agent_request *request)
     json_t *costs = request->now ? restart_list_costs(agent) : NULL;
     agent_say(agent, LEVEL_INFO, "the operator's command: reboot%s; the node is restarted at once",
               request->now ? " --now" : "");
-    agent->desk->restart.stage = RESTART_TYPED;
-    agent->desk->restart.request = *request;
+    if (agent->desk) {
+        agent->desk->restart.stage = RESTART_TYPED;
+        agent->desk->restart.request = *request;
+    }
     runtime_force_next(agent->runtime, request->force);
     restart_node(agent);
     if (is_plain_reboot_queued(agent))
@@ -157,14 +160,14 @@ int64_t restart_check_stop(struct agent *agent)
 {
     struct agent_desk *desk = agent->desk;
     const bool is_typed = desk && desk->restart.stage == RESTART_TYPED;
-    if ((is_typed && desk->restart.request.now) || guard_signs_elsewhere(agent) ||
-        !stall_has_come_since(agent->node.step_ms))
+    if ((is_typed && desk->restart.request.now) || guard_signs_elsewhere(agent))
         return 0;
     if (look_is_pending(&agent->look))
         return LOOK_POLL_MS;
     bool has_new_evidence =
-        agent->alarm.evidence.made_ms > agent->node.step_ms && agent_get_own_node(agent)->answers;
-    if (!has_new_evidence && !unseen_is_node_signing(agent))
+        alarm_measure_evidence_ms(agent) < HALTED_MS && agent_get_own_node(agent)->answers;
+    if (agent->look.done_ms <= agent->node.step_ms ||
+        (!has_new_evidence && !unseen_is_node_signing(agent)))
         return 0;
     agent_say(agent, LEVEL_UNUSUAL, "the node works again, so it is not stopped without a turn");
     if (is_typed)

@@ -157,9 +157,19 @@ static bool on_keep(void *owner, const char *kept)
     return agent_sync(agent);
 }
 
+/* Returns whether the driver would have to wait for the databases' holder before its stop. That
+ * wait has to come before the last checks, or they would be old by the time of the stop. */
+static bool awaits_holder(const struct agent *agent)
+{
+    return runtime_traits(agent->runtime)->runs_commands && !guard_signs_elsewhere(agent) &&
+           databases_look_for_holder(place_home(agent->settings)) == DATABASES_HOLDER_NOT_KNOWN;
+}
+
 static int64_t on_stop(void *owner)
 {
     struct agent *agent = owner;
+    if (awaits_holder(agent))
+        return LOOK_POLL_MS;
     if (agent->owner.doing.cause == CAUSE_RESTART)
         return restart_check_stop(agent);
     if (look_is_pending(&agent->look))

@@ -13,6 +13,7 @@ import pytest
 from tests.runbook.world import World
 from tests.support.agent_case import Proxy
 from tests.support.net import STAGGER
+from tests.support.rpc_server import Reply, encode, envelope
 
 STALL_S = 35  # longer than a chain takes to count as halted
 TIMEOUT_S = 10  # chain.timeout
@@ -148,6 +149,40 @@ def test_timeouts_stop_no_node_until_it_ceases_to_sign(world):
     time.sleep(STALL_S)
     assert agent.command("reboot")[0] == 0
     time.sleep(STALL_S)  # the last alarm rings
+    assert_node_keeps_signing(world, pid)
+    with freeze(pid):
+        agent.says("without a turn")
+
+
+@pytest.mark.parametrize(("stall_s", "late_s"), [(35, 6), (35, 9), (120, 6)])
+def test_late_answers_after_a_stall_stop_no_node_without_a_signing_state(world, stall_s, late_s):
+    """As with a remote signer. Each answer comes in time, but two take longer than one timeout."""
+    is_late = threading.Event()
+
+    def delay(_, answer):
+        body = envelope(encode(answer).encode())
+        return Reply(body, delay_s=late_s if is_late.is_set() else 0)
+
+    methods = ("status", "block", "commit", "header", "blockchain", "abci_info")
+    proxy = world.stack.enter_context(Proxy(world.net.urls[0], dict.fromkeys(methods, delay)))
+    node = f"{STAGGER} devnet node {{}} 0 --dir {world.net.dir}"
+    settings = {
+        "chain.node": proxy.here,
+        "chain.others": None,
+        "charter.block_time": "2s",
+        "runtime.driver": "command",
+        "command.stop": node.format("stop"),
+        "command.start": node.format("start"),
+    }
+    agent, pid = world.ready(0, settings), world.net.pid(0)
+    time.sleep(STALL_S)
+    with freeze(agent.process.pid):
+        time.sleep(stall_s)
+        is_late.set()
+        command = subprocess.Popen([STAGGER, "reboot", "--config", agent.conf])
+    assert command.wait() == 0
+    time.sleep(STALL_S)
+    assert "without a turn" not in agent.log(), agent.tail()
     assert_node_keeps_signing(world, pid)
     with freeze(pid):
         agent.says("without a turn")
