@@ -77,7 +77,7 @@ static void describe_rolling(const struct agent *agent, struct checklist_facts *
 {
     const char *needs = "", *binary;
     bool is_pending = rolling_is_pending(agent) && agent->runtime;
-    bool has_image = prepared_image_is_for_turn(agent);
+    bool has_image = rolling_needs_image(agent);
     if (is_pending && rolling_is_ready(agent, &needs) && rolling_is_allowed(agent))
         needs = rolling_get_lasting_refusal(agent);
     facts->needs_no_binary = !has_image && !rolling_needs_binary(agent);

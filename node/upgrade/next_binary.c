@@ -169,8 +169,6 @@ void next_binary_prepare(struct agent *agent, const char *name, const char *info
         image_watch_poll(program->images, name, info, agent->follow.halted);
         return;
     }
-    if (program->images)
-        prepared_image_poll(agent, name);
     if (program->is_run_by_command)
         ready_retry_download_soon(program->ready);
     const struct fetch_source source =

@@ -12,23 +12,17 @@ static const char *get_plan_image(const struct next_binary *program)
     return !*program->trouble && program->source.form == RESOURCE_IMAGE ? program->source.url : "";
 }
 
-bool prepared_image_is_for_turn(const struct agent *agent)
-{
-    const struct next_binary *program = &agent->upgrade->program;
-    return program->images && agent->runtime && rolling_is_pending(agent) && !program->unneeded &&
-           !rolling_is_overtaken(agent) && !next_binary_is_image_built_here(agent);
-}
-
 /* Lets whatever waits for the image look at it again. */
 static void on_image_changed(void *owner, bool is_well, const char *text)
 {
     struct agent *agent = owner;
     struct upgrade *upgrade = agent->upgrade;
-    if (prepared_image_is_for_turn(agent)) {
+    const struct upgrade_image *image = image_watch_get(upgrade->program.images);
+    if (!*upgrade->program.name && strcmp(image->upgrade, upgrade->rolling.name) == 0) {
         agent_say(agent, is_well ? LEVEL_INFO : LEVEL_UNUSUAL, "upgrade %s: %s",
                   name_shorten(upgrade->rolling.name).text, text);
-        rolling_forget_refusal(agent);
-    } else if (*image_watch_get(upgrade->program.images)->id) {
+        upgrade->rolling.again_ms = 0;
+    } else if (*image->id) {
         ready_test_again(upgrade->program.ready);
     }
 }
@@ -40,14 +34,17 @@ bool prepared_image_open(struct agent *agent, struct ready_config config, struct
     return agent->upgrade->program.images != NULL;
 }
 
-void prepared_image_poll(struct agent *agent, const char *tried)
+void prepared_image_poll(struct agent *agent, bool is_for_turn)
 {
     const struct next_binary *program = &agent->upgrade->program;
     const struct query_plan *proposal = plan_find_proposed(agent_facts(agent));
+    const char *tried = program->name;
+    if (!program->images)
+        return;
     if (*tried)
         image_watch_poll_image(program->images,
                                ready_get_state(program->ready) == READY_OK ? "" : tried, "", true);
-    else if (prepared_image_is_for_turn(agent))
+    else if (is_for_turn)
         image_watch_poll_image(program->images, agent->upgrade->rolling.name,
                                get_plan_image(program), false);
     else

@@ -16,16 +16,17 @@ struct agent;
 MUST_CHECK bool prepared_image_open(struct agent *agent, struct ready_config config,
                                     struct fault *fault);
 
-/* Advances the checks. `tried` is the upgrade whose tag binary/ready.h tries, or "". */
-void prepared_image_poll(struct agent *agent, const char *tried);
+/* Returns whether the pending rolling upgrade installs an image that is followed here. rolling.c
+ * decides that. */
+bool rolling_needs_image(const struct agent *agent);
+
+/* Advances the checks, if the driver takes images. `is_for_turn` is rolling_needs_image(). */
+void prepared_image_poll(struct agent *agent, bool is_for_turn);
 
 /* Returns whether the tag of upgrade `name` is known to be on this host. */
 bool prepared_image_has_tag(const struct agent *agent, const char *name);
 
-/* Returns whether the pending rolling upgrade installs an image that is followed here. */
-bool prepared_image_is_for_turn(const struct agent *agent);
-
-/* Returns the state of that image, and sets `text` to a sentence about it. */
+/* Returns the state of the rolling upgrade's image, and sets `text` to a sentence about it. */
 enum ready_state prepared_image_get_state(const struct agent *agent, const char **text);
 
 /* Returns the image that the rolling upgrade's turn installs, or has installed. */

@@ -242,9 +242,16 @@ bool rolling_needs_binary(const struct agent *agent)
            (runtime_traits(agent->runtime)->keeps_tree || next_binary_is_image_built_here(agent));
 }
 
+bool rolling_needs_image(const struct agent *agent)
+{
+    const struct next_binary *program = &agent->upgrade->program;
+    return program->images && agent->runtime && rolling_is_pending(agent) && !program->unneeded &&
+           !rolling_is_overtaken(agent) && !next_binary_is_image_built_here(agent);
+}
+
 enum ready_state rolling_get_binary_state(const struct agent *agent, const char **text)
 {
-    if (prepared_image_is_for_turn(agent))
+    if (rolling_needs_image(agent))
         return prepared_image_get_state(agent, text);
     const struct ready *ready = rolling_needs_binary(agent) ? agent->upgrade->program.ready : NULL;
     *text = ready_get_text(ready);
@@ -304,7 +311,7 @@ bool rolling_is_ready(const struct agent *agent, const char **needs)
                *room = agent->upgrade->room.text;
     const char *binary;
     bool there = rolling_get_binary_state(agent, &binary) == READY_OK ||
-                 (!rolling_needs_binary(agent) && !prepared_image_is_for_turn(agent));
+                 (!rolling_needs_binary(agent) && !rolling_needs_image(agent));
     if (driver->takes_image && rolling_is_overtaken(agent)) {
         *needs = "a later upgrade is planned: install this one's image with `stagger reboot --to`";
         return false;
@@ -440,9 +447,11 @@ static bool knows_chain_and_node(const struct agent *agent)
 
 void rolling_prepare(struct agent *agent)
 {
+    if (knows_chain_and_node(agent))
+        follow_rolling_plan(agent);
+    prepared_image_poll(agent, rolling_needs_image(agent));
     if (!knows_chain_and_node(agent))
         return;
-    follow_rolling_plan(agent);
     rolling_follow_installation(agent);
     if (rolling_is_pending(agent) && !agent->upgrade->program.unneeded)
         space_check_poll(&agent->upgrade->room, agent->loop, agent->settings);
