@@ -1,0 +1,133 @@
+"""Tests KIRA's upgrades and restarts with the driver `docker`, in a container like that of KIRA's
+Compose stack. The Engine is a stand-in, and the node is one of a devnet.
+
+pytest tests/agent/test_upgrade_images.py
+"""
+
+import os
+import tempfile
+import time
+import unittest
+from pathlib import Path
+from typing import Any
+
+from tests.support.agent_case import Agent
+from tests.support.net import Devnet, need_stagger
+from tests.support.stack_engine import NAME, StackEngine, make_image_id
+
+ROLLING = ("--instate", "--skip-handler")
+OWN, PLANNED = make_image_id("own"), make_image_id("planned")
+IN_REGISTRY = f"example.org/sekai@{make_image_id('manifest')}"
+RESOURCE = ("--resource", f"sekai,{IN_REGISTRY},v2,")
+
+
+def setUpModule() -> None:
+    need_stagger()
+
+
+class Images(unittest.TestCase):
+    def start(self, *words: str) -> None:
+        times = ("--block-time", "1s", "--proposal-time", "20s", "--enactment-time", "1s")
+        self.net = self.enterContext(Devnet("kira", 4, *times))
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.engine = self.enterContext(StackEngine(folder, self.net.home_of(0), list(words)))
+        self.engine.on_node = lambda what: self.net.node(what, 0)
+        self.engine.images["own"], self.engine.registry[IN_REGISTRY] = OWN, PLANNED
+        settings = {
+            "chain.others": self.net.urls[1],
+            "runtime.driver": "docker",
+            "docker.container": NAME,
+            "docker.socket": self.engine.socket_path,
+            "process.home": self.net.home_of(0),
+        }
+        path = f"{folder}:{os.environ['PATH']}"
+        self.addCleanup(os.environ.update, PATH=os.environ["PATH"])
+        os.environ["PATH"] = path
+        self.agent = self.enterContext(Agent(self.net, 0, settings, {"PATH": path}))
+        self.agent.start().runs()
+
+    def type(self, *words: str) -> str:
+        status, said = self.agent.command(*words)
+        self.assertEqual(status, 0, said)
+        return str(said)
+
+    def propose(self, *options: str) -> None:
+        """All vote YES, and this host's operator confirms the plan during the vote."""
+        due = str(int(time.time()) + 86400)
+        self.type("tx", "submit-upgrade", "--name=v2", "--upgrade-time", due, *options, "--wait")
+        for number in range(self.net.count):
+            with Agent(self.net, number) as voter:
+                status, said = voter.command("tx", "vote", "--proposal=1", "--option=yes", "--wait")
+                self.assertEqual(status, 0, said)
+        self.type("upgrade", "go")
+
+    def wait_for_row(self, name: str, state: str, phase: str) -> Any:
+        def find_row() -> Any:
+            checklist = self.agent.status().get("checklist") or {}
+            rows = checklist["rows"] if checklist.get("phase") == phase else []
+            return next((row for row in rows if (row["name"], row["state"]) == (name, state)), None)
+
+        return self.agent.asked(find_row, f"the row {name} is {state}")
+
+    def prepare(self) -> None:
+        self.type("upgrade", "prepare", "--name", "v2", "--image", OWN)
+
+    def wait_until_installed(self, image: str) -> None:
+        self.agent.asked(lambda: self.engine.read_installed_image() == image, "the image runs")
+        self.wait_for_row("install", "ok", "ahead")
+        self.agent.stop()
+        self.agent.start().runs()
+        self.wait_for_row("install", "ok", "ahead")
+        self.assertEqual(self.engine.created, 2)
+
+    def test_a_rolling_plan_without_resources_installs_the_prepared_image(self) -> None:
+        self.start("/scaller", "join", "--rpc-node", "example.org:26657")
+        self.propose(*ROLLING)
+        self.assertIn("--image IMAGE", self.wait_for_row("binary", "missing", "ahead")["command"])
+        self.prepare()
+        self.wait_until_installed(OWN)
+        self.assertEqual(self.engine.words, ["/scaller", "start"])
+        self.assertFalse([words for words in self.engine.execs if "join" in words])
+
+    def test_the_image_of_a_rolling_plan_is_pulled(self) -> None:
+        self.start("/scaller", "start")
+        self.propose(*ROLLING, *RESOURCE)
+        self.wait_until_installed(PLANNED)
+
+    def test_an_image_that_is_prepared_in_the_vote_comes_before_the_plans(self) -> None:
+        self.start("/scaller", "start")
+        self.prepare()
+        self.propose(*ROLLING, *RESOURCE)
+        self.assertIsNone(self.wait_for_row("binary", "not tried", "proposed")["command"])
+        self.wait_until_installed(OWN)
+
+    def test_a_turn_that_is_refused_is_reported_until_its_cause_is_gone(self) -> None:
+        self.start("/scaller", "start")
+        shared = {"NetworkMode": f"container:{self.engine.containers[0]['Id']}"}
+        self.engine.neighbours = [{"Id": "ab", "Names": ["/proxy"], "HostConfig": shared}]
+        self.propose(*ROLLING, *RESOURCE)
+        self.assertIn("shared by proxy", self.wait_for_row("host", "not ready", "ahead")["reason"])
+        self.wait_for_row("install", "waits", "ahead")
+        self.assertNotEqual(self.agent.command("status", "--check")[0], 0)
+        self.engine.neighbours = []
+        self.wait_until_installed(PLANNED)
+
+    def test_a_switch_shows_the_images_version_and_the_early_confirmation(self) -> None:
+        self.start("/scaller", "start")
+        self.prepare()
+        self.propose("--instate")
+        self.agent.forget()
+        self.assertRegex(self.wait_for_row("binary", "ok", "ahead")["reason"], "runs here: v9$")
+        self.assertNotRegex("\n".join(self.agent.lines()), "not confirmed|your confirmation")
+
+    def test_without_a_safe_command_only_a_forced_restart_stops_the_node(self) -> None:
+        self.start("/boot.sh")
+        self.propose("--instate")
+        self.assertIn("docker.start", self.wait_for_row("host", "not ready", "ahead")["reason"])
+        status, said = self.agent.command("reboot")
+        self.assertNotEqual(status, 0)
+        self.assertIn("set docker.start", said)
+        self.assertEqual(self.engine.execs, [])
+        self.type("reboot", "--force")
+        self.agent.says("start the node in it")
+        self.assertEqual([words[0] for words in self.engine.execs], ["sh"])
