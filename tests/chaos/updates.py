@@ -11,6 +11,7 @@ from functools import partial
 from .calm import CALM_STORIES, plan_step
 from .comparisons import UPDATED, add_violation, choose_names, format_shortfalls
 from .host.agent import NEXT_STAGGER, STAGGER
+from .network import POOL
 from .networks.dimensions import is_network
 from .pairs import (
     AGREEMENT,
@@ -59,6 +60,12 @@ def add_update(story: Story, moment: str) -> Story:
     return Story(story.host | confirmation | paces, [*story.steps, update | {"host": 0}])
 
 
+def plan_mixed_pool_upgrade() -> Story:
+    """The update comes first, so that old and new agents also count each other before the halt."""
+    upgrade = plan_step("upgrade the pool", 20, host=0, gaps=["", "", "", ""])
+    return Story({"chain": POOL}, [plan_step(STEP, host=0), upgrade])
+
+
 def list_update_stories() -> Stories:
     moments = {
         f"{work}-{driver}": own
@@ -69,7 +76,7 @@ def list_update_stories() -> Stories:
         f"{name}:{moment.replace(' ', '-')}": add_update(CALM_STORIES[name].story, moment)
         for name, own in moments.items()
         for moment in own
-    }
+    } | {"pool:before-the-plan": plan_mixed_pool_upgrade()}
 
 
 def play_updates(runner: Runner, stories: Stories) -> Played:

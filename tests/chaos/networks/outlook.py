@@ -4,6 +4,7 @@ before the halt against what happens (`outlook-holds`)."""
 import random
 from typing import Any
 
+from ..history import Event
 from ..judge.facts import Violation, Violations
 from ..story import Story, pick
 from .history import HALTING_KINDS, NetworkHistory, Upgrade
@@ -55,6 +56,17 @@ def find_settled_time(history: NetworkHistory, upgrade: Upgrade) -> float:
     return min([upgrade.due_at - SETTLED_S, *requests])
 
 
+def find_first_help(history: NetworkHistory) -> float:
+    """Returns until when the answers have to hold: a person helps, or a node has peers again."""
+    joins = [
+        at
+        for host in history.hosts
+        for at, event in host.history.events
+        if event == Event.LINK_JOINED
+    ]
+    return min([history.ending_began_at, *joins])
+
+
 def is_named_as_unchecked(history: NetworkHistory, upgrade: Upgrade, text: str) -> bool:
     """Returns whether the sentries lack the binary, and the answer names those of each validator
     that is behind them."""
@@ -69,7 +81,7 @@ def is_named_as_unchecked(history: NetworkHistory, upgrade: Upgrade, text: str) 
 
 def judge_answers(history: NetworkHistory, upgrade: Upgrade) -> Violations:
     """Every validator has an agent here, so one in the set has to know the answer."""
-    has_continued = upgrade.continued_at < history.ending_began_at
+    has_continued = upgrade.continued_at < find_first_help(history)
     truth = "continues" if has_continued else "stops"
     since = find_settled_time(history, upgrade)
     for host in history.hosts:
