@@ -6,7 +6,7 @@
 #include "node/chain/proposals.h"
 #include "node/guard/evidence.h"
 #include "node/state/pace.h"
-#include "node/upgrade/readiness.h"
+#include "node/upgrade/prospect.h"
 #include "node/upgrade/upgrade.h"
 #include "node/guard/absence.h"
 #include "node/guard/guard.h"
@@ -273,7 +273,7 @@ struct coord_plan agent_derive_plan(const struct agent *agent, bool is_forced)
     struct coord_plan plan = chain_plan(agent->chain, agent->self.account);
     plan.voted_yes |= agent_is_follower(agent); /* no vote is expected of it */
     const struct height needed_at =
-        is_forced || is_turn_indispensable(agent) ? HEIGHT_NONE : readiness_find_need(agent);
+        is_forced || is_turn_indispensable(agent) ? HEIGHT_NONE : prospect_find_need(agent);
     if (is_forced)
         plan.height = HEIGHT_NONE;
     if (needed_at.n > 0) {

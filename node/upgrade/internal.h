@@ -430,20 +430,21 @@ bool rolling_is_patched(const struct agent *agent);
 
 /* Has the validators' records read again soon, if one without a YES has entered or left the set. */
 void prospect_refresh_records(struct agent *agent);
-/* Returns whether KIRA's scheduled plan is so near that a lack of ready hosts pages. */
-bool prospect_is_page_due(const struct agent *agent);
+/* Follows what this agent's note rests on. Call it each second. */
+void prospect_poll_note(struct agent *agent);
 
 /* --- own_note.c --- */
 
 struct upgrade_readiness {
     int64_t trying_since_ms; /* the binary has been on its way; 0: it is not */
+    bool is_page_due;        /* KIRA's plan is so near that a lack of ready hosts pages */
     struct host_note told;   /* this agent's note at the latest poll */
     struct sentry_watch sentries;
     char release[HOST_NOTE_RELEASE_MAX + 1]; /* releases_get_leading() */
 };
 
-/* Follows what this agent's note rests on, and announces a change. Call it each second. */
-void own_note_poll(struct agent *agent);
+/* Builds the note, and announces a change. `upgrade` is NULL unless a height is ahead. */
+void own_note_poll(struct agent *agent, const struct upgrade_report *upgrade);
 /* These return the note for KIRA's halt, and for the height in this report. */
 struct host_note own_note_build_for_halt(const struct agent *agent);
 struct host_note own_note_build_for_height(const struct agent *agent,

@@ -2,10 +2,10 @@
  * (readiness.h). */
 #include <string.h>
 
+#include "node/guard/guard.h"
 #include "node/guard/health.h"
 #include "node/upgrade/internal.h"
 #include "node/upgrade/readiness.h"
-#include "node/upgrade/releases.h"
 
 #define TRYING_MS (INT64_C(15) * 60 * 1000) /* after so long, a person should look */
 #define DOWNLOAD_MIN_MS 30000               /* is granted even if a page is due */
@@ -22,7 +22,7 @@ static bool is_halt_ahead(const struct agent *agent)
 static bool is_trying_for_halt(const struct halt *halt)
 {
     const struct ready *ready = halt->program->ready;
-    if (*halt_describe_hindrance(halt) || halt->is_host_unfit)
+    if (*halt->hindrance || halt->is_host_unfit || guard_is_patch_unreachable(halt->agent))
         return false;
     if (ready_get_state(ready) != READY_OK)
         return ready_is_trying(ready);
@@ -48,7 +48,7 @@ static bool is_within_limit(const struct agent *agent)
     int64_t took_ms = since_ms != 0 ? zclock_mono() - since_ms : 0;
     bool holds_back_page = took_ms >= DOWNLOAD_MIN_MS && is_halt_ahead(agent) &&
                            ready_get_state(agent->upgrade->program.ready) == READY_FETCHING &&
-                           prospect_is_page_due(agent);
+                           agent->upgrade->readiness.is_page_due;
     return took_ms < TRYING_MS && !holds_back_page;
 }
 
@@ -93,7 +93,7 @@ bool readiness_is_trying(const struct agent *agent)
     return agent->upgrade && (agent->upgrade->readiness.told.marks & HOST_IS_TRYING);
 }
 
-void own_note_poll(struct agent *agent)
+void own_note_poll(struct agent *agent, const struct upgrade_report *upgrade)
 {
     struct upgrade_readiness *state = &agent->upgrade->readiness;
     struct host_note note = {.is_told = false};
@@ -101,13 +101,9 @@ void own_note_poll(struct agent *agent)
     if (is_halt_ahead(agent)) {
         is_trying = is_trying_for_halt(&agent->upgrade->halt);
         note = own_note_build_for_halt(agent);
-    } else if (!agent->upgrade->timed && agent->upgrade->at_height.plan.height > 0 &&
-               !agent_node_or_chain_is_upgrading(agent)) {
-        struct upgrade_report upgrade;
-        report_collect(agent, &upgrade);
-        is_trying = is_trying_for_height(agent, &upgrade);
-        note = own_note_build_for_height(agent, &upgrade);
-        report_release(&upgrade);
+    } else if (upgrade) {
+        is_trying = is_trying_for_height(agent, upgrade);
+        note = own_note_build_for_height(agent, upgrade);
     }
     if (!is_trying)
         state->trying_since_ms = 0;

@@ -67,7 +67,7 @@ static void collect_at_height(const struct agent *agent, const struct upgrade_re
     prospect->timing.cancel_ms = CANCEL_MS;
     prospect->tally.awaits_rehearsal = upgrade->name_check.state == REHEARSAL_RUNNING;
     prospect->untried = name_check_qualify_outlook(upgrade);
-    prospect->is_needed_back = agent_is_in_maintenance(agent) && readiness_find_need(agent).n > 0;
+    prospect->is_needed_back = agent_is_in_maintenance(agent) && prospect_find_need(agent).n > 0;
 }
 
 /* --- a plan with a time --- */
@@ -152,7 +152,8 @@ static const struct query_plan *find_cancellation(const struct agent *agent, str
     return find_cancellation_before(agent_facts(agent), due, last_height);
 }
 
-bool prospect_is_page_due(const struct agent *agent)
+/* Returns whether KIRA's scheduled plan is so near that a lack of ready hosts pages. */
+static bool is_page_due(const struct agent *agent)
 {
     int64_t left_ms = instant_since(agent->upgrade->halt.core.memory.plan.time, upgrade_now(agent));
     return outlook_is_page_due(&(struct outlook_timing){
@@ -233,6 +234,35 @@ void prospect_refresh_records(struct agent *agent)
 }
 
 /* --- both --- */
+
+void prospect_poll_note(struct agent *agent)
+{
+    struct upgrade *state = agent->upgrade;
+    state->readiness.is_page_due = halt_is_planned(&state->halt) && is_page_due(agent);
+    if (state->timed || state->at_height.plan.height == 0 ||
+        agent_node_or_chain_is_upgrading(agent)) {
+        own_note_poll(agent, NULL);
+        return;
+    }
+    struct upgrade_report upgrade;
+    report_collect(agent, &upgrade);
+    own_note_poll(agent, &upgrade);
+    report_release(&upgrade);
+}
+
+struct height prospect_find_need(const struct agent *agent)
+{
+    if (!agent->upgrade || agent->upgrade->timed || settings_watches_only(agent->settings) ||
+        agent_is_follower(agent) || !agent_is_ready(agent) ||
+        agent->upgrade->at_height.plan.height == 0)
+        return HEIGHT_NONE;
+    struct upgrade_report upgrade;
+    report_collect(agent, &upgrade);
+    const struct height height =
+        readiness_is_needed(agent, &upgrade) ? height_at(upgrade.height) : HEIGHT_NONE;
+    report_release(&upgrade);
+    return height;
+}
 
 bool prospect_is_overtaken(const struct agent *agent)
 {

@@ -52,6 +52,10 @@ struct prospect prospect_collect(const struct agent *agent, const struct upgrade
 struct prospect prospect_collect_from_node(const struct chain_facts *facts, struct instant now);
 void prospect_free(struct prospect *prospect);
 
+/* Returns the height of DCL's upgrade if that cannot spare this validator now (readiness.h), or
+ * else HEIGHT_NONE. */
+struct height prospect_find_need(const struct agent *agent);
+
 /* Returns whether KIRA's plan is due. The answer has then neither ended nor changed. */
 bool prospect_is_overtaken(const struct agent *agent);
 
@@ -64,8 +68,8 @@ const char *prospect_describe(const struct prospect *prospect, const char *hint,
 /* Returns the command that this host's operator types first. */
 struct shell_line prospect_advise(const struct prospect *prospect);
 /* These give the same in parts, for the checklist: the answer without the upgrade's name, a new
- * array with a sentence for each cause and for what was not checked, and the command that saves or cancels a plan that is in
- * trouble, which can be empty. */
+ * array with a sentence for each cause and for what was not checked, and the command that saves or
+ * cancels a plan that is in trouble, which can be empty. */
 const char *prospect_explain_answer(const struct prospect *prospect, char text[PROSPECT_TEXT_MAX]);
 json_t *prospect_list_causes(const struct prospect *prospect);
 struct shell_line prospect_advise_on_plan(const struct prospect *prospect);

@@ -13,7 +13,6 @@
 #include "node/rollcall/rollcall.h"
 #include "node/upgrade/binary_groups.h"
 #include "node/upgrade/internal.h"
-#include "node/upgrade/releases.h"
 
 #define LISTED_MAX 1000
 #define MISSED_MIN 10     /* blocks in a row, which is more than a restart takes */
@@ -180,6 +179,12 @@ static bool has_stopped_signing(const struct agent *agent, const uint8_t address
                                           (agent_may_idle(agent) ? MISSED_IDLE_MIN : MISSED_MIN);
 }
 
+bool readiness_is_outvoted(const struct agent *agent, const char *release)
+{
+    const char *leading = agent->upgrade->readiness.release;
+    return *leading && *release && strcmp(release, leading) != 0;
+}
+
 /* A node that is down on KIRA is only in doubt, since its agent might still take it through the
  * halt. At a height, its statement says that it is not ready. */
 static enum outlook_part classify_validator(const struct agent *agent,
@@ -195,7 +200,7 @@ static enum outlook_part classify_validator(const struct agent *agent,
     if ((note->marks & HOST_IS_TRYING) && host != OUTLOOK_FAILED &&
         (agent->upgrade->timed || !is_down))
         host = OUTLOOK_TRYING;
-    else if (host == OUTLOOK_READY && releases_is_outvoted(agent, note->release))
+    else if (host == OUTLOOK_READY && readiness_is_outvoted(agent, note->release))
         host = OUTLOOK_OTHER_RELEASE;
     return outlook_classify(&(struct outlook_validator){
         .is_in_set = true,
@@ -361,11 +366,13 @@ static bool would_own_vote_count(const struct agent *agent, const struct upgrade
            build_own_statement(agent, upgrade, marks).words.word == ROLL_READY;
 }
 
-static bool is_validator_needed(const struct agent *agent, const struct upgrade_report *upgrade)
+bool readiness_is_needed(const struct agent *agent, const struct upgrade_report *upgrade)
 {
     struct outlook_tally others = {.are_votes_unknown = false}, staying = others;
     uint32_t count = 0;
-    if (!would_own_vote_count(agent, upgrade))
+    if (!is_height_ahead(agent, upgrade) ||
+        upgrade->height - view_head(agent_view(agent)).n > OUTLOOK_NEAR_BLOCKS ||
+        !would_own_vote_count(agent, upgrade))
         return false;
     struct voice *voices = list_voices(agent, upgrade, &count);
     for (const struct voice *voice = voices; voice < voices + count; voice++) {
@@ -378,20 +385,4 @@ static bool is_validator_needed(const struct agent *agent, const struct upgrade_
     free(voices);
     return outlook_needs_validator(&others, &staying,
                                    view_validator(agent_view(agent), agent->core.self)->power);
-}
-
-struct height readiness_find_need(const struct agent *agent)
-{
-    if (!agent->upgrade || agent->upgrade->timed || settings_watches_only(agent->settings) ||
-        agent_is_follower(agent) || !agent_is_ready(agent) ||
-        agent->upgrade->at_height.plan.height == 0)
-        return HEIGHT_NONE;
-    struct upgrade_report upgrade;
-    report_collect(agent, &upgrade);
-    const struct height height = height_at(upgrade.height);
-    bool is_needed = is_height_ahead(agent, &upgrade) &&
-                     height.n - view_head(agent_view(agent)).n <= OUTLOOK_NEAR_BLOCKS &&
-                     is_validator_needed(agent, &upgrade);
-    report_release(&upgrade);
-    return is_needed ? height : HEIGHT_NONE;
 }

@@ -37,10 +37,12 @@ bool readiness_is_trying(const struct agent *agent);
 struct host_note readiness_read_note(const struct agent *agent,
                                      const uint8_t address[ADDRESS_SIZE]);
 
-/* Returns the height of DCL's upgrade if transactions can bring it at any time, and enough are
- * ready for it with this validator, but not without it. Otherwise it returns HEIGHT_NONE. In a
- * maintenance, the validator counts as it would after that. */
-struct height readiness_find_need(const struct agent *agent);
+/* Returns whether a fork's release is known, and is not the one that counts (releases.h). */
+bool readiness_is_outvoted(const struct agent *agent, const char *release);
+
+/* Returns whether transactions can bring the height at any time, and enough are ready for it with
+ * this validator, but not without it. In a maintenance, it counts as it would after that. */
+bool readiness_is_needed(const struct agent *agent, const struct upgrade_report *upgrade);
 
 /* Adds the sums and the binaries to the report, unless the chain has halted for it. */
 void readiness_add_sums(const struct agent *agent, struct upgrade_report *upgrade);

@@ -68,12 +68,6 @@ const char *releases_get_leading(const struct agent *agent)
     return agent->upgrade->readiness.release;
 }
 
-bool releases_is_outvoted(const struct agent *agent, const char *release)
-{
-    const char *leading = releases_get_leading(agent);
-    return *leading && *release && strcmp(release, leading) != 0;
-}
-
 bool releases_is_of_plan(const struct agent *agent, const char *release)
 {
     return *release && (strcasecmp(release, agent->upgrade->halt.kept.name) == 0 ||
@@ -84,7 +78,7 @@ bool releases_explain_own(const struct agent *agent, char text[FAULT_MAX])
 {
     const char *leading = releases_get_leading(agent);
     const char *own = *leading ? rehearse_get_release(&agent->upgrade->halt) : NULL;
-    if (!own || !releases_is_outvoted(agent, own))
+    if (!own || !readiness_is_outvoted(agent, own))
         return false;
     text_fit(text, FAULT_MAX,
              "a fork needs one release, but this host has prepared %s, and others %s%s", own,

@@ -13,8 +13,6 @@ void releases_poll(struct agent *agent);
 
 /* Returns the release that counts, or "" if no two differ. */
 const char *releases_get_leading(const struct agent *agent);
-/* Returns whether the release is known, and is not the one that counts. */
-bool releases_is_outvoted(const struct agent *agent, const char *release);
 /* Returns whether the plan names this release, as its own name or as its binary's version. */
 bool releases_is_of_plan(const struct agent *agent, const char *release);
 

@@ -84,7 +84,7 @@ void upgrade_poll(struct agent *agent)
     reopen_restart_if_due(&agent->upgrade->halt);
     era_follow_node(agent);
     if (!upgrade->timed) {
-        own_note_poll(agent);
+        prospect_poll_note(agent);
         return;
     }
     rolling_detect_missed_halt(agent);
@@ -99,7 +99,7 @@ void upgrade_poll(struct agent *agent)
         halt_poll(&agent->upgrade->halt);
     rolling_prepare(agent);
     apply_early_confirmation(agent);
-    own_note_poll(agent);
+    prospect_poll_note(agent);
     releases_poll(agent);
     upgrade_services_poll(agent);
     rolling_request_if_due(agent);
