@@ -115,7 +115,8 @@ class NetworkNodes(Nodes):
 
     def name_rehearsed_part(self, version: Version, home: Path) -> str:
         upgrades = self.seat.chains.history.upgrades
-        if upgrades and version.software in upgrades[-1].versions:
+        software = version.software.removesuffix(".1" * self.has_gap("other release"))
+        if upgrades and software in upgrades[-1].versions:
             return "new version"
         genesis = json.loads((home / "config/genesis.json").read_text())
         return "old version" if genesis["app_state"]["upgrade"].get("next_plan") else "return"
