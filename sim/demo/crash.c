@@ -135,3 +135,18 @@ void demo_crash_print_finding(const struct demo *demo)
             "validator %d was not seen to refuse, and to pause after validator %u was back", NEXT,
             demo_crash_get_victim(demo));
 }
+
+const char *demo_crash_tell_refusal(const struct demo *demo, char text[2 * FAULT_MAX])
+{
+    char end[100] = "";
+    if (demo->crash.refused_at == 0)
+        return NULL;
+    if (demo_crash_was_refused(demo))
+        (void)snprintf(end, sizeof end, " It took its turn after validator-%u was back.",
+                       demo_crash_get_victim(demo));
+    (void)snprintf(text, 2 * FAULT_MAX,
+                   "While validator-%u was down after a crash, validator-%d refused to go down: "
+                   "%s.%s",
+                   demo_crash_get_victim(demo), NEXT, demo->crash.refusal, end);
+    return text;
+}

@@ -315,10 +315,15 @@ static void time_check(struct demo *demo)
 {
     if (demo->failed || demo->phase == DEMO_OVER || zclock_mono() < demo->limit_ms)
         return;
-    if (demo->phase >= DEMO_TURNS)
-        demo->phase = DEMO_OVER;
-    else
+    if (demo->phase < DEMO_TURNS) {
         late_fault(demo);
+        return;
+    }
+    (void)fault_set(&demo->fault,
+                    "its time has run out in the phase \"%s\", as it can on a busy machine: pass a "
+                    "longer --block-time",
+                    demo_describe_phase(demo));
+    demo->phase = DEMO_OVER;
 }
 
 static void limit_move(struct demo *demo, enum demo_phase before)
@@ -401,6 +406,10 @@ static int demo_run(struct demo *demo)
         status = demo_emergency_end(demo) ? 0 : STATUS_UNTRUE;
     else if (!demo->failed)
         status = demo_end(demo) ? 0 : STATUS_UNTRUE;
+    else if (demo->judge && !demo->options.given[DEMO_EMERGENCY])
+        demo_write_failure_page(demo);
+    if (status == STATUS_UNTRUE && *demo->fault.text)
+        printf("\nThe demo has failed: %s.\n", demo->fault.text);
     close_all(demo);
     if (demo->failed && demo->signal == 0)
         fprintf(stderr, "stagger demo: %s\n", demo->fault.text);

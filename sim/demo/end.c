@@ -121,9 +121,16 @@ static void texts_fill(const struct demo *demo, char command[COMMAND_MAX],
     (void)snprintf(charter, CHARTER_MAX, "%.399s", text);
 }
 
-static bool page_write(const struct demo *demo, const struct report *report, struct fault *fault)
+static bool page_write(const struct demo *demo, struct report *report, bool good,
+                       struct fault *fault)
 {
     const char *path = demo->options.text[DEMO_HTML];
+    char failure[FAULT_MAX + 40], refusal[2 * FAULT_MAX];
+    (void)snprintf(failure, sizeof failure, "The demo has failed: %s.",
+                   *demo->fault.text ? demo->fault.text
+                                     : "the blocks do not show all that it claims");
+    report->failure = good ? NULL : failure;
+    report->refusal = demo_crash_tell_refusal(demo, refusal);
     FILE *out = fopen(path, "we");
     int reason = errno;
     if (out) {
@@ -136,7 +143,8 @@ static bool page_write(const struct demo *demo, const struct report *report, str
                      path, strerror(reason));
 }
 
-static bool turns_page(const struct demo *demo, const struct result *row, struct fault *fault)
+static bool turns_page(const struct demo *demo, const struct result *row, bool good,
+                       struct fault *fault)
 {
     char command[COMMAND_MAX], charter[CHARTER_MAX];
     struct report_bar *bars;
@@ -156,14 +164,15 @@ static bool turns_page(const struct demo *demo, const struct result *row, struct
     };
     report.history.bars = bars;
     report.history.points = judge_points(demo->judge, &report.history.point_count);
-    bool good = page_write(demo, &report, fault);
+    bool is_written = page_write(demo, &report, good, fault);
     free(records);
     free(bars);
-    return good;
+    return is_written;
 }
 
 /* One picture below the other. */
-static bool upgrades_page(const struct demo *demo, const struct result *rows, struct fault *fault)
+static bool upgrades_page(const struct demo *demo, const struct result *rows, bool good,
+                          struct fault *fault)
 {
     char block[INPUT_DURATION_MAX], command[COMMAND_MAX];
     struct report reports[DEMO_UPGRADES];
@@ -180,15 +189,34 @@ static bool upgrades_page(const struct demo *demo, const struct result *rows, st
                                                  .stage_count = demo->upgrades[i].stage_count},
                                      .ran = "stagger demo",
                                      .then = i + 1 < DEMO_UPGRADES ? &reports[i + 1] : NULL};
-    return page_write(demo, reports, fault);
+    return page_write(demo, reports, good, fault);
 }
 
 /* --- both --- */
 
+static void write_and_name_page(const struct demo *demo, const struct result *rows, bool good)
+{
+    struct fault fault;
+    if (demo->options.given[DEMO_UPGRADE] ? upgrades_page(demo, rows, good, &fault)
+                                          : turns_page(demo, rows, good, &fault))
+        printf("\nThe page: %s\n", demo->options.text[DEMO_HTML]);
+    else
+        fprintf(stderr, "stagger demo: %s\n", fault.text);
+}
+
+void demo_write_failure_page(struct demo *demo)
+{
+    struct result rows[DEMO_UPGRADES];
+    if (demo->options.given[DEMO_UPGRADE])
+        (void)demo_upgrade_judge(demo, rows);
+    else
+        rows[0] = judge_result(demo->judge);
+    write_and_name_page(demo, rows, false);
+}
+
 bool demo_end(struct demo *demo)
 {
     struct result rows[DEMO_UPGRADES];
-    struct fault fault;
     bool upgrade = demo->options.given[DEMO_UPGRADE];
     uint32_t upgraded = upgrade ? 0 : demo_versions_new(demo);
     bool good = false;
@@ -207,10 +235,7 @@ bool demo_end(struct demo *demo)
     else
         findings_print(demo, rows, upgraded);
     violations_print(rows);
-    if (upgrade ? upgrades_page(demo, rows, &fault) : turns_page(demo, rows, &fault))
-        printf("\nThe page: %s\n", demo->options.text[DEMO_HTML]);
-    else
-        fprintf(stderr, "stagger demo: %s\n", fault.text);
+    write_and_name_page(demo, rows, good);
     if (!demo->remove)
         printf("Everything else: %s\n", demo->dir);
     fflush(stdout);

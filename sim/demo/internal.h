@@ -124,6 +124,7 @@ extern const struct demo_plan { /* what each of them is */
 struct demo_upgrade {
     int64_t begun_ms, due_s; /* monotonic; Unix */
     bool submitted;
+    uint32_t closed_votes; /* that have ended before enough votes were in */
     uint32_t from, to; /* of demo->chains: where it began, where the latest of the nodes went */
     /* the latest is kept also when it is no point of the picture */
     struct report_stage *stages, stage;
@@ -160,7 +161,7 @@ struct demo {
     int signals; /* signalfd */
     int signal;  /* that ended us; 0 */
     bool failed;
-    struct fault fault;
+    struct fault fault; /* why it has failed, or has run out of time */
 
     struct demo_child devnet;
     struct devnet_dir net;
@@ -173,6 +174,7 @@ struct demo {
     struct demo_chain chains[DEMO_CHAINS_MAX];
     struct demo_upgrade upgrades[DEMO_UPGRADES];
     uint32_t chain_count, upgrade; /* the one that is under way */
+    uint32_t proposals;            /* that were submitted; the latest has this id */
     char said[DEMO_DOING_MAX];     /* of it, in the lines */
     struct report_bar *downs;      /* times in which a node was down */
     uint32_t down_count, down_room;
@@ -207,6 +209,8 @@ const char *demo_crash_describe_node(const struct demo *demo, uint32_t validator
 /* Returns whether the next validator has refused, and paused only after the first was back. */
 bool demo_crash_was_refused(const struct demo *demo);
 void demo_crash_print_finding(const struct demo *demo);
+/* Writes the refusal for the page. Returns `text`, or NULL if no agent has refused. */
+const char *demo_crash_tell_refusal(const struct demo *demo, char text[2 * FAULT_MAX]);
 
 /* --- upgrade.c --- */
 
@@ -272,6 +276,8 @@ void demo_doing(const struct demo *demo, uint32_t validator, char text[DEMO_DOIN
 void demo_table(struct demo *demo);       /* now: the table anew, or the lines that are new */
 void demo_table_clear(struct demo *demo); /* nothing of it is in the way of what follows */
 bool demo_end(struct demo *demo);         /* summary and page; whether all is true */
+void demo_write_failure_page(struct demo *demo); /* with demo->fault as its headline */
+const char *demo_describe_phase(const struct demo *demo);
 
 /* A line of the summary: "  ok  floor        never fewer than ..." */
 void demo_finding(bool good, const char *name, const char *format, ...)

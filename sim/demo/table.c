@@ -14,7 +14,7 @@
 #define COLUMNS_FALLBACK 80
 #define SILENT_MS 5000 /* without a line, after which one says what the demo is waiting for */
 
-static const char *phase_words(const struct demo *demo)
+const char *demo_describe_phase(const struct demo *demo)
 {
     static const char *const words[] = {
         [DEMO_NETWORK] = "the chain process is starting",
@@ -126,7 +126,7 @@ static void print_wait(struct demo *demo)
         line(demo, "%" PRId64 " blocks until the halt",
              demo->emergency.height - judge_head(demo->judge));
     } else {
-        line(demo, "still waiting: %s", phase_words(demo));
+        line(demo, "still waiting: %s", demo_describe_phase(demo));
     }
 }
 
@@ -140,7 +140,7 @@ static void lines_put(struct demo *demo)
     bool follows_events = demo->phase == DEMO_VOTING || demo->phase == DEMO_OVER ||
                           demo->phase_said == DEMO_RECOVERING;
     if (is_new_phase && !follows_events)
-        line(demo, "%s", phase_words(demo));
+        line(demo, "%s", demo_describe_phase(demo));
     if (is_new_phase && demo->phase == DEMO_AGENTS)
         line(demo, "live in a browser: http://%s/", demo_web(demo, page));
     if (demo->chain_count == 0) {
@@ -150,7 +150,7 @@ static void lines_put(struct demo *demo)
     if (demo->chain_count > 0 || demo->emergency.height > 0)
         upgrade_put(demo);
     if (is_new_phase && follows_events)
-        line(demo, "%s", phase_words(demo));
+        line(demo, "%s", demo_describe_phase(demo));
     if (*demo->crash.refusal && !demo->crash.is_refusal_printed) {
         line(demo, "its agent says: %s", demo->crash.refusal);
         demo->crash.is_refusal_printed = true;
@@ -190,7 +190,8 @@ static void upgrade_head_put(struct demo *demo)
     demo_upgrade_news(demo, news);
     if (!news[0] || demo->upgrades[demo->upgrade].stage.halted == 0)
         demo_upgrade_describe_wait(demo, news);
-    row(demo, "stagger demo  %s  %s  %s", elapsed_text(demo, elapsed), head, phase_words(demo));
+    row(demo, "stagger demo  %s  %s  %s", elapsed_text(demo, elapsed), head,
+        demo_describe_phase(demo));
     row(demo, "%s", news);
 }
 
@@ -203,7 +204,8 @@ static void head_put(struct demo *demo)
         bar[i] = i < live ? '#' : i < floor ? '!' : '-';
     bar[demo->count] = '\0';
     row(demo, "stagger demo  %s  %s  block %" PRId64 "  %s", elapsed_text(demo, elapsed),
-        demo->charter.chain_id, demo->judge ? judge_head(demo->judge) : 0, phase_words(demo));
+        demo->charter.chain_id, demo->judge ? judge_head(demo->judge) : 0,
+        demo_describe_phase(demo));
     if (demo->emergency.height > 0) {
         demo_emergency_describe(demo, news);
         row(demo, "%s", news);

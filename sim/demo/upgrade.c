@@ -16,6 +16,7 @@
 #define VOTE_S 8       /* for which a vote is open, at least */
 #define VOTE_BLOCKS 16 /* likewise */
 #define ENACTMENT_S 3  /* from the end of the vote until the devnet has scheduled the plan */
+#define VOTES_MAX 3    /* on one plan, which can all close too early */
 #define SHOWN_BLOCKS 4
 #define PATIENCE_S 90 /* from the plan's time until the upgrade is final, apart from its blocks */
 #define STAGE_MS 250  /* between two points of the chart */
@@ -225,8 +226,15 @@ int64_t demo_upgrade_get_vote_s(const struct demo *demo)
     return blocks_s > VOTE_S ? blocks_s : VOTE_S;
 }
 
-/* Begins the current upgrade: sets the plan's time and the time limit, and enters the voting phase.
- * Fails the demo if the chain's files cannot be read. */
+/* Leaves the demo time for an upgrade whose plan is due in `ahead_s`. */
+static void extend_time_limit(struct demo *demo, int64_t ahead_s)
+{
+    int64_t trial_s = TRIAL * (int64_t)demo->options.number[DEMO_BLOCK_TIME] / 1000;
+    demo->limit_ms = zclock_mono() + (ahead_s + PATIENCE_S + 2 * trial_s) * INT64_C(1000);
+}
+
+/* Begins the current upgrade with its voting phase. Fails the demo if the chain's files cannot be
+ * read. */
 bool demo_upgrade_begin(struct demo *demo)
 {
     static const uint8_t first[HASH_SIZE];
@@ -241,31 +249,39 @@ bool demo_upgrade_begin(struct demo *demo)
     *upgrade = (struct demo_upgrade){.begun_ms = zclock_mono(),
                                      .from = (uint32_t)(on - demo->chains),
                                      .to = (uint32_t)(on - demo->chains)};
-    /* After the vote, the agents get as long again to see the plan. */
-    int64_t trial_s = TRIAL * (int64_t)demo->options.number[DEMO_BLOCK_TIME] / 1000;
-    int64_t ahead_s = 2 * demo_upgrade_get_vote_s(demo) + ENACTMENT_S;
-    upgrade->due_s = time(NULL) + ahead_s;
     for (uint32_t i = 0; i < demo->count; i++)
         demo->nodes[i].has_failed = false;
     demo_forget_orders(demo);
     refresh_progress(demo);
-    demo->limit_ms = upgrade->begun_ms + (ahead_s + PATIENCE_S + 2 * trial_s) * INT64_C(1000);
+    extend_time_limit(demo, 0);
     demo->phase = DEMO_VOTING;
     return true;
 }
 
-/* Has validator 0 propose the current upgrade plan. It does not block: call it again until it
- * returns true, when the command has succeeded. */
-static bool submit_plan(struct demo *demo)
+/* Has validator 0 propose the current upgrade plan. It does not block: call it again until the plan
+ * is `submitted`. The plan's time counts from the command's start, which a busy machine delays. */
+static void submit_plan(struct demo *demo)
 {
     const struct demo_plan *plan = &demo_plans[demo->upgrade];
+    struct demo_upgrade *upgrade = get_current_upgrade(demo);
+    /* After the vote, the agents get as long again to see the plan. */
+    int64_t ahead_s = 2 * demo_upgrade_get_vote_s(demo) + ENACTMENT_S;
+    int64_t due_s = time(NULL) + ahead_s;
+    bool was_running = demo->nodes[0].ask.runs;
     char due[24];
-    (void)snprintf(due, sizeof due, "%" PRId64, get_current_upgrade(demo)->due_s);
+    (void)snprintf(due, sizeof due, "%" PRId64, due_s);
     const char *words[] = {
         "tx",         "submit-upgrade", "--wait",         "--chain-id", plan->old_id,
         "--name",     plan->version,    "--upgrade-time", due,          "--old-chain-id",
         plan->old_id, "--new-chain-id", plan->new_id,     NULL};
-    return demo_order(demo, 0, words);
+    upgrade->submitted = demo_order(demo, 0, words);
+    if (!was_running && demo->nodes[0].ask.runs)
+        upgrade->due_s = due_s;
+    if (!upgrade->submitted)
+        return;
+    demo->proposals++;
+    demo->nodes[0].asked = false;
+    extend_time_limit(demo, ahead_s);
 }
 
 /* Has the validator vote yes on the current plan. It does not block: call it again until it returns
@@ -273,7 +289,7 @@ static bool submit_plan(struct demo *demo)
 static bool vote_for_plan(struct demo *demo, uint32_t validator)
 {
     char proposal[12];
-    (void)snprintf(proposal, sizeof proposal, "%u", demo->upgrade + 1);
+    (void)snprintf(proposal, sizeof proposal, "%u", demo->proposals);
     const char *words[] = {
         "tx",         "vote",   "--wait",   "--chain-id", demo_plans[demo->upgrade].old_id,
         "--proposal", proposal, "--option", "yes",        NULL};
@@ -287,46 +303,45 @@ static uint64_t suggest_block_ms(const struct demo *demo)
     return ms < BLOCK_MAX_MS ? ms : BLOCK_MAX_MS;
 }
 
-/* Ends the voting once the plan's time has passed, since no vote counts any more. The demo
- * continues if there were enough votes to halt the chain, and otherwise fails with the cause. */
-static bool end_late_vote(struct demo *demo)
+/* Proposes the plan again, since its vote has closed without enough votes. Fails the demo with that
+ * cause after the last try. */
+static void repeat_vote(struct demo *demo)
 {
-    const struct demo_upgrade *upgrade = get_current_upgrade(demo);
-    if (time(NULL) < upgrade->due_s + ENACTMENT_S)
-        return false;
-    if (demo->chains[upgrade->from].halted) {
-        demo_forget_orders(demo);
-        demo->phase = DEMO_CROSSING;
-        return true;
-    }
+    struct demo_upgrade *upgrade = get_current_upgrade(demo);
+    demo_forget_orders(demo);
+    upgrade->submitted = false;
+    if (++upgrade->closed_votes < VOTES_MAX)
+        return;
     (void)fault_set(&demo->fault,
-                    "the vote on %s has closed before all votes were in, as it can on a busy "
-                    "machine: pass --block-time %" PRIu64 "ms for a longer vote",
-                    demo_plans[demo->upgrade].version, suggest_block_ms(demo));
+                    "the vote on %s has closed %d times before all votes were in, as it can on a "
+                    "busy machine: pass --block-time %" PRIu64 "ms for a longer vote",
+                    demo_plans[demo->upgrade].version, VOTES_MAX, suggest_block_ms(demo));
     (void)demo_fail(demo);
-    return true;
+}
+
+/* Has all validators vote. Returns whether all have. */
+static bool collect_votes(struct demo *demo)
+{
+    bool all = true;
+    for (uint32_t i = 0; i < demo->count && !demo->failed; i++)
+        all = vote_for_plan(demo, i) && all;
+    return all;
 }
 
 /* Advances the voting phase by one step: submits the plan, then has all validators vote, and moves
- * on when all have. */
+ * on when all have, or when their votes were enough to halt the chain. */
 void demo_upgrade_vote(struct demo *demo)
 {
     struct demo_upgrade *upgrade = get_current_upgrade(demo);
-    bool all = true;
     refresh_progress(demo);
-    if (end_late_vote(demo))
-        return;
-    if (!upgrade->submitted) {
-        upgrade->submitted = submit_plan(demo);
-        demo->nodes[0].asked = false;
-        return;
+    if (demo->chains[upgrade->from].halted || (upgrade->submitted && collect_votes(demo))) {
+        demo_forget_orders(demo);
+        demo->phase = DEMO_CROSSING;
+    } else if (!upgrade->submitted) {
+        submit_plan(demo);
+    } else if (time(NULL) >= upgrade->due_s + ENACTMENT_S) {
+        repeat_vote(demo);
     }
-    for (uint32_t i = 0; i < demo->count && !demo->failed; i++)
-        all = vote_for_plan(demo, i) && all;
-    if (!all)
-        return;
-    demo_forget_orders(demo);
-    demo->phase = DEMO_CROSSING;
 }
 
 /* Has each operator confirm the plan, once the vote is over. That makes the agent read the plan
@@ -335,8 +350,7 @@ static void confirm_plan(struct demo *demo)
 {
     static const char *const words[] = {"upgrade", "go", NULL};
     const struct demo_upgrade *upgrade = get_current_upgrade(demo);
-    int64_t enacted_s = demo_upgrade_get_vote_s(demo) + ENACTMENT_S;
-    if (upgrade->stage.halted > 0 || zclock_mono() - upgrade->begun_ms < enacted_s * 1000)
+    if (upgrade->stage.halted > 0 || time(NULL) < upgrade->due_s - demo_upgrade_get_vote_s(demo))
         return;
     for (uint32_t i = 0; i < demo->count && !demo->failed; i++)
         (void)demo_order(demo, i, words);
@@ -444,6 +458,10 @@ void demo_upgrade_news(const struct demo *demo, char text[DEMO_DOING_MAX])
     else if (demo->phase == DEMO_CROSSING && have_all_accepted(demo))
         (void)snprintf(text, DEMO_DOING_MAX, "all %u operators have confirmed %s", demo->count,
                        version);
+    else if (demo->phase == DEMO_VOTING && demo->upgrades[demo->upgrade].closed_votes > 0)
+        (void)snprintf(text, DEMO_DOING_MAX,
+                       "the vote has closed too soon for this busy machine; try %u of %d",
+                       demo->upgrades[demo->upgrade].closed_votes + 1, VOTES_MAX);
 }
 
 void demo_upgrade_describe_wait(const struct demo *demo, char text[DEMO_DOING_MAX])
@@ -487,9 +505,9 @@ static const char *explain_unfinished(const struct demo *demo, const struct demo
     if (upgrade->stage_count == 0)
         return "the demo has ended before this upgrade began";
     if (!demo->chains[upgrade->from].halted)
-        return "nothing was upgraded, since the vote did not pass in time, as on a busy machine";
+        return "nothing was upgraded, since the chain has not halted for the plan";
     if (upgrade->stage.blocks && !upgrade->stage.proven)
-        return "the demo has ended before the upgrade was final, as on a busy machine";
+        return "the demo has ended before the upgrade was final";
     return NULL;
 }
 

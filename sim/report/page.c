@@ -209,7 +209,10 @@ static void write_report_json(FILE *out, const struct report *report)
     write_string_member(out, "version", STAGGER_VERSION);
     fprintf(out, "\"long_ms\":%" PRId64 ",", words_ms(report->long_s));
     write_string_member(out, "ran", report->ran);
+    write_string_member(out, "failure", report->failure);
+    write_string_member(out, "refusal", report->refusal);
     write_string_member(out, "real", report->real);
+    write_string_member(out, "stop", report->row_count ? report_name_stop(report->rows) : NULL);
     fputs("\"runs\":[", out);
     for (const struct report *r = report; r && r->row_count; r = r->then) {
         fputs(r == report ? "{" : ",{", out);

@@ -195,6 +195,8 @@ struct report { /* everything borrowed */
         history; /* of an upgrade the points and bars are of the reboots that followed */
     /* the command behind a network that really ran, "stagger demo"; NULL: simulated */
     const char *ran;
+    const char *failure; /* why that command has failed, in a sentence; NULL: it has not */
+    const char *refusal; /* that an agent has refused to go down, in sentences; NULL: none has */
     const struct report *then; /* another upgrade of the same network, drawn below; NULL */
     const char *
         real; /* what real blocks say, in a sentence; then the rows behind the first are simulated; NULL */
@@ -234,6 +236,9 @@ bool report_is_on_new_version(const struct result *row);
 /* Returns whether simulated agents have returned to the old version on a chain where real ones
  * leave that to the operators. */
 bool report_needs_return_by_hand(const struct result *row);
+
+/* Says for how long a chain that does not come back stops: "for good", or "until a fix". */
+const char *report_name_stop(const struct result *row);
 
 /* Whether there was no block for more than `long_s`. A halt whose end is not known counts. */
 bool report_has_long_halt(const struct result *row, double long_s);

@@ -77,6 +77,8 @@ def test_a_validator_refuses_until_the_crashed_one_is_back(tmp_path: Path) -> No
     assert "live 4/5" in lines[places[0]][1]
     assert_returns_precede_turns(lines)
     assert sum("stopping its node" in text for _, text in lines) <= 5
+    page = (tmp_path / "stagger-demo.html").read_text()
+    assert "validator-0 refused to go down: 4 of 5 validators are live" in page
 
 
 def test_a_long_restart_is_not_silent(tmp_path: Path) -> None:
@@ -106,19 +108,35 @@ def test_an_emergency_is_not_silent(tmp_path: Path) -> None:
     run_demo(tmp_path, "--emergency", "--validators", "4")
 
 
-def test_a_vote_that_has_closed_ends_the_demo_with_its_cause(tmp_path: Path) -> None:
+def miss_votes(folder: Path, count: int) -> tuple[int, str, str]:
+    """Runs `demo --upgrade`, and stops it for the length of its first votes. Returns its exit
+    status, the rest of its output, and its page."""
     with subprocess.Popen(
         [Path(STAGGER).resolve(), "demo", "--upgrade", "--validators", "4"],
-        cwd=tmp_path,
+        cwd=folder,
         stdin=subprocess.DEVNULL,
         stdout=subprocess.PIPE,
-        stderr=subprocess.PIPE,
+        stderr=subprocess.STDOUT,
         text=True,
     ) as demo:
-        assert demo.stdout and any("votes on" in line for line in demo.stdout)
-        demo.send_signal(signal.SIGSTOP)
-        time.sleep(30)
-        demo.send_signal(signal.SIGCONT)
-        said = demo.communicate()[1]
-    assert demo.returncode == 1 and re.search("has closed.*busy machine.*--block-time", said), said
-    assert not (tmp_path / "stagger-demo.html").exists()
+        assert demo.stdout
+        for words in ("votes on", "try 2 of 3", "try 3 of 3")[:count]:
+            assert any(words in line for line in demo.stdout)
+            time.sleep(0.25)  # the proposal is on its way, and no vote yet
+            demo.send_signal(signal.SIGSTOP)
+            time.sleep(30)
+            demo.send_signal(signal.SIGCONT)
+        said = demo.stdout.read()
+    return demo.returncode, said, (folder / "stagger-demo.html").read_text()
+
+
+def test_a_vote_that_has_closed_is_repeated(tmp_path: Path) -> None:
+    status, said, page = miss_votes(tmp_path, 1)
+    assert status == 0 and "try 2 of 3" in said and '"failure":""' in page, said
+
+
+def test_the_third_closed_vote_ends_the_demo_with_its_cause(tmp_path: Path) -> None:
+    status, said, page = miss_votes(tmp_path, 3)
+    assert status == 1 and re.search("has closed.*busy machine.*--block-time", said), said
+    assert '"failure":"The demo has failed: the vote on v0.4.14 has closed' in page
+    assert "runs on the new version" not in page.lower()
