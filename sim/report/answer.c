@@ -142,15 +142,15 @@ const char *answer_write_help(char text[ANSWER_TEXT_MAX], const struct summary *
 {
     char needed[WORDS_MAX], least[WORDS_MAX], most[WORDS_MAX];
     const struct report_spread *had = &s->spreads[SPREAD_UNATTENDED];
-    if (s->needed < 0)
+    if (s->needed < 0 || !summary_has_bad_case(s))
         return NULL;
     report_weight(least, true, (uint64_t)had->min);
     report_weight(most, true, (uint64_t)had->max);
     if (s->needed >= UNATTENDED_NEVER)
         (void)snprintf(
             text, ANSWER_TEXT_MAX,
-            "a long halt is not rarer than 1 in %d even if all voting power upgrades unattended.",
-            RARE_IN);
+            "a long halt is not rarer than 1 in %d even if all voting power %supgrades unattended.",
+            RARE_IN, s->missing[WHY_LOST] > 0 ? "that is not lost " : "");
     else if (s->needed > 0)
         (void)snprintf(
             text, ANSWER_TEXT_MAX,
@@ -188,7 +188,7 @@ static bool say_failure(struct answer *answer, const struct summary *s)
     if (s->upgrade && s->spreads[SPREAD_STANDSTILL].count == 0)
         answer_say(answer, "The simulation ends before the halt.");
     else if (s->stops)
-        answer_say(answer, "The chain stops for good in %s%s%s.",
+        answer_say(answer, "The chain stops %s in %s%s%s.", s->stop,
                    answer_write_runs(runs, s->stops, s->runs), s->upgrade ? ", since " : "",
                    s->upgrade ? s->stop_reasons.list[0].text : "");
     else if (s->upgrade && s->halts)
@@ -248,6 +248,8 @@ static void say_duration(struct answer *answer, const struct summary *s)
     else
         answer_say(answer, "The restarts typically take %s, and the chain halts in %s.", time,
                    answer_write_runs(runs, s->halts, s->runs));
+    if (!summary_has_bad_case(s))
+        return;
     if (spread->most < REPORT_NEVER)
         answer_say(answer, "In the bad case, 1 run in 20, %s %s or more.",
                    s->upgrade ? "it halts for" : "they take",
@@ -311,9 +313,10 @@ static void say_unfinished(struct answer *answer, const struct summary *s)
 void answer_explain_power(struct sheet *findings, const struct summary *s)
 {
     char option[ANSWER_TEXT_MAX] = "";
-    if (!s->by_power || s->needed <= 0 || s->needed >= UNATTENDED_NEVER)
+    if (!s->by_power || s->needed <= 0 || s->needed >= UNATTENDED_NEVER || !summary_has_bad_case(s))
         return;
-    int by_hand = (int)(1000 - s->needed) / 10;
+    double left = s->most_left > 0 ? s->most_left : 1000; /* thousandths that are not lost */
+    int by_hand = (int)(100 * (left - s->needed) / left);
     if (!s->vary[0][0] && by_hand >= 4)
         (void)snprintf(
             option, sizeof option,
@@ -389,7 +392,7 @@ static void add_spread(struct sheet *sheet, const char *name, const struct summa
     if (!spread->count)
         return;
     sheet_add(sheet, "%s", name);
-    for (size_t i = 0; i < sizeof values / sizeof *values; i++) {
+    for (size_t i = 0; i + 1 < sheet->columns; i++) {
         if (figure == SPREAD_LIVE) /* less is worse there, so its upper percentile says nothing */
             sheet_add(sheet, "%s", i == 3 ? "" : write_amount(text, s->by_power, values[i]));
         else if (figure == SPREAD_JAILED)
@@ -402,7 +405,7 @@ static void add_spread(struct sheet *sheet, const char *name, const struct summa
 static void add_spreads(struct sheet *sheet, const struct summary *s)
 {
     static const char *const titles[] = {"", "min", "median", "max", "95 of 100"};
-    for (size_t i = 0; i < sizeof titles / sizeof *titles; i++)
+    for (size_t i = 0; i < sizeof titles / sizeof *titles - !summary_has_bad_case(s); i++)
         sheet_add_column(sheet, "", titles[i]);
     add_spread(sheet, "no block", s, SPREAD_STANDSTILL);
     add_spread(sheet, "total time", s, SPREAD_MAKESPAN);
@@ -420,6 +423,7 @@ static void add_spreads(struct sheet *sheet, const struct summary *s)
 /* What decides the columns of a comparison. */
 struct comparison {
     bool upgrades, restarts, halts, long_halts, unfinished, jails, enrolment;
+    bool few_runs; /* of a summary, whose bad case is then its worst run */
 };
 
 static struct comparison survey_summaries(const struct answer *answer)
@@ -434,6 +438,7 @@ static struct comparison survey_summaries(const struct answer *answer)
         has.unfinished |= s->finished < s->runs;
         has.jails |= s->jails > 0;
         has.enrolment |= s->enrolment;
+        has.few_runs |= s->runs > 0 && !summary_has_bad_case(s);
     }
     return has;
 }
@@ -463,6 +468,7 @@ void answer_add_columns(struct answer *answer)
 {
     struct sheet *sheet = &answer->compared;
     struct comparison has = survey_summaries(answer);
+    const char *bad_case = has.few_runs ? "worst" : "95 of 100";
     answer->labels = sheet->columns;
     if (has.long_halts) {
         sheet_add_column(sheet, "long", "halt");
@@ -475,14 +481,14 @@ void answer_add_columns(struct answer *answer)
         sheet_add_column(sheet, "runs not", "finished");
     if (has.upgrades || has.halts) {
         sheet_add_column(sheet, "no block,", "median");
-        sheet_add_column(sheet, "no block,", "95 of 100");
+        sheet_add_column(sheet, "no block,", bad_case);
     }
     sheet_add_column(sheet, "total time,", "median");
-    sheet_add_column(sheet, "total time,", "95 of 100");
+    sheet_add_column(sheet, "total time,", bad_case);
     if (has.restarts)
         sheet_add_column(sheet, "min live,", "median");
     if (has.jails)
-        sheet_add_column(sheet, "jailed,", "95 of 100");
+        sheet_add_column(sheet, "jailed,", bad_case);
     if (has.enrolment)
         sheet_add_column(sheet, "advised", "enrolment");
 }

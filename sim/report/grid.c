@@ -136,9 +136,12 @@ static void compare_counts(struct answer *answer, const char *what, const struct
 
 static void describe_stops(struct answer *answer, const struct extremes *e)
 {
-    if (e->most_stops->stops)
-        compare_counts(answer, "The chain stops for good", e->fewest_stops, e->fewest_stops->stops,
-                       e->most_stops, e->most_stops->stops);
+    char what[ANSWER_TEXT_MAX];
+    if (!e->most_stops->stops)
+        return;
+    (void)snprintf(what, sizeof what, "The chain stops %s", e->most_stops->stop);
+    compare_counts(answer, what, e->fewest_stops, e->fewest_stops->stops, e->most_stops,
+                   e->most_stops->stops);
 }
 
 static void describe_long_halts(struct answer *answer, const struct extremes *e)
@@ -160,15 +163,17 @@ static void describe_bad_cases(struct answer *answer, const struct extremes *e)
     if (shortest < 0 || shortest >= REPORT_NEVER || e->shortest->upgrade != e->longest->upgrade)
         return;
     const char *what = e->shortest->upgrade ? "halt" : "total time";
+    const char *which = summary_has_bad_case(e->shortest) && summary_has_bad_case(e->longest)
+                            ? "bad case, 1 run in 20"
+                            : "worst run";
     const char *worst =
         longest < REPORT_NEVER ? answer_write_time(most, e->longest, longest) : "without an end";
     answer_write_time(least, e->shortest, shortest);
     if (!has_too_few_runs(answer) && has_clearly_shorter_bad_case(e->shortest, e->longest))
-        answer_say(answer, "In the bad case, 1 run in 20, the %s is %s with %s, and %s with %s.",
-                   what, least, write_label(low, e->shortest), worst,
-                   write_label(high, e->longest));
+        answer_say(answer, "In the %s, the %s is %s with %s, and %s with %s.", which, what, least,
+                   write_label(low, e->shortest), worst, write_label(high, e->longest));
     else
-        answer_say(answer, "In the bad case, 1 run in 20, the %s is %s%s.", what,
+        answer_say(answer, "In the %s, the %s is %s%s.", which, what,
                    longest < REPORT_NEVER ? "up to " : "", worst);
 }
 

@@ -50,6 +50,18 @@ bool report_needs_return_by_hand(const struct result *row)
            row->upgrade.kind[0] && row->upgrade.attempt > 0;
 }
 
+const char *report_name_stop(const struct result *row)
+{
+    bool takes_fix = strcmp(row->chain, "cosmos") == 0 ||
+                     (strcmp(row->chain, "dcl") == 0 && row->upgrade.kind[0]);
+    return takes_fix ? "until a fix" : "for good";
+}
+
+bool summary_has_bad_case(const struct summary *summary)
+{
+    return summary->runs >= RARE_IN;
+}
+
 /* Rounds as a row does, so that a summary of saved rows is the same. */
 static double round_to_ms(double seconds)
 {
@@ -119,6 +131,9 @@ void tally_add(struct tally *tally, const struct result *row)
     s->halts += s->upgrade ? !report_is_on_new_version(row)
                            : row->chain_stopped_for_good || row->halted_s > 0;
     s->is_kira = strcmp(row->chain, "kira") == 0;
+    s->stop = report_name_stop(row);
+    if (row->upgrade.missing[WHY_LOST] > 0 && row->upgrade.came > s->most_left)
+        s->most_left = row->upgrade.came;
     s->stops += row->chain_stopped_for_good && !row->cut_short;
     s->needs_return_by_hand |= report_needs_return_by_hand(row);
     s->stops_by_absent += row->upgrade.missing[WHY_ABSENT_WITHOUT_YES] > 0;

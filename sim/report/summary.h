@@ -66,6 +66,8 @@ struct summary { /* summary_clear() frees what it owns */
     uint64_t stops_by_absent;    /* those in which a paused or jailed validator had not voted YES */
     uint64_t missing[WHY_COUNT]; /* the validators of all runs that are missing after an upgrade */
     bool is_kira;
+    const char *stop;   /* report_name_stop() of the rows */
+    uint32_t most_left; /* the highest `came` of the rows that have lost hosts; 0: none has */
     bool needs_return_by_hand; /* report_needs_return_by_hand() holds for a run */
     double long_s;
     uint64_t long_halts; /* runs without a block for more than `long_s` */
@@ -113,6 +115,9 @@ struct summary tally_summarise(struct tally *tally, double long_s);
 bool tally_is_precise(const struct tally *tally, double long_s);
 
 bool summary_is_long_halt_rare(const struct summary *summary);
+
+/* Returns whether there are enough runs to speak of 1 run in RARE_IN. */
+bool summary_has_bad_case(const struct summary *summary);
 
 void summary_clear(struct summary *summary);
 

@@ -27,7 +27,7 @@ static void append_floor(char text[REPORT_VERDICT_MAX], const struct result *row
     if (row->chain_stopped_for_good && row->cut_short) {
         append(text, "the chain was halted when the simulation ended");
     } else if (row->chain_stopped_for_good) {
-        append(text, "chain stopped for good: %s",
+        append(text, "chain stopped %s: %s", report_name_stop(row),
                row->stopped_why[0] == '\0' ? "no reason given" : row->stopped_why);
     }
     if (row->blocks_below_floor > 0) {
@@ -94,9 +94,11 @@ const char *report_explain_unfinished(const struct result *row)
                                                   : "the simulation ended first";
     if (report_explain_fatal_votes(row))
         return report_explain_fatal_votes(row);
+    if (row->chain_stopped_for_good && u->kind[0])
+        return "no version gets blocks from more than two thirds of the voting power";
     if (row->chain_stopped_for_good)
-        return u->kind[0] ? "no version gets blocks from more than two thirds of the voting power"
-                          : "the chain stops for good";
+        return strcmp(row->chain, "cosmos") == 0 ? "the chain stops until a fix"
+                                                 : "the chain stops for good";
     if (u->kind[0] && u->rebooted + row->failed < u->reboots)
         return "not all can restart in turns afterwards";
     if (u->kind[0])
@@ -320,7 +322,8 @@ static void row_cells(const struct result *row, const struct result *first,
     share_text(cells[COLUMN_LEAST], row, row->min_live);
     double halt_s = report_get_shown_halt_s(row);
     if (halt_s >= REPORT_NEVER)
-        snprintf(cells[COLUMN_HALTED], NAME_MAX_SHOWN, row->cut_short ? "at end" : "for good");
+        snprintf(cells[COLUMN_HALTED], NAME_MAX_SHOWN, "%s",
+                 row->cut_short ? "at end" : report_name_stop(row));
     else
         words_duration(cells[COLUMN_HALTED], halt_s > 0 ? words_ms(halt_s) : -1);
     words_duration(cells[COLUMN_MAKESPAN], row->makespan_s < 0 ? -1 : words_ms(row->makespan_s));

@@ -12,7 +12,7 @@
 #define STREAM_UNATTENDED 500
 
 struct candidate {
-    double share; /* of the voting power */
+    double share; /* of the voting power; 0 if no agent could upgrade the host */
     bool was_unattended;
     bool is_able;     /* it is in time with an agent, */
     bool is_punctual; /* and by hand too */
@@ -38,6 +38,14 @@ static int64_t measure_slack_ms(const struct network *net, const struct network_
     return is_late ? -1 : slack_ms;
 }
 
+/* Returns whether the host is lost, or kept down by a late operator until the halt is long. */
+static bool is_absent(const struct network *net, const struct network_host *host)
+{
+    int64_t long_at_ms = net->config->upgrade.halt_ms + net->config->long_ms;
+    return host->lost || (host->reaction_ms != PEOPLE_NEVER_MS &&
+                          host->trouble_until_ms[TROUBLE_ASLEEP] > long_at_ms);
+}
+
 /* Lists the members in a random order. One that was unattended gets an operator like the others.
  * The caller frees the list. */
 static struct candidate *list_candidates(const struct network *net)
@@ -52,9 +60,9 @@ static struct candidate *list_candidates(const struct network *net)
                                      net->config->upgrade.halt_ms, &random);
         uint64_t place = random_below(&random, i + 1);
         list[i] = list[place];
-        list[place] =
-            (struct candidate){(double)host->power / (double)net->power, host->reaction_ms == 0,
-                               slack_ms >= 0, wait_ms != PEOPLE_NEVER_MS && wait_ms <= slack_ms};
+        double share = is_absent(net, host) ? 0 : (double)host->power / (double)net->power;
+        list[place] = (struct candidate){share, host->reaction_ms == 0, slack_ms >= 0,
+                                         wait_ms != PEOPLE_NEVER_MS && wait_ms <= slack_ms};
     }
     return list;
 }

@@ -8,6 +8,7 @@
 #define LIMIT_MS (24 * 3600 * (int64_t)1000)
 
 #define ENROLMENT_MOST_MS LIMIT_MS
+#define ENROLMENT_ENDLESS_MS (365 * LIMIT_MS) /* longer than any run */
 
 /* --- who takes part --- */
 
@@ -120,6 +121,8 @@ static void make_plan(struct network *net)
         .height = by_time ? HEIGHT_NONE : net->last,
         .time = by_time ? network_old_block_time(net, height_before(net->last, 1)) : INSTANT_NEVER,
         .enrolment_ms = c->enrolment_ms == ENROLMENT_ADVISE ? ENROLMENT_MOST_MS : c->enrolment_ms};
+    if (network_bars_return(net->config))
+        net->plan.enrolment_ms = ENROLMENT_ENDLESS_MS;
     net->policy = ladder_policy_default();
 }
 
@@ -221,8 +224,8 @@ static void assign_last_block(struct network *net)
 static void on_halt_reached(struct network *net, const struct happening *happening)
 {
     for (uint32_t host_id = 0; host_id < net->host_count; host_id++)
-        net->result->upgrade.ready +=
-            net->hosts[host_id].wants_agent && net->hosts[host_id].prepared;
+        net->result->upgrade.ready += net->hosts[host_id].wants_agent &&
+                                      net->hosts[host_id].prepared && !net->hosts[host_id].lost;
     if (network_check_fatal_votes(net)) {
         net->over = true;
         return;

@@ -293,14 +293,25 @@ static inline uint32_t network_power_for_report(const struct network *net, int64
     return net->power == (int64_t)net->members ? (uint32_t)power : report_share(power, net->power);
 }
 
+/* Returns whether the network must not return to the old version. On DCL that is the work of its
+ * operators, which only a scenario's faults or an enrolment time ask for. */
+static inline bool network_bars_return(const struct sim_config *config)
+{
+    bool is_asked = (config_given(config, "scenario") && config->fault_count > 0) ||
+                    config_given(config, "enrolment");
+    return config->chain == CHAIN_DCL && !is_asked;
+}
+
 /* Returns whether the agents only switch the binary at the height, and never return to the old one,
- * as on a Cosmos chain. So do DCL's, whose other simulations keep KIRA's attempts for the sake of
- * saved results and scenarios. */
+ * as on a Cosmos chain. So do DCL's, whose runs without faults keep KIRA's first attempt for the
+ * sake of saved results. */
 static inline bool network_only_switches(const struct network *net)
 {
     const struct sim_config *config = net->config;
+    bool has_faults = config->fault_set != 0 || config->fault_count > 0;
     return config->chain == CHAIN_OPEN ||
-           (config->chain == CHAIN_DCL && config_has_bad_upgrade(config));
+           (config->chain == CHAIN_DCL &&
+            (config_has_bad_upgrade(config) || (has_faults && network_bars_return(config))));
 }
 
 /* Returns the probability that a message is lost at the present time. */

@@ -302,6 +302,12 @@ class BadVersion(unittest.TestCase):
             row = simulate(f"{words} --bad-version 100% --until 3h", 5)[0][0]
             self.assertEqual((row["came"], row["done"]), (0, 0), words)
 
+    def test_dcl_returns_only_if_a_scenario_asks(self) -> None:
+        dcl = "--validators 7 --upgrade switch --chain dcl --runs 4"
+        for words in ("--no-agent 60% --people 3h", "--late top3:2h", "--start 50m"):
+            rows = simulate(f"{dcl} {words}")[0][:-1]
+            self.assertEqual({row["attempts"] for row in rows}, {1}, words)
+
     def test_a_return_of_dcl_is_called_the_work_of_its_operators(self) -> None:
         panic = f"--scenario '{SOURCE}/sim/scenarios/dcl-panic.scn'"
         for words, is_said in (

@@ -133,7 +133,7 @@ class Drawn(unittest.TestCase):
             ],
             "afterwards": ["new version is final", "restarts afterwards"],
             "cosmos": ["66.7 % needed", "of the voting power signs"],
-            "seeds": ["5 runs", "95 of 100", "One typical run", "Assumptions"],
+            "seeds": ["5 runs", "median", "One typical run", "Assumptions"],
             "many": ["16,384 of 16,384", "of which 400 are shown"],
             "halt": ["no block for 4m48s"],
             "stuck": ["the halt continues"],

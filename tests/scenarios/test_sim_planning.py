@@ -254,7 +254,7 @@ class Headlines(unittest.TestCase):
             ),
         ):
             said = simulate(f"{UPGRADE} {words} --runs 2")[1]
-            self.assertIn(f"This assumes that {guess}", said.split("95 of 100")[0])
+            self.assertIn(f"This assumes that {guess}", said.split("median")[0])
 
     def test_sleep_is_named_as_a_guess(self) -> None:
         said = simulate(f"{UPGRADE} --no-agent 40% --zones CET --runs 2")[1]
@@ -294,6 +294,31 @@ class Ends(unittest.TestCase):
             simulate(f"{UPGRADE} --runs 20 --no-agent 60% --prepare 70m")[1],
         )
         self.assertNotIn("unattended", simulate(f"{UPGRADE} --runs 20 --until 61m")[1])
+
+    def test_an_absent_validator_does_not_upgrade_unattended(self) -> None:
+        for absent in ("--lost Alpha", "--late Alpha:24h"):
+            row = simulate(f"{UPGRADE} {absent}")[0][0]
+            self.assertLess(row["unattended_power"], 920, absent)
+            self.assertLessEqual(row["unattended_needed"] or 0, row["unattended_power"], absent)
+
+    def test_the_advised_share_by_hand_leaves_room_for_the_lost(self) -> None:
+        def read_advice(words: str) -> int:
+            said = simulate(f"{UPGRADE} --no-agent 30% --people 2h --runs 20 {words}")[1]
+            return max(map(int, re.findall(r"(\d+)% to see how many", said)), default=0)
+
+        self.assertLess(read_advice("--lost top2"), read_advice("") - 10)
+
+    def test_few_runs_have_no_run_in_twenty(self) -> None:
+        for words in ("", "--vary no-agent=10%,40%"):
+            said = simulate(f"{UPGRADE} --no-agent 40% --runs 5 {words}")[1]
+            self.assertNotRegex(said, "1 (run )?in 20|95 of 100")
+        self.assertIn("1 run in 20", simulate(f"{UPGRADE} --no-agent 40% --runs 20")[1])
+
+    def test_a_cosmos_chain_stops_until_a_fix(self) -> None:
+        for words in ("", "--runs 2", "--runs 2 --vary no-agent=10%,40%"):
+            said = simulate(f"{UPGRADE} --lost top5 {words}", 5)[1]
+            self.assertIn("until a fix", said)
+            self.assertNotRegex(said, "stop\\w+ for good")
 
     def test_a_slow_operator_is_not_one_who_never_comes(self) -> None:
         row = simulate(f"{UPGRADE} --no-agent 100% --people 30h")[0][0]

@@ -253,7 +253,7 @@ def write_spreads(rows: list[Row]) -> list[list[str]]:
                 "",
             ]
         )
-    return lines
+    return lines if len(rows) >= 20 else [line[:-1] for line in lines]
 
 
 def write_comparison(rows: list[Row], everything: list[Row]) -> list[str]:
@@ -357,7 +357,8 @@ class Summary(unittest.TestCase):
         """It is one sentence, about the worst that has happened, or else about the duration."""
         s, upgrade = compute_summary(rows), rows[0]["upgrade"]
         if any(row["chain_stopped_for_good"] and not row["cut_short"] for row in rows):
-            opening = "The chain stops for good"
+            takes_fix = rows[0]["chain"] == "cosmos" or (rows[0]["chain"] == "dcl" and upgrade)
+            opening = "The chain stops " + ("until a fix" if takes_fix else "for good")
         elif upgrade:
             opening = "The (upgrade fails|new version is not)" if s["halts"] else "The chain typ"
         elif s["long_halt_probability"] >= 0.05:
@@ -385,12 +386,12 @@ class Summary(unittest.TestCase):
         )
         self.assertEqual(
             re.findall(r"(?:halts for|they take) (\S+) or more", said),
-            [write_time(bad, rows)] * (bad != NEVER),
+            [write_time(bad, rows)] * (bad != NEVER and runs >= 20),
         )
         self.assertEqual(answer["rare"], s["long_halt_probability"] < 0.05)
         self.assertEqual(
             re.findall(r"if at least (\S+ %)", said),
-            [write_amount(n, True) for n in [s.get("unattended_needed")] if n],
+            [write_amount(n, True) for n in [s.get("unattended_needed")] if n and runs >= 20],
         )
         self.assertEqual(
             re.findall(r"typically (?:halts for|take) (\S+),", said),
@@ -518,26 +519,18 @@ class Summary(unittest.TestCase):
     def test_the_advised_share_makes_a_long_halt_rare(self) -> None:
         """Among equal validators, a further simulation can give an agent to just that share."""
         Path("equal.csv").write_text("name,power\n" + "".join(f"v{i},500\n" for i in range(100)))
-        words = [
-            "--genesis",
-            "equal.csv",
-            "--upgrade",
-            "switch",
-            "--people",
-            "within:90m",
-            "--lost",
-            "4",
-            "--runs",
-            "200",
-            "--agents",
-        ]
-        needed = math.ceil(self.simulate(*words, "45")[0][-1]["unattended_needed"] / 10)
-        self.assertLess(
-            self.simulate(*words, str(needed + 1))[0][-1]["long_halt_probability"], 0.05
-        )
-        self.assertGreater(
-            self.simulate(*words, str(needed - 3))[0][-1]["long_halt_probability"], 0.05
-        )
+        words = "--genesis equal.csv --upgrade switch --people within:90m --lost v0,v1,v2,v3"
+
+        def simulate_share(percent: int) -> Row:
+            """The lost validators have an agent too, which upgrades nothing."""
+            by_hand = ",".join(f"v{i}" for i in range(4 + percent, 100))
+            summary = self.simulate(*words.split(), "--runs", "200", "--no-agent", by_hand)[0][-1]
+            self.assertEqual(summary["unattended_power"]["max"], 10 * percent)
+            return summary
+
+        needed = math.ceil(simulate_share(45)["unattended_needed"] / 10)
+        self.assertLess(simulate_share(needed + 1)["long_halt_probability"], 0.05)
+        self.assertGreater(simulate_share(needed - 3)["long_halt_probability"], 0.05)
 
     def test_every_figure_follows_from_the_rows(self) -> None:
         for seed in range(FIRST, LAST + 1):
