@@ -259,9 +259,8 @@ static void check_endpoints(struct check *check)
     if (count == 0 && given(check, SETTING_GOSSIP_LISTEN))
         note(check, "gossip.listen: other agents do not learn the address; set gossip.advertise");
     if (count == 0 && !given(check, SETTING_GOSSIP_SEEDS))
-        note(
-            check,
-            "gossip: no seeds and no address for others: this agent is alone; `stagger setup --seeds LIST` names others");
+        note(check, "gossip: no seeds: turns work without other agents, but upgrades need them to "
+                    "count who is ready: `stagger setup --seeds LIST`");
 }
 
 static void note_group_doubt(void *check, const char *line)
@@ -295,11 +294,8 @@ static void note_second_signer_risks(const struct check *check)
     if (!settings_given(settings, SETTING_CHAIN_OTHERS) &&
         !settings_given(settings, SETTING_GROUP_MEMBERS) &&
         node_options_read_double_sign_check(home) == 0)
-        note(check,
-             "the agent sees only its own node, and might notice too late that the key "
-             "signs on a different host: set chain.others, a group, or "
-             "double_sign_check_height in the node's config.toml, which delays each restart and "
-             "has to be 0 during an upgrade; `stagger setup --others URLS` sets the first");
+        note(check, "the agent sees only its own node, and might notice a second signer too late: "
+                    "`stagger setup --others URLS`");
 }
 
 static void check_messages(struct check *check)
@@ -461,6 +457,20 @@ static void check_height_switch(struct check *check)
     note(check, line);
 }
 
+#define SHARED_HOST                                                                                \
+    ": this host has several agents, and would reboot in the turn of only one: remove that "       \
+    "setting, and use `stagger host reboot`"
+
+/* Notes each setting by which this agent would let the host reboot without the others' turns. */
+static void note_shared_host(const struct check *check)
+{
+    char path[SETTINGS_PATH_MAX];
+    if (given(check, SETTING_AGENT_REBOOT_REQUIRED) && settings_beside(0, path))
+        note(check, "agent.reboot_required" SHARED_HOST);
+    if (given(check, SETTING_WEB_FLEET_LOCK) && settings_beside(0, path))
+        note(check, "web.fleet_lock" SHARED_HOST);
+}
+
 static void check_commands_and_hooks(struct check *check)
 {
     check_programs(check, SETTING_COMMAND_STOP, SETTING_COMMAND_HEALTH);
@@ -468,6 +478,7 @@ static void check_commands_and_hooks(struct check *check)
     check_programs(check, SETTING_SYSTEMD_REINIT, SETTING_SYSTEMD_PROGRAM);
     if (given(check, SETTING_AGENT_REBOOT_REQUIRED))
         check_programs(check, SETTING_AGENT_REBOOT_COMMAND, SETTING_AGENT_REBOOT_COMMAND);
+    note_shared_host(check);
 }
 
 static void check_runtime(struct check *check)

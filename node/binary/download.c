@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "node/base/secret.h"
+#include "node/base/transfer_failure.h"
 #include "node/binary/internal.h"
 #include "proto/base/trust.h"
 #include "proto/base/encoding.h"
@@ -246,9 +247,15 @@ static bool download_url(struct transfer *transfer, const char *url, bool allows
         return false;
     }
     CURLcode code = curl_easy_perform(easy);
+    long status = 0;
+    if (code == CURLE_HTTP_RETURNED_ERROR &&
+        curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &status) == CURLE_OK)
+        snprintf(words, sizeof words, "the server answers with HTTP status %ld", status);
     curl_easy_cleanup(easy);
-    return code == CURLE_OK ||
-           explain_transfer_failure(transfer, *words ? words : curl_easy_strerror(code), fault);
+    const char *cause = *words ? words : curl_easy_strerror(code);
+    if (code != CURLE_UNSUPPORTED_PROTOCOL) /* curl's words name where a redirect has led */
+        cause = transfer_name_failure(code, cause);
+    return code == CURLE_OK || explain_transfer_failure(transfer, cause, fault);
 }
 
 /* Copies a file on this machine into the transfer's file, with the same limits and checksum as a

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "node/base/stall.h"
+#include "node/base/transfer_failure.h"
 #include "node/base/wake.h"
 #include "proto/base/trust.h"
 #include "node/base/rights.h"
@@ -261,6 +262,7 @@ void rpc_http_drop(struct rpc_http *http, struct rpc_transfer *transfer)
 
 static const char *explain(const struct rpc_transfer *transfer, CURLcode code, char text[ERROR_MAX])
 {
+    const char *own_words = *transfer->curl_error ? transfer->curl_error : curl_easy_strerror(code);
     if (*transfer->refusal.text)
         (void)snprintf(text, ERROR_MAX, "%.300s", transfer->refusal.text);
     else if (transfer->headers_size > HEADERS_MAX)
@@ -269,39 +271,9 @@ static const char *explain(const struct rpc_transfer *transfer, CURLcode code, c
              CURLE_PARTIAL_FILE) /* curl_error may be of an earlier attempt on a dead connection */
         (void)snprintf(text, ERROR_MAX, "the reply was cut off after %zu bytes",
                        transfer->received);
-    else if (transfer->curl_error[0] != '\0')
-        (void)snprintf(text, ERROR_MAX, "%s", transfer->curl_error);
     else
-        (void)snprintf(text, ERROR_MAX, "%s", curl_easy_strerror(code));
+        (void)snprintf(text, ERROR_MAX, "%s", transfer_name_failure(code, own_words));
     return text;
-}
-
-/* Returns a common failure in words for people who do not know curl, or else `error`. */
-static const char *name_cause(CURLcode code, const char *error)
-{
-    switch (code) {
-    case CURLE_COULDNT_RESOLVE_HOST:
-        return "the host's name was not found";
-    case CURLE_COULDNT_RESOLVE_PROXY:
-        return "the proxy's name was not found";
-    case CURLE_COULDNT_CONNECT:
-        return "the host cannot be reached";
-    case CURLE_OPERATION_TIMEDOUT:
-        return "no reply came in time";
-    case CURLE_GOT_NOTHING:
-    case CURLE_SEND_ERROR:
-    case CURLE_RECV_ERROR:
-        return "the connection was closed without a whole reply";
-    case CURLE_UNSUPPORTED_PROTOCOL:
-    case CURLE_WEIRD_SERVER_REPLY:
-        return "the reply is not HTTP; check the port";
-    case CURLE_SSL_CONNECT_ERROR:
-        return "no TLS connection could be made; check whether that port serves https";
-    case CURLE_PEER_FAILED_VERIFICATION:
-        return "the certificate has expired, is for a different name, or has an unknown issuer";
-    default:
-        return error;
-    }
 }
 
 static enum rpc_failure classify_status(long status)
@@ -402,7 +374,7 @@ static void finish(struct rpc_http *http, CURL *easy, CURLcode code)
     if (!answer.is_outdated)
         learn_names(http, easy, code);
     answer.error = answer.status != 0 ? "" : explain(transfer, code, text);
-    answer.cause = name_cause(code, answer.error);
+    answer.cause = transfer_name_failure(code, answer.error);
     detach(http, transfer);
     http->done(http->owner, transfer->subject, &answer);
     keep_idle(http, transfer);

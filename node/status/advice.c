@@ -10,6 +10,7 @@
 #include "node/status/status.h"
 #include "node/backup/swap.h"
 #include "node/upgrade/versions.h"
+#include "proto/base/shown.h"
 
 /* A node that works can need this long, and so many blocks, for its first signature. */
 #define FIRST_SIGNATURE_MS 30000
@@ -97,7 +98,14 @@ struct advice advise_stop_by_hand(const struct agent *agent)
     int pid = agent->runtime && runtime_traits(agent->runtime)->is_parent
                   ? runtime_pid(agent->runtime)
                   : 0;
-    if (pid > 0)
+    const struct shell_line stop = SHELL_LINE("stagger", "pause", "--stop", "--reason",
+                                              *agent->turn.reason ? agent->turn.reason : "work");
+    char line[SHELL_TEXT_MAX];
+    if (pid > 0 && agent->core.node.reachable)
+        text_fit(advice.text, sizeof advice.text,
+                 "you can stop the node now, by `%s`; `stagger unpause` starts it again",
+                 shell_write_line(&stop, line));
+    else if (pid > 0) /* in a maintenance, the agent stops only a node that answers */
         snprintf(advice.text, sizeof advice.text,
                  "you can stop the node now, by `kill %d`; `stagger unpause` starts it again", pid);
     return advice;

@@ -470,7 +470,7 @@ class OnlyItsNode(Case):
 
     def test_the_node_is_stopped_at_a_foreign_signature(self):
         self.assertIn(
-            "set chain.others, a group, or double_sign_check_height",
+            "might notice a second signer too late",
             self.agent.command("run", "--check-config")[1],
         )
         self.kill_host()
