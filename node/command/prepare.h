@@ -23,6 +23,7 @@ struct prepare_wishes {
     uint64_t height; /* 0: not given */
     bool stays_down;
     bool is_rescue; /* the agent reports that the node has halted for this upgrade */
+    char next[512]; /* what comes after the version is in place; "": no agent has said */
     struct query_plan plan;
     char latest[128]; /* the name of the last upgrade that the chain has applied */
     struct resource resource;

@@ -18,11 +18,13 @@
 #include "node/binary/ready.h"
 #include "node/binary/resource.h"
 #include "node/home/upgrade_info.h"
+#include "node/upgrade/checklist.h"
 #include "node/upgrade/upgrade.h"
 #include "node/base/shell.h"
 #include "node/base/rights.h"
 #include "node/binary/plan_info.h"
 #include "node/home/places.h"
+#include "node/command/checklist_print.h"
 #include "node/command/checksum.h"
 #include "node/command/control.h"
 #include "node/command/dry_run.h"
@@ -348,19 +350,36 @@ static const char *find_other_pending_name(const json_t *status, const char *nam
     return *next ? next : in_text(json_array_get(proposals, 0), "name");
 }
 
-/* Asks a running agent which upgrade the operator's file or image could be for, while the command
- * can still reach its socket. Most upgrades are not named like their release. */
+/* Writes what comes next for the upgrade with this name, or for the pending one if that is NULL. */
+static void write_next_step(const json_t *status, const char *name, char *text, size_t size)
+{
+    const json_t *checklist = json_object_get(status, CHECKLIST_KEY);
+    const char *listed = in_text(checklist, "name"), *other = find_other_pending_name(status, "");
+    char title[CHECKLIST_TITLE_MAX];
+    if (*listed && (!name || strcasecmp(name, listed) == 0))
+        text_fit(text, size, "next: upgrade %s; `stagger upgrade status` shows what it still needs",
+                 checklist_format_title(checklist, title));
+    else if (name && (!*other || *find_other_pending_name(status, name)))
+        text_fit(text, size, "next: nothing yet, since no upgrade %s is scheduled", name);
+    else
+        text_fit(text, size, "next: `stagger upgrade status` shows what the upgrade still needs");
+}
+
+/* Asks a running agent which upgrade the operator's version could be for, while the command can
+ * still reach its socket. Most upgrades are not named like their release. The agent's own calls
+ * have a name, and neither a file nor an image. */
 static int compare_with_pending_upgrade(struct command_call *call)
 {
     struct prepare_wishes *args = call->wishes;
     char word[SHELL_TEXT_MAX];
     struct fault unused;
     json_t *status = NULL;
-    if (call->command == &patch_placing || (!args->file && !args->image) ||
+    if (call->command == &patch_placing || (args->name && !args->file && !args->image) ||
         control_status(call->settings, COMMAND, &status, &unused) != CONTROL_HEARD)
         return COMMAND_DONE;
     const char *other = args->name ? find_other_pending_name(status, args->name) : "";
     args->is_rescue = !*other && in_bool(json_object_get(status, "upgrade"), "stands");
+    write_next_step(status, args->name, args->next, sizeof args->next);
     if (*other && args->height == 0)
         stderr_say(COMMAND,
                    "warning: the pending upgrade is called %s: if this is its version, "
@@ -370,6 +389,15 @@ static int compare_with_pending_upgrade(struct command_call *call)
     return COMMAND_DONE;
 }
 
+static int put_version_and_say_next(struct command_call *call)
+{
+    const struct prepare_wishes *args = call->wishes;
+    int status = put_version_in_place(call);
+    if (status == COMMAND_DONE && *args->next && !args->dry_run && !args->recheck)
+        print_line(stdout, "%s", args->next);
+    return status;
+}
+
 static int run_upgrade_prepare(struct command_call *call)
 {
     const struct prepare_wishes *args = call->wishes;
@@ -377,7 +405,7 @@ static int run_upgrade_prepare(struct command_call *call)
     if (args->height == 0 && args->stays_down)
         return command_fail(call, COMMAND_USAGE, "--stays-down needs --height");
     if (args->height == 0)
-        return put_version_in_place(call);
+        return put_version_and_say_next(call);
     const struct upgrade_agreement wish = {.name = args->name,
                                            .height = args->height,
                                            .stays_down = args->stays_down,
