@@ -248,9 +248,10 @@ json_t *rollcall_copy_sums(const json_t *report)
         char moniker[NAME_BYTES], address[NAME_BYTES];
         text_fit(moniker, sizeof moniker, "%s", in_text(one, "moniker"));
         text_fit(address, sizeof address, "%s", in_text(one, "address"));
-        json_array_append_new(first, json_pack("{s:o, s:o, s:I}", "moniker", json_text(moniker),
-                                               "address", json_text(address), "power",
-                                               (json_int_t)in_number(one, "power")));
+        json_array_append_new(first, json_pack("{s:o, s:o, s:I, s:o*}", "moniker",
+                                               json_text(moniker), "address", json_text(address),
+                                               "power", (json_int_t)in_number(one, "power"), "me",
+                                               in_bool(one, "me") ? json_true() : NULL));
     }
     return summary;
 }
