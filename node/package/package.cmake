@@ -82,6 +82,7 @@ set(pages
     node/guide/BACKUPS.md
     node/guide/BINARIES.md
     node/guide/COMMANDS.md
+    node/guide/COORDINATOR.md
     node/guide/COSMOS.md
     node/guide/DCL.md
     node/guide/DOCKER.md

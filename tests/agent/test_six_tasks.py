@@ -14,11 +14,26 @@ from tests.cli.test_docs import find_code_blocks, read_section
 from tests.support.net import STAGGER, claim_ports
 
 WHEN_READY = 'until stagger status | grep "in the set and signing"; do sleep 0.3; done'
-ENDING = "trap 'kill $!; wait; stagger devnet stop --dir .' EXIT"
+ENDING = "trap 'kill $agent; wait $agent; stagger devnet stop --dir .' EXIT"
 TASK_MAX_S = 90
 
 
-def type_tasks(folder, chain):
+def list_halt_lines():
+    """Returns the commands of the tutorial's halt, and waits for what its text promises."""
+    vote, supply, others = find_code_blocks(read_section("node/guide/INSTALL.md", "## Try a halt"))
+    wait = "until stagger {} | grep '{}'; do sleep 1; done".format
+    return [
+        vote,
+        wait("status", "stuck in upgrade"),
+        supply,
+        wait("status", "call .*validator-"),
+        others,
+        WHEN_READY,
+        "stagger explain | grep 'asked *upgrade v0.4.14'",
+    ]
+
+
+def type_tasks(folder, chain, more=()):
     (start,) = find_code_blocks(read_section("node/guide/INSTALL.md", "## Try it without a node"))
     cells = dict(
         re.findall(r"(?m)^\| ([a-z ]+) \| (`.*?) \|", read_section("README.md", "## Six tasks"))
@@ -30,6 +45,7 @@ def type_tasks(folder, chain):
     lines = [
         ENDING,
         start.replace("--detach", f"--detach --base-port {claim_ports()} --chain {chain}"),
+        "agent=$!",
         WHEN_READY,
         check,
         f"{patch} --dry-run",
@@ -42,6 +58,7 @@ def type_tasks(folder, chain):
         prepare,
         pause,
         f"{unpause} --wait",
+        *more,
     ]
     done = subprocess.run(
         ["sh", "-ec", "\ndate +clock=%s\n".join([*lines, ":"])],
@@ -68,15 +85,20 @@ def type_tasks(folder, chain):
     return max(end - begin for begin, end in pairwise(times))
 
 
-def type_the_readme(chain):
+def type_the_readme(chain, more=()):
     """Asserts that the tasks work, and returns the seconds that the slowest one took."""
     with tempfile.TemporaryDirectory(prefix="six") as folder:
-        return type_tasks(Path(folder), chain)
+        return type_tasks(Path(folder), chain, more)
 
 
 class Kira(unittest.TestCase):
     def test_the_readme(self):
         type_the_readme("kira")
+
+
+class Halt(unittest.TestCase):
+    def test_the_tutorial_ends_with_a_halt(self):
+        type_the_readme("kira", list_halt_lines())
 
 
 class Cosmos(unittest.TestCase):

@@ -34,7 +34,10 @@ TASK_PAGES = [
     ),
 ]
 TYPISTS = {
-    "tests/agent/test_six_tasks.py": ("node/guide/INSTALL.md", ["## Try it without a node"]),
+    "tests/agent/test_six_tasks.py": (
+        "node/guide/INSTALL.md",
+        ["## Try it without a node", "## Try a halt"],
+    ),
     "tests/agent/test_validator_move.py": (
         "node/guide/MOVE.md",
         [
