@@ -155,6 +155,7 @@ add_library(stagger_node STATIC
     base/table.c
     base/thread.c
     base/version_env.c
+    base/transfer_failure.c
     base/wake.c
     base/watch.c
     binary/download.c
@@ -209,6 +210,7 @@ add_library(stagger_node STATIC
     command/control.c
     command/dry_run.c
     command/explain.c
+    command/explain_story.c
     command/genesis.c
     command/genesis_check.c
     command/genesis_diff.c
@@ -224,6 +226,7 @@ add_library(stagger_node STATIC
     command/keys_new.c
     command/no_agent.c
     command/notify.c
+    command/once.c
     command/operator.c
     command/examples.c
     command/patch.c

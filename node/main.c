@@ -59,7 +59,7 @@ static const struct row {
      .command = &command_forget},
     {"signing-state", "choose the signing state, after a snapshot or a reset",
      .command = &command_signing_state},
-    {"explain", "what the agent has decided, and why", .command = &command_explain},
+    {"explain", "what happened in the last turn or upgrade", .command = &command_explain},
     {"wait", "wait until this validator is out, back, done or idle", .command = &command_wait},
     {"notify", "show who gets which alerts; --test sends a test message",
      .command = &command_notify},

@@ -296,6 +296,9 @@ json_t *agent_explain(const struct agent *agent, uint64_t epoch)
                   stand.sentence, "said", said, "epoch", shown > 0 ? json_number(shown) : NULL,
                   "draw", agent_draw_json(agent, d), "mine", mine_json(agent, d), "why",
                   present ? agent_reason_json(&stand.why) : NULL);
+    json_set(object, "failure",
+             agent->core.memory.failed && *agent->node.failure ? json_text(agent->node.failure)
+                                                               : json_null());
     json_object_update_new(object, agent_boundary_json(agent));
     return object;
 }

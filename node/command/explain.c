@@ -3,6 +3,7 @@
 
 #include "node/base/table.h"
 #include "node/command/control.h"
+#include "node/command/explain_story.h"
 #include "node/feed/turns.h"
 #include "proto/base/input.h"
 
@@ -114,7 +115,13 @@ static void print_sentence(const char *label, const json_t *object, const char *
     print_line(stdout, "%s%s [%s]", label, in_text(object, "sentence"), in_text(object, code));
 }
 
-static void print_explanation(void *owner, const json_t *object)
+static void print_story(void *owner, const json_t *object)
+{
+    (void)owner;
+    explain_print_story(stdout, object);
+}
+
+static void print_epoch(void *owner, const json_t *object)
 {
     const json_t *said = json_object_get(object, "said"), *why = json_object_get(object, "why");
     const json_t *mine = json_object_get(object, "mine");
@@ -144,14 +151,14 @@ static int explain(struct command_call *call)
                             input_quote(word, quoted));
     json_t *request = json_pack("{s:s, s:o*}", "command", "explain", "epoch",
                                 epoch ? json_integer((json_int_t)epoch) : NULL);
-    return ask(call, wishes->json, !wishes->json, request, print_explanation);
+    return ask(call, wishes->json, !wishes->json, request, epoch ? print_epoch : print_story);
 }
 
 const struct command command_explain = {
     "explain",
-    "Shows what the agent has decided and why, in its own sentences, with the numbers of the "
-    "draw.\nWith EPOCH, those of that epoch. The agent remembers about 256 sentences and 25 "
-    "draws;\n`stagger replay` shows everything in its journal.",
+    "Tells the last turn or upgrade: what was asked, what happened, and why. With EPOCH, it "
+    "shows\nthe draw of that epoch, and the agent's log in it. The agent remembers about 256 "
+    "lines and 25\ndraws since its start; `stagger replay` shows everything in its journal.",
     .run = explain,
     .input = &input,
     .operand = "[EPOCH]",

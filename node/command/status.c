@@ -181,7 +181,8 @@ static const struct command_option options[] = {
      "for monitoring: one line, and exit status 0 OK, 1 WARNING, 2 CRITICAL, 3 UNKNOWN",
      .at = offsetof(struct wishes, check)},
     {"details", NULL,
-     "also show the draw that decides about turns, and the connections to other agents",
+     "also show the draw that decides about turns, the connections to other agents, and all "
+     "problems that are over",
      .at = offsetof(struct wishes, details), .is_in_full = true},
     {0}};
 static const struct command_input input = {.options = options,

@@ -1,6 +1,6 @@
 /* The text of `stagger status`, formatted from the agent's answer. It decides nothing: two lines on
- * the same subject come from one value of the agent (struct validator_status), and the text under
- * "why" is not repeated. The first lines hold what someone in a hurry needs (verdict, problems,
+ * the same subject come from one value of the agent (struct validator_status), and nothing is said
+ * twice (once.h). The first lines hold what someone in a hurry needs (verdict, problems,
  * state, reason and time), so a small terminal still shows them. */
 #ifndef STAGGER_NODE_COMMAND_STATUS_PAGE_H
 #define STAGGER_NODE_COMMAND_STATUS_PAGE_H
@@ -11,7 +11,7 @@
 #include <sys/ioctl.h>
 
 /* Prints the status with one labeled line for each subject, without wrapping. The draw and gossip
- * are left out unless they explain a wait or a problem. */
+ * are left out unless they explain a wait or a problem, and what is over has one line. */
 void status_page(FILE *out, const json_t *status);
 
 /* Does the same, and leaves nothing out. */

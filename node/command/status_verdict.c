@@ -29,11 +29,13 @@ static void write_problem(const json_t *concerns, char *text, size_t size)
         more++;
     if (more > 0)
         snprintf(others, sizeof others, " (and %zu more problem%s)", more, more == 1 ? "" : "s");
-    text_fit(text, size, "%s: %.*s%s", words[level], (int)message_measure_first_clause(worst),
-             worst, others);
+    /* An alert has named the validator before "its node", and the verdict has not. */
+    size_t skipped = strncmp(worst, "its node ", strlen("its node ")) == 0 ? strlen("its") : 0;
+    text_fit(text, size, "%s: %s%.*s%s", words[level], skipped ? "this" : "",
+             (int)(message_measure_first_clause(worst) - skipped), worst + skipped, others);
 }
 
-/* Returns what the requested restart or maintenance is doing, or NULL if neither was requested. */
+/* Returns what the requested restart or maintenance is doing, or NULL if there is none. */
 static const char *describe_planned_work(const json_t *status)
 {
     const char *errand = in_text(status, "errand"), *state = in_text(status, "state");
@@ -42,7 +44,9 @@ static const char *describe_planned_work(const json_t *status)
         return waits ? "a restart is waiting for its turn" : "a restart is in progress";
     if (strcmp(errand, "maintenance") == 0)
         return waits ? "a maintenance is waiting for its turn" : "a maintenance is in progress";
-    return NULL;
+    if (strcmp(state, "OFFLINE") == 0) /* the request has ended with the installation */
+        return "a restart is in progress";
+    return waits ? NULL : "the node is on its way back";
 }
 
 /* Returns in plain words that the node does its job, or NULL if its state does not say so. */

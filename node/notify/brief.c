@@ -55,6 +55,14 @@ static struct quotation find_quotation(const char *from, const char *to)
     return (struct quotation){to, to};
 }
 
+const char *brief_find_quotation_end(const char *text)
+{
+    const char *command = strstr(text, "`stagger ");
+    const struct quotation quotation =
+        find_quotation(text, command ? command : text + strlen(text));
+    return quotation.begin < quotation.end ? quotation.end : text;
+}
+
 /* Returns the end of the clause that follows the mark at `joint`. */
 static const char *find_next_joint(const char *joint, const char *marks, struct quotation quotation)
 {

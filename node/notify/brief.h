@@ -15,4 +15,7 @@ int brief_count_words(const char *text, size_t length);
 void brief_move_command_up(char text[MESSAGE_TEXT_MAX], const struct shell_line *remedy,
                            int words_max, const char *fallback);
 
+/* Returns where the node's own words in an alert end at the latest, or `text` if it quotes none. */
+const char *brief_find_quotation_end(const char *text);
+
 #endif

@@ -66,7 +66,7 @@ class Case(unittest.TestCase):
         status = agent.until(lambda s: s["waiting_for"] and all(part in s["waiting_for"] for part in parts), f"it waits: {parts}")
         self.assertIn(status["waiting_for"].split(" ")[0], line)
         shown = agent.command("status")[1]  # by then it may name a later block
-        self.assertTrue(any(all(part in line for part in parts) for line in shown.splitlines()), shown)
+        self.assertTrue(all(part in shown for part in parts), shown)
 
     def explains(self, agent, code, *parts):
         """Why it does nothing."""
@@ -74,7 +74,8 @@ class Case(unittest.TestCase):
             why = status["why"] or {"code": "none", "sentence": ""}
             return why["code"] == code and all(part in why["sentence"] for part in parts)
         status = agent.until(told, f"it says why: {code}, {parts}")
-        self.assertIn(status["why"]["sentence"], agent.command("status")[1])
+        shown = agent.command("status")[1].replace("`", "")
+        self.assertTrue(all(part.replace("`", "") in shown for part in parts), shown)
         return status["why"]["sentence"]
 
     def warns(self, agent, *parts):
@@ -216,7 +217,7 @@ class Waiting(Case):
     def test_node_down(self):
         agent = self.agent()
         with node_down(self.net, 0):
-            self.waits(agent, self.net.urls[0], "Failed to connect", "start it, or correct its address")
+            self.waits(agent, self.net.urls[0], "cannot be reached", "start it, or correct its address")
         agent.runs()
         with node_down(self.net, 0):
             agent.talk("pause", reason="a test")
@@ -226,7 +227,7 @@ class Waiting(Case):
 
     def test_address_of_nobody(self):
         agent = self.agent(settings={"chain.node": "http://node.invalid:26657"})
-        self.waits(agent, "http://node.invalid:26657", "Could not resolve host", "correct its address")
+        self.waits(agent, "http://node.invalid:26657", "name was not found", "correct its address")
 
     def test_chain_at_two(self):
         """An endpoint of another network with the same id, and nobody to tell who is right."""
@@ -309,7 +310,7 @@ class Warnings(Case):
     def test_other_node_down(self):
         agent = self.agent(settings={"chain.others": f"http://127.0.0.1:{self.base + 40}"})
         agent.start().runs()
-        self.warns(agent, f"http://127.0.0.1:{self.base + 40}", "Failed to connect", "start it, or correct its address")
+        self.warns(agent, f"http://127.0.0.1:{self.base + 40}", "cannot be reached", "start it, or correct its address")
         self.pauses(agent)
 
     def test_node_stands_still(self):

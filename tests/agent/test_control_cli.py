@@ -165,7 +165,7 @@ class Commands(unittest.TestCase):
         self.assertEqual([status["live"], status["draw"]["budget"], status["draw"]["floor"]], [7, 2, 5])
         self.assertEqual([status["why"], status["estimate"]], [None, None])
         # an endpoint that was looked at before it was up is looked at again within half a minute
-        self.assertEqual([line for line in status["warnings"] if "Failed to connect" not in line], [])
+        self.assertEqual([line for line in status["warnings"] if "cannot be reached" not in line], [])
         self.assertEqual(status["node"]["answers"], True)
 
     def test_status_keys_are_documented(self):
@@ -207,7 +207,7 @@ class Commands(unittest.TestCase):
         self.assertNotRegex(self.good("status").out, r"IDLE|WAITING|DONE|\[hold\]")
         done = self.good("explain")
         self.assertIn("the operator's command: hold", done.out)
-        self.assertIn("[hold]", done.out)
+        self.assertNotRegex(done.out, "budget|reference|foreign")
         until(lambda: json.loads(self.good("explain", "--json").out)["epoch"] > past, "the next epoch")
         self.assertRegex(self.good("explain", past).out, rf"^epoch {past}, boundary block \d+: budget 2\n")
         self.refused(NO_AGENT, "has not begun", "explain", past + 1000)
@@ -388,7 +388,7 @@ class Commands(unittest.TestCase):
         self.assertEqual(self.place.status()["gave_up"], True)
         self.assertEqual(self.place.on_chain()["in_set"], True)
         status = self.good("status").out
-        self.assertIn("its last turn failed, and the node is back in its previous state: command.reinit: ended with status 3", status)
+        self.assertRegex(status, "its last turn failed, and the node is back in its previous state.*\n.* command.reinit: ended with status 3")
         self.assertNotIn("--to v3", status, "a version that has failed is not advised")
         os.unlink(self.place.file("fail"))
         self.good("reboot", "--wait", "--timeout", "90s")

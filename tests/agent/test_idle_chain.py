@@ -137,6 +137,6 @@ class Turn(Resting):
         time.sleep(REST_S / 2)
         said = agent.command("status")[1]
         wait_long(lambda: agent.status()["state"] == "DONE", "the turn ends")
-        self.assertRegex(said, r"chain\.others.*\nwhen +back in about [56] min")
+        self.assertRegex(said, r"(?s)chain\.others.*\nwhen +back in about [56] min")
         self.assertNotRegex(self.sent.read_text(), "critical|warning")
         self.assertIn("a block every 10 min while idle", agent.command("status")[1])

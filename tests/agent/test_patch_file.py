@@ -71,7 +71,7 @@ class Patch(unittest.TestCase):
             PATIENCE_S,
             0.3,
         )
-        self.assertIn("`stagger rollback` brings back", world.run(0, "stagger status").stdout)
+        self.assertRegex(world.run(0, "stagger status").stdout, r"rollback\W+(that )?brings back")
         self.assertEqual(world.run(0, "stagger rollback --wait").returncode, 0)
         self.assertEqual(binary.read_bytes(), good)
 

@@ -413,11 +413,11 @@ class Jailed(unittest.TestCase):
         said = self.shown(
             "JAILED",
             "jailed this validator until 2030-03-17T17:46:40",
-            "`osmosisd tx slashing unjail --chain-id test-1 --from KEY --gas-prices PRICE`",
+            "osmosisd tx slashing unjail --chain-id test-1 --from KEY --gas-prices PRICE",
             "shows it in the set",
         )
         self.assertNotIn("account.key", said)
-        self.assertIn("critical", said)
+        self.assertIn("CRITICAL", said)
 
     def test_votes_for_nil_bring_jail_no_closer(self) -> None:
         # the last block is new
@@ -485,14 +485,12 @@ class Jailed(unittest.TestCase):
 
     def test_too_little_stake(self) -> None:
         said = self.shown("UNBONDED", "others have more stake")
-        self.assertRegex(said, r"(?m)^critical .*others have more stake")
+        self.assertRegex(said, r"(?s)^verdict +CRITICAL.*others have more stake")
         self.assertRegex(
             said,
-            "tx staking delegate osmovaloper1.* --gas-prices PRICE`.*`osmosisd query tx HASH` "
+            "(?s)tx staking delegate osmovaloper1.* --gas-prices PRICE.*`osmosisd query tx HASH` "
             "shows code: 0",
         )
 
     def test_bonded_outside_the_consensus_set(self) -> None:
-        self.assertRegex(
-            self.shown("BONDED", "others have more stake"), r"(?m)^note .*others have more stake"
-        )
+        self.assertRegex(self.shown("BONDED", "others have more stake"), "^verdict +(OK|NO ALARM)")

@@ -47,6 +47,7 @@ stagger_test(test_limits SOURCES test_limits.c LIBS stagger_node)
 stagger_test(test_gossip_key SOURCES test_gossip_key.c LIBS stagger_node)
 stagger_test(test_messages SOURCES test_messages.c LIBS stagger_node)
 stagger_test(test_brief SOURCES test_brief.c LIBS stagger_node)
+stagger_test(test_once SOURCES test_once.c LIBS stagger_node)
 stagger_executable(gossip_node gossip_node.c "stagger_node")
 if(NOT CMAKE_INTERPROCEDURAL_OPTIMIZATION) # an agent that lies about an upgrade
     stagger_executable(liar "${PROJECT_SOURCE_DIR}/node/main.c;liar.c" "stagger_node;stagger_sim")

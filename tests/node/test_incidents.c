@@ -103,9 +103,9 @@ static void expect_page_matches_status(const struct night_outputs *outputs)
 static void expect_no_contradiction(const struct night_outputs *outputs)
 {
     static const char *const pairs[][2] = {
-        {"and signing", "CRITICAL: its node is down"},
-        {"and signing", "CRITICAL: its node hangs"},
-        {"and signing", "CRITICAL: its node does not answer"},
+        {"and signing", "CRITICAL: this node is down"},
+        {"and signing", "CRITICAL: this node hangs"},
+        {"and signing", "CRITICAL: this node does not answer"},
         {"is signing blocks", "in the set, but"},
         {"can no longer be abandoned", "can be rolled back"},
         {"goes as planned", "does not work here"},
@@ -116,6 +116,26 @@ static void expect_no_contradiction(const struct night_outputs *outputs)
         expect_that(outputs,
                     !strstr(outputs->text, pairs[i][0]) || !strstr(outputs->text, pairs[i][1]),
                     "\"%s\" is said next to \"%s\"", pairs[i][0], pairs[i][1]);
+}
+
+/* Expects the text to have the first problem's command, and no command twice. */
+static void expect_commands_once(const struct night_outputs *outputs)
+{
+    const json_t *first = json_array_get(json_object_get(outputs->status, "concerns"), 0);
+    const char *remedy = get_json_text(first, "remedy"), *close;
+    char command[MESSAGE_TEXT_MAX];
+    if (*remedy && strcmp(get_json_text(first, "level"), "info") != 0) {
+        snprintf(command, sizeof command, "\nto type    %s\n", remedy);
+        expect_that(outputs, strstr(outputs->text, command), "the line to type is missing");
+        snprintf(command, sizeof command, "`%s`", remedy);
+        expect_that(outputs, !strstr(outputs->text, command), "%s is said twice", command);
+    }
+    for (const char *open = outputs->text;
+         (open = strchr(open, '`')) && (close = strchr(open + 1, '`')); open = close + 1) {
+        snprintf(command, sizeof command, "%.*s", (int)(close + 1 - open), open);
+        expect_that(outputs, !strchr(command, ' ') || !strstr(close, command), "%s is said twice",
+                    command);
+    }
 }
 
 /* Expects that no output reports a concern. */
@@ -243,6 +263,7 @@ static void capture_outputs(const char *moment, struct night_outputs *outputs)
     when = moment;
     night_read_outputs(outputs);
     expect_no_contradiction(outputs);
+    expect_commands_once(outputs);
     if (!name_filter)
         return;
     printf("--- %s, %s\n", incident->name, when);

@@ -100,7 +100,9 @@ class CosmovisorHost(DockerHost):
         return (
             status == 0
             and self.read_status().get("state") in ("IDLE", "DONE")
-            and not re.search(r"(?m)^(critical|error|warning) (?!.*it has missed)", said)
+            and not re.search(
+                r"(?mi)^(verdict +)?(critical|error|warning)\b(?!.*it has missed)", said
+            )
         )
 
     def await_signature(self) -> None:

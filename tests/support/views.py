@@ -66,8 +66,8 @@ class Views:
                 assert command in text, (command, text)
         tasks = [verdict for verdict in verdicts if verdict[2] == "task"]
         if tasks and tasks[0][0] != "progress":
-            assert f"to do      {tasks[0][0]} {tasks[0][1]}" in self.status, self.status
-        assert tasks[0][3] in self.status if tasks else "to do " not in self.status, self.status
+            assert f"{tasks[0][0]} {tasks[0][1]}" in self.status, self.status
+        assert not tasks or tasks[0][3] in self.status, self.status
         if self.checklist["ready"] is False:
             assert any(verdict[2] != "ok" for verdict in verdicts), verdicts
 

@@ -1,0 +1,349 @@
+/* Takes repetitions out of the agent's sentences, and gives each clause a line (once.h). */
+#include "node/command/once.h"
+
+#include <ctype.h>
+#include <stdarg.h>
+#include <string.h>
+#include <strings.h>
+
+#include "node/command/commands.h"
+#include "node/notify/brief.h"
+#include "proto/base/shown.h"
+
+#define WORDS_MIN 3         /* fewer only introduce what follows, as "its last line" does */
+#define JOINT 2             /* bytes of ": ", "; " and ". " */
+#define DETAILS "Details: " /* after which brief_move_command_up() has put the cause */
+#define COUNT_OF(list) (sizeof(list) / sizeof *(list))
+
+struct span {
+    const char *text;
+    size_t length;
+};
+
+static void append_span(char *text, size_t size, struct span more)
+{
+    size_t used = strlen(text);
+    text_fit(text + used, size - used, "%.*s", (int)more.length, more.text);
+}
+
+static void append_text(char *text, size_t size, const char *more)
+{
+    append_span(text, size, (struct span){more, strlen(more)});
+}
+
+static bool has_prefix(const char *text, const char *prefix)
+{
+    return strncasecmp(text, prefix, strlen(prefix)) == 0;
+}
+
+/* Returns the text up to the first of these marks that ends a word outside of quotes and brackets. */
+static struct span take_until(const char *text, const char *marks)
+{
+    size_t length = 0;
+    for (; text[length]; length++) {
+        char c = text[length];
+        const char *closing =
+            strchr("`\"(", c) ? strchr(text + length + 1, c == '(' ? ')' : c) : NULL;
+        if (closing)
+            length = (size_t)(closing - text);
+        else if (strchr(marks, c) && text[length + 1] == ' ')
+            break;
+    }
+    return (struct span){text, length};
+}
+
+/* Returns the text after the span and its joint. */
+static const char *skip_span(struct span span)
+{
+    return span.text + span.length + (span.text[span.length] ? JOINT : 0);
+}
+
+/* --- what has been said --- */
+
+/* Writes the span's words in lower case and between blanks, without punctuation and articles, so that
+ * "its node" equals "the node". Returns their number. */
+static int list_words(struct span span, char words[ONCE_LINE_MAX])
+{
+    static const char *const articles[] = {"the ", "its ", "this ", "a "};
+    const char *end = span.text + span.length;
+    int count = 0;
+    strcpy(words, " ");
+    for (const char *at = span.text; at < end;) {
+        size_t length = strcspn(at, " :;,()`");
+        bool is_word = length > 0 && (length > 1 || *at != '.');
+        length = length < (size_t)(end - at) ? length : (size_t)(end - at);
+        for (size_t i = 0; i < COUNT_OF(articles); i++)
+            is_word &= !has_prefix(at, articles[i]);
+        if (is_word) {
+            append_span(words, ONCE_LINE_MAX, (struct span){at, length - (at[length - 1] == '.')});
+            append_text(words, ONCE_LINE_MAX, " ");
+            count++;
+        }
+        at += length + (length == 0);
+    }
+    for (char *c = words; *c; c++)
+        *c = (char)tolower((unsigned char)*c);
+    return count;
+}
+
+static void remember_words(struct once *once, struct span span)
+{
+    char words[ONCE_LINE_MAX];
+    list_words(span, words);
+    append_text(once->words, sizeof once->words, words);
+    append_text(once->words, sizeof once->words, "\n");
+}
+
+static bool is_said(const struct once *once, struct span span)
+{
+    char words[ONCE_LINE_MAX];
+    return list_words(span, words) >= WORDS_MIN && strstr(once->words, words);
+}
+
+bool once_has_command(const struct once *once, const char *command)
+{
+    char quoted[ONCE_LINE_MAX];
+    return strstr(once->commands, text_fit(quoted, sizeof quoted, "`%s`", command)) != NULL;
+}
+
+static void remember_command(struct once *once, const char *command)
+{
+    char quoted[ONCE_LINE_MAX];
+    append_text(once->commands, sizeof once->commands,
+                text_fit(quoted, sizeof quoted, "`%s`\n", command));
+}
+
+/* Returns whether the clause tells the reader what to do, or under which condition. */
+static bool is_advice(struct span clause)
+{
+    static const char *const openings[] = {
+        "add ",     "agree ",   "ask ",       "bring ",   "call ", "check ",  "compare ",
+        "contact ", "correct ", "do not ",    "fix ",     "free ", "give ",   "help ",
+        "if ",      "keep ",    "let ",       "list ",    "load ", "make ",   "never ",
+        "once ",    "only if ", "otherwise ", "provide ", "put ",  "remove ", "repeat ",
+        "restart ", "restore ", "run ",       "send ",    "set ",  "start ",  "stop ",
+        "to sign ", "unless ",  "wait ",      "when ",    "you ",  "wait, "};
+    for (size_t i = 0; i < COUNT_OF(openings); i++)
+        if (has_prefix(clause.text, openings[i]))
+            return true;
+    return memchr(clause.text, '`', clause.length) != NULL;
+}
+
+/* Returns the next part of a clause: up to a colon, but with enough words to say something. */
+static struct span take_part(const char *text, const char *end)
+{
+    char words[ONCE_LINE_MAX];
+    struct span part = take_until(text, ":;.");
+    while (part.text + part.length < end && list_words(part, words) < WORDS_MIN) {
+        struct span next = take_until(skip_span(part), ":;.");
+        part.length = (size_t)(next.text + next.length - part.text);
+    }
+    return part;
+}
+
+/* Returns whether each part from `at` to `end` has been said, however short the last one is. */
+static bool is_rest_said(const struct once *once, const char *at, const char *end)
+{
+    char words[ONCE_LINE_MAX];
+    for (struct span part; at < end; at = skip_span(part)) {
+        part = take_part(at, end);
+        list_words(part, words);
+        if (!strstr(once->words, words))
+            return false;
+    }
+    return true;
+}
+
+/* Writes the parts of the clause that are new. Its advice stays whole, or is left out whole. */
+static void write_news(const struct once *once, struct span clause, char news[ONCE_LINE_MAX])
+{
+    const char *end = clause.text + clause.length;
+    *news = '\0';
+    for (const char *at = clause.text; at < end;) {
+        struct span part = take_part(at, end);
+        bool is_new = is_advice(part) ? !is_rest_said(once, at, end) : !is_said(once, part);
+        if (is_advice(part))
+            part.length = (size_t)(end - at);
+        if (is_new) {
+            append_text(news, ONCE_LINE_MAX, *news ? ": " : "");
+            append_span(news, ONCE_LINE_MAX, part);
+        }
+        at = skip_span(part);
+    }
+}
+
+/* --- commands --- */
+
+/* Appends words that point to a command which stands above, such as `the "reboot" command above`. */
+static void append_reference(char line[ONCE_LINE_MAX], const char *command)
+{
+    const char *name = command + (has_prefix(command, "stagger ") ? strlen("stagger ") : 0);
+    size_t length = strcspn(name, " ");
+    if (name != command && name[length] == ' ' && islower((unsigned char)name[length + 1]))
+        length += 1 + strcspn(name + length + 1, " ");
+    append_text(line, ONCE_LINE_MAX, "the \"");
+    append_span(line, ONCE_LINE_MAX, (struct span){name, length});
+    append_text(line, ONCE_LINE_MAX, "\" command above");
+}
+
+/* Appends words that point to the line "to type". A command in brackets, or after a colon at the
+ * end, needs none. Returns the rest of the text. */
+static const char *point_to_remedy(char line[ONCE_LINE_MAX], const char *rest)
+{
+    size_t used = strlen(line);
+    const char *before = line + (used > JOINT ? used - JOINT : used);
+    bool is_in_brackets = strcmp(before, " (") == 0 && *rest == ')';
+    if (is_in_brackets || (strcmp(before, ": ") == 0 && !*rest))
+        line[used - JOINT] = '\0';
+    else
+        append_text(line, ONCE_LINE_MAX, "the command below");
+    return rest + is_in_brackets;
+}
+
+/* Copies the text with each command that stands elsewhere replaced by words that point there. */
+static void replace_commands(struct once *once, const char *text, char line[ONCE_LINE_MAX])
+{
+    char command[ONCE_LINE_MAX];
+    const char *open, *close;
+    *line = '\0';
+    while ((open = strchr(text, '`')) && (close = strchr(open + 1, '`'))) {
+        append_span(line, ONCE_LINE_MAX, (struct span){text, (size_t)(open - text)});
+        text_fit(command, sizeof command, "%.*s", (int)(close - open - 1), open + 1);
+        text = close + 1;
+        if (once->remedy && strcmp(command, once->remedy) == 0) {
+            text = point_to_remedy(line, text);
+        } else if (strchr(command, ' ') && once_has_command(once, command)) {
+            append_reference(line, command);
+        } else {
+            append_span(line, ONCE_LINE_MAX, (struct span){open, (size_t)(text - open)});
+            remember_command(once, command);
+        }
+    }
+    append_text(line, ONCE_LINE_MAX, text);
+}
+
+/* --- lines --- */
+
+void once_print_fact(struct once *once, const char *label, const char *format, ...)
+{
+    char text[ONCE_LINE_MAX], line[ONCE_LINE_MAX];
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(text, sizeof text, format, arguments);
+    va_end(arguments);
+    remember_words(once, (struct span){text, strlen(text)});
+    replace_commands(once, text, line);
+    print_line(once->out, "%-10s %s", label, line);
+}
+
+bool once_print_news(struct once *once, const char *label, const char *text)
+{
+    char line[ONCE_LINE_MAX] = "", news[ONCE_LINE_MAX];
+    for (struct span clause; *text; text = skip_span(clause)) {
+        clause = take_until(text, ";.");
+        write_news(once, clause, news);
+        if (*line && *news)
+            append_span(line, sizeof line, (struct span){text - JOINT, JOINT});
+        append_text(line, sizeof line, news);
+    }
+    if (*line)
+        once_print_fact(once, label, "%s", line);
+    return *line != '\0';
+}
+
+/* Prints what is new in the clause. If there is any, later lines need no label. */
+static void print_clause(struct once *once, const char **label, struct span clause)
+{
+    char news[ONCE_LINE_MAX];
+    if (has_prefix(clause.text, DETAILS))
+        clause = (struct span){clause.text + strlen(DETAILS), clause.length - strlen(DETAILS)};
+    write_news(once, clause, news);
+    if (!*news)
+        return;
+    once_print_fact(once, *label, "%s", news);
+    *label = "";
+}
+
+void once_print_clauses(struct once *once, const char *label, const char *text)
+{
+    for (struct span clause; *text; text = skip_span(clause)) {
+        clause = take_until(text, ";.");
+        print_clause(once, &label, clause);
+    }
+}
+
+/* --- a problem --- */
+
+static void print_remedy(struct once *once)
+{
+    if (!once->remedy)
+        return;
+    print_line(once->out, "%-10s %s", "to type", once->remedy);
+    remember_command(once, once->remedy);
+    once->remedy = NULL;
+}
+
+/* Prints the advice in its order, with the line "to type" next to the clause that names it. */
+static void print_advice(struct once *once, const char *text)
+{
+    char quoted[ONCE_LINE_MAX];
+    const char *label = "to do";
+    text_fit(quoted, sizeof quoted, "`%s`", once->remedy ? once->remedy : "");
+    for (struct span clause; *text; text = skip_span(clause)) {
+        clause = take_until(text, ";.");
+        const char *remedy = once->remedy ? strstr(text, quoted) : NULL;
+        int left = (int)clause.length - (int)strlen(quoted);
+        bool is_subject =
+            remedy == text && (left == 0 || (text[strlen(quoted)] == ' ' &&
+                                             !has_prefix(text + strlen(quoted), " or ")));
+        if (!is_subject)
+            print_clause(once, &label, clause);
+        if (!remedy || remedy >= text + clause.length)
+            continue;
+        print_remedy(once);
+        remember_words(once, clause);
+        if (is_subject && left > 0)
+            once_print_fact(once, "", "that%.*s", left, text + strlen(quoted));
+        label = "also";
+    }
+    print_remedy(once);
+}
+
+/* Returns where the advice begins: at the first clause that gives some, and is not quoted from the
+ * node. A cause before a colon, as in "the signer is away: start it", is no part of it. */
+static const char *find_advice(const char *text)
+{
+    const char *quoted_end = brief_find_quotation_end(text), *at = text;
+    for (struct span part; *at; at = skip_span(part)) {
+        part = take_until(at, ":;.");
+        bool is_bare_command =
+            *at == '`' && at[part.length - 1] == '`' && at > text && at[-2] == ':';
+        if (at < quoted_end || !is_advice(part))
+            continue;
+        if (!is_bare_command)
+            return at;
+        const char *clause = text; /* the words before the colon say what the command is for */
+        for (const char *next; (next = skip_span(take_until(clause, ";."))) <= at; clause = next)
+            continue;
+        return clause < quoted_end ? at : clause;
+    }
+    return at;
+}
+
+void once_print_problem(struct once *once, const char *text)
+{
+    char front[ONCE_LINE_MAX], cause[ONCE_LINE_MAX] = "";
+    const char *details = has_prefix(text, DETAILS) ? text : strstr(text, ". " DETAILS);
+    text_fit(front, sizeof front, "%.*s", details ? (int)(details - text) : (int)strlen(text),
+             text);
+    if (details)
+        append_text(cause, sizeof cause, strstr(details, DETAILS) + strlen(DETAILS));
+    const char *advice = find_advice(front);
+    if (advice > front) {
+        append_text(cause, sizeof cause, *cause ? "; " : "");
+        append_span(cause, sizeof cause,
+                    (struct span){front, (size_t)(advice - front) - (*advice ? JOINT : 0)});
+    }
+    once_print_clauses(once, "why", cause);
+    print_advice(once, advice);
+}
