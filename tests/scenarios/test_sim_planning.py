@@ -254,7 +254,7 @@ class Headlines(unittest.TestCase):
             ),
         ):
             said = simulate(f"{UPGRADE} {words} --runs 2")[1]
-            self.assertIn(f"This assumes that {guess}", said.split("median")[0])
+            self.assertIn(f"This assumes that {guess}", said.split("The total time is")[0])
 
     def test_sleep_is_named_as_a_guess(self) -> None:
         said = simulate(f"{UPGRADE} --no-agent 40% --zones CET --runs 2")[1]
@@ -316,7 +316,7 @@ class Ends(unittest.TestCase):
 
     def test_a_cosmos_chain_stops_until_a_fix(self) -> None:
         for words in ("", "--runs 2", "--runs 2 --vary no-agent=10%,40%"):
-            said = simulate(f"{UPGRADE} --lost top5 {words}", 5)[1]
+            said = simulate(f"{UPGRADE} --lost top5 {words}", 0 if words else 5)[1]
             self.assertIn("until a fix", said)
             self.assertNotRegex(said, "stop\\w+ for good")
 

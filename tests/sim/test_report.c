@@ -232,7 +232,7 @@ static void test_summary(void **state)
                     "\"finished\":4,");
     text_has(&text, "do not finish in 1 of 5 runs (20.0 %; 95 % interval 3.6 to 62.4 %).\n");
     text_has(&text, "25 violations of invariants");
-    text_has(&text, "total time  20m00s  23m20s  never      never\n");
+    text_has(&text, "total time  20m00s  23m20s  never\n");
     summary_clear(&s);
     free(text.bytes);
 }
