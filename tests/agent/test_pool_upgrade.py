@@ -202,7 +202,7 @@ class Readiness(idle.Connected):
         height = self.schedule_upgrade(VOTE_BLOCKS + 2)
         self.prepare(agent, "1.5.9")
         agent.until(lambda status: (status["upgrade"] or {}).get("program") == "unfit", "unfit")
-        self.assertRegex(agent.command("status")[1], "not ready.*release.*does not know")
+        self.assertRegex(agent.command("status")[1], "(?s)not ready.*release.*does not know")
         agent.stop()
         agent.start().runs()
         agent.until(lambda status: (status["upgrade"] or {}).get("program") == "unfit", "kept")
