@@ -233,7 +233,10 @@ void once_print_fact(struct once *once, const char *label, const char *format, .
     va_end(arguments);
     remember_words(once, (struct span){text, strlen(text)});
     replace_commands(once, text, line);
-    print_line(once->out, "%-10s %s", label, line);
+    if (label)
+        print_line(once->out, "%-10s %s", label, line);
+    else
+        print_line(once->out, "%s", line);
 }
 
 bool once_print_news(struct once *once, const char *label, const char *text)

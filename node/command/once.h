@@ -28,7 +28,8 @@ struct once {
     char words[ONCE_MEMORY_MAX], commands[ONCE_MEMORY_MAX]; /* that were said; start empty */
 };
 
-/* Prints the whole text, apart from commands that were printed before. */
+/* Prints the whole text, apart from commands that were printed before. With a NULL label, the line
+ * has no column for one. */
 __attribute__((format(printf, 3, 4))) void once_print_fact(struct once *once, const char *label,
                                                            const char *format, ...);
 

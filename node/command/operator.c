@@ -16,6 +16,7 @@
 #include "node/binary/plan_info.h"
 #include "node/command/checksum.h"
 #include "node/command/dry_run.h"
+#include "node/command/once.h"
 #include "node/command/patch.h"
 #include "node/command/receipt.h"
 #include "node/home/cosmovisor.h"
@@ -144,6 +145,7 @@ struct teller {
     int64_t due_ms;       /* the time that was told last */
     bool waits;           /* it prints one line for each step */
     char step[FAULT_MAX]; /* the one that was told last */
+    struct once said;     /* the agent's unusual sentences so far */
 };
 
 /* By more than whoever waits would mind. */
@@ -195,7 +197,7 @@ static void tell_said(struct teller *teller, const json_t *object)
             continue;
         if (obstacle && (has_why || !note_obstacle(teller, obstacle)))
             continue;
-        print_line(stdout, "%s", control_skip_height(text));
+        (void)once_print_news(&teller->said, NULL, control_skip_height(text));
         /* A sentence that begins with the step has told that step already. */
         if (*step && strncmp(text, step, strlen(step)) == 0)
             text_fit(teller->step, sizeof teller->step, "%s", step);
@@ -412,6 +414,7 @@ static int say(struct command_call *call)
     bool turn = command->bit & (PAUSE | REBOOT | ROLLBACK | WAIT),
          boots = wishes->until_boot && wishes->wait;
     struct teller teller = {.command = command->name,
+                            .said = {.out = stdout},
                             .receipt = {.request = wishes->cancel ? "cancel" : command->name,
                                         .target = wishes->to,
                                         .restores = wishes->restore},

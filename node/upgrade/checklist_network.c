@@ -124,17 +124,17 @@ struct stage {
 static struct stage find_next_stage(const struct checklist_facts *facts)
 {
     const struct report_power *power = &facts->upgrade->ladder.power;
-    const struct stage after_start = {power->enrolled, "sees new blocks"};
+    const struct stage after_start = {power->enrolled, "see new blocks"};
     enum ladder_state state = facts->upgrade->ladder.state;
-    struct stage stage = {power->halted, "has begun the upgrade"};
+    struct stage stage = {power->halted, "have begun the upgrade"};
     if (facts->phase == CHECKLIST_AHEAD)
-        return (struct stage){power->ready, "is ready"};
+        return (struct stage){power->ready, "are ready"};
     if (state == LADDER_FAILED || state == LADDER_PROVEN)
         return (struct stage){.phrase = NULL};
     if (state == LADDER_AGREEING)
-        stage = (struct stage){power->genesis, "has this node's genesis"};
+        stage = (struct stage){power->genesis, "have this node's genesis"};
     else if (state == LADDER_BARRED || state == LADDER_LAUNCHED)
-        stage = (struct stage){power->launched, "has started its node"};
+        stage = (struct stage){power->launched, "have started their node"};
     else if (state == LADDER_ENROLLED)
         stage = after_start;
     return facts->is_stuck && stage.power >= power->needed ? after_start : stage;
@@ -152,7 +152,7 @@ static void add_stage_row(const struct checklist_facts *facts, json_t *rows)
     if (stage.phrase) {
         bool is_enough = stage.power >= power->needed;
         row = row_add(rows, "network", is_enough ? ROW_OK : ROW_OPEN, is_enough ? "ok" : "waits",
-                      "%" PRId64 " of %" PRId64 " voting power %s, %" PRId64 " is needed",
+                      "%" PRId64 " of %" PRId64 " validators %s, and %" PRId64 " are needed",
                       stage.power, power->total, stage.phrase, power->needed);
     } else if (*names) {
         row = row_add(rows, "network", ROW_OPEN, "waits", "some have not abandoned this attempt");
@@ -167,16 +167,15 @@ static json_t *add_missing_fallback(const struct report_power *power, json_t *ro
 {
     if (power->failed_returns > 0)
         return row_add(rows, "fallback", ROW_OPEN, "none",
-                       "the return has failed its rehearsal on hosts with %" PRId64 " voting power",
+                       "the return has failed its rehearsal on %" PRId64 " of the hosts",
                        power->failed_returns);
     if (power->remote_signers > 0)
         return row_add(rows, "fallback", ROW_OPEN, "none",
-                       "validators with %" PRId64
-                       " voting power have a remote signer, and must return by hand",
+                       "a remote signer makes %" PRId64 " of the validators return by hand",
                        power->remote_signers);
     return row_add(rows, "fallback", ROW_OPEN, "none",
-                   "agents with %" PRId64 " more voting power are needed to return to the old "
-                   "version",
+                   "a return to the old version needs agents for %" PRId64
+                   " more of the validators",
                    power->needed - power->returning);
 }
 
@@ -187,8 +186,7 @@ static json_t *add_possible_fallback(const struct upgrade_report *upgrade, int64
     bool is_qualified = upgrade->ladder.has_rehearsal && *untried.text;
     char margin[80] = "only if every agent is running";
     if (spare > 0)
-        snprintf(margin, sizeof margin, "even if agents with %" PRId64 " voting power are down",
-                 spare);
+        snprintf(margin, sizeof margin, "even without %" PRId64 " of the agents", spare);
     return row_add(rows, "fallback", is_qualified ? ROW_OPEN : ROW_OK, "possible", "%s%s%s", margin,
                    is_qualified ? "; " : "", is_qualified ? untried.text : "");
 }

@@ -427,12 +427,12 @@ static void describe_return(const struct halt *halt, const struct report_power *
     if (bound.failed_rehearsals > 0 && able < count->needed)
         snprintf(text, size,
                  "if the upgrade fails, the agents cannot bring the network back: the return has "
-                 "failed its rehearsal on hosts with %" PRId64 " voting power",
+                 "failed its rehearsal on %" PRId64 " of the hosts",
                  bound.failed_rehearsals);
     else if (bound.remote_signers > 0 && able < count->needed)
         snprintf(text, size,
-                 "if the upgrade fails, the agents cannot bring the network back: validators with "
-                 "%" PRId64 " voting power have a remote signer, and must return by hand",
+                 "if the upgrade fails, the agents cannot bring the network back: a remote signer "
+                 "makes %" PRId64 " of the validators return by hand",
                  bound.remote_signers);
     else if (able < count->needed && !agent_is_follower(halt->agent))
         ladder_sentence(&few, text, size);
@@ -468,8 +468,9 @@ static void describe_attempt(const struct halt *halt, char *text, size_t size)
                  halt_get_attempt(halt).first.n + halt->policy.trial);
     else
         linger_describe(halt, more, sizeof more);
-    snprintf(text, size, "upgrade %s, attempt %" PRIu32 ": %s%s",
-             name_shorten(halt->kept.name).text, m->attempt, describe_ladder_state(m->state), more);
+    snprintf(text, size, "upgrade %s%s: %s%s", name_shorten(halt->kept.name).text,
+             m->attempt > 0 ? ", back on the old version" : "", describe_ladder_state(m->state),
+             more);
 }
 
 void halt_describe(const struct halt *halt, char *text, size_t size)
@@ -490,8 +491,8 @@ void halt_describe(const struct halt *halt, char *text, size_t size)
         describe_return(halt, &count, waiting, sizeof waiting);
     if (halt->voters.roll.count > 1 && !agent_is_follower(halt->agent))
         snprintf(network, sizeof network,
-                 "; of %" PRId64 " voting power %" PRId64 " is ready, %" PRId64 " is needed",
-                 count.total, count.ready, count.needed);
+                 "; %" PRId64 " of %" PRId64 " validators are ready, and %" PRId64 " are needed",
+                 count.ready, count.total, count.needed);
     if (halt_is_planned(halt))
         snprintf(
             text, size, "upgrade %s %s at %s: %s%s%s%s%s%s%s", name_shorten(halt->kept.name).text,

@@ -86,7 +86,7 @@ class Status(unittest.TestCase):
             make_upgrade_status(200, 170, 263), {"voted_yes": True, "upgrade_time": DUE}
         )
         self.assertEqual(lines[0], f"upgrade v2, in about 2 h ({DUE[11:16]} UTC)")
-        self.assertIn("network waits 170 of 263 voting power is ready, 176 is needed", lines)
+        self.assertIn("network waits 170 of 263 validators are ready, and 176 are needed", lines)
         self.assertIn("vote ok YES", lines)
         self.assertIn("binary ok it is in place, and runs here", lines)
         (names,) = (line for line in lines if line.startswith("not there yet: v170"))
@@ -95,9 +95,9 @@ class Status(unittest.TestCase):
 
     def test_the_way_back(self) -> None:
         for agents, words in {
-            4: "agents with 1 more voting power are needed",
+            4: "needs agents for 1 more of the validators",
             5: "only if every agent is running",
-            7: "agents with 2 voting power are down",
+            7: "even without 2 of the agents",
         }.items():
             (line,) = (
                 line for line in self.say(make_upgrade_status(agents, 4)) if "fallback" in line
@@ -208,7 +208,7 @@ class Status(unittest.TestCase):
             [
                 "upgrade v2, in progress",
                 "progress on trial all in one line",
-                "network ok 6 of 7 voting power sees new blocks, 5 is needed",
+                "network ok 6 of 7 validators see new blocks, and 5 are needed",
                 (
                     "waits for blocks until 2026-12-24T18:30:00Z (about 29 min); "
                     "after that, this attempt can be abandoned"

@@ -69,6 +69,11 @@ async def plan_upgrade(host: Host, blocks: str) -> None:
     assert await host.network.plan_upgrade(int(blocks))
 
 
+async def delay_others(host: Host, seconds: str) -> None:
+    """Lets too many other validators be late at the upgrade."""
+    host.network.upgrade_halt_s = float(seconds)
+
+
 async def await_upgrade(host: Host) -> None:
     assert await wait_until(lambda: host.network.is_upgraded, PATIENCE_S, 6)
 
@@ -89,6 +94,7 @@ DIRECTIONS: dict[str, Callable[..., Awaitable[None]]] = {
     "binary": download_binary,
     "wait": let_time_pass,
     "plan": plan_upgrade,
+    "late": delay_others,
     "height": await_upgrade,
     "accident": begin_accident,
     "crash": crash_others,
