@@ -77,6 +77,7 @@ class Page(unittest.TestCase):
         server = self.enterContext(create_server(recording))
         threading.Thread(target=server.serve_forever, daemon=True).start()
         self.addCleanup(server.shutdown)
+        self.server = server
         self.browser = self.enterContext(Browser())
         self.browser.call("Emulation.setTimezoneOverride", timezoneId="UTC")
         self.browser.open(f"http://127.0.0.1:{server.server_port}/")
@@ -198,6 +199,20 @@ class Page(unittest.TestCase):
         for part in (url, "ends here", "a-rather-long-chain-id-7", "v1.5.2 on trial"):
             self.assertIn(part, text)
         self.assertNotIn("next upgrade", text)
+
+    def test_the_fleet_calls_no_own_validator(self) -> None:
+        missing = [{"moniker": name, "address": name * 8, "power": 2} for name in ("anna", "bert")]
+        call = {"back": 6, "lacking": 1, "total": 10, "missing_count": 2, "missing": missing}
+        row = {"url": "http://anna", "answers": True, "level": "info", "roll_call": call}
+        text = self.show({"agents": [answer("anna") | row]})
+        self.assertIn("Missing of your own: anna (20 %). Call bert (20 %)", text)
+
+    def test_a_page_whose_agent_is_gone_says_so_first(self) -> None:
+        self.show(make_state())
+        self.server.shutdown()
+        self.server.server_close()
+        self.browser.evaluate("connect()")  # as after the end of its stream
+        self.browser.until("document.querySelector('#verdict').innerText.includes('not answer')")
 
 
 def setUpModule() -> None:

@@ -4,6 +4,7 @@ which a busy machine delays nothing.
 python3 -m tests.support.on_clock /usr/bin/python3 -m pytest tests/devnet/test_demo_pace.py
 """
 
+import contextlib
 import re
 import signal
 import subprocess
@@ -11,7 +12,7 @@ import time
 from itertools import pairwise
 from pathlib import Path
 
-from tests.support.net import STAGGER
+from tests.support.net import STAGGER, poll
 
 LIMIT_S = 10
 
@@ -108,6 +109,13 @@ def test_an_emergency_is_not_silent(tmp_path: Path) -> None:
     run_demo(tmp_path, "--emergency", "--validators", "4")
 
 
+def is_proposing(pid: int) -> bool:
+    children = Path(f"/proc/{pid}/task/{pid}/children").read_text().split()
+    with contextlib.suppress(OSError):  # a child has exited
+        return any(b"submit-upgrade" in Path(f"/proc/{one}/cmdline").read_bytes() for one in children)
+    return False
+
+
 def miss_votes(folder: Path, count: int) -> tuple[int, str, str]:
     """Runs `demo --upgrade`, and stops it for the length of its first votes. Returns its exit
     status, the rest of its output, and its page."""
@@ -122,7 +130,7 @@ def miss_votes(folder: Path, count: int) -> tuple[int, str, str]:
         assert demo.stdout
         for words in ("votes on", "try 2 of 3", "try 3 of 3")[:count]:
             assert any(words in line for line in demo.stdout)
-            time.sleep(0.25)  # the proposal is on its way, and no vote yet
+            poll(lambda: is_proposing(demo.pid), "the proposal is on its way", 30, 0.01)
             demo.send_signal(signal.SIGSTOP)
             time.sleep(30)
             demo.send_signal(signal.SIGCONT)
