@@ -75,6 +75,7 @@ add_library(stagger_node STATIC
     agent/refusal.c
     agent/rehearsal.c
     agent/request.c
+    agent/request_log.c
     agent/restart.c
     agent/role.c
     agent/rollcall.c
@@ -255,6 +256,7 @@ add_library(stagger_node STATIC
     command/status_check.c
     command/status_page.c
     command/status_page_fit.c
+    command/status_problems.c
     command/status_verdict.c
     command/takeover_chain.c
     command/takeover_facts.c

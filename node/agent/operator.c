@@ -6,6 +6,7 @@
 #include "node/agent/extension.h"
 #include "node/agent/internal.h"
 #include "node/agent/precheck.h"
+#include "node/agent/request_log.h"
 #include "node/agent/restart.h"
 #include "node/agent/wait_step.h"
 #include "node/agent/warnings.h"
@@ -19,7 +20,6 @@
 #include "node/runtime/start_obstacle.h"
 #include "node/guard/guard.h"
 #include "node/state/permit.h"
-#include "node/state/request_line.h"
 #include "node/status/planned.h"
 
 #define NAME_WAIT_MS 5000 /* for the target's binary to print its version */
@@ -185,21 +185,6 @@ static bool lacks_backup(const struct agent *agent, const struct agent_request *
            !runtime_makes_backups(agent->runtime) && !backup_is_out_of_reach(agent->settings);
 }
 
-/* Logs an accepted request in the operator's words. `stagger explain` tells its story from there. */
-static void log_request(struct agent *agent, const struct agent_request *request, bool is_return)
-{
-    bool is_at_once = request->now || agent_request_skips_turn(request);
-    const char *what = *request->target ? "a patch to " : "a restart", *detail = request->target;
-    if (request->question == ASK_PAUSE) {
-        what = *request->reason ? "a maintenance: " : "a maintenance";
-        detail = request->reason;
-    } else if (is_return || request->takes_way_back) {
-        what = *request->target ? "a rollback to " : "a rollback";
-    }
-    agent_say(agent, LEVEL_DEBUG, REQUEST_LINE "%s%s%s%s", what, detail,
-              is_at_once ? ", without a turn" : "", request->plan ? ", for an upgrade" : "");
-}
-
 /* To the core; returns its answer. */
 static json_t *obey(struct agent *agent, const struct agent_request *request,
                     enum coord_reason refusal)
@@ -212,7 +197,7 @@ static json_t *obey(struct agent *agent, const struct agent_request *request,
     char note_text[FAULT_MAX], warning_text[FAULT_MAX];
     const char *warning = obeyed ? extension_take_request(agent, request, warning_text) : NULL;
     if (obeyed && request->question == ASK_PAUSE)
-        log_request(agent, request, false);
+        agent_log_request(agent, request, false);
     if (obeyed && lacks_backup(agent, request)) /* also in the log, for the agent's own requests */
         agent_say(agent, LEVEL_UNUSUAL, WARNING_NO_BACKUP);
     if (obeyed && reasoned) {
@@ -279,7 +264,7 @@ static json_t *obey_reboot(struct agent *agent, const struct agent_request *requ
         record->is_waived = request->no_budget;
         guard_save_trial(agent);
     }
-    log_request(agent, request, is_return);
+    agent_log_request(agent, request, is_return);
     return obey(agent, request, REASON_NONE);
 }
 
@@ -533,7 +518,7 @@ static json_t *restart_at_once(struct agent *agent, const struct agent_request *
 {
     uint64_t before = agent->log.line_count;
     json_t *warnings = warnings_list_for_request(agent, request);
-    log_request(agent, request, false);
+    agent_log_request(agent, request, false);
     json_t *object = warnings_add_to_answer(restart_begin(agent, request), "risks", warnings);
     const struct validator_status stand = status_compute(agent);
     json_object_update_new(object, status_build_json(agent, &stand));
@@ -681,7 +666,7 @@ void agent_operator(struct agent *agent, struct control_client *client,
         request->question == ASK_ROLLBACK ? undo_resolve_request(agent, &resolved) : NULL;
     if (!object && !request->dry_run && request->question == ASK_ROLLBACK &&
         resolved.question == ASK_CANCEL)
-        log_request(agent, request, true);
+        agent_log_request(agent, request, true);
     if (!object)
         object = request->dry_run ? agent_order(agent, client, &resolved)
                                   : carry_out(agent, client, &resolved);

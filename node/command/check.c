@@ -154,30 +154,33 @@ static void describe_key(struct host_check *check, const struct settings *settin
                          const json_t *status)
 {
     const char *home = place_home(settings), *address = in_text(status, "address");
+    char name[100];
+    if (*in_text(status, "moniker"))
+        text_fit(name, sizeof name, "%s", in_text(status, "moniker"));
+    else
+        text_fit(name, sizeof name, "validator %.8s", address);
     if (json_is_false(json_object_get(status, "validator")))
         add_finding(check, TOPIC_KEY, RESULT_OK, "this node is not a validator");
     else if (*address && home && place_signs_remotely(home))
         add_finding(check, TOPIC_KEY, RESULT_OK,
-                    "that of validator %.8s; a remote signer holds it, and the agent does not "
+                    "that of %s; a remote signer holds it, and the agent does not "
                     "watch whether it signs elsewhere",
-                    address);
+                    name);
     else if (*address && !check->running.answer)
         add_finding(check, TOPIC_KEY, RESULT_UNKNOWN,
-                    "not checked whether the key of validator %.8s signs elsewhere: if the agent "
+                    "not checked whether the key of %s signs elsewhere: if the agent "
                     "is of an earlier release, restart it, then `stagger check`",
-                    address);
+                    name);
     else if (*address &&
              (!json_object_get(status, "head") || !in_bool(check->running.answer, "key_watched")))
         add_finding(check, TOPIC_KEY, RESULT_UNKNOWN,
-                    "not checked whether the key of validator %.8s signs elsewhere, as the agent "
+                    "not checked whether the key of %s signs elsewhere, as the agent "
                     "does not watch it now: `stagger status`",
-                    address);
+                    name);
     else if (*address)
         add_finding(check, TOPIC_KEY, RESULT_OK,
-                    "that of validator %.8s; it is not seen to sign elsewhere. The agent sees a "
-                    "second signer only after it has signed: start a spare only after this host "
-                    "is powered off, or use a remote signer",
-                    address);
+                    "that of %s; no second signer is seen, but one shows only after it has signed",
+                    name);
 }
 
 /* Returns the agent's status, or NULL if it does not answer. */

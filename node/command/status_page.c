@@ -8,17 +8,14 @@
 #include "node/command/control.h"
 #include "node/command/once.h"
 #include "node/command/rollcall_print.h"
-#include "node/command/status_verdict.h"
+#include "node/command/status_problems.h"
 #include "node/feed/turns.h"
-#include "node/notify/message.h"
 #include "node/rollcall/rollcall.h"
 #include "node/upgrade/checklist.h"
 #include "proto/base/shown.h"
 
 #define LINE_MAX_BYTES 2048
 #define NAMED_MAX 12 /* validators of a list that are named; the others are counted */
-#define MOMENT_MAX 32
-#define DAY_CHARS 10 /* "2026-11-21" */
 
 /* Prints what is new in the string `object[key]` as a labeled line. */
 static void print_field_if_set(struct once *out, const char *label, const json_t *object,
@@ -39,16 +36,6 @@ const char *status_page_format_clock(const char *time, char text[16])
 {
     bool is_known = strlen(time) > 19;
     snprintf(text, 16, "%.8s%s", is_known ? time + 11 : "", is_known ? " UTC" : "");
-    return text;
-}
-
-/* Writes the time of day of a timestamp, after its date unless that is the day of the status. */
-static const char *format_moment(const json_t *status_json, const char *time, char text[MOMENT_MAX])
-{
-    char clock[16];
-    bool is_today = !*time || strncmp(time, in_text(status_json, "time"), DAY_CHARS) == 0;
-    snprintf(text, MOMENT_MAX, "%.10s%s%s", is_today ? "" : time, is_today ? "" : " ",
-             status_page_format_clock(time, clock));
     return text;
 }
 
@@ -89,131 +76,6 @@ static bool is_node_down(const json_t *status_json)
            strcmp(in_text(json_object_get(status_json, "runtime"), "health"), "down") == 0;
 }
 
-/* --- current and past problems --- */
-
-static bool is_problem(const json_t *concern)
-{
-    return concern && strcmp(in_text(concern, "level"), "info") != 0;
-}
-
-static const json_t *get_worst_concern(const json_t *status_json)
-{
-    return json_array_get(json_object_get(status_json, "concerns"), 0);
-}
-
-/* Returns what follows the first clause of a text. */
-static const char *skip_headline(const char *text)
-{
-    const char *rest = text + message_measure_first_clause(text);
-    return rest + (*rest ? strlen(": ") : 0);
-}
-
-/* Returns whether the line has the first clause of the text. */
-static bool has_headline(const char *line, const char *text)
-{
-    char headline[LINE_MAX_BYTES];
-    text_fit(headline, sizeof headline, "%.*s", (int)message_measure_first_clause(text), text);
-    return *headline && strstr(line, headline);
-}
-
-/* Returns the checklist's first row that needs the operator, if the problem is that same lack. */
-static const json_t *find_same_task(const json_t *status_json, const json_t *concern)
-{
-    const json_t *task = checklist_find_task(json_object_get(status_json, CHECKLIST_KEY));
-    bool is_same = strcmp(in_text(concern, "kind"), message_kind_name(MESSAGE_UNREADY)) == 0 &&
-                   !in_bool(json_object_get(status_json, "upgrade"), "stands") &&
-                   strcmp(in_text(task, "name"), "progress") != 0 && *in_text(task, "command") &&
-                   strcmp(in_text(task, "command"), in_text(concern, "remedy")) == 0;
-    return is_same ? task : NULL;
-}
-
-/* Prints the cause of the worst problem, whose headline is the verdict, and what to do. If the
- * checklist has that problem too, its shorter words serve. */
-static void print_worst_problem(struct once *out, const json_t *status_json, const json_t *concern,
-                                bool wants_details)
-{
-    const json_t *task = wants_details ? NULL : find_same_task(status_json, concern);
-    char since[MOMENT_MAX], text[LINE_MAX_BYTES];
-    text_fit(text, sizeof text, "%s %s: %s", in_text(task, "name"), in_text(task, "state"),
-             in_text(task, "reason"));
-    once_print_problem(out, task ? text : skip_headline(in_text(concern, "text")));
-    if (*in_text(concern, "since"))
-        once_print_fact(out, "since", "%s",
-                        format_moment(status_json, in_text(concern, "since"), since));
-}
-
-static void print_further_problem(struct once *out, const json_t *status_json,
-                                  const json_t *concern)
-{
-    const char *text = in_text(concern, "text");
-    char since[MOMENT_MAX];
-    once_print_fact(out, in_text(concern, "level"), "since %s: %.*s",
-                    format_moment(status_json, in_text(concern, "since"), since),
-                    (int)message_measure_first_clause(text), text);
-    once_print_clauses(out, "", skip_headline(text));
-}
-
-/* Prints the verdict, and right below it the rest of the sentence that it begins. Then it prints
- * the other problems. */
-static void print_verdict(struct once *out, const json_t *status_json, bool wants_details)
-{
-    const json_t *list = json_object_get(status_json, "concerns"), *worst = json_array_get(list, 0);
-    const char *why = in_text(json_object_get(status_json, "why"), "sentence");
-    char verdict[LINE_MAX_BYTES];
-    status_verdict_write(status_json, verdict, sizeof verdict);
-    if (is_problem(worst) && *in_text(worst, "remedy"))
-        out->remedy = in_text(worst, "remedy");
-    once_print_fact(out, "verdict", "%s", verdict);
-    if (is_problem(worst))
-        print_worst_problem(out, status_json, worst, wants_details);
-    else if (has_headline(verdict, in_text(worst, "text")))
-        once_print_problem(out, skip_headline(in_text(worst, "text")));
-    else if (has_headline(verdict, why))
-        once_print_clauses(out, "why", skip_headline(why));
-    for (size_t i = 1; is_problem(json_array_get(list, i)); i++)
-        print_further_problem(out, status_json, json_array_get(list, i));
-}
-
-/* Prints the expected events, which need no one. */
-static void print_notes(struct once *out, const json_t *status_json)
-{
-    const json_t *list = json_object_get(status_json, "concerns");
-    char verdict[LINE_MAX_BYTES];
-    status_verdict_write(status_json, verdict, sizeof verdict);
-    for (size_t i = 0; i < json_array_size(list); i++) {
-        const json_t *concern = json_array_get(list, i);
-        if (!is_problem(concern) && (i > 0 || !has_headline(verdict, in_text(concern, "text"))))
-            once_print_clauses(out, "note", in_text(concern, "text"));
-    }
-}
-
-/* Prints what is over. Without details that is one line: a turn that has failed, or else the
- * problem that has ended last. */
-static void print_past(struct once *out, const json_t *status_json, bool wants_details)
-{
-    const json_t *past = json_object_get(status_json, "past"), *last = NULL;
-    const char *failure = in_text(status_json, "failure");
-    bool has_failed = in_bool(status_json, "failure_past");
-    const char *more = " (more with --details)";
-    char moment[MOMENT_MAX];
-    if (has_failed)
-        once_print_fact(out, "earlier", "a turn has failed, and was undone%s%s",
-                        wants_details && *failure ? ": " : "", wants_details ? failure : more);
-    for (size_t i = 0; i < json_array_size(past); i++) {
-        const json_t *ended = json_array_get(past, i);
-        if (wants_details)
-            once_print_fact(out, "over", "%s %s: %s",
-                            format_moment(status_json, in_text(ended, "ended"), moment),
-                            in_text(ended, "headline"), in_text(ended, "text"));
-        else if (!has_failed && strcmp(in_text(ended, "ended"), in_text(last, "ended")) > 0)
-            last = ended;
-    }
-    if (last)
-        once_print_fact(out, "over", "%s %s%s",
-                        format_moment(status_json, in_text(last, "ended"), moment),
-                        in_text(last, "headline"), more);
-}
-
 /* Returns whether a current problem is about this subject. */
 static bool has_concern_about(const json_t *status_json, const char *about)
 {
@@ -237,17 +99,6 @@ static void print_queue_position(struct once *out, const json_t *status_json)
         once_print_fact(out, "place", "%" PRId64 " of %" PRId64 " in the queue%s", place,
                         in_number(draw, "candidates"),
                         in_bool(status_json, "permit") ? ", with a permit" : "");
-}
-
-/* Prints the state, unless a verdict without a problem ends with it. */
-static void print_state(struct once *out, const json_t *status_json, const char *purpose)
-{
-    const char *state = in_text(status_json, "state_sentence");
-    char verdict[LINE_MAX_BYTES];
-    status_verdict_write(status_json, verdict, sizeof verdict);
-    const char *said = strstr(verdict, state);
-    if (*purpose || !said || strcmp(said, state) != 0 || is_problem(get_worst_concern(status_json)))
-        once_print_fact(out, "state", "%s%s", state, purpose);
 }
 
 /* Prints when the turn or the return is expected. */
@@ -277,7 +128,7 @@ static void print_validator_state(struct once *out, const json_t *status_json)
     else if (*in_text(status_json, "address"))
         once_print_fact(out, "validator", "%s (%.8s) on %s", in_text(status_json, "moniker"),
                         in_text(status_json, "address"), in_text(status_json, "chain_id"));
-    print_state(out, status_json, is_turn_requested(status_json) ? purpose : "");
+    status_print_state(out, status_json, is_turn_requested(status_json) ? purpose : "");
     if (*in_text(status_json, "operator_reason"))
         once_print_fact(out, "reason", "%s", in_text(status_json, "operator_reason"));
     if (strcmp(in_text(why, "sentence"), in_text(status_json, "state_sentence")) != 0)
@@ -487,8 +338,8 @@ static void print_chain(struct once *out, const json_t *status_json)
     once_print_fact(out, "chain",
                     "block %" PRId64 " of %s, %s; %" PRId64 " of %" PRId64 " validators %s live%s",
                     in_number(status_json, "head"),
-                    format_moment(status_json, in_text(status_json, "head_time"), time), pace,
-                    in_number(status_json, "live"), in_number(status_json, "members"),
+                    status_format_moment(status_json, in_text(status_json, "head_time"), time),
+                    pace, in_number(status_json, "live"), in_number(status_json, "members"),
                     still || is_outdated ? "were" : "are",
                     in_bool(status_json, "in_set") || is_follower(status_json)
                         ? ""
@@ -680,9 +531,9 @@ static void print_gossip(struct once *out, const json_t *g)
 static void print_page(FILE *file, const json_t *status, bool wants_details)
 {
     struct once page = {.out = file}, *out = &page;
-    print_verdict(out, status, wants_details);
+    status_print_problems(out, status, wants_details);
     print_validator_state(out, status);
-    print_notes(out, status);
+    status_print_notes(out, status);
     print_holds_and_failures(out, status);
     print_upgrade(out, status);
     rollcall_print(file, "", json_object_get(status, ROLLCALL_KEY), NAMED_MAX);
@@ -696,7 +547,7 @@ static void print_page(FILE *file, const json_t *status, bool wants_details)
                 in_text(json_object_get(status, "why"), "sentence"));
     if (!is_follower(status) && (wants_details || is_gossip_the_reason(status)))
         print_gossip(out, json_object_get(status, "gossip"));
-    print_past(out, status, wants_details);
+    status_print_past(out, status, wants_details);
 }
 
 void status_page(FILE *out, const json_t *status)

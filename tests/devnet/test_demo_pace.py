@@ -112,7 +112,9 @@ def test_an_emergency_is_not_silent(tmp_path: Path) -> None:
 def is_proposing(pid: int) -> bool:
     children = Path(f"/proc/{pid}/task/{pid}/children").read_text().split()
     with contextlib.suppress(OSError):  # a child has exited
-        return any(b"submit-upgrade" in Path(f"/proc/{one}/cmdline").read_bytes() for one in children)
+        return any(
+            b"submit-upgrade" in Path(f"/proc/{one}/cmdline").read_bytes() for one in children
+        )
     return False
 
 
