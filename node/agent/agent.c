@@ -201,9 +201,11 @@ static void on_beat(void *owner)
     agent_sync_beat(agent);
     sight_poll_version(agent, agent->rpc && status_node_answers(agent));
     guard_poll(agent);
-    if (agent->instance
-            .suspended) /* the guard judges nothing then, but the alarm needs the heights */
+    /* The guard judges nothing in KIRA's halt, but the diagnosis needs the heights and the log. */
+    if (agent->instance.suspended)
         guard_poll_progress(agent);
+    if (agent->instance.suspended && agent->runtime)
+        guard_find_failure_cause(agent);
     agent_look_poll(agent);
     if (look_is_pending(&agent->look))
         wake_set(agent->instance.beat, LOOK_POLL_MS);

@@ -7,6 +7,7 @@
 #include "node/base/file.h"
 #include "node/base/json_value.h"
 #include "node/base/light_save.h"
+#include "node/base/phrase.h"
 #include "node/guard/evidence.h"
 #include "node/guard/guard.h"
 #include "proto/base/encoding.h"
@@ -72,12 +73,31 @@ static void on_log_read(void *owner, const struct failure_line *found)
     end_search(owner);
 }
 
+/* Returns whether the driver's message about an exit always has the node's own error. */
+static bool does_driver_quote_node(const struct agent *agent)
+{
+    return runtime_driver(agent->settings)->is_parent;
+}
+
+/* Keeps a line with which the node exits as the message of its latest exit. */
+static void take_last_words(struct agent *agent, const char *line)
+{
+    struct guard_cause *cause = &agent->guard.cause;
+    char words[RUNTIME_TEXT_MAX] = "";
+    if (cause->exits == 0 || does_driver_quote_node(agent))
+        return;
+    reason_follow_node(words, sizeof words, line);
+    if (reason_is_crash(words) || phrase_begins_line(words, PHRASE_COMMAND_ERROR))
+        text_fit(cause->last_exit, sizeof cause->last_exit, "it has exited: %s", words);
+}
+
 /* Notes why the node has rejected a proposed block, which explains a halt. It is not saved, since
  * the node repeats it in later rounds. Nor is what it says about its signer or an upgrade. */
 static void on_log_line(void *owner, const char *line)
 {
     struct agent *agent = owner;
     failure_update_from_rejection(&agent->guard.cause.rejection, line);
+    take_last_words(agent, line);
     guard_take_signer_news(agent, line);
     guard_take_upgrade_news(agent, line);
 }
@@ -220,17 +240,18 @@ static void clear_cause_if_height_rose(struct agent *agent)
     cause->next_since = node_log_find_end(&cause->log);
 }
 
-/* Counts the node's exits since the last call, and keeps the message of the latest. Returns whether
- * there were any. */
+/* Counts the node's exits since the last call, and keeps the driver's message until the log has a
+ * better one. Returns whether there were any. */
 static bool record_new_exits(struct agent *agent)
 {
     struct guard_cause *cause = &agent->guard.cause;
     uint64_t falls = runtime_falls(agent->runtime);
     bool has_exited = falls > cause->falls;
     const char *again = strstr(agent->node.trouble, RUNTIME_AGAIN);
+    bool is_news = has_exited && (cause->exits == 0 || does_driver_quote_node(agent));
     cause->exits += has_exited ? (uint32_t)(falls - cause->falls) : 0;
     cause->falls = falls;
-    if (has_exited)
+    if (is_news)
         text_fit(cause->last_exit, sizeof cause->last_exit, "%.*s",
                  again ? (int)(again - agent->node.trouble) : RUNTIME_TEXT_MAX,
                  agent->node.trouble);

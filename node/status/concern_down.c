@@ -138,9 +138,14 @@ static struct advice advise_on_exited_node(const struct agent *agent, const char
     const struct advice next =
         agent->node.halted ? advise_next_version(agent) : advise_start(agent);
     struct advice advice = {.remedy = next.remedy};
+    const char *cure = situation_advise_on_exit(trouble), *last_exit = agent->guard.cause.last_exit;
+    if (!*cure && guard_is_crashing(agent) && *situation_advise_on_exit(last_exit)) {
+        trouble = last_exit; /* only the node's log has its error */
+        cure = situation_advise_on_exit(last_exit);
+    }
     text_fit(advice.text, sizeof advice.text, "its node is down: %.*s%s%s%s",
-             agent->node.halted ? FAULT_MAX : 250, trouble, situation_advise_on_exit(trouble),
-             *next.text ? "; " : "", next.text);
+             agent->node.halted ? FAULT_MAX : 250, trouble, cure, *next.text ? "; " : "",
+             next.text);
     return advice;
 }
 

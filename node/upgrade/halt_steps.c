@@ -394,6 +394,10 @@ static void report_build_result(struct halt *halt, bool ok)
     event.built.attempt = work->wish.node.rung.attempt;
     event.built.ok = ok && strncmp(work->line, mark, sizeof mark - 1) == 0 &&
                      hex_decode(digits, strlen(digits), event.built.genesis, HASH_SIZE);
+    /* A fork's genesis is built with the new version, whose image can be gone. */
+    if (!event.built.ok && halt->core.memory.ends == 0 && halt_get_attempt(halt).new_program &&
+        ready_get_state(halt->program->ready) == READY_OK)
+        ready_poll_binary(halt->program->ready, "", NULL, false); /* it is looked for again */
     if (event.built.ok)
         voters_note_genesis(halt, event.built.attempt, event.built.genesis);
     halt->event(halt, event);

@@ -15,6 +15,7 @@
 #define EXITS_MIN 2          /* one exit can be a kill */
 #define BEGINS_MS 60000      /* in which an agent begins after a halt, and a node after its start */
 #define STEP_PAUSE_MS 300000 /* a step or a start can show no progress for so long */
+#define CONNECTS_MS 20000    /* in which a node finds its peers, and casts its first vote */
 #define STILL_BLOCKS 5
 
 #define SET_TEXT(field, source) text_fit(field, sizeof(field), "%s", source)
@@ -84,7 +85,9 @@ static enum halt_activity find_activity_of_node(const struct agent *agent, bool 
     const struct agent_alarm *alarm = &agent->alarm;
     if (progress->answers) {
         bool joins = continues && is_recent(progress->height_ms, HALTED_MS);
-        if (joins || guard_is_node_rising(agent))
+        bool connects = is_recent(alarm->node_started_ms, CONNECTS_MS) &&
+                        !in_bool(rollcall_get(agent->rollcall), "own_vote");
+        if (joins || connects || guard_is_node_rising(agent))
             return ACTIVITY_WORKS;
         return guard_is_node_executing(agent) ? ACTIVITY_UNSEEN : ACTIVITY_READY;
     }
@@ -157,7 +160,10 @@ static void add_started_node(const struct agent *agent, const char *error,
     } else if (facts->of.muteness == MUTE_SIGNER || agent->node.halted) {
         return;
     } else if (error && !votes) {
-        add_defect(error, facts);
+        bool has_cause = cause->exits > 0 &&
+                         is_recent(agent->alarm.exits.latest_ms, STEP_PAUSE_MS) &&
+                         !runtime_driver(agent->settings)->is_parent && *cause->last_exit;
+        add_defect(has_cause ? cause->last_exit : error, facts);
     } else if (logged->kind != FAILURE_NONE && !rejects && !votes && progress->answers &&
                (logged == &cause->line || logged->kind == FAILURE_WRONG_HASH)) {
         add_defect(logged->text, facts);
@@ -189,7 +195,10 @@ static void add_host_at_height(const struct agent *agent, const struct upgrade_r
     const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
     const char *readiness, *failure = at_height->failure.text;
     enum ready_state state = at_height_get_readiness(agent, &readiness);
-    bool is_installed = at_height_is_on_trial(agent) && !life_owes_install(&agent->owner.life);
+    /* While a fixed version is installed, the failure can still be that of the version before it. */
+    bool has_node_failed = *failure && is_recent(agent->alarm.exits.latest_ms, STEP_PAUSE_MS);
+    bool is_installed =
+        at_height_is_on_trial(agent) && (!life_owes_install(&agent->owner.life) || has_node_failed);
     bool is_unready = state != READY_OK && !report_awaits_binary(report) &&
                       !(state == READY_NOTHING && versions_are_unseen(agent));
     if (at_height->early) {
@@ -369,15 +378,15 @@ static enum halt_way_back find_way_back(const struct agent *agent,
 /* --- KIRA's fork or switch: this host --- */
 
 /* Returns why the attempt's node exits or hangs, or NULL. Its exits are counted until its next
- * block, so they are past if it has answered for a while, or migrates. */
+ * block, so they are past if it has stayed up for a while, and answers or migrates. */
 static const char *explain_attempt_failure(const struct agent *agent,
                                            const struct halt_summary *summary)
 {
     const struct agent_alarm *alarm = &agent->alarm;
     const struct guard_progress *progress = &agent->guard.progress;
-    bool is_past = progress->answers ? !is_recent(progress->height_ms, BEGINS_MS) &&
-                                           !is_recent(alarm->exits.latest_ms, BEGINS_MS)
-                                     : alarm->is_migrating;
+    bool is_past =
+        !is_recent(alarm->exits.latest_ms, BEGINS_MS) &&
+        (progress->answers ? !is_recent(progress->height_ms, BEGINS_MS) : alarm->is_migrating);
     if (summary->ladder->memory.ends >= EXITS_MIN && !is_past)
         return *summary->failure ? summary->failure : "it keeps exiting";
     bool hangs = !progress->answers && !alarm->might_migrate_unseen &&

@@ -14,6 +14,7 @@
 #include "node/home/places.h"
 #include "node/rollcall/rollcall.h"
 #include "node/upgrade/agreed_internal.h"
+#include "node/upgrade/history.h"
 #include "node/upgrade/internal.h"
 #include "node/upgrade/loss.h"
 #include "node/upgrade/missed_fork.h"
@@ -179,15 +180,35 @@ static void describe_cause(const struct wording *w, char text[PART_MAX])
 
 /* --- the next step --- */
 
+/* Writes the command that installs the version from before the upgrade. Only a tree of versions has
+ * names that the history knows; of its first one, the history has the number that it reports. */
+static void write_way_back(const struct wording *w, char text[PART_MAX])
+{
+    const struct next_binary *program = &w->agent->upgrade->program;
+    char path[COSMOVISOR_PATH_MAX], line[SHELL_TEXT_MAX];
+    json_t *history = program->has_tree ? history_read(agent_dir(w->agent), NULL) : NULL;
+    const char *version = "";
+    for (size_t i = 0; i < json_array_size(history); i++)
+        if (strcmp(in_text(json_array_get(history, i), "name"), w->report->name) == 0)
+            version = in_text(json_array_get(history, i), "from");
+    if (*version && !cosmovisor_binary(&program->tree, version, path, NULL))
+        version = COSMOVISOR_GENESIS;
+    const struct shell_line command =
+        SHELL_LINE("stagger", "reboot", "--to", *version ? version : "PREVIOUS", "--force");
+    text_fit(text, PART_MAX, "`%s`%s", shell_write_line(&command, line),
+             *version ? "" : " with the previous version");
+    json_decref(history);
+}
+
 /* The flag alone is enough if the old version is still installed. A version that has executed the
  * upgrade has left data that no one else has. */
 static struct advice advise_skip(const struct wording *w)
 {
     const struct agent *agent = w->agent;
-    const char *rest = "`stagger reboot`";
+    char rest[PART_MAX] = "`stagger reboot`";
     struct advice advice = {.text = ""};
     if (at_height_is_on_trial(agent))
-        rest = "`stagger reboot --to PREVIOUS --force` with the previous version";
+        write_way_back(w, rest);
     bool has_executed = at_height_is_on_trial(agent) && agent->sight.applied >= w->report->height;
     text_fit(advice.text, sizeof advice.text,
              "add `--unsafe-skip-upgrades %" PRIu64 "` to %s, and then %s%s%s", w->report->height,
@@ -409,6 +430,20 @@ static const char *choose_headline(const struct wording *w, const char **end)
     return headlines[situation][0];
 }
 
+/* Returns a clause for a host that is sent to get a binary, although the network might have skipped
+ * the plan without its knowledge; otherwise "". */
+static const char *mention_unseen_skip(const struct wording *w)
+{
+    const struct agent *agent = w->agent;
+    enum diagnosis_advice advice = w->diagnosis.advice;
+    bool is_voted = !agent->upgrade->timed && !agreed_is_plan(agreed_summarize(agent).record,
+                                                              &agent->upgrade->at_height.plan);
+    bool has_others = agent->chain && chain_comparison(agent->chain)->count > 1;
+    return is_voted && !has_others && (advice == ADVISE_FIX_BINARY || advice == ADVISE_BRING_BINARY)
+               ? "; without chain.others, ask the other operators whether they have skipped it"
+               : "";
+}
+
 static void write_sentence(const struct wording *w, struct upgrade_report *report)
 {
     char cause[PART_MAX], limits[PART_MAX], text[REPORT_TEXT_MAX];
@@ -420,8 +455,9 @@ static void write_sentence(const struct wording *w, struct upgrade_report *repor
                            : "";
     describe_cause(w, cause);
     describe_attempt_limits(w, limits);
-    text_fit(text, sizeof text, "%s%s%s: %s%s%s%s%s%s", begin, name_shorten(report->name).text, end,
-             cause, jail, *cause && *next.text ? "; " : "", next.text, *limits ? "; " : "", limits);
+    text_fit(text, sizeof text, "%s%s%s: %s%s%s%s%s%s%s", begin, name_shorten(report->name).text,
+             end, cause, jail, *cause && *next.text ? "; " : "", next.text, *limits ? "; " : "",
+             limits, mention_unseen_skip(w));
     report_set_sentence(report, text);
     report->remedy = next.remedy;
 }
