@@ -47,6 +47,9 @@ SCRIPTS = {
     "chaos_table_released": "tests.chaos.table --build {build} --released b18bf1b8 "
     "turn/exits/before maintenance/foreign/after "
     "--expect work-hides-nothing,stopped-is-seen",
+    "chaos_halts": "tests.chaos.halts --build {build}",
+    "chaos_old_halts": "tests.chaos.halts --build {build} --released 1847fea "
+    "disagreement/app-hash/voted/alone-quick --expect halt-is-named,halt-pages,advice-leads-out",
     "chaos_calm": "tests.chaos --build {build} --calm",
     "chaos_kills": (
         "tests.chaos --build {build} --kills "

@@ -106,6 +106,7 @@ HOST = """
 
 The [chaos test](chaos/README.md) runs the real program on real files, and `tests/chaos/judge/` judges it. It samples stories, and proves
 nothing: about one new story in a hundred shows a fault of the program or of the judge. Where the last column is empty, no broken variant shows that the check would notice a fault.
+The last three invariants are those of [the table of halts](chaos/halts/README.md), in which each catches stagger 0.6.0 (`chaos_old_halts`).
 
 `host_search` explores the pure
 decisions about a start, about a spare with the key and about a new version, and notices all {host} broken variants of them. For `no-more-rights`,
@@ -126,7 +127,8 @@ def list_host_rows():
     judge = (SOURCE / "tests" / "chaos" / "judge" / "__init__.py").read_text()
     broken = re.findall(r"^([A-Z_]+)  .*\n    by chaos ([a-z-]+) (\S+)$", (SOURCE / "tests" / "mutations" / "variants.txt").read_text(), re.MULTILINE)
     networks = (SOURCE / "tests" / "chaos" / "networks" / "judge.py").read_text()
-    checks = re.findall(r'"([a-z-]+)"[:,]\s+(check_\w+)', judge + networks)
+    halts = (SOURCE / "tests" / "chaos" / "halts" / "checks.py").read_text()
+    checks = re.findall(r'"([a-z-]+)"[:,]\s+(check_\w+)', judge + networks + halts)
     return [row(f"`{name}`", ", ".join(f"`{function}()`" for checked, function in checks if checked == name),
                 ", ".join(f"{variant} ({story})" for variant, by, story in broken if by == name)) for name in dict(checks)]
 

@@ -1,0 +1,1 @@
+"""The table of halts: see README.md."""
