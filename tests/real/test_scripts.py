@@ -30,6 +30,9 @@ SCRIPTS = {
     "real_outlook_alerts": "tests.real.outlook alerts",
     "real_outlook_releases": "tests.real.outlook releases",
     "real_outlook_loss": "tests.real.outlook loss",
+    "real_halts": "tests.real.halts",
+    "real_good_halts": "tests.real.good_halts",
+    "real_good_halts_slow": "tests.real.good_halts --delay 180",
     "real_kira_guide": "tests.real.kira_guide",
     "real_kira_guide_docker": "tests.real.kira_guide_docker",
     "real_kira_guide_docker_plans": (
