@@ -86,19 +86,24 @@ static enum diagnosis_advice advise_on_data(const struct diagnosis_facts *facts)
     return facts->way_back == RETURN_NEVER ? ADVISE_RESTORE_BACKUP : ADVISE_REBUILD_DATA;
 }
 
+/* On KIRA, `retry` follows each new binary, and makes the data again as soon as that is safe. */
 static enum diagnosis_advice advise_on_defect(const struct diagnosis_facts *facts)
 {
     static const enum diagnosis_advice by_cause[DEFECT_COUNT] = {
         [DEFECT_BINARY] = ADVISE_FIX_BINARY,
         [DEFECT_TOO_EARLY] = ADVISE_EARLIER_VERSION,
         [DEFECT_SETTING] = ADVISE_FIX_SETTING,
-        [DEFECT_RESOURCES] = ADVISE_GIVE_RESOURCES};
-    bool is_shared = facts->defect == DEFECT_BINARY && facts->course != COURSE_CONTINUES;
+        [DEFECT_RESOURCES] = ADVISE_GIVE_RESOURCES,
+        [DEFECT_STATE] = ADVISE_REPLACE_STATE};
+    enum halt_defect defect = facts->defect;
+    if (defect == DEFECT_STATE && facts->way_back != RETURN_NEVER)
+        defect = DEFECT_BINARY;
+    bool is_shared = defect == DEFECT_BINARY && facts->course != COURSE_CONTINUES;
     if (is_shared && facts->way_back == RETURN_HELD)
         return ADVISE_FIX_OR_LOSE;
     if (is_shared && facts->way_back == RETURN_CALLED)
         return ADVISE_GIVE_UP;
-    return facts->defect == DEFECT_DATA ? advise_on_data(facts) : by_cause[facts->defect];
+    return defect == DEFECT_DATA ? advise_on_data(facts) : by_cause[defect];
 }
 
 static enum diagnosis_advice advise_on_dispute(const struct diagnosis_facts *facts)
@@ -130,18 +135,20 @@ static enum diagnosis_advice advise_node_behind(const struct diagnosis_facts *fa
 }
 
 /* A version that runs everywhere and makes no block shows no cause. Agents report that when the
- * enrolment time is over. */
+ * enrolment time is over. While votes are lacking, the failure of another host says nothing against
+ * a version that runs here. */
 static enum diagnosis_advice advise_while_waiting(const struct diagnosis_facts *facts,
                                                   enum situation row, enum diagnosis_level level)
 {
     static const enum diagnosis_advice by_votes[VOTES_COUNT] = {
         [VOTES_LACKING] = ADVISE_CALL,
+        [VOTES_LACK_OTHERS] = ADVISE_CHECK_PEERS_AND_CALL,
         [VOTES_LACK_OWN] = ADVISE_FIND_OWN_VOTE,
         [VOTES_LACK_OWN_IDLE] = ADVISE_SEND_TRANSACTION};
-    if (facts->way_back == RETURN_CALLED && facts->activity == ACTIVITY_READY &&
-        level == DIAGNOSIS_CRITICAL)
-        return ADVISE_GIVE_UP;
-    return row == SITUATION_TOO_FEW ? by_votes[facts->votes] : ADVISE_LOOK;
+    if (row == SITUATION_TOO_FEW)
+        return by_votes[facts->votes];
+    bool is_stalled = facts->activity == ACTIVITY_READY && level == DIAGNOSIS_CRITICAL;
+    return is_stalled && facts->way_back == RETURN_CALLED ? ADVISE_GIVE_UP : ADVISE_LOOK;
 }
 
 static enum diagnosis_advice choose_advice(const struct diagnosis_facts *facts, enum situation row,

@@ -15,7 +15,7 @@
  *   D3 a snapshot is advised only while the chain continues, and on KIRA only once the upgrade is
  *      final.
  *   D4 giving up is advised only if other agents report a failure too, and never to a host that is
- *      working. */
+ *      working or only lacks the votes of others. */
 #ifndef STAGGER_COORD_DIAGNOSIS_H
 #define STAGGER_COORD_DIAGNOSIS_H
 
@@ -61,6 +61,7 @@ enum diagnosis_advice {
     ADVISE_LOAD_SNAPSHOT,
     ADVISE_RESTORE_BACKUP,
     ADVISE_REBUILD_DATA,
+    ADVISE_REPLACE_STATE, /* the right binary, and then data that the wrong one has not touched */
     ADVISE_GIVE_UP,
     ADVISE_FIX_OR_LOSE, /* a return would lose records, so the operator has to choose */
     /* These let the validator vote. */
@@ -73,6 +74,7 @@ enum diagnosis_advice {
     ADVISE_COMPARE,
     /* These bring the missing votes. */
     ADVISE_CALL,
+    ADVISE_CHECK_PEERS_AND_CALL,
     ADVISE_FIND_OWN_VOTE,
     ADVISE_SEND_TRANSACTION,
     ADVISE_LOOK,
@@ -109,6 +111,7 @@ enum halt_defect {
     DEFECT_SETTING,
     DEFECT_RESOURCES, /* memory, descriptors, a right or a port */
     DEFECT_DATA,
+    DEFECT_STATE, /* it has computed a different state from the chain's, and has stored it */
     DEFECT_COUNT,
 };
 
@@ -143,6 +146,7 @@ enum halt_activity {
 enum halt_votes {
     VOTES_NOT_LACKING, /* they are enough, or cannot be counted */
     VOTES_LACKING,
+    VOTES_LACK_OTHERS,   /* none of any other validator is seen, which can be due to the peers */
     VOTES_LACK_OWN,      /* this validator is among the missing ones */
     VOTES_LACK_OWN_IDLE, /* the same, on a chain whose nodes vote only for a transaction */
     VOTES_COUNT,

@@ -41,6 +41,9 @@ static const char *const *const wordings[PHRASE_COUNT] = {
                "failed to load store", "version does not exist", "value missing for hash",
                "can't get node", "failed to get commit info", "no commit info found",
                "pebble: ", "corruption: ", "DataCorruptionError", "database is corrupt"),
+    [PHRASE_WRONG_STORES] = ANY_OF("got 0; new stores should be added", "initial version set to"),
+    /* These are the words of the drivers `process`, `systemd` and `docker`. */
+    [PHRASE_KILLED] = ANY_OF("killed by signal 9 ", "(oom-kill)", "ended with status 137"),
 
     [PHRASE_CONSENSUS_FAILURE] = ANY_OF("CONSENSUS FAILURE"),
     [PHRASE_WRONG_HASH] = ANY_OF("wrong Block.Header.AppHash", "wrong Block.Header.LastResultsHash",

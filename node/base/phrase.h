@@ -33,6 +33,8 @@ enum phrase {
     PHRASE_UNKNOWN_FLAG,    /* its name follows */
     PHRASE_BAD_SETTING,     /* the node refuses its configuration */
     PHRASE_DATABASE_BROKEN, /* as a copy can be that was made while the node wrote */
+    PHRASE_WRONG_STORES,    /* the binary expects other stores than the data have */
+    PHRASE_KILLED,          /* by SIGKILL, which the kernel sends for lack of memory */
 
     /* consensus */
     PHRASE_CONSENSUS_FAILURE,

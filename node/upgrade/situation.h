@@ -50,6 +50,7 @@ struct situation_facts {
     const char *step;          /* what this host is doing, or has done; static */
     bool is_started;           /* the node was started for the upgrade, or for a return */
     bool is_counted;           /* the votes are those of the roll call, and not agents' reports */
+    bool sees_no_others;       /* the roll call has no vote of any other validator */
     int64_t back;              /* the voting power that is back, by either */
     int64_t same_genesis, other_genesis;
     uint64_t others_height;

@@ -6,17 +6,24 @@
 #include "node/guard/witness.h"
 #include "node/upgrade/situation.h"
 
-/* The order matters: a database that is locked, lacks a right or lacks room is not damaged. */
+/* The order matters: a database that is locked, lacks a right or lacks room is not damaged. Nor is
+ * one that the binary cannot load because it registers the wrong stores. */
 enum halt_defect situation_classify_failure(const char *error)
 {
     static const struct {
         enum phrase phrase;
         enum halt_defect defect;
-    } causes[] = {
-        {PHRASE_BINARY_TOO_EARLY, DEFECT_TOO_EARLY}, {PHRASE_DISK_FULL, DEFECT_RESOURCES},
-        {PHRASE_HOST_LACKS, DEFECT_RESOURCES},       {PHRASE_ADDRESS_IN_USE, DEFECT_RESOURCES},
-        {PHRASE_UNKNOWN_FLAG, DEFECT_SETTING},       {PHRASE_BAD_SETTING, DEFECT_SETTING},
-        {PHRASE_DATABASE_BROKEN, DEFECT_DATA}};
+    } causes[] = {{PHRASE_BINARY_TOO_EARLY, DEFECT_TOO_EARLY},
+                  {PHRASE_DISK_FULL, DEFECT_RESOURCES},
+                  {PHRASE_HOST_LACKS, DEFECT_RESOURCES},
+                  {PHRASE_ADDRESS_IN_USE, DEFECT_RESOURCES},
+                  {PHRASE_UNKNOWN_FLAG, DEFECT_SETTING},
+                  {PHRASE_BAD_SETTING, DEFECT_SETTING},
+                  {PHRASE_WRONG_STORES, DEFECT_BINARY},
+                  {PHRASE_DATABASE_BROKEN, DEFECT_DATA},
+                  {PHRASE_WRONG_HASH, DEFECT_STATE},
+                  {PHRASE_APP_HASH, DEFECT_STATE},
+                  {PHRASE_KILLED, DEFECT_RESOURCES}};
     for (size_t i = 0; i < sizeof causes / sizeof *causes; i++)
         if (phrase_is_in(error, causes[i].phrase))
             return causes[i].defect;
@@ -31,6 +38,8 @@ const char *situation_advise_on_exit(const char *error)
                "snapshot";
     if (defect == DEFECT_SETTING)
         return "; correct that setting in the node's configuration or arguments";
+    if (phrase_is_in(error, PHRASE_WRONG_STORES))
+        return "; its binary expects other stores than its data have, so install the right version";
     return phrase_is_in(error, PHRASE_BEFORE_MISSING_PLAN)
                ? "; its binary is older than its data, so install the version of that upgrade"
                : "";

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "node/base/json_value.h"
+#include "node/base/phrase.h"
 #include "node/guard/guard.h"
 #include "node/guard/witness.h"
 #include "node/rollcall/rollcall.h"
@@ -17,6 +18,7 @@
 #define STEP_PAUSE_MS 300000 /* a step or a start can show no progress for so long */
 #define CONNECTS_MS 20000    /* in which a node finds its peers, and casts its first vote */
 #define STILL_BLOCKS 5
+#define READ_LATE_MS 10000 /* after an exit, the agent can still read lines of that run */
 
 #define SET_TEXT(field, source) text_fit(field, sizeof(field), "%s", source)
 
@@ -113,19 +115,32 @@ static enum halt_activity find_activity_before_steps(const struct agent *agent,
                                                                                   : ACTIVITY_NONE;
 }
 
+/* Returns whether the node's peers might hide a chain that continues, as sentries with the old
+ * version do. KIRA's agents report the blocks, and a node without peers is mute. */
+static bool might_peers_hide_chain(const struct agent *agent)
+{
+    return !agent->upgrade->timed && witness_count_peers(agent) != 0 &&
+           !guard_is_halt_proven(agent);
+}
+
 static void add_votes(const struct agent *agent, struct situation_facts *facts)
 {
     const json_t *call = rollcall_get(agent->rollcall);
     if (!agent->guard.progress.answers || !rollcall_is_counted(call))
         return;
+    bool lacks_own = json_is_false(json_object_get(call, "own_vote"));
+    int64_t voters = in_number(call, "members") - in_number(call, "missing_count");
     facts->is_counted = true;
     facts->back = in_number(call, "back");
     if (in_number(call, "lacking") == 0)
-        facts->of.votes = VOTES_NOT_LACKING;
-    else if (!json_is_false(json_object_get(call, "own_vote")))
-        facts->of.votes = VOTES_LACKING;
+        return;
+    facts->sees_no_others = voters == (in_bool(call, "own_vote") ? 1 : 0);
+    if (lacks_own && agent_may_idle(agent))
+        facts->of.votes = VOTES_LACK_OWN_IDLE;
+    else if (facts->sees_no_others)
+        facts->of.votes = might_peers_hide_chain(agent) ? VOTES_NOT_LACKING : VOTES_LACK_OTHERS;
     else
-        facts->of.votes = agent_may_idle(agent) ? VOTES_LACK_OWN_IDLE : VOTES_LACK_OWN;
+        facts->of.votes = lacks_own ? VOTES_LACK_OWN : VOTES_LACKING;
 }
 
 static void add_defect(const char *error, struct situation_facts *facts)
@@ -134,19 +149,32 @@ static void add_defect(const char *error, struct situation_facts *facts)
     SET_TEXT(facts->cause, error);
 }
 
+/* Returns whether the failure in the log is over, given that the node votes. Its consensus can fail
+ * after a vote, and its RPC then keeps showing that vote. A wrong hash stays with the data. */
+static bool is_logged_failure_past(const struct agent *agent)
+{
+    enum failure_kind kind = agent->guard.cause.line.kind;
+    int64_t failed_ms = agent->witnesses.failed_ms, exit_ms = agent->alarm.exits.latest_ms;
+    bool has_restarted = agent->guard.progress.height_ms > failed_ms ||
+                         (exit_ms != 0 && exit_ms + READ_LATE_MS > failed_ms);
+    if (kind == FAILURE_CONSENSUS) /* one that an earlier agent has found has no time */
+        return has_restarted || failed_ms == INT64_MAX;
+    return kind == FAILURE_DISK_FULL ? has_restarted : kind != FAILURE_WRONG_HASH;
+}
+
 /* Adds the facts about a node that was started for the upgrade. `error` says why it exits or hangs,
  * and is NULL if it does not. While the chain stands, a wrong hash can be the proposer's. A node
- * that votes has not failed, whatever it did before. */
+ * that votes has not failed, whatever its earlier runs did. */
 static void add_started_node(const struct agent *agent, const char *error,
                              struct situation_facts *facts)
 {
     const struct guard_cause *cause = &agent->guard.cause;
     const struct guard_progress *progress = &agent->guard.progress;
-    const struct failure_line *logged =
-        cause->line.kind != FAILURE_NONE ? &cause->line : &cause->rejection;
+    bool votes = progress->answers && in_bool(rollcall_get(agent->rollcall), "own_vote");
+    bool has_failed = cause->line.kind != FAILURE_NONE && !(votes && is_logged_failure_past(agent));
+    const struct failure_line *logged = has_failed ? &cause->line : &cause->rejection;
     bool continues = facts->of.course == COURSE_CONTINUES;
     bool rejects = logged->kind == FAILURE_WRONG_HASH && progress->answers && !continues;
-    bool votes = progress->answers && in_bool(rollcall_get(agent->rollcall), "own_vote");
     facts->is_started = true;
     facts->of.activity = find_activity_of_node(agent, continues);
     facts->of.muteness = find_muteness(agent);
@@ -164,8 +192,8 @@ static void add_started_node(const struct agent *agent, const char *error,
                          is_recent(agent->alarm.exits.latest_ms, STEP_PAUSE_MS) &&
                          !runtime_driver(agent->settings)->is_parent && *cause->last_exit;
         add_defect(has_cause ? cause->last_exit : error, facts);
-    } else if (logged->kind != FAILURE_NONE && !rejects && !votes && progress->answers &&
-               (logged == &cause->line || logged->kind == FAILURE_WRONG_HASH)) {
+    } else if (!rejects && progress->answers &&
+               (has_failed || (logged->kind == FAILURE_WRONG_HASH && !votes))) {
         add_defect(logged->text, facts);
     }
 }
@@ -189,6 +217,20 @@ static bool is_node_held_at_height(const struct agent *agent)
            agent_silent_ms(agent, HALTED_MS) > 0;
 }
 
+/* Returns why the version exits or hangs, or NULL. The pause between its starts can be long, so one
+ * that keeps exiting has to stay up for a while before its work is believed. */
+static const char *explain_failure_at_height(const struct agent *agent)
+{
+    const char *failure = agent->upgrade->at_height.failure.text;
+    const char *last_exit = agent->guard.cause.last_exit;
+    if (*failure)
+        return failure;
+    bool is_in_doubt = guard_is_crashing(agent) && !agent->guard.progress.answers &&
+                       is_recent(agent->alarm.node_started_ms, BEGINS_MS);
+    return is_in_doubt && *last_exit && !phrase_is_in(last_exit, PHRASE_SIGNER_AWAY) ? last_exit
+                                                                                     : NULL;
+}
+
 static void add_host_at_height(const struct agent *agent, const struct upgrade_report *report,
                                struct situation_facts *facts)
 {
@@ -199,14 +241,15 @@ static void add_host_at_height(const struct agent *agent, const struct upgrade_r
     bool has_node_failed = *failure && is_recent(agent->alarm.exits.latest_ms, STEP_PAUSE_MS);
     bool is_installed =
         at_height_is_on_trial(agent) && (!life_owes_install(&agent->owner.life) || has_node_failed);
+    bool has_step_failed = *failure && at_height->machine.pause_ms > 0;
     bool is_unready = state != READY_OK && !report_awaits_binary(report) &&
                       !(state == READY_NOTHING && versions_are_unseen(agent));
     if (at_height->early) {
         facts->of.defect = DEFECT_TOO_EARLY;
         SET_TEXT(facts->cause, "its version is installed, and cannot run before its height");
     } else if (is_installed) {
-        add_started_node(agent, *failure ? failure : NULL, facts);
-    } else if (*failure) {
+        add_started_node(agent, explain_failure_at_height(agent), facts);
+    } else if (has_step_failed) {
         add_need(NEEDS_STEP, failure, facts);
     } else if (at_height_is_switching(agent)) {
         facts->of.activity = find_activity_of_step(agent);

@@ -22,6 +22,7 @@
 
 #define CALLED_MAX 5
 #define PART_MAX 700
+#define CHECK_PEERS "check its peers, and that its sentries have upgraded; "
 
 /* All that a sentence is made from. */
 struct wording {
@@ -34,6 +35,13 @@ struct wording {
 static bool is_in_attempt(const struct wording *w)
 {
     return w->report->subject == REPORT_LADDER;
+}
+
+/* Returns whether the version is at work again, after it has exited more than once. */
+static bool is_start_repeated(const struct wording *w)
+{
+    return w->diagnosis.situation == SITUATION_WORKING && w->facts->is_started &&
+           guard_is_crashing(w->agent);
 }
 
 /* Returns advice that names the command between two phrases. Without a command it has `fallback`
@@ -101,6 +109,9 @@ static void describe_unknown(const struct wording *w, char text[PART_MAX])
         sight = "the agent cannot see whether that makes progress";
     else if (!w->facts->is_started)
         sight = "the next step has not begun";
+    else if (w->facts->sees_no_others)
+        sight = "its node sees no other validator's vote, and nothing proves that the chain is "
+                "still halted";
     else if (w->facts->is_counted)
         sight = "enough validators vote, but they have not agreed on a block";
     else if (witness_count_peers(w->agent) == 0)
@@ -126,8 +137,10 @@ static void describe_defect(const struct wording *w, char text[PART_MAX])
     const char *cause = w->facts->cause;
     bool lacks_handler = phrase_is_in(cause, PHRASE_UPGRADE_NEEDED) ||
                          phrase_is_in(cause, PHRASE_BEFORE_MISSING_PLAN);
-    text_fit(text, PART_MAX, "%s%.300s",
-             lacks_handler ? "its binary has no handler for this upgrade: " : "", cause);
+    const char *meaning = lacks_handler ? "its binary has no handler for this upgrade: " : "";
+    if (phrase_is_in(cause, PHRASE_KILLED))
+        meaning = "it might have run out of memory: ";
+    text_fit(text, PART_MAX, "%s%.300s", meaning, cause);
 }
 
 static void describe_lag(const struct wording *w, char text[PART_MAX])
@@ -174,11 +187,40 @@ static void describe_cause(const struct wording *w, char text[PART_MAX])
     else if (situation == SITUATION_SKIPPED)
         text_fit(text, PART_MAX, "the chain has passed height %" PRIu64 " without it",
                  w->report->height);
+    else if (is_start_repeated(w))
+        text_fit(text, PART_MAX, "%s; it has exited %" PRIu32 " times: %.300s", w->facts->step,
+                 w->agent->guard.cause.exits, w->agent->guard.cause.last_exit);
     else if (situation != SITUATION_CANNOT_VOTE)
         text_fit(text, PART_MAX, "%s", w->facts->step);
 }
 
 /* --- the next step --- */
+
+/* Returns the step that brings back data which the new version has not touched. */
+static const char *name_way_to_good_data(const struct wording *w)
+{
+    if (runtime_makes_backups(w->agent->runtime))
+        return "restore the backup from before the upgrade";
+    return w->facts->of.course == COURSE_UNSEEN ? "load a snapshot from before the upgrade"
+                                                : "load a snapshot from after the upgrade";
+}
+
+/* Writes the commands that make this version of the tree current, and returns true, if the agent
+ * cannot do that. Without reinit it switches a unit only in an upgrade, which the skip ends. */
+static bool write_way_by_link(const struct wording *w, const char *version, char text[PART_MAX])
+{
+    const struct next_binary *program = &w->agent->upgrade->program;
+    char target[COSMOVISOR_PATH_MAX], link[COSMOVISOR_PATH_MAX], line[SHELL_TEXT_MAX];
+    if (program->kind != VERSIONS_IN_TREE || !w->agent->upgrade->at_height.is_supervised)
+        return false;
+    text_fit(link, sizeof link, "%s/cosmovisor/current", program->tree.home);
+    bool is_known = *version && cosmovisor_link_text(&program->tree, version, target, NULL);
+    const struct shell_line command =
+        SHELL_LINE("ln", "-sfn", is_known ? target : "PREVIOUS", link);
+    text_fit(text, PART_MAX, "`%s`%s and `stagger reboot`", shell_write_line(&command, line),
+             is_known ? "" : " with the previous version's folder,");
+    return true;
+}
 
 /* Writes the command that installs the version from before the upgrade. Only a tree of versions has
  * names that the history knows; of its first one, the history has the number that it reports. */
@@ -195,8 +237,9 @@ static void write_way_back(const struct wording *w, char text[PART_MAX])
         version = COSMOVISOR_GENESIS;
     const struct shell_line command =
         SHELL_LINE("stagger", "reboot", "--to", *version ? version : "PREVIOUS", "--force");
-    text_fit(text, PART_MAX, "`%s`%s", shell_write_line(&command, line),
-             *version ? "" : " with the previous version");
+    if (!write_way_by_link(w, version, text))
+        text_fit(text, PART_MAX, "`%s`%s", shell_write_line(&command, line),
+                 *version ? "" : " with the previous version");
     json_decref(history);
 }
 
@@ -214,8 +257,8 @@ static struct advice advise_skip(const struct wording *w)
              "add `--unsafe-skip-upgrades %" PRIu64 "` to %s, and then %s%s%s", w->report->height,
              runtime_driver(agent->settings)->is_parent ? "process.args, restart the agent"
                                                         : "the node's arguments",
-             has_executed ? "restore the backup from before the upgrade" : "run ",
-             has_executed ? "" : rest, SEE_ENTRY("The network has skipped the upgrade"));
+             has_executed ? name_way_to_good_data(w) : "run ", has_executed ? "" : rest,
+             SEE_ENTRY("The network has skipped the upgrade"));
     return advice;
 }
 
@@ -240,6 +283,24 @@ static struct advice advise_fixed_binary(const struct wording *w)
              is_behind ? SEE_ENTRY("Only this host is behind")
                        : SEE_ENTRY("The new version fails"));
     return advice;
+}
+
+static struct advice advise_new_state(const struct wording *w)
+{
+    struct advice advice = advise_binary(w, "bring the binary that the others run: ");
+    size_t used = strlen(advice.text);
+    text_fit(advice.text + used, sizeof advice.text - used,
+             "; its data have the wrong state too, so then %s" SEE_ENTRY("The data are ruined"),
+             name_way_to_good_data(w));
+    return advice;
+}
+
+static struct advice advise_restore(const struct wording *w)
+{
+    char text[FAULT_MAX];
+    text_fit(text, sizeof text, "unless the binary is at fault, its data are damaged, so %s%s; ",
+             name_way_to_good_data(w), SEE_ENTRY("The new version fails"));
+    return advise_log(w, text, "");
 }
 
 /* Names the command that brings the binary, unless the cause does so already. */
@@ -295,10 +356,14 @@ static struct advice advise_call(const struct wording *w)
     bool can_vouch = halt->policy.vouches && w->report->ladder.state == LADDER_AGREEING;
     if (!w->facts->is_counted)
         list_awaited_validators(w, names);
-    text_fit(advice.text, sizeof advice.text, "call %s%s", names,
-             can_vouch ? "; if you know that this node's genesis is right, run `stagger upgrade "
-                         "trust`"
-                       : ", and leave this node as it is");
+    if (w->diagnosis.advice == ADVISE_CHECK_PEERS_AND_CALL)
+        text_fit(advice.text, sizeof advice.text, CHECK_PEERS "then call %s", names);
+    else
+        text_fit(advice.text, sizeof advice.text, "call %s%s", names,
+                 can_vouch
+                     ? "; if you know that this node's genesis is right, run `stagger upgrade "
+                       "trust`"
+                     : ", and leave this node as it is");
     return advice;
 }
 
@@ -334,6 +399,10 @@ static struct advice advise_by_command(const struct wording *w)
                               VERSIONS_EARLIER_EFFECT, "install the previous version");
     case ADVISE_REBUILD_DATA:
         return advise_command("its data are unusable, and ", retry, " starts it on fresh ones", "");
+    case ADVISE_RESTORE_BACKUP:
+        return advise_restore(w);
+    case ADVISE_REPLACE_STATE:
+        return advise_new_state(w);
     case ADVISE_GIVE_UP:
         return advise_command("other agents report the same, and ",
                               SHELL_LINE("stagger", "upgrade", "give-up"),
@@ -348,6 +417,7 @@ static struct advice advise_by_command(const struct wording *w)
     case ADVISE_COMPARE:
         return advise_comparison(w);
     case ADVISE_CALL:
+    case ADVISE_CHECK_PEERS_AND_CALL:
         return advise_call(w);
     default:
         return (struct advice){.text = ""};
@@ -363,14 +433,13 @@ static struct advice advise_next_step(const struct wording *w)
         [ADVISE_LOAD_SNAPSHOT] =
             "if the others run the same binary, its data are damaged, so load "
             "a snapshot from after the upgrade" SEE_ENTRY("Only this host is behind") "; ",
-        [ADVISE_RESTORE_BACKUP] =
-            "unless the binary is at fault, its data are damaged, so restore "
-            "the backup from before the upgrade" SEE_ENTRY("The new version fails") "; ",
         [ADVISE_START_SIGNER] = "its node lacks its signer, so start its remote signer; ",
-        [ADVISE_CHECK_PEERS] = "check its peers, and that its sentries have upgraded; ",
+        [ADVISE_CHECK_PEERS] = CHECK_PEERS,
         [ADVISE_FIND_OWN_VOTE] = "this validator is among them, although its node runs; ",
         [ADVISE_LOOK] = ""};
     enum diagnosis_advice advice = w->diagnosis.advice;
+    if (advice == ADVISE_LOOK && w->facts->sees_no_others)
+        return advise_log(w, CHECK_PEERS, SEE_ENTRY("The agent cannot tell"));
     if (by_hand[advice])
         return advise_log(w, by_hand[advice],
                           advice == ADVISE_LOOK ? SEE_ENTRY("The agent cannot tell") : "");
@@ -421,12 +490,16 @@ static const char *choose_headline(const struct wording *w, const char **end)
         [SITUATION_UNKNOWN] = {"the agent cannot tell why upgrade ", " has no new block"}};
     enum situation situation = w->diagnosis.situation;
     *end = headlines[situation][1];
-    if (situation == SITUATION_WORKING && w->diagnosis.level > DIAGNOSIS_INFO)
+    if (is_start_repeated(w))
+        *end = " is tried again";
+    else if (situation == SITUATION_WORKING && w->diagnosis.level > DIAGNOSIS_INFO)
         *end = " takes long";
     else if (situation == SITUATION_WORKING && w->facts->of.course == COURSE_CONTINUES)
         *end = " is over for the others, and this host is still working";
     else if (situation == SITUATION_VERSION_FAILS && w->facts->of.is_return)
         *end = " has failed, and the old version does not work here";
+    if (situation == SITUATION_CANNOT_VOTE && agent_is_follower(w->agent))
+        return "this node is cut off after upgrade ";
     return headlines[situation][0];
 }
 

@@ -109,13 +109,16 @@ static bool is_advice_sound(const struct diagnosis_facts *f, struct diagnosis fo
     switch (found.advice) {
     case ADVISE_GIVE_UP:
         return f->way_back == RETURN_CALLED && f->course == COURSE_UNSEEN &&
-               found.level == DIAGNOSIS_CRITICAL;
+               found.level == DIAGNOSIS_CRITICAL && found.row != SITUATION_TOO_FEW;
     case ADVISE_LOAD_SNAPSHOT:
         return f->defect == DEFECT_DATA && f->course == COURSE_CONTINUES && !is_open;
     case ADVISE_RESTORE_BACKUP:
         return f->defect == DEFECT_DATA && f->way_back == RETURN_NEVER;
     case ADVISE_FIX_BINARY:
-        return f->defect == DEFECT_BINARY;
+        return f->defect == DEFECT_BINARY ||
+               (f->defect == DEFECT_STATE && f->way_back != RETURN_NEVER);
+    case ADVISE_REPLACE_STATE:
+        return f->defect == DEFECT_STATE && f->way_back == RETURN_NEVER;
     case ADVISE_TAKE_RELEASE:
         return f->release == RELEASE_OUTSIDE;
     default:

@@ -1,0 +1,220 @@
+/* Tests how the agent's state becomes the diagnosis of a halt at a height (node/upgrade/situation.h),
+ * for what the devnet's nodes cannot show. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "node/guard/witness.h"
+#include "node/rollcall/rollcall.h"
+#include "node/upgrade/situation.h"
+#include "tests/node/incident_world.h"
+
+#define STAND_IN(type, name, ...)                                                                  \
+    type __wrap_##name(__VA_ARGS__);                                                               \
+    type __wrap_##name(__VA_ARGS__)
+
+#define VALIDATORS 10
+#define NEEDED 7
+#define WRONG_HASH "wrong Block.Header.AppHash.  Expected AAAA, got BBBB"
+
+static json_t *roll_call;
+static char sentence[REPORT_TEXT_MAX];
+
+STAND_IN(json_t *, rollcall_get, const struct rollcall *rollcall)
+{
+    (void)rollcall;
+    return roll_call;
+}
+
+STAND_IN(int, runtime_pid, const struct runtime *runtime)
+{
+    (void)runtime;
+    return 0;
+}
+
+/* Lets the node show its own vote, and those of so many others. */
+static void count_votes(int others)
+{
+    int back = others + 1;
+    json_decref(roll_call);
+    roll_call = json_pack("{s:s, s:i, s:i, s:i, s:i, s:i, s:i, s:b}", "state", "counted", "members",
+                          VALIDATORS, "total", VALIDATORS, "needed", NEEDED, "back", back,
+                          "lacking", back < NEEDED ? NEEDED - back : 0, "missing_count",
+                          VALIDATORS - back, "own_vote", true);
+}
+
+/* The new version has run for a minute, and has one peer. No other node answers. */
+static int begin_test(void **state)
+{
+    (void)state;
+    night_begin();
+    night.reachable = false;
+    night.chain_stopped = true;
+    night_advance(MINUTE_MS);
+    struct agent *agent = night.agent;
+    const struct height_plan plan = {.name = "v2", .height = night.chain.height};
+    agent->upgrade->timed = false;
+    agent->upgrade->at_height.manages = true;
+    agent->upgrade->at_height.plan = plan;
+    agent->owner.life = (struct life){.stage = LIFE_FINAL, .is_upgraded = true, .upgrade = plan};
+    agent->witnesses.peer_count = 1;
+    agent->witnesses.counted_ms = night.chain.now.ms;
+    return 0;
+}
+
+static int end_test(void **state)
+{
+    (void)state;
+    json_decref(roll_call);
+    roll_call = NULL;
+    night_end();
+    return 0;
+}
+
+/* Returns the situation, and keeps its sentence. */
+static enum situation diagnose(void)
+{
+    struct upgrade_report report;
+    report_collect(night.agent, &report);
+    enum situation situation = report.diagnosis.situation;
+    memcpy(sentence, report.text, sizeof sentence);
+    report_release(&report);
+    return situation;
+}
+
+#define assert_says(part) assert_non_null(strstr(sentence, part))
+
+static void log_failure(enum failure_kind kind, const char *text, int64_t ago_ms)
+{
+    struct failure_line *line = &night.agent->guard.cause.line;
+    line->kind = kind;
+    text_fit(line->text, sizeof line->text, "%s", text);
+    night.agent->witnesses.failed_ms = night.chain.now.ms - ago_ms;
+}
+
+/* A sentry with the old version relays nothing, and the chain can continue behind it. */
+static void a_node_that_sees_only_its_own_vote_cannot_tell(void **state)
+{
+    (void)state;
+    count_votes(0);
+    assert_int_equal(diagnose(), SITUATION_UNKNOWN);
+    assert_says("its sentries have upgraded");
+
+    witness_record_height(&night.agent->witnesses.others, night.chain.height);
+    assert_int_equal(diagnose(), SITUATION_TOO_FEW);
+    assert_says("its sentries have upgraded");
+    assert_says("call ");
+}
+
+static void votes_of_others_show_that_too_few_are_back(void **state)
+{
+    (void)state;
+    count_votes(1);
+    assert_int_equal(diagnose(), SITUATION_TOO_FEW);
+    assert_says("leave this node as it is");
+}
+
+static void a_full_disk_is_past_once_a_later_start_votes(void **state)
+{
+    (void)state;
+    count_votes(2);
+    log_failure(FAILURE_DISK_FULL, "no space left on device", 1000);
+    assert_int_equal(diagnose(), SITUATION_LACKING);
+    log_failure(FAILURE_DISK_FULL, "no space left on device", 2 * MINUTE_MS);
+    assert_int_equal(diagnose(), SITUATION_TOO_FEW);
+}
+
+/* Such a node keeps answering, and shows the votes of that moment. */
+static void a_vote_does_not_excuse_a_later_failure_of_consensus(void **state)
+{
+    (void)state;
+    count_votes(2);
+    log_failure(FAILURE_CONSENSUS, "CONSENSUS FAILURE!!! err=nil map", 1000);
+    assert_int_equal(diagnose(), SITUATION_VERSION_FAILS);
+    log_failure(FAILURE_CONSENSUS, "CONSENSUS FAILURE!!! err=nil map", 2 * MINUTE_MS);
+    assert_int_equal(diagnose(), SITUATION_TOO_FEW);
+
+    night.agent->guard.cause.rejection = (struct failure_line){FAILURE_WRONG_HASH, WRONG_HASH};
+    assert_int_equal(diagnose(), SITUATION_DISAGREEMENT);
+}
+
+static void a_wrong_state_is_not_cured_by_a_binary_alone(void **state)
+{
+    (void)state;
+    witness_record_height(&night.agent->guard.progress.others, night.chain.height + 5);
+    log_failure(FAILURE_WRONG_HASH, WRONG_HASH, 1000);
+    assert_int_equal(diagnose(), SITUATION_BEHIND);
+    assert_says("the binary that the others run");
+    assert_says("The data are ruined");
+}
+
+static void a_migration_that_keeps_crashing_does_not_go_as_planned(void **state)
+{
+    (void)state;
+    struct agent *agent = night.agent;
+    agent->guard.progress.answers = false;
+    agent->alarm.is_loading = true;
+    assert_int_equal(diagnose(), SITUATION_WORKING);
+    assert_says("goes as planned");
+
+    agent->guard.cause.exits = 3;
+    text_fit(agent->guard.cause.last_exit, sizeof agent->guard.cause.last_exit, "panic: nil map");
+    assert_int_equal(diagnose(), SITUATION_WORKING);
+    assert_null(strstr(sentence, "goes as planned"));
+    assert_says("panic: nil map");
+
+    agent->alarm.node_started_ms = night.chain.now.ms - 5000;
+    assert_int_equal(diagnose(), SITUATION_VERSION_FAILS);
+}
+
+static void the_failure_of_a_replaced_version_is_not_that_of_a_step(void **state)
+{
+    (void)state;
+    struct upgrade_at_height *at_height = &night.agent->upgrade->at_height;
+    night.agent->owner.life.owed = STEP_REINIT;
+    (void)fault_set(&at_height->failure, "it hung");
+    assert_int_equal(diagnose(), SITUATION_WORKING);
+    height_end_change(&at_height->machine, night.chain.now, false);
+    assert_int_equal(diagnose(), SITUATION_LACKING);
+}
+
+static void each_error_has_its_cause(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *error;
+        enum halt_defect defect;
+    } cases[] = {
+        {"Error: failed to load latest version: version of store wasm mismatch root store's "
+         "version; expected 120 got 0; new stores should be added using StoreUpgrades",
+         DEFECT_BINARY},
+        {"failed to load latest version: failed to load store: initial version set to 121, but "
+         "found earlier version 1",
+         DEFECT_BINARY},
+        {"failed to load latest version: version does not exist", DEFECT_DATA},
+        {"its app hash after block 120 is AAAAAAAA, and the chain's is BBBBBBBB", DEFECT_STATE},
+        {"simd was killed by signal 9 (Killed)", DEFECT_RESOURCES},
+        {"the unit node.service has exited: it is activating (oom-kill)", DEFECT_RESOURCES},
+        {"the container node ended with status 137 and is about to be restarted", DEFECT_RESOURCES},
+        {"simd was killed by signal 11 (Segmentation fault)", DEFECT_BINARY}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
+        assert_int_equal(situation_classify_failure(cases[i].error), cases[i].defect);
+}
+
+int main(void)
+{
+#define TEST(name) cmocka_unit_test_setup_teardown(name, begin_test, end_test)
+    const struct CMUnitTest tests[] = {
+        TEST(a_node_that_sees_only_its_own_vote_cannot_tell),
+        TEST(votes_of_others_show_that_too_few_are_back),
+        TEST(a_full_disk_is_past_once_a_later_start_votes),
+        TEST(a_vote_does_not_excuse_a_later_failure_of_consensus),
+        TEST(a_wrong_state_is_not_cured_by_a_binary_alone),
+        TEST(a_migration_that_keeps_crashing_does_not_go_as_planned),
+        TEST(the_failure_of_a_replaced_version_is_not_that_of_a_step),
+        cmocka_unit_test(each_error_has_its_cause)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
