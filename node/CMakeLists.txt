@@ -99,6 +99,7 @@ add_library(stagger_node STATIC
     backup/copy.c
     backup/facts.c
     backup/folder.c
+    backup/fingerprint.c
     backup/held_room.c
     backup/linked_program.c
     backup/outside.c
@@ -162,7 +163,6 @@ add_library(stagger_node STATIC
     binary/download.c
     binary/draft.c
     binary/fetch.c
-    binary/fingerprint.c
     binary/image_watch.c
     binary/install.c
     binary/layout.c

@@ -235,6 +235,23 @@ static void on_gone(void *owner, struct control_client *client)
         desk->urgent.client = NULL;
 }
 
+/* Takes the request of a withdrawn restart again, with the command that waits for it. */
+static void ask_for_turn(struct agent *agent)
+{
+    struct agent_desk *desk = agent->desk;
+    for (int i = 0; !desk->next_client && i < CONTROL_CLIENTS_MAX; i++) {
+        struct agent_waiter *waiter = &desk->waiters[i];
+        if (waiter->client && waiter->awaits_restart && waiter->own == COMMAND_REBOOT) {
+            desk->next_client = waiter->client;
+            desk->next = desk->restart.request;
+            waiter->client = NULL;
+            agent_resume_check(agent);
+            return;
+        }
+    }
+    json_decref(agent_order(agent, NULL, &desk->restart.request));
+}
+
 bool agent_control_start(struct agent *agent, struct fault *fault)
 {
     char path[CONTROL_PATH_MAX];
@@ -244,6 +261,7 @@ bool agent_control_start(struct agent *agent, struct fault *fault)
         return false;
     agent->desk = calloc(1, sizeof *agent->desk);
     assert(agent->desk);
+    agent->desk->restart.ask_for_turn = ask_for_turn;
     agent->desk->control = control_create(&config, fault);
     return agent->desk->control != NULL &&
            wake_open(&agent->desk->urgent.wake, agent->loop, await_latest_facts, agent, fault) &&

@@ -141,6 +141,7 @@ struct agent_desk {
     struct {
         enum { RESTART_NOT_TYPED, RESTART_TYPED, RESTART_NEEDS_TURN } stage;
         struct agent_request request;
+        void (*ask_for_turn)(struct agent *agent);
     } restart;
     struct wake *naming; /* while its binary is asked for its version */
     enum group_telling telling;

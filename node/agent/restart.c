@@ -175,23 +175,6 @@ int64_t restart_check_stop(struct agent *agent)
     return GROUP_STOP_WITHDRAWN;
 }
 
-/* Gives the request of a withdrawn restart to the agent again, with the command that waits for it. */
-static void ask_for_turn(struct agent *agent)
-{
-    struct agent_desk *desk = agent->desk;
-    for (int i = 0; !desk->next_client && i < CONTROL_CLIENTS_MAX; i++) {
-        struct agent_waiter *waiter = &desk->waiters[i];
-        if (waiter->client && waiter->awaits_restart && waiter->own == COMMAND_REBOOT) {
-            desk->next_client = waiter->client;
-            desk->next = desk->restart.request;
-            waiter->client = NULL;
-            agent_resume_check(agent);
-            return;
-        }
-    }
-    json_decref(agent_order(agent, NULL, &desk->restart.request));
-}
-
 void restart_note_start(struct agent *agent)
 {
     agent->node.restart.height = agent->alarm.latest.height;
@@ -216,7 +199,7 @@ void restart_note_step_end(struct agent *agent, bool ok, uint32_t failed_starts,
     if (agent->desk)
         agent->desk->restart.stage = RESTART_NOT_TYPED;
     if (needs_turn)
-        ask_for_turn(agent);
+        agent->desk->restart.ask_for_turn(agent);
 }
 
 /* A node that runs without answering is not started again, but its start stays owed for a while: a

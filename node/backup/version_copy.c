@@ -11,7 +11,7 @@
 #include "node/base/disk.h"
 #include "node/base/file.h"
 #include "node/base/marked.h"
-#include "node/binary/fingerprint.h"
+#include "node/backup/fingerprint.h"
 #include "node/home/upgrade_info.h"
 #include "node/backup/linked_program.h"
 #include "node/backup/tree.h"

@@ -15,7 +15,7 @@
 #include <unistd.h>
 
 #include "node/base/name_text.h"
-#include "node/binary/fingerprint.h"
+#include "node/backup/fingerprint.h"
 #include "node/binary/internal.h"
 #include "node/home/binary_check.h"
 #include "node/base/lock.h"

@@ -16,7 +16,7 @@
 #include "node/base/errand.h"
 #include "node/base/version_env.h"
 #include "node/home/binary_check.h"
-#include "node/binary/fingerprint.h"
+#include "node/backup/fingerprint.h"
 #include "node/binary/plan_info.h"
 #include "proto/base/encoding.h"
 #include "proto/base/shown.h"

@@ -102,9 +102,9 @@ static void reword_line(const json_t *entry, char text[ONCE_LINE_MAX])
     name_attempts(is_of_upgrade ? after_name + strlen(": ") : line, text);
 }
 
-/* Returns the lines from `first` on as an array of {time, text, count}, reworded. A line that repeats
- * an earlier one with other numbers only counts, unless the node has changed its version since. A
- * line that quotes the `cause` is left out. */
+/* Returns the lines from `first` on as an array of {time, text, count}, reworded. A line that
+ * repeats an earlier one with other numbers only counts, unless the node has changed its version
+ * since. A line that quotes the `cause` is left out. */
 static json_t *list_steps(const json_t *said, size_t first, const char *cause)
 {
     json_t *steps = json_array();

@@ -7,7 +7,8 @@
  *     ...
  *     now        in the set and signing
  *
- * The log is written for whoever looks for a bug. The story leaves its numbers and repetitions out. */
+ * The log is written for whoever looks for a bug. The story leaves its numbers and repetitions
+ * out. */
 #ifndef STAGGER_NODE_COMMAND_EXPLAIN_STORY_H
 #define STAGGER_NODE_COMMAND_EXPLAIN_STORY_H
 

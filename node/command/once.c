@@ -36,7 +36,8 @@ static bool has_prefix(const char *text, const char *prefix)
     return strncasecmp(text, prefix, strlen(prefix)) == 0;
 }
 
-/* Returns the text up to the first of these marks that ends a word outside of quotes and brackets. */
+/* Returns the text up to the first of these marks that ends a word outside of quotes and
+ * brackets. */
 static struct span take_until(const char *text, const char *marks)
 {
     size_t length = 0;
@@ -60,8 +61,8 @@ static const char *skip_span(struct span span)
 
 /* --- what has been said --- */
 
-/* Writes the span's words in lower case and between blanks, without punctuation and articles, so that
- * "its node" equals "the node". Returns their number. */
+/* Writes the span's words in lower case and between blanks, without punctuation and articles, so
+ * that "its node" equals "the node". Returns their number. */
 static int list_words(struct span span, char words[ONCE_LINE_MAX])
 {
     static const char *const articles[] = {"the ", "its ", "this ", "a "};
@@ -174,7 +175,8 @@ static void write_news(const struct once *once, struct span clause, char news[ON
 
 /* --- commands --- */
 
-/* Appends words that point to a command which stands above, such as `the "reboot" command above`. */
+/* Appends words that point to a command which stands above, such as
+ * `the "reboot" command above`. */
 static void append_reference(char line[ONCE_LINE_MAX], const char *command)
 {
     const char *name = command + (has_prefix(command, "stagger ") ? strlen("stagger ") : 0);

@@ -1,7 +1,7 @@
 /* Prints labeled lines for people, and says no cause and no command twice.
  *
- * The agent's sentences are complete by themselves, since an alert is read alone. Next to each other
- * they repeat themselves. So a printer remembers what it has said, and takes that out of what
+ * The agent's sentences are complete by themselves, since an alert is read alone. Next to each
+ * other they repeat themselves. So a printer remembers what it has said, and takes that out of what
  * follows:
  *
  *     its node is down: simd has exited; `journalctl -u simd` shows why     (a problem)

@@ -282,7 +282,8 @@ static void on_exec_inspected(void *owner, const struct docker_reply *reply)
     }
     inside->has_exec = true;
     json_t *how = make_start_request(inside, config, words);
-    /* Release 0.6.0 has saved any command, and only the running node shows what some of them are. */
+    /* Release 0.6.0 has saved any command, and only the running node shows what some of them
+     * are. */
     if (how == NULL && json_equal(words, json_object_get(inside->how, "Cmd")))
         forget_start_request(inside);
     json_decref(words);

@@ -5,7 +5,7 @@
 #include "node/backup/facts.h"
 #include "node/backup/recorded.h"
 #include "node/backup/version_copy.h"
-#include "node/binary/fingerprint.h"
+#include "node/backup/fingerprint.h"
 #include "node/guard/evidence.h"
 #include "node/guard/guard.h"
 #include "node/guard/witness.h"

@@ -14,7 +14,7 @@
 #include "node/base/json_value.h"
 #include "node/base/light_save.h"
 #include "node/base/node_options.h"
-#include "node/binary/fingerprint.h"
+#include "node/backup/fingerprint.h"
 #include "node/driver/driver.h"
 #include "node/home/config_edit.h"
 #include "node/home/cosmovisor.h"

@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 
 #include "node/base/disk.h"
-#include "node/binary/fingerprint.h"
+#include "node/backup/fingerprint.h"
 #include "node/guard/guard.h"
 #include "node/home/cosmovisor.h"
 #include "node/home/places.h"

@@ -66,6 +66,7 @@ set(pages
     LICENSE
     README.md
     coord/UPGRADE.md
+    coord/DIAGNOSIS.md
     coord/GROUP.md
     coord/HOST.md
     coord/OPEN.md
@@ -129,6 +130,7 @@ set(pages
     tests/README.md
     tests/bench/README.md
     tests/chaos/README.md
+    tests/chaos/halts/README.md
     tests/chaos/table/README.md
     tests/model/README.md
     tests/real/README.md

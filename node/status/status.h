@@ -44,7 +44,8 @@ struct validator_status status_compute(const struct agent *agent);
 
 /* Returns the phrase for a time without new blocks. It blames the chain only if that is proven. */
 const char *status_describe_stillness(const struct agent *agent);
-/* Returns whether the chain is seen to continue after an upgrade that this node has not finished. */
+/* Returns whether the chain is seen to continue after an upgrade that this node has not
+ * finished. */
 bool status_does_upgrade_fail_alone(const struct agent *agent);
 
 #define STATUS_PEERS_MAX 48

@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "node/base/disk.h"
-#include "node/binary/fingerprint.h"
+#include "node/backup/fingerprint.h"
 #include "node/home/halt_settings.h"
 #include "node/upgrade/internal.h"
 #include "proto/base/text.h"

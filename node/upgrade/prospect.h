@@ -1,5 +1,6 @@
 /* Collects the facts for the answer before a halt (coord/outlook.h), and puts it into words: who is
- * ready, how many can be spared, what was not checked, and whom to call. Every output shows this one result. */
+ * ready, how many can be spared, what was not checked, and whom to call. Every output shows this
+ * one result. */
 #ifndef STAGGER_NODE_UPGRADE_PROSPECT_H
 #define STAGGER_NODE_UPGRADE_PROSPECT_H
 

@@ -6,7 +6,7 @@
 #include "node/base/argv.h"
 #include "node/base/json_value.h"
 #include "node/base/name_text.h"
-#include "node/binary/fingerprint.h"
+#include "node/backup/fingerprint.h"
 #include "node/binary/unchanged.h"
 #include "node/upgrade/internal.h"
 #include "node/upgrade/loss.h"

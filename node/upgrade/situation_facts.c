@@ -195,7 +195,8 @@ static void add_host_at_height(const struct agent *agent, const struct upgrade_r
     const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
     const char *readiness, *failure = at_height->failure.text;
     enum ready_state state = at_height_get_readiness(agent, &readiness);
-    /* While a fixed version is installed, the failure can still be that of the version before it. */
+    /* While a fixed version is installed, the failure can still be that of the version before
+     * it. */
     bool has_node_failed = *failure && is_recent(agent->alarm.exits.latest_ms, STEP_PAUSE_MS);
     bool is_installed =
         at_height_is_on_trial(agent) && (!life_owes_install(&agent->owner.life) || has_node_failed);

@@ -125,7 +125,7 @@ struct demo_upgrade {
     int64_t begun_ms, due_s; /* monotonic; Unix */
     bool submitted;
     uint32_t closed_votes; /* that have ended before enough votes were in */
-    uint32_t from, to; /* of demo->chains: where it began, where the latest of the nodes went */
+    uint32_t from, to;     /* of demo->chains: where it began, where the latest of the nodes went */
     /* the latest is kept also when it is no point of the picture */
     struct report_stage *stages, stage;
     uint32_t stage_count, stage_room;

@@ -1,6 +1,6 @@
 """Tests what agents say before KIRA's halt: who is ready, and what an export would lose.
 
-    pytest tests/agent/test_upgrade_outlook.py
+pytest tests/agent/test_upgrade_outlook.py
 """
 
 from __future__ import annotations

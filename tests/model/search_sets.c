@@ -12,7 +12,7 @@
 /* The fields that the digest below must know of. */
 _Static_assert(sizeof(void *) != 8 || sizeof(struct coord_memory) == 104,
                "struct coord_memory has changed: bring digest_memory() up to date");
-_Static_assert(sizeof(void *) != 8 || sizeof(struct coord) == 384,
+_Static_assert(sizeof(void *) != 8 || sizeof(struct coord) == 392,
                "struct coord has changed: bring digest_core() and settle_core() up to date");
 
 /* --- what makes two local states the same --- */
@@ -89,6 +89,7 @@ static struct mark digest_heard(struct mark m, const struct coord *c)
     m = mark_add(m, (uint64_t)c->plan.upgrade_time.ms);
     m = mark_add(m, c->plan.height.n);
     m = mark_add(m, (uint64_t)c->plan.idle_ms);
+    m = mark_add(m, (uint64_t)c->plan.busy_ms);
     m = mark_add(m, c->peers.head.n);
     return mark_add(m, (uint64_t)c->peers.failures << 32 | c->peers.domain_out);
 }

@@ -12,7 +12,7 @@
 
 #include <cmocka.h>
 
-#include "node/binary/fingerprint.h"
+#include "node/backup/fingerprint.h"
 
 #define FOLDER "/tmp/stagger-fingerprint-XXXXXX"
 #define LARGE_BYTES ((off_t)200 << 20)

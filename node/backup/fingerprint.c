@@ -1,5 +1,5 @@
 /* Reads the fingerprints of files and versions (fingerprint.h). */
-#include "node/binary/fingerprint.h"
+#include "node/backup/fingerprint.h"
 
 #include <fcntl.h>
 #include <stdio.h>

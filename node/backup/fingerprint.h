@@ -5,8 +5,8 @@
  * builds apart, but is no checksum. A file is read again only when it has changed.
  *
  * Only the thread of the loop can call these functions. */
-#ifndef STAGGER_NODE_BINARY_FINGERPRINT_H
-#define STAGGER_NODE_BINARY_FINGERPRINT_H
+#ifndef STAGGER_NODE_BACKUP_FINGERPRINT_H
+#define STAGGER_NODE_BACKUP_FINGERPRINT_H
 
 #include <stdint.h>
 
