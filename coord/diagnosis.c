@@ -5,6 +5,7 @@
 #include <stddef.h>
 
 #define MINUTE_MS INT64_C(60000)
+#define SETTLES_MS 15000 /* at a new block, the signing state is read before the node's height */
 #define PATIENCE_MS (5 * MINUTE_MS)
 #define LONG_MS (30 * MINUTE_MS)
 #define HOUR_MS (60 * MINUTE_MS)
@@ -16,7 +17,7 @@ static bool is_validator_mute(const struct diagnosis_facts *facts)
     if (facts->muteness == MUTE_ALONE)
         return facts->mute_ms >= PATIENCE_MS;
     if (facts->muteness == MUTE_SIGNING_STATE)
-        return true;
+        return facts->mute_ms >= SETTLES_MS;
     return facts->muteness != MUTE_NOT && facts->mute_ms >= MINUTE_MS;
 }
 

@@ -18,6 +18,7 @@
 #define STEP_PAUSE_MS 300000 /* a step or a start can show no progress for so long */
 #define CONNECTS_MS 20000    /* in which a node finds its peers, and casts its first vote */
 #define STILL_BLOCKS 5
+#define FOLLOWS_MS 10000   /* in which a node that answers shows the block that others have */
 #define READ_LATE_MS 10000 /* after an exit, the agent can still read lines of that run */
 
 #define SET_TEXT(field, source) text_fit(field, sizeof(field), "%s", source)
@@ -45,14 +46,18 @@ static int64_t choose_still_ms(const struct agent *agent)
 /* --- the node, in any kind of upgrade --- */
 
 /* Notes that others have this block, which is from after the halt and which this node lacks. On a
- * chain that idles, that is all there is to see. */
+ * chain that idles, that is all there is to see. The agent can read the first block a moment before
+ * its node's status shows it. */
 static void add_others_height(const struct agent *agent, uint64_t height,
                               struct situation_facts *facts)
 {
     const struct situation_watch *watch = &agent->upgrade->situation;
+    const struct guard_progress *progress = &agent->guard.progress;
+    int64_t age_ms = height > watch->others_height ? 0 : measure_age_ms(agent, watch->rose_ms);
     facts->others_height = height;
-    if (height > watch->others_height || agent_may_idle(agent) ||
-        measure_age_ms(agent, watch->rose_ms) < choose_still_ms(agent))
+    if (progress->answers && height == progress->height + 1 && age_ms < FOLLOWS_MS)
+        return;
+    if (agent_may_idle(agent) || age_ms < choose_still_ms(agent))
         facts->of.course = COURSE_CONTINUES;
 }
 
@@ -218,12 +223,14 @@ static bool is_node_held_at_height(const struct agent *agent)
 }
 
 /* Returns why the version exits or hangs, or NULL. The pause between its starts can be long, so one
- * that keeps exiting has to stay up for a while before its work is believed. */
+ * that keeps exiting has to stay up for a while before its work is believed. The failure of an
+ * earlier try is kept until the start has ended, and says nothing about what was installed since. */
 static const char *explain_failure_at_height(const struct agent *agent)
 {
     const char *failure = agent->upgrade->at_height.failure.text;
     const char *last_exit = agent->guard.cause.last_exit;
-    if (*failure)
+    bool is_starting = at_height_is_switching(agent) && agent->node.step == STEP_START;
+    if (*failure && !(is_starting && agent->guard.cause.exits == 0))
         return failure;
     bool is_in_doubt = guard_is_crashing(agent) && !agent->guard.progress.answers &&
                        is_recent(agent->alarm.node_started_ms, BEGINS_MS);
@@ -242,7 +249,8 @@ static void add_host_at_height(const struct agent *agent, const struct upgrade_r
     bool has_node_failed = *failure && is_recent(agent->alarm.exits.latest_ms, STEP_PAUSE_MS);
     bool is_installed =
         at_height_is_on_trial(agent) && (!life_owes_install(&agent->owner.life) || has_node_failed);
-    bool has_step_failed = *failure && at_height->machine.pause_ms > 0;
+    bool has_step_failed = *failure && at_height->machine.pause_ms > 0 &&
+                           !(at_height_is_on_trial(agent) && at_height_is_switching(agent));
     bool is_unready = state != READY_OK && !report_awaits_binary(report) &&
                       !(state == READY_NOTHING && versions_are_unseen(agent));
     if (at_height->early) {
@@ -270,7 +278,10 @@ static bool gather_at_height(const struct agent *agent, const struct upgrade_rep
     uint64_t best = guard_chain_height(agent), own = agent->guard.progress.height;
     bool is_left_at_height =
         !at_height->manages && own <= report->height && at_height->facts.head > report->height;
-    if (!report->has_halted && !is_node_held_at_height(agent) && !is_left_at_height)
+    bool follows = at_height_is_on_trial(agent) && !at_height_has_failed(at_height) &&
+                   own > at_height_find_last_old_block(agent) && guard_is_node_rising(agent) &&
+                   !at_height_is_switching(agent);
+    if (follows || (!report->has_halted && !is_node_held_at_height(agent) && !is_left_at_height))
         return false;
     if (best > at_height_find_last_old_block(agent) && best > own)
         add_others_height(agent, best, facts);
@@ -564,7 +575,8 @@ bool situation_gather_facts(const struct agent *agent, const struct upgrade_repo
         return false;
     if (guard_awaits_signing_choice(agent))
         facts->of.need = NEEDS_SIGNING_CHOICE;
-    if (watch->muteness != MUTE_NOT)
+    bool is_still_alone = watch->muteness >= MUTE_ALONE && facts->of.muteness >= MUTE_ALONE;
+    if (watch->muteness != MUTE_NOT && (watch->muteness == facts->of.muteness || is_still_alone))
         facts->of.mute_ms = measure_age_ms(agent, watch->mute_ms);
     return true;
 }

@@ -57,6 +57,7 @@ static enum situation find_expected_row(const struct diagnosis_facts *f)
 {
     static const int64_t mute_limits[MUTE_COUNT] = {[MUTE_NOT] = INT64_MAX,
                                                     [MUTE_SIGNER] = MINUTES(1),
+                                                    [MUTE_SIGNING_STATE] = 15000,
                                                     [MUTE_ALONE] = MINUTES(5),
                                                     [MUTE_CUT_OFF] = MINUTES(1)};
     const bool applies[SITUATION_COUNT] = {
@@ -196,6 +197,14 @@ static void a_new_row_does_not_inherit_the_time_of_the_last(void **state)
     assert_int_equal(diagnosis_decide(&facts).level, DIAGNOSIS_INFO);
 }
 
+static void a_signing_state_that_is_ahead_for_a_moment_pages_no_one(void **state)
+{
+    (void)state;
+    const struct diagnosis_facts facts = {
+        .muteness = MUTE_SIGNING_STATE, .mute_ms = 3000, .activity = ACTIVITY_READY};
+    assert_int_equal(diagnosis_decide(&facts).level, DIAGNOSIS_INFO);
+}
+
 static void scripts_can_rely_on_the_names(void **state)
 {
     (void)state;
@@ -214,6 +223,7 @@ int main(void)
         cmocka_unit_test(all_combinations_follow_the_table),
         cmocka_unit_test(each_row_has_its_level_and_advice_at_all_times),
         cmocka_unit_test(a_new_row_does_not_inherit_the_time_of_the_last),
+        cmocka_unit_test(a_signing_state_that_is_ahead_for_a_moment_pages_no_one),
         cmocka_unit_test(scripts_can_rely_on_the_names)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -117,6 +117,18 @@ static void votes_of_others_show_that_too_few_are_back(void **state)
     assert_says("leave this node as it is");
 }
 
+static void a_node_gets_a_moment_to_show_the_first_block(void **state)
+{
+    (void)state;
+    struct situation_watch *watch = &night.agent->upgrade->situation;
+    count_votes(2);
+    witness_record_height(&night.agent->guard.progress.others, night.chain.height + 1);
+    assert_int_equal(diagnose(), SITUATION_TOO_FEW);
+    watch->others_height = night.chain.height + 1;
+    watch->rose_ms = agent_clock(night.agent).ms - 12000;
+    assert_int_equal(diagnose(), SITUATION_BEHIND);
+}
+
 static void a_full_disk_is_past_once_a_later_start_votes(void **state)
 {
     (void)state;
@@ -210,6 +222,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_node_that_sees_only_its_own_vote_cannot_tell),
         TEST(votes_of_others_show_that_too_few_are_back),
+        TEST(a_node_gets_a_moment_to_show_the_first_block),
         TEST(a_full_disk_is_past_once_a_later_start_votes),
         TEST(a_vote_does_not_excuse_a_later_failure_of_consensus),
         TEST(a_wrong_state_is_not_cured_by_a_binary_alone),
