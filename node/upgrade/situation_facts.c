@@ -224,7 +224,7 @@ static bool is_node_held_at_height(const struct agent *agent)
 
 /* Returns why the version exits or hangs, or NULL. The pause between its starts can be long, so one
  * that keeps exiting has to stay up for a while before its work is believed. The failure of an
- * earlier try is kept until the start has ended, and says nothing about what was installed since. */
+ * earlier try is kept until the start has ended, and says nothing about a new installation. */
 static const char *explain_failure_at_height(const struct agent *agent)
 {
     const char *failure = agent->upgrade->at_height.failure.text;

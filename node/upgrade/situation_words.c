@@ -517,6 +517,20 @@ static const char *mention_unseen_skip(const struct wording *w)
                : "";
 }
 
+/* Returns a clause for a node that was stopped on purpose, as for a maintenance; otherwise "". The
+ * switch starts only a node that has exited. */
+static const char *mention_stopped_node(const struct wording *w)
+{
+    const struct agent *agent = w->agent;
+    bool is_stopped = w->facts->is_started && agent->upgrade->at_height.is_supervised &&
+                      agent->node.step == STEP_NONE &&
+                      runtime_health(agent->runtime) == RUNTIME_DOWN &&
+                      !runtime_has_exited(agent->runtime) && !guard_signs_elsewhere(agent);
+    return is_stopped && !is_in_attempt(w) && w->diagnosis.situation != SITUATION_SKIPPED
+               ? "; its node is stopped, and `stagger reboot` starts it as it is"
+               : "";
+}
+
 static void write_sentence(const struct wording *w, struct upgrade_report *report)
 {
     char cause[PART_MAX], limits[PART_MAX], text[REPORT_TEXT_MAX];
@@ -528,9 +542,9 @@ static void write_sentence(const struct wording *w, struct upgrade_report *repor
                            : "";
     describe_cause(w, cause);
     describe_attempt_limits(w, limits);
-    text_fit(text, sizeof text, "%s%s%s: %s%s%s%s%s%s%s", begin, name_shorten(report->name).text,
+    text_fit(text, sizeof text, "%s%s%s: %s%s%s%s%s%s%s%s", begin, name_shorten(report->name).text,
              end, cause, jail, *cause && *next.text ? "; " : "", next.text, *limits ? "; " : "",
-             limits, mention_unseen_skip(w));
+             limits, mention_stopped_node(w), mention_unseen_skip(w));
     report_set_sentence(report, text);
     report->remedy = next.remedy;
 }

@@ -1,5 +1,5 @@
-/* Tests how the agent's state becomes the diagnosis of a halt at a height (node/upgrade/situation.h),
- * for what the devnet's nodes cannot show. */
+/* Tests how the agent's state becomes the diagnosis of a halt at a height, for what the devnet's
+ * nodes cannot show (node/upgrade/situation.h). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -193,6 +193,16 @@ static void the_failure_of_a_replaced_version_is_not_that_of_a_step(void **state
     assert_int_equal(diagnose(), SITUATION_LACKING);
 }
 
+static void a_node_that_no_one_starts_is_called_stopped(void **state)
+{
+    (void)state;
+    night.agent->upgrade->at_height.is_supervised = true;
+    (void)fault_set(&night.agent->upgrade->at_height.failure, "it has exited");
+    night.agent->guard.progress.answers = night.chain.node.up = false;
+    assert_int_equal(diagnose(), SITUATION_VERSION_FAILS);
+    assert_says("`stagger reboot` starts it");
+}
+
 static void each_error_has_its_cause(void **state)
 {
     (void)state;
@@ -228,6 +238,7 @@ int main(void)
         TEST(a_wrong_state_is_not_cured_by_a_binary_alone),
         TEST(a_migration_that_keeps_crashing_does_not_go_as_planned),
         TEST(the_failure_of_a_replaced_version_is_not_that_of_a_step),
+        TEST(a_node_that_no_one_starts_is_called_stopped),
         cmocka_unit_test(each_error_has_its_cause)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
