@@ -211,9 +211,10 @@ static bool save_start_request(struct docker_inside *inside, json_t *how, struct
 {
     bool same = how == NULL || inside->given || json_equal(how, inside->how);
     bool known = how == NULL || inside->folder == NULL || (same && !inside->program_unsaved);
-    json_t *kept = known ? NULL
-                         : json_pack("{s:s, s:O, s:s}", "container", inside->name, "exec", how,
-                                     "program", inside->program);
+    json_t *kept =
+        known ? NULL
+              : json_pack("{s:s, s:O, s:s, s:o}", "container", inside->name, "exec", how, "program",
+                          inside->program, "node", json_text(inside->name_in_list));
     bool ok = known || json_save(inside->folder, SAVED_FILE, kept, fault);
     inside->program_unsaved = inside->program_unsaved && (known || !ok);
     if (same || !ok) {
@@ -263,8 +264,19 @@ static void forget_start_request(struct docker_inside *inside)
 
 static void inspect_next_exec(struct docker_inside *inside);
 
+/* Returns whether the saved command has to go, since an exec with these words, which are not safe
+ * to repeat, has started the node. It can be that very command: release 0.6.0 has saved any. What
+ * was typed in an interactive shell is not known, and proves nothing. */
+static bool disproves_saved_command(const struct docker_inside *inside, const json_t *words,
+                                    bool is_ancestor)
+{
+    bool is_interactive = json_array_size(words) == 1 && launch_is_shell(in_list(words, 0));
+    return (is_ancestor && !is_interactive) ||
+           json_equal(words, json_object_get(inside->how, "Cmd"));
+}
+
 /* Saves the exec's command and finishes if it started the node. Otherwise it inspects the next
- * exec. */
+ * exec, and also after one that only looks like a start, such as `/backup.sh run`. */
 static void on_exec_inspected(void *owner, const struct docker_reply *reply)
 {
     struct docker_inside *inside = owner;
@@ -280,12 +292,17 @@ static void on_exec_inspected(void *owner, const struct docker_reply *reply)
         inside->process = DOCKER_PROCESS_RUNS;
         inside->pid = in_number(reply->body, "Pid");
     }
-    inside->has_exec = true;
+    bool is_ancestor = inside->root != 0 && in_number(reply->body, "Pid") == inside->root;
     json_t *how = make_start_request(inside, config, words);
-    /* Release 0.6.0 has saved any command, and only the running node shows what some of them are. */
-    if (how == NULL && json_equal(words, json_object_get(inside->how, "Cmd")))
+    if (how == NULL && disproves_saved_command(inside, words, is_ancestor))
         forget_start_request(inside);
     json_decref(words);
+    if (how == NULL && !is_ancestor) {
+        inside->has_guess = true;
+        inspect_next_exec(inside);
+        return;
+    }
+    inside->has_exec = true;
     bool ok = save_start_request(inside, how, &fault);
     report_done(inside, ok, fault.text);
 }
@@ -301,7 +318,7 @@ static void inspect_next_exec(struct docker_inside *inside)
         docker_send(inside->docker, &inside->call, &request, "/exec/%.80s/json", id);
         return;
     }
-    inside->has_exec = false;
+    inside->has_exec = inside->has_guess;
     report_done(inside, true, "");
 }
 
@@ -314,7 +331,6 @@ static void on_processes_listed(void *owner, const struct docker_reply *reply)
     inside->inspected_ms = zclock_mono(); /* the previous observation counted until now */
     inside->process = DOCKER_NO_PROCESS;
     inside->root = inside->pid = 0;
-    inside->name_in_list[0] = '\0';
     if (reply->ok)
         find_node_process(inside, reply->body);
     inside->own = inside->container != NULL && !inside->container_idles &&
@@ -336,6 +352,7 @@ void docker_inside_inspect(struct docker_inside *inside, json_t *container)
     inside->container = json_incref(container);
     json_decref(before);
     inside->exec = 0;
+    inside->has_guess = false;
     inside->container_idles = container_only_waits(container);
     docker_send(inside->docker, &inside->call, &request, "/containers/%s/top", inside->name);
 }
@@ -416,13 +433,16 @@ static json_t *make_configured_request(char *const words[])
     return json_pack("{s:o}", "Cmd", list);
 }
 
-/* Returns the saved body of the exec that starts the node, and restores the binary's path. Returns
- * NULL if no safe one is saved for a container of this name. */
+/* Returns the saved body of the exec that starts the node, and restores the binary's path and
+ * name. Returns NULL if no safe one is saved for a container of this name. */
 static json_t *load_start_request(struct docker_inside *inside)
 {
     json_t *kept = load_saved_file(inside), *exec = json_object_get(kept, "exec");
     (void)snprintf(inside->program, sizeof inside->program, "%.199s", in_text(kept, "program"));
-    json_t *command = start_command_choose(json_object_get(exec, "Cmd"), inside->program);
+    const char *node = *in_text(kept, "node") ? in_text(kept, "node") : inside->program;
+    if (*inside->name_in_list == '\0')
+        (void)snprintf(inside->name_in_list, sizeof inside->name_in_list, "%.199s", node);
+    json_t *command = start_command_choose(json_object_get(exec, "Cmd"), node);
     json_t *how = command != NULL ? json_incref(exec) : NULL;
     if (how != NULL)
         json_set(how, "Cmd", command);
@@ -466,8 +486,8 @@ void docker_inside_copy_state(const struct docker_inside *inside, struct docker_
 
 int64_t docker_inside_pid(const struct docker_inside *inside)
 {
-    bool runs = inside->process == DOCKER_PROCESS_RUNS && inside->how != NULL && !inside->own;
-    return runs ? inside->pid : 0;
+    bool is_of_exec = (inside->how != NULL || inside->has_exec) && !inside->own;
+    return inside->process == DOCKER_PROCESS_RUNS && is_of_exec ? inside->pid : 0;
 }
 
 /* Continues with the container's present execs, so that the start command is known long before a

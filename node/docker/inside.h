@@ -13,7 +13,8 @@
  * N2 The start command is durable before the node is stopped, so an agent that crashes in between
  *    finds it.
  * N3 An observed or saved command is repeated only if it does nothing but start the node
- *    (start_command.h).
+ *    (start_command.h). A saved one is erased when a script is seen to have started the node,
+ *    since that can have passed other options.
  */
 #ifndef STAGGER_NODE_DOCKER_INSIDE_H
 #define STAGGER_NODE_DOCKER_INSIDE_H
@@ -38,6 +39,7 @@ struct docker_inside {
     struct docker_call *call;
     json_t *container; /* as inspected; NULL if it was not */
     size_t exec;       /* index of the next exec to inspect */
+    bool has_guess;    /* an earlier one of those execs might have started the node */
     int64_t root;      /* the process that the exec started; 0: none */
 
     enum docker_process process; /* of the node */
@@ -48,7 +50,7 @@ struct docker_inside {
     bool has_exec;          /* an exec that still runs has started the node */
     bool given;             /* `how` comes from the setting docker.start */
     json_t *how;            /* the body of POST /containers/ID/exec that starts the node */
-    char name_in_list[200]; /* the first word of the node's command line; "": it does not run */
+    char name_in_list[200]; /* the first word of the node's latest command line; "": not seen */
     char program[200];      /* the node's binary, as an entry point would name it; "": not known */
     bool program_unsaved;   /* `program` has changed and is not saved yet */
 

@@ -1,7 +1,6 @@
 /* Recognises commands that do nothing but start a node (start_command.h). */
 #include "node/docker/start_command.h"
 
-#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -33,7 +32,8 @@ static const char *skip_wrappers(const char *line)
     line += strspn(line, BLANKS);
     for (;;) {
         bool is_variable = memchr(line, '=', strcspn(line, BLANKS)) != NULL;
-        bool is_option = *line == '-' || isdigit((unsigned char)*line);
+        bool is_number = *line != '\0' && strspn(line, "0123456789") == strcspn(line, BLANKS);
+        bool is_option = *line == '-' || is_number;
         if (launch_is_one_of(line, with_user))
             line = skip_word(skip_word(line));
         else if (is_variable || is_option || launch_is_one_of(line, wrappers))
@@ -41,6 +41,17 @@ static const char *skip_wrappers(const char *line)
         else
             return line;
     }
+}
+
+/* Returns whether cosmovisor is to start the node. Its `run` passes on any command, even one that
+ * erases the data. */
+static bool is_cosmovisor_start(const char *line)
+{
+    static const char *const run[] = {"run", NULL};
+    const char *word = line;
+    while (*word != '\0' && !launch_is_one_of(word, run))
+        word = skip_word(word);
+    return *word == '\0' || launch_starts_node(word);
 }
 
 /* Returns whether the line runs `start` of the node's own binary, or of a program that is known to
@@ -54,8 +65,10 @@ static bool is_plain_start(const char *line, const char *node)
     (void)snprintf(program, sizeof program, "%.*s", (int)strcspn(line, BLANKS), line);
     if (!launch_starts_node(line))
         return false;
-    if (start_command_is_scaller(line) || launch_is_one_of(line, cosmovisor))
+    if (start_command_is_scaller(line))
         return true;
+    if (launch_is_one_of(line, cosmovisor))
+        return is_cosmovisor_start(line);
     if (!launch_is_node(line))
         return false;
     return *binary ? strcmp(launch_base_name(program), launch_base_name(binary)) == 0
@@ -76,13 +89,14 @@ static size_t measure_command(const char *script)
 }
 
 /* Returns whether a shell's script has one plain start, and otherwise only commands that set up the
- * shell or keep the node's output. */
+ * shell or keep the node's output. Outside a pipe, `tee` would empty its file. */
 static bool is_plain_script(const char *script, const char *node)
 {
-    static const char *const harmless[] = {"cd",  "export", "ulimit", "umask",
-                                           "set", "tee",    "logger", NULL};
+    static const char *const harmless[] = {"cd", "export", "ulimit", "umask", "set", NULL};
+    static const char *const recorders[] = {"tee", "logger", NULL};
     char command[LINE_ROOM];
     int starts = 0;
+    bool gets_output = false;
     if (strpbrk(script, "`()") != NULL)
         return false;
     while (*(script += strspn(script, ";&|\n" BLANKS)) != '\0') {
@@ -90,9 +104,10 @@ static bool is_plain_script(const char *script, const char *node)
         (void)snprintf(command, sizeof command, "%.*s", (int)length, script);
         if (is_plain_start(command, node))
             starts++;
-        else if (!launch_is_one_of(command, harmless))
+        else if (!launch_is_one_of(command, gets_output ? recorders : harmless))
             return false;
         script += length;
+        gets_output = starts > 0 && script[0] == '|' && script[1] != '|';
     }
     return starts == 1;
 }

@@ -5,6 +5,7 @@
  *     env GOGC=50 /scaller start                     itself
  *     sh -c 'cd /srv && exec sekaid start >log'      itself
  *     /scaller join --rpc-node HOST                  /scaller start, with which `join` ends
+ *     cosmovisor run rollback                        none
  *     /run.sh start                                  none: a script can do anything
  *     sh -c 'sekaid init x && sekaid start'          none
  */

@@ -680,6 +680,11 @@ static void only_what_just_starts_the_node_is_repeated(void **state)
         {"[\"sh\",\"/boot.sh\",\"start\"]", false},
         {"[\"/boot\",\"start\"]", false},
         {"[\"/sekaid\",\"init\",\"start\"]", false},
+        {"[\"cosmovisor\",\"run\",\"--home\",\"/x\",\"start\"]", true},
+        {"[\"cosmovisor\",\"run\",\"tendermint\",\"unsafe-reset-all\"]", false},
+        {"[\"sh\",\"-c\",\"tee priv_validator_key.json; sekaid start\"]", false},
+        {"[\"sh\",\"-c\",\"sekaid start || tee genesis.json\"]", false},
+        {"[\"01-init.sh\",\"sekaid\",\"start\"]", false},
         {"[\"bash\"]", false},
         {"[]", false},
     };

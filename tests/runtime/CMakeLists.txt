@@ -9,9 +9,11 @@ endif()
 foreach(name IN ITEMS process preupgrade backup restore command)
     stagger_pytest(test_runtime_${name} run 900 test_runtime_${name}.py ${lean_tools} PROPERTIES COST 10)
 endforeach()
-foreach(name IN ITEMS live_backup services docker_faults systemd)
+foreach(name IN ITEMS live_backup services systemd)
     stagger_pytest(test_runtime_${name} run 900 test_runtime_${name}.py TOOLS runtime_tool systemd_standin)
 endforeach()
+stagger_pytest(test_runtime_docker_faults run 900 test_runtime_docker_faults.py EXCEPT Script TOOLS runtime_tool systemd_standin)
+stagger_pytest(test_runtime_docker_script long 300 test_runtime_docker_faults.py ONLY Script TOOLS runtime_tool systemd_standin)
 # It needs root and docker.io (setup-debian.sh --real), and takes four minutes.
 stagger_pytest(test_runtime_docker real 900 test_runtime_docker.py TOOLS runtime_tool systemd_standin)
 

@@ -350,6 +350,46 @@ class Inside(Case):
         self.ends(tool, "start")
         self.assertEqual(node.did, ["end", "stop", "start"])
 
+    def test_a_command_that_only_looks_like_a_start_replaces_none(self):
+        """Each runs while the node is down."""
+        for words in (["cosmovisor", "run", "rollback"], ["/reset", "run"]):
+            node = Waiting(self.engine)
+            tool = self.tool()
+            self.ends(tool, "start", "and the node in it")
+            node.words, node.line = words, "sh -c work"
+            tool.ask("check ", "checked")
+            tool.quit()
+            node.runs, node.words, node.line = False, ["/scaller", "start"], "sekaid start"
+            tool = self.tool()
+            self.ends(tool, "start", "and the node in it")
+            self.assertEqual(node.did, ["7 /scaller start"])
+            tool.quit()
+
+    def test_a_second_exec_does_not_hide_that_of_the_node(self):
+        node = Waiting(self.engine)
+        other = {"Running": True, "Pid": 30, "ProcessConfig": {"entrypoint": "/backup.sh", "arguments": ["run"]}}
+        self.engine.rules[:0] = [("/exec/e0/json", answer(200, other)),
+                                 ("/containers/node/json", answer(200, {**node.inspect()[1], "ExecIDs": ["e0", "e1"]}))]
+        self.assertIn("can be created anew", self.tool().ask("check ", "checked"))
+
+    def test_a_script_ends_the_command_that_was_saved_before_it(self):
+        """It can have passed other options. What was typed in a shell proves nothing."""
+        for words, said in ((["sh"], "can be created anew"), (["/boot.sh"], "set docker.start")):
+            node = Waiting(self.engine)
+            tool = self.tool()
+            self.ends(tool, "start", "and the node in it")
+            node.words, node.line = words, "sekaid start --home /other"
+            self.assertIn(said, tool.ask("check ", "checked"))
+            tool.quit()
+
+    def test_a_binary_with_a_dot_in_its_name_is_started_by_the_next_agent(self):
+        node = Waiting(self.engine, ["env", "A=b", "sekaid-0.4", "start"], "sekaid-0.4 start")
+        tool = self.tool()
+        self.ends(tool, "stop")
+        tool.quit()
+        self.ends(self.tool(), "start", "and the node in it")
+        self.assertEqual(node.did[-1], "7 env A=b sekaid-0.4 start")
+
     def test_its_command_is_learned_before_the_node_exits(self):
         node = Waiting(self.engine)
         tool = self.tool()
@@ -402,6 +442,16 @@ class Inside(Case):
         self.engine.rules.insert(0, ("/exec/e2/start", answer(400, {"message": "sh: executable file not found"})))
         self.ends(self.tool(), "stop")
         self.assertEqual(node.did, ["stop"])
+
+
+class Script(Case):
+    def test_the_exit_of_a_node_that_a_script_has_started_is_noticed(self):
+        node = Waiting(self.engine, ["/boot.sh"])
+        tool = self.tool()
+        self.assertIn("docker.start", tool.step("start"))
+        node.runs = False
+        poll(lambda: tool.ask("node", "node ") == "node unseen", "it is gone")
+        poll(lambda: tool.ask("falls", "falls ") == "falls 1", "its exit is counted")
 
 
 class Versions(Case):
