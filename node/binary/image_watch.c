@@ -30,6 +30,7 @@ struct image_watch {
     struct docker_pull pull;
     struct upgrade_image image;
     char tag[RUNTIME_TARGET_MAX];
+    char disregarded_id[DOCKER_ID_MAX];
     char told_id[DOCKER_ID_MAX]; /* of the image about which the owner has heard last */
     bool is_checking, is_pulling, is_urgent;
     int64_t checked_ms, pulled_ms; /* zclock_mono() of the latest end; 0: none yet */
@@ -182,13 +183,15 @@ static void start_check(struct image_watch *watch, const char *name)
     docker_ready(&watch->check, name);
 }
 
-/* Records the result of a check. If the tag is missing, it first checks the plan's image. */
+/* Records the result of a check. If the tag is missing or disregarded, it first checks the plan's
+ * image. */
 static void on_checked(void *owner, bool ok, const char *text)
 {
     struct image_watch *watch = owner;
     const char *id = watch->check.look.seen.image; /* NULL: the check did not get as far */
     bool is_missing = id && !*id;
-    if (is_missing && *watch->image.planned && strcmp(watch->check.target, watch->tag) == 0) {
+    bool is_useless = is_missing || (id && strcmp(id, watch->disregarded_id) == 0);
+    if (is_useless && *watch->image.planned && strcmp(watch->check.target, watch->tag) == 0) {
         start_check(watch, watch->image.planned);
         return;
     }
@@ -247,6 +250,11 @@ void image_watch_poll_image(struct image_watch *watch, const char *name, const c
     if (*name && !watch->is_checking &&
         (watch->checked_ms == 0 || zclock_mono() - watch->checked_ms >= pause_ms))
         start_check(watch, watch->tag);
+}
+
+void image_watch_disregard_tag(struct image_watch *watch, const char *id)
+{
+    snprintf(watch->disregarded_id, sizeof watch->disregarded_id, "%s", id);
 }
 
 const struct upgrade_image *image_watch_get(const struct image_watch *watch)

@@ -6,6 +6,7 @@
  *     release     the release that the binary of a fork names                  rehearse.c
  *     previous    a mended build of the old version, brought during a halt     old_version.c
  *     installed   a rolling plan whose version was installed                   rolling_installed.c
+ *     tagged      the image that has the tag of the scheduled plan             prepared_image.c
  *     halt        since when a halt and its situation have lasted             situation_watch.c
  *     records, export, lost   what an export loses, and has lost               loss.c */
 #ifndef STAGGER_NODE_UPGRADE_NOTES_H

@@ -3,8 +3,12 @@
 
 #include <string.h>
 
+#include "node/base/json_value.h"
 #include "node/base/name_text.h"
+#include "node/binary/unchanged.h"
 #include "node/upgrade/internal.h"
+
+#define NOTE "tagged"
 
 /* Returns the image that the scheduled plan names, or "". */
 static const char *get_plan_image(const struct next_binary *program)
@@ -34,6 +38,46 @@ bool prepared_image_open(struct agent *agent, struct ready_config config, struct
     return agent->upgrade->program.images != NULL;
 }
 
+/* --- a tag that has outlived its plan --- */
+
+/* Returns whether the rolling upgrade's plan has been read. After the agent's start, the upgrade is
+ * known first from the journal. */
+static bool has_read_rolling_plan(const struct upgrade *upgrade)
+{
+    const struct upgrade_rolling *rolling = &upgrade->rolling;
+    return upgrade->program.plan ==
+           plan_combine_fingerprint(rolling->name, rolling->time_s, rolling->content);
+}
+
+/* Returns the id of the image that had the tag under an earlier plan of the rolling upgrade's name,
+ * if that plan named a different image or none. Otherwise it returns "". */
+static const char *find_outdated_id(const struct upgrade *upgrade)
+{
+    const json_t *note = plan_notes_get(&upgrade->notes, NOTE);
+    bool is_replaced = strcmp(in_text(note, "name"), upgrade->rolling.name) == 0 &&
+                       in_fingerprint(note, "plan") != upgrade->program.plan &&
+                       strcmp(in_text(note, "planned"), get_plan_image(&upgrade->program)) != 0;
+    return is_replaced ? in_text(note, "id") : "";
+}
+
+/* Notes the first image that has the tag of the scheduled plan `name`. A later one can be meant for
+ * a plan that is to replace it, and so can one that comes during the vote on such a plan. */
+static void note_tagged_image(struct agent *agent, const char *name, const char *id)
+{
+    struct upgrade *upgrade = agent->upgrade;
+    const struct query_plan *proposal = plan_find_proposed(agent_facts(agent));
+    uint64_t plan = upgrade->program.plan;
+    if (!*id || plan == 0 || in_fingerprint(plan_notes_get(&upgrade->notes, NOTE), "plan") == plan)
+        return;
+    bool has_successor = proposal && strcmp(proposal->name, name) == 0;
+    json_t *note = json_pack(
+        "{s:o, s:o, s:o, s:o}", "name", json_text(name), "plan", json_fingerprint(plan), "planned",
+        json_text(get_plan_image(&upgrade->program)), "id", json_text(has_successor ? "" : id));
+    plan_notes_put(&upgrade->notes, NOTE, note, NULL);
+}
+
+/* --- the watch --- */
+
 void prepared_image_poll(struct agent *agent, bool is_for_turn)
 {
     const struct next_binary *program = &agent->upgrade->program;
@@ -41,14 +85,20 @@ void prepared_image_poll(struct agent *agent, bool is_for_turn)
     const char *tried = program->name;
     if (!program->images)
         return;
-    if (*tried)
-        image_watch_poll_image(program->images,
-                               ready_get_state(program->ready) == READY_OK ? "" : tried, "", true);
-    else if (is_for_turn)
-        image_watch_poll_image(program->images, agent->upgrade->rolling.name,
-                               get_plan_image(program), false);
-    else
+    if (*tried) {
+        bool is_ready = ready_get_state(program->ready) == READY_OK;
+        image_watch_poll_image(program->images, is_ready ? "" : tried, "", true);
+        if (is_ready && !is_for_turn)
+            note_tagged_image(agent, tried, unchanged_get_image_id(program->unchanged));
+    } else if (is_for_turn) {
+        const char *name = agent->upgrade->rolling.name;
+        image_watch_disregard_tag(program->images, find_outdated_id(agent->upgrade));
+        image_watch_poll_image(program->images, name, get_plan_image(program), false);
+        if (has_read_rolling_plan(agent->upgrade) && prepared_image_has_tag(agent, name))
+            note_tagged_image(agent, name, image_watch_get(program->images)->id);
+    } else {
         image_watch_poll_image(program->images, proposal ? proposal->name : "", "", false);
+    }
 }
 
 bool prepared_image_has_tag(const struct agent *agent, const char *name)
@@ -68,6 +118,10 @@ enum ready_state prepared_image_get_state(const struct agent *agent, const char 
     *text = is_current ? image->text : "the Docker Engine is being asked for its image";
     if (!is_current)
         return READY_TESTING;
+    if (image->is_tag && *image->id && !has_read_rolling_plan(agent->upgrade)) {
+        *text = "its plan has not been read yet"; /* the tag can be left from an earlier one */
+        return READY_TESTING;
+    }
     if (image->state == READY_ABSENT && *program->trouble)
         *text = program->trouble;
     if (image->is_container_fit)

@@ -183,6 +183,14 @@ static bool has_turn_failed(const struct requests *requests, uint64_t plan)
     return false;
 }
 
+/* Returns whether the plan takes the place of one with the same name and other resources. */
+static bool changes_withdrawn_plan(const struct upgrade_rolling *rolling,
+                                   const struct query_plan *plan)
+{
+    return rolling->stage == ROLLING_GONE && strcmp(rolling->withdrawn, plan->name) == 0 &&
+           rolling->content != plan_compute_content(plan);
+}
+
 /* Returns the stage at which a new plan starts. One can come again, after a rollback across two
  * missed halts. */
 static enum rolling_stage choose_first_stage(const struct agent *agent,
@@ -195,10 +203,7 @@ static enum rolling_stage choose_first_stage(const struct agent *agent,
         return rolling->confirmed == text_hash(plan->name) ? ROLLING_GO : ROLLING_SEEN;
     if (confirmed_has_proposal(&agent->upgrade->notes, plan))
         return ROLLING_GO;
-    bool is_changed = rolling->stage == ROLLING_GONE &&
-                      strcmp(rolling->withdrawn, plan->name) == 0 &&
-                      rolling->content != plan_compute_content(plan);
-    return is_changed ? ROLLING_CHANGED : ROLLING_SEEN;
+    return changes_withdrawn_plan(rolling, plan) ? ROLLING_CHANGED : ROLLING_SEEN;
 }
 
 /* Reads the plan that this node installs in a turn, and saves it if it is new. */
@@ -215,6 +220,7 @@ static void follow_rolling_plan(struct agent *agent)
     if (compute_fingerprint(rolling) == plan_compute_fingerprint(plan) ||
         !runtime_target_is_valid(plan->name) || chain_upgrade_time(plan).ms == INSTANT_NEVER.ms)
         return;
+    bool is_changed = changes_withdrawn_plan(rolling, plan) && !*agent->node.missed;
     rolling->stage = choose_first_stage(agent, plan);
     snprintf(rolling->name, sizeof rolling->name, "%s", plan->name);
     rolling->time_s = plan->upgrade_time_s;
@@ -226,7 +232,7 @@ static void follow_rolling_plan(struct agent *agent)
                   ? "the others continued after the halt for upgrade %s without this node"
                   : "upgrade %s is planned, and the chain does not halt for it",
               name_shorten(plan->name).text);
-    if (rolling->stage == ROLLING_CHANGED)
+    if (is_changed)
         agent_say(agent, LEVEL_UNUSUAL,
                   "upgrade %s has other resources than the earlier plan of this name: check a "
                   "binary that you have provided for that one",

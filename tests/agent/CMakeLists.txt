@@ -82,6 +82,7 @@ stagger_pytest(test_upgrade_across_halt long 1800 test_upgrade_across_halt.py ON
 stagger_pytest(test_upgrade_rehearsal long 1800 test_upgrade_rehearsal.py ON_CLOCK)
 stagger_pytest(test_upgrade_rescue long 900 test_upgrade_rescue.py ON_CLOCK)
 stagger_pytest(test_upgrade_plan_changes long 1200 test_upgrade_plan_changes.py ON_CLOCK)
+stagger_pytest(test_upgrade_images long 1800 test_upgrade_images.py ON_CLOCK)
 stagger_pytest(test_upgrade_supervised long 900 test_upgrade_supervised.py ON_CLOCK)
 stagger_pytest(test_second_signer run 600 test_second_signer.py ONLY Maintenance)
 stagger_pytest(test_second_signer_all long 1200 test_second_signer.py EXCEPT Maintenance WrongHome Snapshot SnapshotWithPause Boot ON_CLOCK PROPERTIES COST 80)

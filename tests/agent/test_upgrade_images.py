@@ -51,15 +51,20 @@ class Images(unittest.TestCase):
         self.assertEqual(status, 0, said)
         return str(said)
 
-    def propose(self, *options: str) -> None:
+    def propose(self, *options: str, proposal: int = 1, confirms: bool = True) -> None:
         """All vote YES, and this host's operator confirms the plan during the vote."""
         due = str(int(time.time()) + 86400)
         self.type("tx", "submit-upgrade", "--name=v2", "--upgrade-time", due, *options, "--wait")
+        self.vote(proposal)
+        if confirms:
+            self.type("upgrade", "go")
+
+    def vote(self, proposal: int) -> None:
         for number in range(self.net.count):
             with Agent(self.net, number) as voter:
-                status, said = voter.command("tx", "vote", "--proposal=1", "--option=yes", "--wait")
+                vote = ("tx", "vote", f"--proposal={proposal}", "--option=yes", "--wait")
+                status, said = voter.command(*vote)
                 self.assertEqual(status, 0, said)
-        self.type("upgrade", "go")
 
     def wait_for_row(self, name: str, state: str, phase: str) -> Any:
         def find_row() -> Any:
@@ -100,6 +105,52 @@ class Images(unittest.TestCase):
         self.propose(*ROLLING, *RESOURCE)
         self.assertIsNone(self.wait_for_row("binary", "not tried", "proposed")["command"])
         self.wait_until_installed(OWN)
+
+    def prepare_first_plan(self, *options: str) -> None:
+        self.start("/scaller", "start")
+        self.prepare()
+        self.propose(*options, confirms=False)
+        self.wait_for_row("binary", "ok", "ahead")
+
+    def replace_plan(self, *options: str) -> None:
+        self.prepare_first_plan(*options)
+        self.propose(*ROLLING, *RESOURCE, proposal=2, confirms=False)
+
+    def test_the_image_for_a_cancelled_plan_yields_to_that_of_the_new_one(self) -> None:
+        self.prepare_first_plan(*ROLLING)
+        self.type("tx", "cancel-upgrade", "--name=v2", "--wait")
+        self.vote(2)
+        self.agent.says("upgrade v2 was cancelled")
+        self.agent.stop()
+        self.agent.start().runs()
+        self.propose(*ROLLING, *RESOURCE, proposal=3)
+        self.agent.says("has other resources than the earlier plan")
+        self.wait_until_installed(PLANNED)
+
+    def test_the_image_for_a_replaced_switch_yields_too(self) -> None:
+        self.replace_plan("--instate")
+        self.agent.says("the chain does not halt for it")
+        self.type("upgrade", "go")
+        self.wait_until_installed(PLANNED)
+
+    def test_an_image_that_is_prepared_for_the_new_plan_is_installed(self) -> None:
+        self.replace_plan(*ROLLING)
+        second = self.engine.images["second"] = make_image_id("second")
+        self.type("upgrade", "prepare", "--name", "v2", "--image", second)
+        self.agent.says("has other resources than the earlier plan")
+        self.wait_for_row("binary", "ok", "ahead")
+        self.agent.stop()
+        self.agent.start().runs()
+        self.type("upgrade", "go")
+        self.wait_until_installed(second)
+
+    def test_an_engine_that_cannot_rehearse_says_why_in_the_row(self) -> None:
+        self.start("/scaller", "start")
+        self.engine.security_options = ["name=rootless"]
+        self.prepare()
+        self.propose("--instate")
+        self.agent.says("cannot rehearse")
+        self.assertIn("is rootless", self.wait_for_row("rehearsal", "not tried", "ahead")["reason"])
 
     def test_a_turn_that_is_refused_is_reported_until_its_cause_is_gone(self) -> None:
         self.start("/scaller", "start")
