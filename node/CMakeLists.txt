@@ -169,6 +169,7 @@ add_library(stagger_node STATIC
     binary/plan_image.c
     binary/plan_info.c
     binary/ready.c
+    binary/ready_result.c
     binary/ready_queries.c
     binary/resource.c
     binary/sources.c

@@ -28,9 +28,11 @@ static bool is_last_signature_due(const struct agent *agent)
            view_head(agent_view(agent)).n < height_after(pause, 2).n;
 }
 
+/* A maintenance stops even a node that the driver could not start again: its operator is there. */
 static void run_turn_step(struct agent *agent, enum coord_step_kind step)
 {
-    runtime_force_next(agent->runtime, precheck_is_turn_forced(agent));
+    runtime_force_next(agent->runtime, precheck_is_turn_forced(agent) ||
+                                           agent->core.memory.errand != ERRAND_REBOOT);
     runtime_step(agent->runtime, step);
 }
 

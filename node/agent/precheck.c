@@ -196,8 +196,12 @@ json_t *precheck_judge_request(struct agent *agent, const struct agent_request *
         findings->checked_ms = 0;
     }
     const char *finding = precheck_get_finding(agent, request);
-    if (*finding && !findings->can_be_repaired && !request->force &&
-        !restart_takes_request(agent, request))
+    bool is_barred = *finding && !findings->can_be_repaired;
+    if (restart_takes_request(agent, request)) { /* it is stopped only by what its driver refuses */
+        finding = runtime_get_start_obstacle(agent->runtime);
+        is_barred = *finding && request->owner == REQUEST_OF_OPERATOR;
+    }
+    if (is_barred && !request->force)
         return json_refusal(COMMAND_REFUSED, "cannot-start",
                             "the node keeps running, since it could not start again: %s; --force "
                             "stops it all the same",

@@ -18,6 +18,7 @@
 #include "node/home/binary_check.h"
 #include "node/backup/fingerprint.h"
 #include "node/binary/plan_info.h"
+#include "node/binary/ready_internal.h"
 #include "proto/base/encoding.h"
 #include "proto/base/shown.h"
 #include "node/base/shell.h"
@@ -37,36 +38,6 @@
 #define RECHECK_MS 120000    /* for one of them */
 #define DRIVER_TEST_MS 60000 /* between two tests of an image or command */
 #define STATUS_OF_ENGINE 125 /* with which `docker run` reports a failure of its own */
-
-struct ready {
-    struct ready_config config;
-    char name[RUNTIME_TARGET_MAX];
-    enum ready_state state;
-    char text[READY_TEXT_MAX];
-    char reason[READY_TEXT_MAX]; /* the text without its command; "": it has none */
-    bool has_caveat;             /* the text of a binary that runs says more than that */
-    struct errand *errand;
-    struct errand_result result;
-    char line[ERRAND_LINE_MAX]; /* its last one */
-    char version[100];          /* the version that the binary reports */
-    uint8_t digest[HASH_SIZE];
-    char path[COSMOVISOR_PATH_MAX];
-    struct stat tested_file; /* the file to which the state refers, */
-    uint64_t tested_content; /* and its fingerprint, which covers its libraries */
-    bool lacks_preupgrade;
-    enum fetch_change change;
-    bool is_slow; /* its command `version` has timed out, as on a busy host, and is repeated */
-    int64_t repeat_at_ms;
-    uint64_t seen_file;                   /* the fingerprint of `path` when the child began */
-    bool is_confirmed, is_confined;       /* the plan is confirmed; the latest test was sandboxed */
-    char untried_reason[ERRAND_LINE_MAX]; /* why that proves nothing, or "" */
-    bool wanted;                          /* an image or command did not run: download it */
-    bool can_fetch, has_fetch_failed;     /* the plan has that image; the latest download */
-    int64_t fetch_at_ms, pause_ms;
-    int64_t left_ms;     /* until the upgrade; 0: not known */
-    int64_t listed_ms;   /* when the plan's list was last read; 0: never */
-    bool is_list_unread; /* that has failed */
-};
 
 typedef void ended(void *owner, bool ok, const char *text);
 
@@ -476,9 +447,13 @@ void ready_set_time_left(struct ready *ready, int64_t left_ms)
 /* Handles the end of an image's pull or build, and after a success makes its test due at once. */
 static void on_image_fetched(void *owner, bool ok, const char *text)
 {
+    struct ready *ready = owner;
     on_download_ended(owner, ok, text);
-    if (ok)
-        ((struct ready *)owner)->fetch_at_ms = 0;
+    if (!ok)
+        return;
+    ready->fetch_at_ms = 0;
+    ready->has_fetched = true;
+    ready->is_outdated = false;
 }
 
 /* Starts beside->command as a child process, and sets ready->path to the name of its image or
@@ -523,7 +498,7 @@ static void test_driver_binary(struct ready *ready, const struct fetch_source *s
         return;
     ready->wanted = false;
     ready->fetch_at_ms = zclock_mono() + DRIVER_TEST_MS;
-    if (wanted) {
+    if (wanted || (ready->is_outdated && ready->can_fetch)) {
         fetch_image(ready, source);
         return;
     }
@@ -583,6 +558,7 @@ void ready_poll_binary(struct ready *ready, const char *name, const struct fetch
         ready->tested_file = (struct stat){0};
         ready->fetch_at_ms = ready->pause_ms = ready->listed_ms = 0;
         ready->is_list_unread = ready->has_fetch_failed = false;
+        ready->is_outdated = ready->has_fetched = false;
     }
     if (!*name || ready->errand)
         return;
@@ -615,9 +591,21 @@ void ready_test_again(struct ready *ready)
         return;
     ready->state = READY_TESTING;
     ready->fetch_at_ms = 0;
+    ready->is_outdated = false;
 }
 
-/* --- creation, destruction and accessors --- */
+bool ready_replace_image(struct ready *ready)
+{
+    if (!ready->can_fetch || ready->has_fetched)
+        return false;
+    stop_child(ready);
+    ready->is_outdated = true;
+    ready->fetch_at_ms = 0;
+    set_state(ready, READY_FETCHING, "its image on this host is that of an earlier plan");
+    return true;
+}
+
+/* --- creation and destruction --- */
 
 struct ready *ready_create(const struct ready_config *config, struct fault *fault)
 {
@@ -636,58 +624,4 @@ void ready_destroy(struct ready **ready)
     stop_child(*ready);
     free(*ready);
     *ready = NULL;
-}
-
-enum ready_state ready_get_state(const struct ready *ready)
-{
-    return ready ? ready->state : READY_NOTHING;
-}
-
-const char *ready_get_text(const struct ready *ready)
-{
-    return ready ? ready->text : "";
-}
-
-const char *ready_get_version(const struct ready *ready)
-{
-    return ready_get_state(ready) == READY_OK ? ready->version : "";
-}
-
-const char *ready_get_reason(const struct ready *ready)
-{
-    return ready && *ready->reason ? ready->reason : ready_get_text(ready);
-}
-
-bool ready_is_trying(const struct ready *ready)
-{
-    enum ready_state state = ready_get_state(ready);
-    if (state == READY_FETCHING)
-        return !ready->has_fetch_failed;
-    if (state == READY_UNTRIED)
-        return ready->is_slow || (ready->errand && !ready->is_confined);
-    if (state == READY_UNFIT) /* the plan's own image is yet to be fetched */
-        return ready->wanted && ready->can_fetch && ready->pause_ms == 0;
-    return ready && (state == READY_NOTHING || state == READY_TESTING);
-}
-
-bool ready_has_caveat(const struct ready *ready)
-{
-    return ready_get_state(ready) == READY_OK && ready->has_caveat;
-}
-
-const uint8_t *ready_get_digest(const struct ready *ready)
-{
-    return ready_get_state(ready) == READY_OK && !ready->config.driver_command ? ready->digest
-                                                                               : NULL;
-}
-
-enum fetch_change ready_get_change(const struct ready *ready)
-{
-    enum ready_state state = ready_get_state(ready);
-    return state == READY_OK || state == READY_UNTRIED ? ready->change : FETCH_AS_PREPARED;
-}
-
-bool ready_lacks_preupgrade(const struct ready *ready)
-{
-    return ready_get_state(ready) == READY_OK && ready->lacks_preupgrade;
 }

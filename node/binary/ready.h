@@ -87,6 +87,10 @@ void ready_retry_download_soon(struct ready *ready);
  * provided it. Each poll notices a new file anyway. `ready` can be NULL. */
 void ready_test_again(struct ready *ready);
 
+/* Lets the image count as missing until the plan's has been fetched, or ready_test_again() is
+ * called. Returns false if the plan's cannot be fetched, or has been already. */
+bool ready_replace_image(struct ready *ready);
+
 /* These report what is known about the binary. `ready` can be NULL. */
 
 enum ready_state ready_get_state(const struct ready *ready);

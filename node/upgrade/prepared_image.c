@@ -16,6 +16,17 @@ static const char *get_plan_image(const struct next_binary *program)
     return !*program->trouble && program->source.form == RESOURCE_IMAGE ? program->source.url : "";
 }
 
+/* Returns the id of the image that had the tag under an earlier plan of this name,
+ * if that plan named a different image or none. Otherwise it returns "". */
+static const char *find_outdated_id(const struct upgrade *upgrade, const char *name)
+{
+    const json_t *note = plan_notes_get(&upgrade->notes, NOTE);
+    bool is_replaced = strcmp(in_text(note, "name"), name) == 0 &&
+                       in_fingerprint(note, "plan") != upgrade->program.plan &&
+                       strcmp(in_text(note, "planned"), get_plan_image(&upgrade->program)) != 0;
+    return is_replaced ? in_text(note, "id") : "";
+}
+
 /* Lets whatever waits for the image look at it again. */
 static void on_image_changed(void *owner, bool is_well, const char *text)
 {
@@ -26,7 +37,8 @@ static void on_image_changed(void *owner, bool is_well, const char *text)
         agent_say(agent, is_well ? LEVEL_INFO : LEVEL_UNUSUAL, "upgrade %s: %s",
                   name_shorten(upgrade->rolling.name).text, text);
         upgrade->rolling.again_ms = 0;
-    } else if (*image->id) {
+    } else if (*image->id && (!*get_plan_image(&upgrade->program) ||
+                              strcmp(image->id, find_outdated_id(upgrade, image->upgrade)) != 0)) {
         ready_test_again(upgrade->program.ready);
     }
 }
@@ -49,17 +61,6 @@ static bool has_read_rolling_plan(const struct upgrade *upgrade)
            plan_combine_fingerprint(rolling->name, rolling->time_s, rolling->content);
 }
 
-/* Returns the id of the image that had the tag under an earlier plan of the rolling upgrade's name,
- * if that plan named a different image or none. Otherwise it returns "". */
-static const char *find_outdated_id(const struct upgrade *upgrade)
-{
-    const json_t *note = plan_notes_get(&upgrade->notes, NOTE);
-    bool is_replaced = strcmp(in_text(note, "name"), upgrade->rolling.name) == 0 &&
-                       in_fingerprint(note, "plan") != upgrade->program.plan &&
-                       strcmp(in_text(note, "planned"), get_plan_image(&upgrade->program)) != 0;
-    return is_replaced ? in_text(note, "id") : "";
-}
-
 /* Notes the first image that has the tag of the scheduled plan `name`. A later one can be meant for
  * a plan that is to replace it, and so can one that comes during the vote on such a plan. */
 static void note_tagged_image(struct agent *agent, const char *name, const char *id)
@@ -76,6 +77,16 @@ static void note_tagged_image(struct agent *agent, const char *name, const char 
     plan_notes_put(&upgrade->notes, NOTE, note, NULL);
 }
 
+/* Has the plan's image take the place of one that an earlier plan has left, and notes any other. */
+static void judge_tagged_image(struct agent *agent, const char *name)
+{
+    const struct next_binary *program = &agent->upgrade->program;
+    const char *id = unchanged_get_image_id(program->unchanged);
+    bool is_outdated = *id && strcmp(id, find_outdated_id(agent->upgrade, name)) == 0;
+    if (!is_outdated || !*get_plan_image(program) || !ready_replace_image(program->ready))
+        note_tagged_image(agent, name, id);
+}
+
 /* --- the watch --- */
 
 void prepared_image_poll(struct agent *agent, bool is_for_turn)
@@ -89,10 +100,10 @@ void prepared_image_poll(struct agent *agent, bool is_for_turn)
         bool is_ready = ready_get_state(program->ready) == READY_OK;
         image_watch_poll_image(program->images, is_ready ? "" : tried, "", true);
         if (is_ready && !is_for_turn)
-            note_tagged_image(agent, tried, unchanged_get_image_id(program->unchanged));
+            judge_tagged_image(agent, tried);
     } else if (is_for_turn) {
         const char *name = agent->upgrade->rolling.name;
-        image_watch_disregard_tag(program->images, find_outdated_id(agent->upgrade));
+        image_watch_disregard_tag(program->images, find_outdated_id(agent->upgrade, name));
         image_watch_poll_image(program->images, name, get_plan_image(program), false);
         if (has_read_rolling_plan(agent->upgrade) && prepared_image_has_tag(agent, name))
             note_tagged_image(agent, name, image_watch_get(program->images)->id);

@@ -133,6 +133,13 @@ class Images(unittest.TestCase):
         self.type("upgrade", "go")
         self.wait_until_installed(PLANNED)
 
+    def test_the_image_for_a_replaced_switch_yields_to_that_of_a_new_switch(self) -> None:
+        self.prepare_first_plan("--instate")
+        self.propose("--instate", *RESOURCE, proposal=2, confirms=False)
+        self.agent.says("that of an earlier plan")
+        self.agent.asked(lambda: self.engine.images["upgrade:v2"] == PLANNED, "the tag moves")
+        self.wait_for_row("binary", "ok", "ahead")
+
     def test_an_image_that_is_prepared_for_the_new_plan_is_installed(self) -> None:
         self.replace_plan(*ROLLING)
         second = self.engine.images["second"] = make_image_id("second")
@@ -175,10 +182,18 @@ class Images(unittest.TestCase):
         self.start("/boot.sh")
         self.propose("--instate")
         self.assertIn("docker.start", self.wait_for_row("host", "not ready", "ahead")["reason"])
-        status, said = self.agent.command("reboot")
-        self.assertNotEqual(status, 0)
-        self.assertIn("set docker.start", said)
+        for options in ((), ("--now",)):
+            status, said = self.agent.command("reboot", *options)
+            self.assertNotEqual(status, 0)
+            self.assertIn("set docker.start", said)
         self.assertEqual(self.engine.execs, [])
         self.type("reboot", "--force")
         self.agent.says("start the node in it")
         self.assertEqual([words[0] for words in self.engine.execs], ["sh"])
+
+    def test_without_a_safe_command_a_maintenance_still_stops_the_node(self) -> None:
+        self.start("/boot.sh")
+        self.type("pause", "--stop", "--reason", "disk", "--wait")
+        self.assertEqual([words[0] for words in self.engine.execs], ["sh"])
+        self.type("unpause")
+        self.agent.says("start the node in it")

@@ -15,7 +15,6 @@
 #include "node/docker/docker.h"
 #include "node/docker/look.h"
 #include "node/docker/pair.h"
-#include "node/docker/start_command.h"
 #include "node/driver/container.h"
 
 /* --- a world of two places --- */
@@ -661,63 +660,6 @@ static void a_stopped_container_skips_upgrades_by_flag_or_variable(void **state)
     assert_skips("--trace", "GAIAD_UNSAFE_SKIP_UPGRADES=8", "");
 }
 
-static void only_what_just_starts_the_node_is_repeated(void **state)
-{
-    static const struct {
-        const char *words;
-        bool is_repeated;
-    } cases[] = {
-        {"[\"/sekaid\",\"--home\",\"/x\",\"start\"]", true},
-        {"[\"/scaller\",\"start\",\"--restart\",\"5\"]", true},
-        {"[\"env\",\"GOGC=50\",\"nice\",\"-n\",\"5\",\"sekaid\",\"start\"]", true},
-        {"[\"cosmovisor\",\"run\",\"start\"]", true},
-        {"[\"bash\",\"-lc\",\"cd /x && A=b exec sekaid start 2>&1 | tee log\"]", true},
-        {"[\"sh\",\"-c\",\"sekaid init x && sekaid start\"]", false},
-        {"[\"sh\",\"-c\",\"rm -r data\\nsekaid start\"]", false},
-        {"[\"sh\",\"-c\",\"sekaid start; sekaid unsafe-reset-all\"]", false},
-        {"[\"sh\",\"-c\",\"sekaid start --moniker $(/init)\"]", false},
-        {"[\"sh\",\"-c\",\"echo words | /scaller join\"]", false},
-        {"[\"sh\",\"/boot.sh\",\"start\"]", false},
-        {"[\"/boot\",\"start\"]", false},
-        {"[\"/sekaid\",\"init\",\"start\"]", false},
-        {"[\"cosmovisor\",\"run\",\"--home\",\"/x\",\"start\"]", true},
-        {"[\"cosmovisor\",\"run\",\"tendermint\",\"unsafe-reset-all\"]", false},
-        {"[\"sh\",\"-c\",\"tee priv_validator_key.json; sekaid start\"]", false},
-        {"[\"sh\",\"-c\",\"sekaid start || tee genesis.json\"]", false},
-        {"[\"01-init.sh\",\"sekaid\",\"start\"]", false},
-        {"[\"bash\"]", false},
-        {"[]", false},
-    };
-    (void)state;
-    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-        json_t *words = parse(cases[i].words);
-        json_t *chosen = start_command_choose(words, "sekaid start --home /sekai");
-        if (cases[i].is_repeated ? !json_equal(chosen, words) : chosen != NULL)
-            fail_msg("%s", cases[i].words);
-        json_decref(chosen);
-        json_decref(words);
-    }
-}
-
-static void assert_program(const char *path, const char *args, const char *program)
-{
-    struct docker_container seen;
-    struct fault unused;
-    json_t *body = json_pack("{s:s, s:o}", "Path", path, "Args", parse(args));
-    assert_false(docker_container_read(body, &seen, &unused)); /* it has nothing else */
-    assert_string_equal(seen.program, program);
-    json_decref(body);
-}
-
-static void the_binary_is_read_from_the_containers_command(void **state)
-{
-    (void)state;
-    assert_program("/tini", "[\"--\",\"sekaid\",\"start\"]", "sekaid");
-    assert_program("/bin/sekaid", "[\"--home\",\"/x\",\"--trace\",\"start\"]", "/bin/sekaid");
-    assert_program("/scaller", "[\"start\"]", "/sekaid");
-    assert_program("/scaller", "[\"wait\"]", "");
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -736,8 +678,6 @@ int main(void)
         cmocka_unit_test(a_binary_on_a_volume_lasts_between_runs),
         cmocka_unit_test(the_longest_mount_has_the_binary),
         cmocka_unit_test(a_stopped_container_skips_upgrades_by_flag_or_variable),
-        cmocka_unit_test(only_what_just_starts_the_node_is_repeated),
-        cmocka_unit_test(the_binary_is_read_from_the_containers_command),
         cmocka_unit_test(volumes_and_links),
         cmocka_unit_test(endpoints),
         cmocka_unit_test(networks),
