@@ -433,7 +433,8 @@ static enum halt_way_back find_way_back(const struct agent *agent,
 /* --- KIRA's fork or switch: this host --- */
 
 /* Returns why the attempt's node exits or hangs, or NULL. Its exits are counted until its next
- * block, so they are past if it has stayed up for a while, and answers or migrates. */
+ * block, so they are past if it has stayed up for a while, and answers or migrates. The ladder
+ * also counts the steps that have failed before its start. */
 static const char *explain_attempt_failure(const struct agent *agent,
                                            const struct halt_summary *summary)
 {
@@ -442,7 +443,9 @@ static const char *explain_attempt_failure(const struct agent *agent,
     bool is_past =
         !is_recent(alarm->exits.latest_ms, BEGINS_MS) &&
         (progress->answers ? !is_recent(progress->height_ms, BEGINS_MS) : alarm->is_migrating);
-    if (summary->ladder->memory.ends >= EXITS_MIN && !is_past)
+    bool is_of_steps = !is_recent(alarm->exits.latest_ms, STEP_PAUSE_MS) &&
+                       runtime_health(agent->runtime) == RUNTIME_UP;
+    if (summary->ladder->memory.ends >= EXITS_MIN && !is_past && !is_of_steps)
         return *summary->failure ? summary->failure : "it keeps exiting";
     bool hangs = !progress->answers && !alarm->might_migrate_unseen &&
                  is_recent(alarm->node_started_ms, INT64_MAX) &&

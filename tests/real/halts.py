@@ -164,7 +164,7 @@ class Halts:
         text = self.await_situation("skipped", "critical")["text"]
         option, *commands = re.findall(r"`([^`]+)`", text)
         conf = net.home / "agent.conf"
-        conf.write_text(re.sub(r"(?m)^args *=.*", rf"\g<0> {option}", conf.read_text()))
+        conf.write_text(re.sub(r"(?m)^args *=[^;\n]*", rf"\g<0> {option} ", conf.read_text()))
         self.stop_agent()
         operator.start_agent()
         for command in commands:

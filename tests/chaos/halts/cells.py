@@ -58,7 +58,7 @@ class Cause:
 
 SYSTEMD, DOCKER, PROCESS = ({"driver": name} for name in ("systemd", "docker", "process"))
 CAUSES = (
-    Cause("skipped", "exits", ("voted", POOL), alone="version_fails", host=PROCESS),
+    Cause("skipped", "exits", ("voted", POOL), alone="version_fails"),
     Cause("skipped", "no-binary", ("voted",), alone="lacking", host=PROCESS),
     Cause("returning", "exits", KIRA, agents=2),
     Cause("unmanaged", "maintenance", HEIGHTS),
@@ -73,6 +73,7 @@ CAUSES = (
     Cause("behind", "no-peers", alone="cannot_vote", delay_s=5 * MINUTE_S),
     Cause("behind", "setting", alone="version_fails"),
     Cause("behind", "data", HEIGHTS, alone="version_fails"),
+    Cause("behind", "state", ("voted",), alone="version_fails"),
     Cause("disagreement", "app-hash"),
     Cause("disagreement", "genesis", ("fork",), host=PROCESS, agents=2),
     Cause("version_fails", "exits", (*KINDS, POOL)),

@@ -98,12 +98,17 @@ class Operator:
         arguments = [*ARGUMENTS, *words]
         self.host.recorder.note(Event.SKIP_OPTION_ADDED)
         self.host.driver.set_arguments(arguments)
+        if not self.host.driver.agent_runs_node:
+            return
         (CONFIG.parent / "conf.d").mkdir(exist_ok=True)
         (CONFIG.parent / "conf.d/skip.conf").write_text(
             f"[process]\nargs = {' '.join(arguments)}\n"
         )
         await restart_agent(self.host, 0)
         await asyncio.sleep(STARTING_S)
+
+    async def link_first_version(self, _: re.Match[str]) -> None:
+        self.host.driver.switch_by_hand(self.first_target)
 
     async def correct_setting(self, match: re.Match[str]) -> None:
         if "min gas price" in match.string:
@@ -180,6 +185,7 @@ class Operator:
 DEEDS: dict[str, Deed] = {
     r"`(?:sudo )?(stagger (?!upgrade trust)[^`]+)`": Operator.type_quoted,
     r"`(--unsafe-skip-upgrades \d+)`": Operator.add_option,
+    r"`ln -sfn [^`]+`": Operator.link_first_version,
     r"correct that setting": Operator.correct_setting,
     r"`df -h [^`]+`|no room": Operator.make_room,
     r"pre_reinit": Operator.repair_hook,

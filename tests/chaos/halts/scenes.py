@@ -34,9 +34,10 @@ CORRUPT = (
     "Error: failed to initialize database: leveldb: manifest corrupted (field 'comparer'): "
     "missing [file=MANIFEST-000001]"
 )
+WRONG_HASH = f"wrong Block.Header.AppHash.  Expected {'A' * 64}, got {'B' * 64}"
 REJECTION = (
     "ERR prevote step: consensus deems this block invalid; prevoting nil "
-    f'err="wrong Block.Header.AppHash.  Expected {"A" * 64}, got {"B" * 64}" module=consensus'
+    f'err="{WRONG_HASH}" module=consensus'
 )
 # These files are in the data, so they leave with those.
 DAMAGE, DIVERGENCE = (HOME / "data/application.db" / name for name in ("damage", "divergence"))
@@ -102,17 +103,24 @@ class WrongHash(Fault):
             node.puppet.say(REJECTION)
 
 
+class Divergence(WrongHash):
+    """The others continue, so the node exits at their first block."""
+
+    situation = "version_fails"
+
+    async def behave(self, node: Node) -> None:
+        DIVERGENCE.touch()
+        await asyncio.sleep(1)
+        raise Panic(WRONG_HASH)
+
+
 class StateAhead(Fault):
     """An attempt that the network has abandoned has left this signing state."""
 
     situation = "cannot_vote"
-    height = 0
 
     def applies_to(self, node: Node) -> bool:
-        if not self.height:
-            self.height = node.mark.height + 20
-            node.disks.state_file.write_text(format_signing_state(self.height))
-        return node.disks.read_signing_state()[0] >= self.height
+        return node.disks.read_signing_state()[0] > node.mark.height + 1
 
     async def behave(self, node: Node) -> None:
         node.serve()
@@ -124,6 +132,7 @@ FAULTS: dict[str, type[Fault]] = {
     "setting": MissingSetting,
     "data": CorruptData,
     "app-hash": WrongHash,
+    "state": Divergence,
     "signing-state": StateAhead,
 }
 
@@ -344,6 +353,10 @@ class Scene:
             signer.is_away and host.has_started(NAME) and not host.nodes.is_loading
         )
 
+    async def cause_signing_state(self, host: HaltHost) -> None:
+        await asyncio.sleep(0.1)  # the node copies its last signing state
+        host.disks.state_file.write_text(format_signing_state(self.cluster.height + 20))
+
     async def cause_no_block(self, host: HaltHost) -> None:
         """All validators are back and prevote, and their consensus gets no further."""
         cluster = self.cluster
@@ -365,7 +378,7 @@ class Scene:
 
     async def upgrade_by_hand(self) -> None:
         """Does what the operator has kept for himself, as KIRA.md and UPGRADE.md say."""
-        host, self.is_done_by_hand = self.host, True
+        host, self.is_done_by_hand = self.host, self.cause != "maintenance"
         if self.cause == "maintenance":
             await require(host, "stagger unpause")
         elif self.cause == "at-height-no":

@@ -8,9 +8,9 @@ from collections.abc import Awaitable, Callable
 from dataclasses import replace
 from pathlib import Path
 
-from ..history import FIRST_CHAIN, FOREVER, Event, Version
+from ..history import FIRST_CHAIN, FOREVER, Event, Run, Version
 from ..host.disks import USUAL_STATE_FILE, format_signing_state
-from ..host.node import Node, Nodes
+from ..host.node import Node, Nodes, replace_file
 from ..machine.clock import now
 from ..machine.processes import list_processes, read_arguments, send_signal
 from ..machine.puppets import Puppet
@@ -21,7 +21,7 @@ from ..networks.cluster import Cluster
 from ..networks.history import FIRST_SOFTWARE, Upgrade
 from ..networks.host import PACES, NetworkHost
 from ..networks.layout import Layout, read_layout
-from ..networks.node import NetworkNodes
+from ..networks.node import NetworkNode, NetworkNodes
 from ..networks.plain import PlainNode
 
 NAME = "v0.4.14"  # of the plan, and of its release
@@ -38,6 +38,17 @@ class Fault:
 
     async def behave(self, node: Node) -> None:
         raise NotImplementedError
+
+
+class HaltNode(NetworkNode):
+    def serve(self, fault: str = "") -> None:
+        """A real node writes its signing state before it votes, and this one copies it afterwards.
+        An agent allows for that only once its node has a block, so the first is written ahead."""
+        super().serve(fault)
+        start = self.start
+        if start.genesis and start.has_empty_data and start.has_local_key and not fault:
+            height = max(start.genesis.first_height, self.disks.read_signing_state()[0])
+            replace_file(self.disks.state_file, format_signing_state(height), self.disks.user)
 
 
 class HaltNodes(NetworkNodes):
@@ -60,6 +71,9 @@ class HaltNodes(NetworkNodes):
             await (flaw.behave if flaw and self.is_flawed else behave)(node)
 
         return await super().play(puppet, version, load_and_behave)
+
+    def create_node(self, puppet: Puppet, run: Run) -> NetworkNode:
+        return HaltNode(self, puppet, run)
 
     async def load(self, node: Node) -> None:
         """A start that is interrupted has to begin again."""
@@ -134,6 +148,8 @@ class HaltHost(NetworkHost):
             truths.add("working")  # it has just been started
         if not is_held_up and cluster.is_kira and not nodes.is_loading and not self.is_serving():
             truths.add("too_few")  # its agent might wait for the others' reports
+        if "disagreement" in truths and self.is_serving() and not cluster.is_continuing():
+            truths.add("too_few")  # the devnet's node casts no vote, where a real one votes for nil
         if is_held_up and cluster.is_continuing():
             truths.add("behind")
         if cluster.has_skipped and cluster.is_continuing():
