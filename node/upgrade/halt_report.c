@@ -81,11 +81,13 @@ enum outlook_part halt_classify_voter(const struct halt *halt, uint32_t who)
 {
     const struct chain_facts *facts = agent_facts(halt->agent);
     const struct chain_ballot *ballot = plan_find_ballot(facts, &facts->next);
+    enum roll_word counted = halt->voters.voices[who].record.word;
     struct statement statement;
+    /* The roll takes a record a moment late, so before the halt its word might not fit the note. */
     if (who == halt->voters.self)
         statement = build_own_statement(halt);
-    else if (read_voter_statement(halt, who, &statement))
-        statement.words.word = halt->voters.voices[who].record.word;
+    else if (read_voter_statement(halt, who, &statement) && counted > ROLL_READY)
+        statement.words.word = counted;
     return readiness_classify(halt->agent, halt->voters.voters[who].validator, &statement,
                               ballot &&
                                   chain_vote_missing(ballot, halt->voters.voters[who].account));

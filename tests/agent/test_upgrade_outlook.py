@@ -232,6 +232,27 @@ class Releases(Network):
         self.assertGreater(len(self.agent.status()["upgrade"]["programs"]), 1)
 
 
+class FirstTry(Network):
+    count = 2
+
+    def test_its_end_says_for_no_moment_that_the_network_stops(self) -> None:
+        self.start_agents()
+        gate = self.agent.place / "gate"
+        program = self.find_home(self.agents[1]) / f"cosmovisor/upgrades/{GOOD}/bin/node"
+        slow = f'while [ "$1" = version ] && [ ! -e {gate} ]; do sleep 0.5; done'
+        program.write_text(program.read_text().replace("\nexec ", f"\n{slow}\nexec "))
+        self.schedule("--name", GOOD, "--instate", ahead_s=9000)
+        self.wait_for_outlook("unknown", "trying")
+        gate.touch()
+
+        def is_ready() -> bool:
+            outlook = self.agent.status()["outlook"]
+            self.assertNotEqual(outlook["answer"], "stops", outlook["text"])
+            return not outlook["call"]
+
+        poll(is_ready, "the other host is ready", 30, 0.1)
+
+
 class Download(Network):
     def test_one_that_hangs_does_not_hold_back_the_page(self) -> None:
         server = self.enterContext(socket.create_server(("127.0.0.1", 0)))
