@@ -366,19 +366,57 @@ static bool would_own_vote_count(const struct agent *agent, const struct upgrade
            build_own_statement(agent, upgrade, marks).words.word == ROLL_READY;
 }
 
+/* Returns whether a different validator is in a turn, and its host has the binary. */
+static bool is_ready_after_turn(const struct agent *agent, uint32_t index,
+                                const uint8_t plan[STATEMENT_PLAN_SIZE])
+{
+    static const uint8_t none[STATEMENT_PROGRAM_SIZE];
+    const uint8_t *address = view_validator(agent_view(agent), index)->address;
+    struct statement statement;
+    struct record record;
+    if (index == agent->core.self || !read_recent_record(agent, address, plan, &record) ||
+        record.phase < COORD_PAUSING || record.phase > COORD_SETTLING ||
+        !readiness_read_statement(agent, address, plan, &statement))
+        return false;
+    bool lacks_only_node =
+        (host_note_read(&record, plan).marks & HOST_NODE_IS_DOWN) &&
+        (statement.missing & STATEMENT_INTENT_MASK) != STATEMENT_REHEARSAL_FAILED &&
+        memcmp(statement.program, none, sizeof none) != 0;
+    return statement.words.word == ROLL_READY || lacks_only_node;
+}
+
+/* Adds the validators that are out of the set for a turn, and will be ready after it. */
+static void count_returning(const struct agent *agent, const uint8_t plan[STATEMENT_PLAN_SIZE],
+                            struct outlook_tally *tally)
+{
+    const struct view *view = agent_view(agent);
+    for (uint32_t i = 0; i < view_count(view); i++)
+        if (!view_in_set(view, i, height_after(view_head(view), 1)) &&
+            is_ready_after_turn(agent, i, plan))
+            outlook_count(tally, OUTLOOK_READY, view_validator(view, i)->power);
+}
+
+/* Another host's first try or turn lowers the count for a while, which must not let this turn
+ * begin. So such a host counts as ready in `others`. Nothing relies on it in `staying`. */
 bool readiness_is_needed(const struct agent *agent, const struct upgrade_report *upgrade)
 {
     struct outlook_tally others = {.are_votes_unknown = false}, staying = others;
+    uint8_t plan[STATEMENT_PLAN_SIZE];
     uint32_t count = 0;
     if (!is_height_ahead(agent, upgrade) ||
         upgrade->height - view_head(agent_view(agent)).n > OUTLOOK_NEAR_BLOCKS ||
         !would_own_vote_count(agent, upgrade))
         return false;
+    compute_plan_id(upgrade, plan);
+    count_returning(agent, plan, &others);
     struct voice *voices = list_voices(agent, upgrade, &count);
     for (const struct voice *voice = voices; voice < voices + count; voice++) {
         if (voice->index == agent->core.self)
             continue;
-        outlook_count(&others, voice->part, voice->validator->power);
+        bool is_ready_soon =
+            voice->part == OUTLOOK_TRYING || is_ready_after_turn(agent, voice->index, plan);
+        outlook_count(&others, is_ready_soon ? OUTLOOK_READY : voice->part,
+                      voice->validator->power);
         if (!is_about_to_leave(agent, voice->index))
             outlook_count(&staying, voice->part, voice->validator->power);
     }
