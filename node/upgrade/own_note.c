@@ -8,7 +8,9 @@
 #include "node/upgrade/readiness.h"
 
 #define TRYING_MS (INT64_C(15) * 60 * 1000) /* after so long, a person should look */
-#define DOWNLOAD_MIN_MS 30000               /* is granted even if a page is due */
+/* These are granted even if a page is due. The second is longer than a try and its repetition. */
+#define DOWNLOAD_MIN_MS 30000
+#define TRY_MIN_MS 240000
 
 /* --- a binary that is on its way --- */
 
@@ -40,16 +42,22 @@ static bool is_trying_for_height(const struct agent *agent, const struct upgrade
                                              ready_is_trying(agent->upgrade->program.ready));
 }
 
-/* A download that hangs must not hold back the page until it is too late to cancel the plan. A try
- * has timeouts of its own. */
+/* Returns for how long the host counts as trying. What hangs must not hold back a page until it is
+ * too late to act, and a try that has timed out is repeated without an end. */
+static int64_t choose_limit_ms(const struct agent *agent)
+{
+    enum ready_state state = ready_get_state(agent->upgrade->program.ready);
+    if (!agent->upgrade->readiness.is_page_due)
+        return TRYING_MS;
+    if (is_halt_ahead(agent))
+        return state == READY_FETCHING ? DOWNLOAD_MIN_MS : TRY_MIN_MS;
+    return state == READY_UNTRIED ? TRY_MIN_MS : TRYING_MS;
+}
+
 static bool is_within_limit(const struct agent *agent)
 {
     int64_t since_ms = agent->upgrade->readiness.trying_since_ms;
-    int64_t took_ms = since_ms != 0 ? zclock_mono() - since_ms : 0;
-    bool holds_back_page = took_ms >= DOWNLOAD_MIN_MS && is_halt_ahead(agent) &&
-                           ready_get_state(agent->upgrade->program.ready) == READY_FETCHING &&
-                           agent->upgrade->readiness.is_page_due;
-    return took_ms < TRYING_MS && !holds_back_page;
+    return since_ms == 0 || zclock_mono() - since_ms < choose_limit_ms(agent);
 }
 
 /* --- the note --- */

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "node/base/json_value.h"
+#include "node/state/pace.h"
 #include "node/upgrade/internal.h"
 #include "node/upgrade/readiness.h"
 #include "node/upgrade/releases.h"
@@ -68,6 +69,18 @@ static void collect_at_height(const struct agent *agent, const struct upgrade_re
     prospect->tally.awaits_rehearsal = upgrade->name_check.state == REHEARSAL_RUNNING;
     prospect->untried = name_check_qualify_outlook(upgrade);
     prospect->is_needed_back = agent_is_in_maintenance(agent) && prospect_find_need(agent).n > 0;
+}
+
+/* Returns whether this height is so near that a host which is not ready pages. */
+static bool is_page_due_at_height(const struct agent *agent, uint64_t height)
+{
+    if (!agent_is_ready(agent))
+        return false;
+    uint64_t ahead = height_before(height_at(height), view_head(agent_view(agent)).n).n;
+    int64_t blocks = ahead < INT32_MAX ? (int64_t)ahead : INT32_MAX;
+    const struct outlook_timing timing = {.left_ms = blocks * pace_estimate_far_block_ms(agent),
+                                          .cancel_ms = CANCEL_MS};
+    return pace_is_within_burst(pace_measure(agent), blocks) || outlook_is_page_due(&timing);
 }
 
 /* --- a plan with a time --- */
@@ -246,6 +259,7 @@ void prospect_poll_note(struct agent *agent)
     }
     struct upgrade_report upgrade;
     report_collect(agent, &upgrade);
+    state->readiness.is_page_due = is_page_due_at_height(agent, upgrade.height);
     own_note_poll(agent, &upgrade);
     report_release(&upgrade);
 }
