@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "node/backup/fingerprint.h"
 #include "node/base/argv.h"
 #include "node/base/json_value.h"
 #include "node/base/name_text.h"
@@ -45,8 +46,18 @@ static const char *find_image_id(const struct agent *agent)
     return is_used ? image_watch_get(images)->id : "";
 }
 
-/* Writes what a result holds for: the binary's digest or image, and the plan's name. Returns false
- * if the agent has no binary that it could try. */
+/* Returns a number for the libraries and programs that belong to the plan's binary, or 0 if it has
+ * none. */
+static uint64_t fingerprint_companions(const struct agent *agent)
+{
+    char path[COSMOVISOR_PATH_MAX];
+    if (!cosmovisor_binary(&agent->upgrade->program.tree, find_plan_name(agent), path, NULL))
+        return 0;
+    return fingerprint_read_version(path) - fingerprint_read_file(path);
+}
+
+/* Writes what a result holds for: the binary's digest or image, the plan's name, and the binary's
+ * companions. Returns false if the agent has no binary that it could try. */
 static bool identify_subject(const struct agent *agent, char subject[NAME_CHECK_SUBJECT_MAX])
 {
     const struct next_binary *program = &agent->upgrade->program;
@@ -55,10 +66,14 @@ static bool identify_subject(const struct agent *agent, char subject[NAME_CHECK_
     if (!find_plan_name(agent) || get_binary_state(agent) != READY_OK ||
         (!digest && !*find_image_id(agent)))
         return false;
+    uint64_t companions = digest ? fingerprint_companions(agent) : 0;
+    char more[24] = ""; /* without them, the results that 0.6.0 has saved still hold */
     if (digest)
         hex_encode(digest, HASH_SIZE, digits);
-    text_fit(subject, NAME_CHECK_SUBJECT_MAX, "%s %s", digest ? digits : find_image_id(agent),
-             find_plan_name(agent));
+    if (companions != 0)
+        text_fit(more, sizeof more, " %016" PRIx64, companions);
+    text_fit(subject, NAME_CHECK_SUBJECT_MAX, "%s %s%s", digest ? digits : find_image_id(agent),
+             find_plan_name(agent), more);
     return true;
 }
 
