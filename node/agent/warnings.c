@@ -69,14 +69,16 @@ static void warn_of_close_height(const struct agent *agent, const struct agent_r
     core.plan = agent_derive_plan(agent, false);
     core.memory.state = COORD_IDLE;
     core.memory.expected_ms = agent_expected_ms(agent, request);
+    const char *name = find_pending_upgrade(agent);
     if (!coord_is_height_too_close(&core, agent_view(agent)) || core.head.n == core.plan.height.n)
         return;
     json_array_append_new(
-        list, json_sprintf("upgrade %s comes at height %" PRIu64 ", and the chain is at %" PRIu64
-                           ": each transaction, also of this request, makes two blocks. If this "
-                           "validator is not back by then, the chain halts there unless enough of "
-                           "the others are ready",
-                           agent_facts(agent)->next.name, core.plan.height.n, core.head.n));
+        list,
+        json_sprintf("upgrade %s comes at height %" PRIu64 ", and the chain is at %" PRIu64
+                     ": each transaction, also of this request, makes two blocks. If this "
+                     "validator is not back by then, the chain halts there unless enough of "
+                     "the others are ready",
+                     name ? name : agent_facts(agent)->next.name, core.plan.height.n, core.head.n));
 }
 
 json_t *warnings_list_for_request(const struct agent *agent, const struct agent_request *request)
