@@ -109,6 +109,12 @@ class Page(unittest.TestCase):
         self.assertRegex(text, r"bert\s+paused\s+\d\d:\d\d.* UTC")
         self.assertNotEqual(self.read_colour("#all .away"), self.read_colour("#strip i"))
 
+    def test_a_height_is_dated_by_the_pace_that_the_fleet_uses(self) -> None:
+        state = make_state() | {"open": {}, "far_pace": 6000}
+        state["head"]["pace"] = 1000
+        self.show(state)
+        self.assertIn("about 10", self.browser.evaluate("describeWhen(0, 109)"))
+
     def test_a_node_that_is_down_runs_nothing(self) -> None:
         text = self.show(make_state(node={"version": "v1", "answers": False, "down": True}))
         self.assertIn("Version v1 is installed", text)
