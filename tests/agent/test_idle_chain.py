@@ -78,12 +78,15 @@ class Habits(Resting):
 
 
 class Connected(Resting):
-    def start_connected_agents(self, count: int) -> list[Agent]:
+    def start_connected_agents(
+        self, count: int, settings: dict[str, str] | None = None
+    ) -> list[Agent]:
         """The other nodes keep running without an agent."""
         agents: list[Agent] = []
         for number in range(count):
             address = f"tcp://127.0.0.1:{GOSSIP_PORT + number}"
             more = {"gossip.off": None, "gossip.listen": address, "gossip.advertise": address}
+            more |= settings or {}
             if agents:
                 self.others[number - 1].terminate()
                 self.others[number - 1].wait()

@@ -190,13 +190,25 @@ class Mute(Case):
         agent.until(lambda status: status["signing"] and not status["concerns"], "it signs again")
 
 
-class Readiness(idle.Connected):
-    def prepare(self, agent: Agent, software: str) -> None:
+class Prepared(idle.Connected):
+    def prepare(self, agent: Agent, software: str, *options: str) -> None:
         program = self.net.home / f"dcld-{software}"
         self.net.hand("program", str(program), "--software", software)
-        status, said = agent.command("upgrade", "prepare", "--name", PLAN, "--file", str(program))
+        words = ("upgrade", "prepare", "--name", PLAN, "--file", str(program), *options)
+        status, said = agent.command(*words)
         self.assertEqual(status, 0, said)
 
+    def slow_down_try(self, agent: Agent, seconds: int) -> None:
+        program = self.net.home_of(agent.number) / f"cosmovisor/upgrades/{PLAN}/bin/node"
+        slow = f'[ "$1" = version ] && sleep {seconds}'
+        program.write_text(program.read_text().replace("\nexec ", f"\n{slow}\nexec "))
+
+    def request_long_maintenance(self, agent: Agent) -> None:
+        agent.command("pause", "--expected", "20m", "--reason", "a new disk")
+        agent.until(lambda status: get_reason(status) == "window", "its turn waits")
+
+
+class Readiness(Prepared):
     def test_a_binary_without_the_name_is_not_ready_and_is_still_installed(self) -> None:
         agent = self.start_agent()
         height = self.schedule_upgrade(VOTE_BLOCKS + 2)
@@ -282,13 +294,56 @@ class Readiness(idle.Connected):
             "it advises the end of the maintenance",
         )
 
+    def test_a_first_try_on_another_host_lets_no_waiting_turn_begin(self) -> None:
+        first, second, _ = agents = self.start_connected_agents(3)
+        self.schedule_upgrade(100, node=3)
+        for agent in agents:
+            self.prepare(agent, NEW)
+        self.wait_for_answer(first, "continues")
+        self.request_long_maintenance(first)
+        height = self.net.height(3)
+        self.slow_down_try(second, 60)
+        self.wait_for_answer(first, "unknown")
+        time.sleep(60)
+        self.assertEqual(self.net.height(3), height)
+
+    def test_a_turn_waits_before_an_announced_height_too(self) -> None:
+        first, *_ = agents = self.start_connected_agents(3)
+        for agent in agents:
+            self.prepare(agent, NEW, "--height", "140")
+        idle.wait_long(
+            lambda: (first.status()["outlook"] or {}).get("answer") == "continues", "all are armed"
+        )
+        self.request_long_maintenance(first)
+        first.command("cancel")
+        said = first.command("pause", "--force", "--expected", "20m", "--reason", "a new disk")[1]
+        self.assertRegex(said, rf"upgrade {PLAN}\s+comes at height 140")
+        first.until(lambda status: not status["in_set"], "force goes ahead")
+
+    def test_a_try_that_hangs_does_not_hold_back_the_page(self) -> None:
+        agent = self.start_agent(self.pager)
+        self.prepare(agent, NEW)
+        self.slow_down_try(agent, 9999)
+        self.schedule_upgrade(18)
+        poll(lambda: "critical its node is not ready" in self.sent.read_text(), "a page", 300, 5)
+
+    def test_a_rehearsal_holds_for_the_program_behind_a_script(self) -> None:
+        agent = self.start_agent()
+        program = self.place_version(f"upgrades/{PLAN}", NEW)
+        behind = program.rename(program.with_name("dcld"))
+        program.write_text(f'#!/bin/sh\nexec {behind} "$@"\n')
+        program.chmod(0o755)
+        self.schedule_upgrade(1000)
+        agent.says("the check of its binary: passed")
+        behind.unlink()
+        self.net.hand("program", str(behind), "--software", f"{NEW}-no-handler")
+        agent.until(lambda status: status["upgrade"]["program"] == "unfit", "it lacks the name")
+
     def test_a_slow_first_try_is_not_known_yet(self) -> None:
         first, *_ = agents = self.start_connected_agents(3)
         for agent in agents:
             self.prepare(agent, NEW)
-            program = self.net.home_of(agent.number) / f"cosmovisor/upgrades/{PLAN}/bin/node"
-            slow = '[ "$1" = version ] && sleep 60'
-            program.write_text(program.read_text().replace("\nexec ", f"\n{slow}\nexec "))
+            self.slow_down_try(agent, 60)
         self.schedule_upgrade(18, node=3)
         answers = set()
 
@@ -328,3 +383,23 @@ class Readiness(idle.Connected):
         for agent in agents:
             agent.command("upgrade", "prepare", "--name", PLAN, "--file", str(program))
         self.assertIn("was not tried", self.wait_for_answer(agents[0], "continues"))
+
+
+class TwoTurns(Prepared):
+    validators = 7  # two can be out at once
+
+    def test_a_short_turn_lets_no_waiting_one_begin(self) -> None:
+        """Five are ready and needed. While one of them is out, the count is not enough."""
+        first, second, *_ = agents = self.start_connected_agents(5, {"charter.reserve": "0"})
+        self.schedule_upgrade(140, node=6)
+        for agent in agents:
+            self.prepare(agent, NEW)
+        self.wait_for_answer(first, "continues")
+        self.request_long_maintenance(first)
+        second.command("pause", "--stop", "--expected", "1m", "--reason", "a cable", "--wait")
+        second.until(lambda status: not status["in_set"], "it is out")
+        time.sleep(50)
+        self.assertEqual((first.status()["in_set"], get_reason(first.status())), (True, "window"))
+        second.command("unpause", "--wait")
+        self.wait_for_answer(first, "continues")
+        self.assertTrue(first.status()["in_set"])

@@ -20,13 +20,14 @@ OLD, NEW, PLAN = "1.5.2", "1.6.0", "v1.6.0"
 
 class Case(unittest.TestCase):
     block_time = "1s"
+    validators = 4
 
     def start_network(self, chain: str, *options: str) -> None:
-        """Starts three validators. The first one's node is left to its agent."""
+        """Starts the validators. The first one's node is left to its agent."""
         self.net = self.enterContext(
             Devnet(
                 chain,
-                4,
+                self.validators,
                 "--block-time",
                 self.block_time,
                 "--timeout-propose",
@@ -53,7 +54,7 @@ class Case(unittest.TestCase):
                 stdout=subprocess.DEVNULL,
                 stderr=subprocess.DEVNULL,
             )
-            for number in (1, 2, 3)
+            for number in range(1, self.validators)
         ]
 
     def stop_others(self) -> None:
