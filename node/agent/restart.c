@@ -44,7 +44,9 @@ bool restart_takes_request(const struct agent *agent, const struct agent_request
     bool is_down = agent->runtime && runtime_health(agent->runtime) == RUNTIME_DOWN;
     bool is_silent = agent->alarm.is_silent && !unseen_is_node_signing(agent);
     bool is_useless = is_silent || is_down || agent->guard.signing.needs_restart;
-    return (is_in_halt || (is_useless && is_core_unable(agent))) &&
+    bool is_down_at_height = is_down && agent->node.awaits_upgrade && !agent->node.halted &&
+                             !agent_upgrade_has_node(agent) && !agent_is_in_maintenance(agent);
+    return (is_in_halt || is_down_at_height || (is_useless && is_core_unable(agent))) &&
            !group_explain_no_stop(agent).code;
 }
 

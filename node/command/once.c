@@ -162,7 +162,11 @@ static void write_news(const struct once *once, struct span clause, char news[ON
     *news = '\0';
     for (const char *at = clause.text; at < end;) {
         struct span part = take_part(at, end);
-        bool is_new = is_advice(part) ? !is_rest_said(once, at, end) : !is_said(once, part);
+        /* A short end belongs to what introduces it, as in "missing: anna". */
+        bool is_end = part.text + part.length >= end && !*news &&
+                      (at > clause.text || memchr(part.text, ':', part.length));
+        bool is_new =
+            is_advice(part) || is_end ? !is_rest_said(once, at, end) : !is_said(once, part);
         if (is_advice(part))
             part.length = (size_t)(end - at);
         if (is_new) {

@@ -83,6 +83,18 @@ static bool is_backup_of_halt(const struct backup *backup, const char *path,
            strcmp(mark.label, replaced) == 0 && !cosmovisor_is_current(&backup->tree, replaced);
 }
 
+/* Returns the same for an announced upgrade whose version is installed, and has not signed yet. */
+static bool is_backup_of_present_halt(const struct settings *settings, const char *path)
+{
+    uint64_t height = backup_facts_read(path).height;
+    struct agreed_record pending;
+    struct fault unused;
+    RIGHTS_OF_AGENT(settings_find_agent_dir(settings));
+    return agreed_record_load(settings_find_agent_dir(settings), &pending, &unused) &&
+           pending.stage == AGREED_INSTALLED && height + 1 >= pending.plan.height &&
+           height <= pending.plan.height;
+}
+
 /* Returns whether the agent can take the backup's version through the only upgrade since once
  * more. It has to arm the node before any start, so it must run the node itself. */
 static bool can_repeat_upgrade(const struct settings *settings, const struct backup *backup,
@@ -187,7 +199,8 @@ bool restore_judge_risks(const struct settings *settings, const struct backup *b
     bool has_warned = warn_of_sidecar(backup->data, &locks, SIDECAR_DEPTH);
     has_warned |= warn_if_chain_has_halted(settings);
     bool is_guided = later.announced && !request->is_forced;
-    if (is_guided && is_backup_of_halt(backup, path, &later)) {
+    if ((is_guided && is_backup_of_halt(backup, path, &later)) ||
+        (!request->is_forced && is_backup_of_present_halt(settings, path))) {
         request->version = "";
     } else if (later.announced &&
                !(is_guided && can_repeat_upgrade(settings, backup, path, &later) &&

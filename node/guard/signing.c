@@ -182,11 +182,14 @@ static bool return_to_operators_file(struct agent *agent, const json_t *fallback
     struct signing_state file;
     bool is_read = signing_state_read(s->path, &file), is_missing = is_read && !file.content;
     bool has_copy = is_read && is_file_put_back(s, &file);
+    /* A node that stands has read its state before the operator replaced the file. */
+    bool is_replaced = is_read && signing_is_lower(file.point, s->copy.point) &&
+                       agent->guard.progress.answers && guard_is_node_stalled(agent);
     signing_state_clear(&file);
     if ((has_copy || is_missing) &&
         !signing_state_write(s->path, has_copy && s->replaced ? s->replaced : fallback, fault))
         return false;
-    s->needs_restart = has_copy && !guard_is_node_down(agent);
+    s->needs_restart = (has_copy || is_replaced) && !guard_is_node_down(agent);
     guard_drop_signing_copy(agent);
     return true;
 }

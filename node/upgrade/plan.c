@@ -94,13 +94,30 @@ uint64_t plan_compute_fingerprint(const struct query_plan *plan)
                          : 0;
 }
 
-bool plan_is_past(const struct agent *agent, const struct query_plan *plan)
+/* Returns the block two below the latest, or NULL. A chain that halts for a plan has none such from
+ * after the plan's time. */
+static const struct view_pulse *find_settled_pulse(const struct agent *agent)
 {
     const struct view *view = agent_is_ready(agent) ? agent_view(agent) : NULL;
-    const struct view_pulse *pulse =
-        view && view_head(view).n > 2 ? view_pulse(view, height_before(view_head(view), 2)) : NULL;
+    return view && view_head(view).n > 2 ? view_pulse(view, height_before(view_head(view), 2))
+                                         : NULL;
+}
+
+bool plan_is_past(const struct agent *agent, const struct query_plan *plan)
+{
+    const struct view_pulse *pulse = find_settled_pulse(agent);
     return plan_get_method(plan) == METHOD_HALT && plan->instate && pulse &&
            pulse->time.ms >= chain_upgrade_time(plan).ms;
+}
+
+const struct query_plan *plan_find_open(const struct agent *agent)
+{
+    const struct query_plan *plan = plan_find_coming(agent_facts(agent));
+    const struct query_plan *executed = &agent_facts(agent)->current;
+    if (!plan && plan_get_method(executed) == METHOD_HALT && executed->instate &&
+        find_settled_pulse(agent))
+        plan = executed;
+    return plan && !plan_is_past(agent, plan) ? plan : NULL;
 }
 
 const struct query_plan *plan_find_scheduled(const struct agent *agent, enum upgrade_method way)

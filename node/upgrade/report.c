@@ -179,12 +179,11 @@ const char *report_explain_unmanaged(const struct agent *agent)
 /* Describes KIRA's coming plan, if this agent leaves upgrades to its operator. */
 static void fill_unmanaged(const struct agent *agent, struct upgrade_report *report)
 {
-    const struct query_plan *plan =
-        report_explain_unmanaged(agent) ? plan_find_coming(agent_facts(agent)) : NULL;
+    const struct query_plan *plan = report_explain_unmanaged(agent) ? plan_find_open(agent) : NULL;
     char text[UPGRADE_TEXT_MAX];
-    if (!plan || plan_is_past(agent, plan))
+    if (!plan)
         return;
-    report->is_proposed = !agent_facts(agent)->next.present;
+    report->is_proposed = plan != &agent_facts(agent)->next && plan != &agent_facts(agent)->current;
     report->kind = report->is_proposed ? "proposed" : chain_upgrade_kind(plan);
     snprintf(text, sizeof text, "upgrade %s %s %s, and this agent does not install it", plan->name,
              report->is_proposed ? "is proposed for" : "comes at",

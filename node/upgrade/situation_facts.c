@@ -224,12 +224,15 @@ static bool is_node_held_at_height(const struct agent *agent)
 
 /* Returns why the version exits or hangs, or NULL. The pause between its starts can be long, so one
  * that keeps exiting has to stay up for a while before its work is believed. The failure of an
- * earlier try is kept until the start has ended, and says nothing about a new installation. */
+ * earlier try is kept until the start has ended, and says nothing about a new start. */
 static const char *explain_failure_at_height(const struct agent *agent)
 {
     const char *failure = agent->upgrade->at_height.failure.text;
     const char *last_exit = agent->guard.cause.last_exit;
-    bool is_starting = at_height_is_switching(agent) && agent->node.step == STEP_START;
+    bool is_starting =
+        (at_height_is_switching(agent) && agent->node.step == STEP_START) ||
+        (runtime_health(agent->runtime) == RUNTIME_UP && !agent->guard.progress.answers &&
+         (agent->alarm.is_loading || is_recent(agent->alarm.node_started_ms, BEGINS_MS)));
     if (*failure && !(is_starting && agent->guard.cause.exits == 0))
         return failure;
     bool is_in_doubt = guard_is_crashing(agent) && !agent->guard.progress.answers &&
@@ -538,9 +541,10 @@ static bool gather_after_missed_switch(const struct agent *agent,
 
 static bool has_halted_unmanaged(const struct agent *agent)
 {
-    const struct query_plan *plan = plan_find_scheduled(agent, METHOD_HALT);
-    return plan && upgrade_now(agent).ms >= chain_upgrade_time(plan).ms &&
-           guard_is_node_stalled(agent);
+    const struct query_plan *plan = plan_find_open(agent);
+    return plan && plan_get_method(plan) == METHOD_HALT &&
+           upgrade_now(agent).ms >= chain_upgrade_time(plan).ms &&
+           (guard_is_node_stalled(agent) || agent_silent_ms(agent, HALTED_MS) > 0);
 }
 
 static bool gather_by_subject(const struct agent *agent, const struct upgrade_report *report,

@@ -146,6 +146,14 @@ static void track_progress(struct agent *agent, const struct upgrade_report *rep
         watch->worked_ms = now_ms;
 }
 
+/* Returns for how long the node can have logged something unread: its log is searched only after
+ * half a minute without a block. */
+static int64_t measure_unread_ms(const struct agent *agent)
+{
+    int64_t running_ms = zclock_mono() - agent->alarm.node_started_ms;
+    return running_ms < HALTED_MS ? running_ms : HALTED_MS;
+}
+
 static void track_others_and_vote(struct agent *agent, const struct situation_facts *facts)
 {
     struct situation_watch *watch = &agent->upgrade->situation;
@@ -158,7 +166,8 @@ static void track_others_and_vote(struct agent *agent, const struct situation_fa
     if (facts->of.is_return && agent->upgrade->halt.core.memory.state == LADDER_FAILED)
         watch->others_height = 0; /* the next attempt has heights of its own */
     if (facts->of.muteness != watch->muteness && !is_still_alone)
-        watch->mute_ms = now_ms;
+        watch->mute_ms =
+            now_ms - (facts->of.muteness == MUTE_SIGNER ? measure_unread_ms(agent) : 0);
     watch->muteness = facts->of.muteness;
 }
 

@@ -72,8 +72,12 @@ void supervised_add_facts(struct agent *agent)
         runtime_traits(agent->runtime)->runs_commands
             ? guard_is_signer_away(agent) /* only the log shows that it was not stopped */
             : runtime_health(agent->runtime) == RUNTIME_DOWN && runtime_has_exited(agent->runtime);
-    facts->needs_start = life_awaits_upgrade(life) &&
-                         (!life->has_started || (facts->node == HEIGHT_NODE_ENDS && has_exited));
+    /* The end of a maintenance starts no node that an upgrade has. */
+    bool is_left_down = agent->guard.signing.was_stopped && !agent_is_in_maintenance(agent) &&
+                        runtime_health(agent->runtime) == RUNTIME_DOWN;
+    facts->needs_start =
+        life_awaits_upgrade(life) &&
+        (!life->has_started || is_left_down || (facts->node == HEIGHT_NODE_ENDS && has_exited));
     facts->might_be_past = might_be_past(agent);
     /* Without a tree nothing shows that an old plan was installed, so a halt-height long after it
      * must not make it due. */

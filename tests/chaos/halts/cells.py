@@ -24,7 +24,7 @@ class Row:
 ROWS = {
     "skipped": Row(60),
     "returning": Row(30, ()),
-    "unmanaged": Row(30, ()),
+    "unmanaged": Row(45, ()),
     "lacking": Row(60),
     "behind": Row(90),
     "disagreement": Row(60),

@@ -21,6 +21,7 @@ class Look:
     at: float
     truths: frozenset[str]  # all rows that apply; none once the node follows the chain again
     status: dict[str, Any] | None  # None: the agent has got no time
+    takes_blocks: bool = False
 
     @property
     def named(self) -> str | None:
@@ -91,8 +92,12 @@ class Record:
 
 def check_halt_is_named(record: Record) -> Iterator[Violation]:
     true_at: dict[str | None, float] = dict.fromkeys((None, "working"), record.looks[0].at)
-    memory_s = MEMORY_S + record.cell.delay_s
+    # A cure shows only when the node has started with it.
+    memory_s = MEMORY_S + record.cell.delay_s + record.cell.slow_s
+    joined_at = next((look.at for look in record.looks if look.takes_blocks), FOREVER)
     for look in record.looks:
+        if look.takes_blocks:
+            true_at |= {None: look.at, "working": max(joined_at, true_at["working"])}
         true_at |= dict.fromkeys([*look.truths, "unknown"] if look.truths else [None], look.at)
         if look.status and look.at - true_at.get(look.named, -FOREVER) > memory_s:
             kind = "a false situation is named" if look.named else "no situation is named"

@@ -134,8 +134,8 @@ class Operator:
         host = self.host
         await host.agent.stop()
         await host.stop_node_by_hand()
-        await self.type("stagger backup restore latest")
-        if not host.driver.agent_runs_node:
+        said = await self.type("stagger backup restore latest")
+        if not host.driver.agent_runs_node and "the installed version stays" not in said:
             host.driver.switch_by_hand(self.first_target)
         host.agent.start()
         await asyncio.sleep(STARTING_S)

@@ -57,7 +57,7 @@ async def watch(host: HaltHost, record: Record) -> None:
     while True:
         is_stalled = any(stall.until > now() for stall in host.history.stalls)
         status = None if is_stalled else await host.agent.ask_status()
-        record.looks.append(Look(now(), host.list_truths(), status))
+        record.looks.append(Look(now(), host.list_truths(), status, host.takes_blocks()))
         if host.follows() and host.signs_steadily(2):
             record.followed_at = min(record.followed_at, now())
         is_long = record.cell.cause.is_long and now() > record.compute_due() + 2 * STAY_S

@@ -128,6 +128,10 @@ class HaltHost(NetworkHost):
         blocks = self.history.blocks
         return self.cluster.is_continuing() and blocks[-1].signed
 
+    def takes_blocks(self) -> bool:
+        """Returns whether its node has a block from after the halt, even if it signs none yet."""
+        return self.is_serving() and self.cluster.is_continuing() and self.list_truths() <= {"working"}
+
     def list_truths(self) -> frozenset[str]:
         """Returns all rows that apply to this host now, but for "unknown", which only a scene can
         make the right answer."""
@@ -148,8 +152,8 @@ class HaltHost(NetworkHost):
             truths.add("working")  # it has just been started
         if not is_held_up and cluster.is_kira and not nodes.is_loading and not self.is_serving():
             truths.add("too_few")  # its agent might wait for the others' reports
-        if "disagreement" in truths and self.is_serving() and not cluster.is_continuing():
-            truths.add("too_few")  # the devnet's node casts no vote, where a real one votes for nil
+        if truths & {"disagreement", "cannot_vote"} and not cluster.is_continuing():
+            truths |= {"too_few"} if self.is_serving() else set()  # its own vote is lacking
         if is_held_up and cluster.is_continuing():
             truths.add("behind")
         if cluster.has_skipped and cluster.is_continuing():
