@@ -131,17 +131,17 @@ void concerns_check_outlook(const struct agent *agent, const struct upgrade_repo
 void concerns_check_loss(const struct agent *agent, struct concerns *all)
 {
     char about[MESSAGE_ABOUT_MAX];
+    if (!agent->upgrade || !loss_is_halt_ahead(agent) || loss_find_at_stake(agent) == 0 ||
+        loss_awaits_export(agent))
+        return;
     json_t *loss = loss_describe_coming(agent);
-    if (json_array_size(json_object_get(loss, "modules")) > 0 && loss_is_halt_ahead(agent) &&
-        !loss_awaits_export(agent)) {
-        snprintf(about, sizeof about, "loss in %.100s", in_text(loss, "name"));
-        struct concern *concern = concern_add(
-            all, MESSAGE_CARE, MESSAGE_WARNING, about, 0, "upgrade %s can lose state: %s",
-            name_shorten(in_text(loss, "name")).text, in_text(loss, "text"));
-        if (concern) {
-            concern->whose = CONCERN_UPGRADE;
-            concern->once = true;
-        }
+    snprintf(about, sizeof about, "loss in %.100s", in_text(loss, "name"));
+    struct concern *concern =
+        concern_add(all, MESSAGE_CARE, MESSAGE_WARNING, about, 0, "upgrade %s can lose state: %s",
+                    name_shorten(in_text(loss, "name")).text, in_text(loss, "text"));
+    if (concern) {
+        concern->whose = CONCERN_UPGRADE;
+        concern->once = true;
     }
     json_decref(loss);
 }
