@@ -135,9 +135,10 @@ class Images(unittest.TestCase):
 
     def test_the_image_for_a_replaced_switch_yields_to_that_of_a_new_switch(self) -> None:
         self.prepare_first_plan("--instate")
+        self.engine.images[IN_REGISTRY] = PLANNED  # the stand-in's command does not pull
         self.propose("--instate", *RESOURCE, proposal=2, confirms=False)
         self.agent.says("that of an earlier plan")
-        self.agent.asked(lambda: self.engine.images["upgrade:v2"] == PLANNED, "the tag moves")
+        self.agent.asked(lambda: self.engine.find_image("upgrade:v2") == PLANNED, "the tag moves")
         self.wait_for_row("binary", "ok", "ahead")
 
     def test_an_image_that_is_prepared_for_the_new_plan_is_installed(self) -> None:
