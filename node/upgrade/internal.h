@@ -94,8 +94,8 @@ bool plan_is_cancellation_known(const struct agent *agent, struct instant due);
 /* Returns KIRA's scheduled plan, or else a proposed one, of which one that has passed comes first.
  * Returns NULL if there is none. */
 const struct query_plan *plan_find_coming(const struct chain_facts *facts);
-/* Returns that plan unless it is past, or else a switch that an upgraded node has executed and after
- * which the chain has not continued yet; or NULL. */
+/* Returns that plan unless it is past, or else a switch that an upgraded node has executed and
+ * after which the chain has not continued yet; or NULL. */
 const struct query_plan *plan_find_open(const struct agent *agent);
 /* Returns the first plan with a time that is not scheduled yet, or NULL. */
 const struct query_plan *plan_find_proposed(const struct chain_facts *facts);

@@ -130,7 +130,9 @@ class HaltHost(NetworkHost):
 
     def takes_blocks(self) -> bool:
         """Returns whether its node has a block from after the halt, even if it signs none yet."""
-        return self.is_serving() and self.cluster.is_continuing() and self.list_truths() <= {"working"}
+        return (
+            self.is_serving() and self.cluster.is_continuing() and self.list_truths() <= {"working"}
+        )
 
     def list_truths(self) -> frozenset[str]:
         """Returns all rows that apply to this host now, but for "unknown", which only a scene can
