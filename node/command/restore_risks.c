@@ -91,8 +91,7 @@ static bool is_backup_of_present_halt(const struct settings *settings, const cha
     struct fault unused;
     RIGHTS_OF_AGENT(settings_find_agent_dir(settings));
     return agreed_record_load(settings_find_agent_dir(settings), &pending, &unused) &&
-           pending.stage == AGREED_INSTALLED && height + 1 >= pending.plan.height &&
-           height <= pending.plan.height;
+           pending.stage == AGREED_INSTALLED && height + 1 >= pending.plan.height;
 }
 
 /* Returns whether the agent can take the backup's version through the only upgrade since once

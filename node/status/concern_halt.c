@@ -81,6 +81,10 @@ static void report_situation(const struct agent *agent, const struct upgrade_rep
     concern->whose = CONCERN_UPGRADE;
     if (diagnosis->advice == ADVISE_MEND_STEP && upgrade->subject == REPORT_LADDER)
         concern->settle_ms = RETRY_MS;
+    bool has_failed_before =
+        upgrade->facts.known >= SITUATION_LACKING && upgrade->facts.known <= SITUATION_CANNOT_VOTE;
+    if (has_failed_before && diagnosis->level == DIAGNOSIS_INFO)
+        concern->settle_ms = RETRY_MS; /* each new try begins well */
     if (alert.kind == MESSAGE_UNREADY && diagnosis->level == DIAGNOSIS_INFO)
         concern->settle_ms = CONCERN_NEVER_SENT; /* it only finishes later than the others */
 }

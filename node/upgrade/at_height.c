@@ -373,7 +373,7 @@ static void choose_plan(struct agent *agent, const struct height_plan *due)
         at_height->plan = *due;
     else if (agent->owner.life.stage == LIFE_FINAL)
         at_height->plan = agent->owner.life.upgrade;
-    else
+    else if (!at_height_is_stopped_before(agent)) /* upgraded nodes no longer show the plan */
         at_height->plan = find_next_plan(agent);
 }
 

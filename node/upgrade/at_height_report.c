@@ -52,6 +52,13 @@ uint64_t at_height_find_last_old_block(const struct agent *agent)
     return plan->height + (agreed_is_plan(record, plan) && record->sdk != SDK_EXITS);
 }
 
+bool at_height_is_stopped_before(const struct agent *agent)
+{
+    const struct height_plan *plan = &agent->upgrade->at_height.plan;
+    return agent->guard.progress.height + 1 < plan->height && agent_is_in_maintenance(agent) &&
+           guard_chain_height(agent) + 1 >= plan->height;
+}
+
 bool at_height_has_halted(const struct agent *agent)
 {
     const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
@@ -202,6 +209,11 @@ bool at_height_describe(const struct agent *agent, char *text, size_t size)
     else if (at_height_is_on_trial(agent) && !at_height_is_switching(agent))
         snprintf(text, size, "upgrade %s at height %" PRIu64 ": %s", name_shorten(plan->name).text,
                  plan->height, readiness);
+    else if (at_height_is_stopped_before(agent))
+        snprintf(text, size,
+                 "the chain has come to upgrade %s at height %" PRIu64
+                 " while this node is in a maintenance: %s",
+                 name_shorten(plan->name).text, plan->height, readiness);
     else if (at_height_has_halted(agent))
         snprintf(text, size, "the node has halted at height %" PRIu64 " for upgrade %s: %s",
                  plan->height, name_shorten(plan->name).text, readiness);

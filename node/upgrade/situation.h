@@ -62,6 +62,8 @@ struct halt;
 
 /* Returns whether the upgrade that is reported has been installed, and has not succeeded yet. */
 bool at_height_is_on_trial(const struct agent *agent);
+/* Returns whether the chain has come to its height while the node is stopped for a maintenance. */
+bool at_height_is_stopped_before(const struct agent *agent);
 /* Returns the last block that nodes can have stored before they run the new version. */
 uint64_t at_height_find_last_old_block(const struct agent *agent);
 /* These two say in a phrase how far this host is. */

@@ -280,7 +280,8 @@ static bool gather_at_height(const struct agent *agent, const struct upgrade_rep
     const struct situation_watch *watch = &agent->upgrade->situation;
     uint64_t best = guard_chain_height(agent), own = agent->guard.progress.height;
     bool is_left_at_height =
-        !at_height->manages && own <= report->height && at_height->facts.head > report->height;
+        (!at_height->manages && own <= report->height && at_height->facts.head > report->height) ||
+        at_height_is_stopped_before(agent);
     bool follows = at_height_is_on_trial(agent) && !at_height_has_failed(at_height) &&
                    own > at_height_find_last_old_block(agent) && guard_is_node_rising(agent) &&
                    !at_height_is_switching(agent);

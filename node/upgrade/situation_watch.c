@@ -184,7 +184,7 @@ void situation_watch_halt(struct agent *agent)
 {
     struct upgrade_report report;
     struct situation_facts facts;
-    if (!agent_node_or_chain_is_upgrading(agent)) {
+    if (!agent_node_or_chain_is_upgrading(agent) && !at_height_is_stopped_before(agent)) {
         close_watch(agent);
         return;
     }

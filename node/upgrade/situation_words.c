@@ -554,7 +554,10 @@ static struct shell_line advise_by_hand(const struct wording *w)
 {
     if (w->report->asks)
         return SHELL_LINE("stagger", "upgrade", "go");
-    if (w->report->lacks_binary && runtime_driver(w->agent->settings)->starts)
+    enum halt_defect defect = w->facts->of.defect;
+    bool is_binary_good =
+        defect == DEFECT_DATA || defect == DEFECT_SETTING || defect == DEFECT_RESOURCES;
+    if (w->report->lacks_binary && !is_binary_good && runtime_driver(w->agent->settings)->starts)
         return versions_advise(w->agent, w->report->name);
     if (agent_is_in_maintenance(w->agent))
         return SHELL_LINE("stagger", "unpause");
@@ -572,7 +575,9 @@ void situation_add_to_report(const struct agent *agent, struct upgrade_report *r
     report->facts = facts.of;
     report->others_height = facts.others_height;
     report->tells_halt = (report->subject == REPORT_HEIGHT || is_in_attempt(&w)) &&
-                         !halt_has_network_left(agent) && (!is_unmanaged || agent->follow.halted);
+                         !halt_has_network_left(agent) &&
+                         (!is_unmanaged || agent->follow.halted ||
+                          (at_height_is_stopped_before(agent) && facts.of.course == COURSE_UNSEEN));
     if (is_unmanaged)
         report->remedy = advise_by_hand(&w);
     else if (report->tells_halt)

@@ -62,6 +62,7 @@ CAUSES = (
     Cause("skipped", "no-binary", ("voted",), alone="lacking", host=PROCESS),
     Cause("returning", "exits", KIRA, agents=2),
     Cause("unmanaged", "maintenance", HEIGHTS),
+    Cause("unmanaged", "early-maintenance", ("voted",), watch_s=2 * MINUTE_S),
     Cause("unmanaged", "at-height-no", ("voted",), host=SYSTEMD),
     Cause("unmanaged", "mode-off", KIRA, host=PROCESS),
     Cause("lacking", "no-binary", (*KINDS, POOL), host=PROCESS),

@@ -199,6 +199,8 @@ class Scene:
             upgrade.is_scheduled = await vote_for_plan(cluster, upgrade, None, ENROLMENT_S)
             return
         cluster.height = cluster.chains.present.height + AHEAD_BLOCKS
+        if self.cause == "early-maintenance":  # the agent has to read the plan before that
+            cluster.height += AHEAD_BLOCKS
         if kind == "announced":
             for validator in cluster.validators.values():
                 await validator.restart(FIRST_SOFTWARE, "--halt-height", str(cluster.height))
@@ -210,6 +212,7 @@ class Scene:
 
     async def prepare(self, host: HaltHost) -> None:
         """UPGRADE.md and KIRA.md. An announced height is too near for a turn."""
+        cluster = self.cluster
         release = f"{NAME}.1" if self.cause == "genesis" and host is self.host else NAME
         version = host.add_version(NAME, release, {"behaviour": "good"})
         host.history.targets[NAME] = version.name
@@ -222,6 +225,10 @@ class Scene:
             host.stage(version)
         elif option:
             await require(host, f"stagger upgrade prepare --name {NAME} {option}")
+        if self.cause == "early-maintenance":
+            await wait_until(lambda: cluster.chains.present.height + 3 >= cluster.height, FOREVER)
+            await require(host, "stagger pause --force --reason work --expected 2h")
+            host.conditions["unmanaged"] = lambda: not self.has_typed("unpause")
         if self.cause in FAULTS:
             host.nodes.flaw = FAULTS[self.cause]()
 
@@ -378,8 +385,8 @@ class Scene:
 
     async def upgrade_by_hand(self) -> None:
         """Does what the operator has kept for himself, as KIRA.md and UPGRADE.md say."""
-        host, self.is_done_by_hand = self.host, self.cause != "maintenance"
-        if self.cause == "maintenance":
+        host, self.is_done_by_hand = self.host, "maintenance" not in self.cause
+        if not self.is_done_by_hand:
             await require(host, "stagger unpause")
         elif self.cause == "at-height-no":
             await host.stop_node_by_hand()
