@@ -326,6 +326,15 @@ void readiness_add_sums(const struct agent *agent, struct upgrade_report *upgrad
         binary_groups_finish(&binaries, ready_get_digest(agent->upgrade->program.ready));
 }
 
+/* Returns whether this validator's work is over, and it is not in the set again yet. */
+static bool is_returning_to_set(const struct agent *agent)
+{
+    const struct view *view = agent_view(agent);
+    return agent->core.memory.state > COORD_OFFLINE && agent->core.memory.state < COORD_DONE &&
+           agent->core.self < view_count(view) &&
+           !view_in_set(view, agent->core.self, height_after(view_head(view), 1));
+}
+
 bool readiness_visit_validators(const struct agent *agent, const struct upgrade_report *upgrade,
                                 readiness_visitor *visit, void *owner)
 {
@@ -335,6 +344,9 @@ bool readiness_visit_validators(const struct agent *agent, const struct upgrade_
     struct voice *voices = list_voices(agent, upgrade, &count);
     for (const struct voice *voice = voices; voice < voices + count; voice++)
         visit(owner, voice->part, &voice->note, describe_validator(agent, voice->validator));
+    if (is_returning_to_set(agent))
+        visit(owner, OUTLOOK_NOT_SIGNING, &(struct host_note){.is_told = false},
+              describe_validator(agent, view_validator(agent_view(agent), agent->core.self)));
     free(voices);
     return true;
 }
@@ -385,6 +397,20 @@ static bool is_ready_after_turn(const struct agent *agent, uint32_t index,
     return statement.words.word == ROLL_READY || lacks_only_node;
 }
 
+/* Returns whether a different validator's agent has fallen silent, and was ready until then. */
+static bool was_ready_when_heard(const struct agent *agent, const struct voice *voice,
+                                 const uint8_t plan[STATEMENT_PLAN_SIZE])
+{
+    const uint8_t *address = voice->validator->address;
+    uint32_t member = agent->gossip ? gossip_find(agent->gossip, address) : VALIDATOR_NONE;
+    struct statement statement;
+    struct record record;
+    return voice->part == OUTLOOK_SILENT && member != VALIDATOR_NONE &&
+           gossip_record(agent->gossip, member, &record) && statement_read(&record, &statement) &&
+           memcmp(statement.plan, plan, STATEMENT_PLAN_SIZE) == 0 &&
+           statement.words.word == ROLL_READY;
+}
+
 /* Adds the validators that are out of the set for a turn, and will be ready after it. */
 static void count_returning(const struct agent *agent, const uint8_t plan[STATEMENT_PLAN_SIZE],
                             struct outlook_tally *tally)
@@ -396,8 +422,8 @@ static void count_returning(const struct agent *agent, const uint8_t plan[STATEM
             outlook_count(tally, OUTLOOK_READY, view_validator(view, i)->power);
 }
 
-/* Another host's first try or turn lowers the count for a while, which must not let this turn
- * begin. So such a host counts as ready in `others`. Nothing relies on it in `staying`. */
+/* Another host's first try, turn or silence lowers the count for a while, which must not let this
+ * turn begin. So such a host counts as ready in `others`. Nothing relies on it in `staying`. */
 bool readiness_is_needed(const struct agent *agent, const struct upgrade_report *upgrade)
 {
     struct outlook_tally others = {.are_votes_unknown = false}, staying = others;
@@ -413,8 +439,9 @@ bool readiness_is_needed(const struct agent *agent, const struct upgrade_report 
     for (const struct voice *voice = voices; voice < voices + count; voice++) {
         if (voice->index == agent->core.self)
             continue;
-        bool is_ready_soon =
-            voice->part == OUTLOOK_TRYING || is_ready_after_turn(agent, voice->index, plan);
+        bool is_ready_soon = voice->part == OUTLOOK_TRYING ||
+                             is_ready_after_turn(agent, voice->index, plan) ||
+                             was_ready_when_heard(agent, voice, plan);
         outlook_count(&others, is_ready_soon ? OUTLOOK_READY : voice->part,
                       voice->validator->power);
         if (!is_about_to_leave(agent, voice->index))

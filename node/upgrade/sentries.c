@@ -32,6 +32,12 @@ static bool is_name_of_other_validator(const struct agent *agent, const char *na
     return false;
 }
 
+static uint32_t count_members(const struct agent *agent)
+{
+    const struct view *view = agent_is_ready(agent) ? agent_view(agent) : NULL;
+    return view ? view_pulse(view, view_head(view))->members : agent_facts(agent)->record_count;
+}
+
 static bool does_node_seek_peers(const char *home)
 {
     char value[NODE_CONFIG_VALUE_MAX];
@@ -49,17 +55,21 @@ static void on_peers_listed(void *owner, const struct rpc_answer *answer)
                                  .knows_validators = agent_facts(agent)->record_count > 0 &&
                                                      !settings_watches_only(agent->settings),
                                  .seeks_peers = does_node_seek_peers(home)};
+    uint32_t validators = 0;
     watch->ticket = 0;
     if (home)
         witness_read_own_nodes(agent, home);
     for (uint32_t i = 0; i < facts.peers; i++) {
         const json_t *peer = json_array_get(json_object_get(answer->result, "peers"), i);
         facts.own_peers += witness_is_own_node(agent, in_list(ids, i));
-        facts.has_validator |= is_name_of_other_validator(
+        validators += is_name_of_other_validator(
             agent, in_text(json_object_get(peer, "node_info"), "moniker"));
     }
+    /* A few validators can be behind the same sentries. */
+    facts.has_validator = validators > 0 && (validators == facts.peers ||
+                                             3 * (validators + 1) > 2 * count_members(agent));
     if (facts.peers > 0)
-        watch->count = sentries_hide_node(&facts) ? facts.peers : 0;
+        watch->count = sentries_hide_node(&facts) ? facts.peers - validators : 0;
     json_decref(ids);
 }
 

@@ -2,9 +2,9 @@
  * One that lacks the new version relays no vote from the halt on. Neither its RPC nor gossip shows
  * what it has prepared, so the agent names that as not checked.
  *
- * A node that has another validator among its peers depends on no sentry. Otherwise it does if all
- * peers are its operator's own (guard/witness.h). On KIRA and DCL, whose validators know each
- * other, it also does if it has only a few peers, or looks for no more. */
+ * A node depends on no sentry if its peers are all validators, or enough for a block. Otherwise it
+ * does if all peers are its operator's own (guard/witness.h). On KIRA and DCL, whose validators
+ * know each other, it also does if it has only a few peers, or looks for no more. */
 #ifndef STAGGER_NODE_UPGRADE_SENTRIES_H
 #define STAGGER_NODE_UPGRADE_SENTRIES_H
 
@@ -15,7 +15,7 @@ struct agent;
 
 struct sentry_facts {
     uint32_t peers, own_peers;
-    bool has_validator;    /* a peer has the name of a different validator */
+    bool has_validator;    /* such peers have the names of different validators */
     bool knows_validators; /* their names are known at all */
     bool seeks_peers;      /* pex is on */
 };

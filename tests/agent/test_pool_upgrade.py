@@ -307,6 +307,19 @@ class Readiness(Prepared):
         time.sleep(60)
         self.assertEqual(self.net.height(3), height)
 
+    def test_an_agent_that_falls_silent_lets_no_waiting_turn_begin(self) -> None:
+        first, second, _ = agents = self.start_connected_agents(3)
+        self.schedule_upgrade(100, node=3)
+        for agent in agents:
+            self.prepare(agent, NEW)
+        self.wait_for_answer(first, "continues")
+        self.request_long_maintenance(first)
+        height = self.net.height(3)
+        second.stop()
+        time.sleep(150)
+        self.wait_for_answer(first, "unknown")
+        self.assertEqual(self.net.height(3), height)
+
     def test_a_turn_waits_before_an_announced_height_too(self) -> None:
         first, *_ = agents = self.start_connected_agents(3)
         for agent in agents:

@@ -194,8 +194,12 @@ STAND_IN(struct gossip_entry, gossip_entry, const struct gossip *gossip, uint32_
 STAND_IN(bool, readiness_read_statement, const struct agent *agent, const uint8_t *address,
          const uint8_t *plan, struct statement *statement)
 {
-    (void)agent, (void)address, (void)plan;
+    const struct halt_voters *voters = &agent->upgrade->halt.voters;
+    (void)plan;
     *statement = (struct statement){.missing = STATEMENT_CONFIRMED};
+    for (uint32_t i = 0; i < voters->roll.count; i++)
+        if (memcmp(voters->voters[i].validator, address, ADDRESS_SIZE) == 0)
+            statement->words.word = voters->voices[i].record.word;
     return true;
 }
 
