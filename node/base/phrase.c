@@ -18,7 +18,8 @@ static const char *const *const wordings[PHRASE_COUNT] = {
         ANY_OF("cannot allocate memory", "out of memory", "too many open files",
                "resource temporarily unavailable", "fatal error: newosproc", "permission denied"),
     [PHRASE_CANNOT_LOAD] =
-        ANY_OF("exec format error", "version `GLIBC_", "error while loading shared libraries"),
+        ANY_OF("exec format error", "version `GLIBC_", "error while loading shared libraries",
+               "missing dynamic library?"),
     [PHRASE_NEEDS_NEWER_LIBC] = ANY_OF("version `GLIBC_"),
 
     [PHRASE_PANIC] = ANY_OF("panic: ", "fatal error: "),

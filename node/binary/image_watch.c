@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "node/binary/ready_internal.h"
 #include "node/base/errand.h"
 #include "node/base/phrase.h"
 #include "node/base/shell.h"
@@ -81,7 +82,8 @@ static void on_version_ended(void *owner, bool ok, const char *text)
 {
     struct image_watch *watch = owner;
     watch->errand = NULL;
-    watch->cannot_run = !ok && phrase_is_in(watch->line, PHRASE_CANNOT_LOAD);
+    watch->cannot_run =
+        !ok && (phrase_is_in(watch->line, PHRASE_CANNOT_LOAD) || ready_lacks_loader(watch->line));
     if (watch->result.kind == ERRAND_TIMED_OUT)
         watch->repeat_at_ms = zclock_mono() + SLOW_PAUSE_MS;
     stranger_disarm_text(watch->line);
@@ -90,8 +92,10 @@ static void on_version_ended(void *owner, bool ok, const char *text)
     else if (watch->cannot_run)
         text_fit(watch->outcome, sizeof watch->outcome, ", but does not run here: %s", watch->line);
     else
-        text_fit(watch->outcome, sizeof watch->outcome,
-                 "; it could not be tried without the node's mounts: its command version %s", text);
+        text_fit(
+            watch->outcome, sizeof watch->outcome,
+            "; it could not be tried without the node's mounts: its command version %s%s%.150s",
+            text, *watch->line ? "; it says: " : "", watch->line);
     watch->checked_ms = 0;
 }
 
@@ -138,7 +142,9 @@ static void on_pull_ended(void *owner, bool ok, const char *text)
     watch->is_pulling = false;
     watch->pulled_ms = zclock_mono();
     watch->checked_ms = 0;
-    (void)fault_set(&watch->pull_error, "%s", ok ? "it is not there afterwards" : text);
+    (void)fault_set(&watch->pull_error, "%s",
+                    ok ? "it is not there afterwards" : watch->pull.error);
+    (void)text;
 }
 
 /* Pulls the plan's image if that is allowed and due, or else reports how to get an image. */

@@ -235,8 +235,9 @@ static void on_version_command_ended(void *owner, bool ok, const char *text)
     ready->errand = NULL;
     /* The Engine's own status says that the image is missing; any other can come from the missing
      * mounts. */
-    bool proves_nothing =
-        !ok && ready->is_confined && !errand_has_exited_with(ready->result, STATUS_OF_ENGINE);
+    bool proves_nothing = !ok && ready->is_confined &&
+                          !errand_has_exited_with(ready->result, STATUS_OF_ENGINE) &&
+                          !(ready->config.driver_command && ready_lacks_loader(ready->line));
     ready->is_slow = !proves_nothing && ready->result.kind == ERRAND_TIMED_OUT;
     ready->wanted = !ok && !proves_nothing && !ready->is_slow;
     quote_shorten_program_paths(ready->line, ready->path);

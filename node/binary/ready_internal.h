@@ -38,4 +38,7 @@ struct ready {
     bool is_list_unread; /* that has failed */
 };
 
+/* Returns whether a container's last line says that its binary is there, and its loader is not. */
+bool ready_lacks_loader(const char *line);
+
 #endif

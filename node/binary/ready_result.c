@@ -1,5 +1,13 @@
 /* Reports what is known about the binary of an upgrade (ready.h). */
+#include <fnmatch.h>
+
 #include "node/binary/ready_internal.h"
+
+/* For a binary that is missing, the Engine's words begin with `exec:`. */
+bool ready_lacks_loader(const char *line)
+{
+    return fnmatch("exec /*: no such file or directory*", line, 0) == 0;
+}
 
 enum ready_state ready_get_state(const struct ready *ready)
 {

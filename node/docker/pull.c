@@ -41,9 +41,11 @@ static void on_end(void *owner, const struct docker_reply *reply)
     struct docker_pull *pull = owner;
     struct fault fault = {""};
     bool good = reply->ok && pull->error[0] == '\0';
+    if (!reply->ok)
+        (void)text_fit(pull->error, sizeof pull->error, "%s", reply->text);
     if (!good)
         (void)fault_set(&fault, "the image %s could not be fetched: docker pull %s (%.150s)",
-                        pull->image, pull->image, reply->ok ? pull->error : reply->text);
+                        pull->image, pull->image, pull->error);
     pull->done(pull->owner, good, fault.text);
 }
 

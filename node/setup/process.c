@@ -240,6 +240,20 @@ pid_t host_find_parent_script(const struct host *host, pid_t pid)
     return is_script ? (pid_t)about.parent : 0;
 }
 
+/* Returns whether this is the command itself, or has started it, as sudo does. Their arguments can
+ * name a node's command. */
+static bool is_own_or_ancestor(long pid)
+{
+    long one = getpid();
+    for (int depth = 0; depth < 8 && one > 1 && one != pid; depth++) {
+        char path[64];
+        struct process_stat about;
+        snprintf(path, sizeof path, "/proc/%ld/stat", one);
+        one = process_stat(path, &about) ? about.parent : 0;
+    }
+    return one == pid && (pid > 1 || pid == getpid());
+}
+
 void host_add_process_nodes(const struct host *host, struct host_nodes *nodes)
 {
     char path[HOST_PATH_MAX], folder[HOST_PATH_MAX], own[HOST_PATH_MAX];
@@ -249,7 +263,7 @@ void host_add_process_nodes(const struct host *host, struct host_nodes *nodes)
     for (const char *name; (name = disk_next(list)) != NULL;) {
         char *end = NULL;
         long pid = strtol(name, &end, 10);
-        if (*end || pid <= 0 || (host->root_fd < 0 && pid == getpid()))
+        if (*end || pid <= 0 || (host->root_fd < 0 && is_own_or_ancestor(pid)))
             continue;
         snprintf(folder, sizeof folder, "%.4000s/%ld", path, pid);
         add_process_node(host, folder, (pid_t)pid, own, nodes);

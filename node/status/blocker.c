@@ -10,6 +10,7 @@
 #include "node/notify/alerts.h"
 #include "node/upgrade/upgrade.h"
 #include "node/guard/guard.h"
+#include "node/runtime/start_obstacle.h"
 #include "node/state/permit.h"
 #include "node/status/planned.h"
 
@@ -335,6 +336,9 @@ static struct agent_reason explain_return_delay(const struct agent *agent,
     if (was_transaction_refused(agent))
         return reason_format("send", true, "%.250s%s", agent->send.trouble,
                              format_retry_time(agent->core.retry, again));
+    if (!node->reachable && agent->runtime && *runtime_get_start_obstacle(agent->runtime))
+        return reason_format("node", true, "start the node yourself, since %.250s",
+                             runtime_get_start_obstacle(agent->runtime));
     if (!node->known || !node->reachable)
         return reason_format(
             "node", true, "this node does not answer yet%s%s",

@@ -131,7 +131,11 @@ static void add_install_row(const struct checklist_facts *facts, json_t *rows)
         row_add(rows, "install", is_unchecked ? ROW_TASK : ROW_OPEN, "by hand", "%s",
                 facts->by_hand);
     } else if (turn->state) {
-        json_t *row = row_add(rows, "install", turn->level, turn->state, "%s", turn->reason);
+        char line[SHELL_TEXT_MAX];
+        bool has_way = turn->level == ROW_TASK && *shell_write_line(&facts->remedy, line);
+        json_t *row = row_add(rows, "install", turn->level, turn->state, "%s%s%s%s", turn->reason,
+                              has_way ? "; once that is prepared, `" : "", has_way ? line : "",
+                              has_way ? "` requests it" : "");
         if (turn->level == ROW_TASK)
             row_set_command(row, &explain);
     }

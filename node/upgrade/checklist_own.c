@@ -236,6 +236,10 @@ void checklist_add_own_facts(const struct agent *agent, struct checklist_facts *
                       (agent->upgrade->timed || at_height_lacks_version(agent));
     if (runtime_driver(agent->settings)->starts)
         facts->replacement = versions_advise(agent, name);
+    if (upgrade->turn == REPORT_TURN_FAILED && agent->runtime)
+        facts->remedy = SHELL_LINE(
+            "stagger", "reboot", "--to",
+            runtime_traits(agent->runtime)->takes_image ? agent->upgrade->program.image : name);
     if (is_lacking || is_unaccepted)
         facts->binary.command = facts->replacement;
     if (upgrade->announced.is_shown)

@@ -197,4 +197,15 @@ class Images(unittest.TestCase):
         self.type("pause", "--stop", "--reason", "disk", "--wait")
         self.assertEqual([words[0] for words in self.engine.execs], ["sh"])
         self.type("unpause")
-        self.agent.says("start the node in it")
+        self.agent.asked(
+            lambda: "start the node yourself" in self.agent.command("status")[1], "status says so"
+        )
+
+    def test_an_image_without_its_loader_gets_no_turn(self) -> None:
+        self.start("/scaller", "start")
+        with (self.engine.folder / "docker").open("a") as client:
+            client.write('[ "$2" != run ] || ! echo exec /sekaid: no such file or directory\n')
+        self.prepare()
+        self.propose(*ROLLING)
+        self.agent.says("does not run here: exec /sekaid: no such file")
+        self.wait_for_row("install", "waits", "ahead")
