@@ -91,8 +91,11 @@ def judge_answers(history: NetworkHistory, upgrade: Upgrade) -> Violations:
         for status in statuses:
             outlook = status.answer.get("outlook") or {}
             detail = f"host {host.number}: {outlook.get('text')}"
+            # A node without peers does not see the height come, so its own outage has to page.
+            is_cut_off = upgrade.find_gap(host.number) == "no peers"
             alerts = any(
-                one["kind"] in ("few-ready", "unready") and one["level"] == "critical"
+                (is_cut_off or one["kind"] in ("few-ready", "unready"))
+                and one["level"] == "critical"
                 for one in status.answer["concerns"]
             )
             if outlook.get("answer") == "unknown" and not status.answer.get("in_set"):
