@@ -113,10 +113,13 @@ void agent_judge_trial(struct agent *agent, struct coord_node *node)
         node->reachable = node->catching_up = node->key_matches = true;
 }
 
-/* The open draw checks its permit before each stop, and waits for the next one (permit.h). */
+/* The open draw checks its permit before each stop, and waits for the next one (permit.h). That
+ * wait ends if the turn is cancelled. */
 bool agent_has_stop_lost_proof(const struct agent *agent)
 {
     const struct coord *core = &agent->core;
+    if (agent->owner.doing.cause == CAUSE_TURN && core->memory.step == STEP_START)
+        return agent->node.lapsed_ms != 0;
     if (agent->owner.doing.cause != CAUSE_TURN || core->memory.step != STEP_STOP ||
         core->memory.forced || agent_is_follower(agent) || !agent_is_ready(agent) ||
         !agent_in_set(agent))

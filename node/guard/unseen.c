@@ -1,14 +1,26 @@
 /* Weighs the signing state of a node whose blocks the agent does not see (unseen.h). */
 #include "node/guard/unseen.h"
 
+#include "node/base/stall.h"
 #include "node/guard/evidence.h"
 
 #define LATE_BLOCKS 3 /* after so long without a block, or LATE_MS, the view is out of date */
 #define LATE_MS 10000
 
+/* Returns whether the state rises, and has fallen behind the clock in a stall. A chain that needs
+ * this node has waited for it, so that time is never made up. */
+static bool is_rising_since_stall(const struct agent *agent)
+{
+    const struct signing_pace *signing = &agent->guard.silence.signing;
+    return agent->guard.signing.path && !signing->has_skipped &&
+           signing_pace_has_risen(signing, zclock_mono(), agent_pace_ms(agent)) &&
+           stall_has_come_since(signing->level_ms) && !stall_has_come_since(signing->rose_ms);
+}
+
 bool unseen_is_node_voting(const struct agent *agent)
 {
-    return !agent_is_follower(agent) && guard_is_signing_state_rising(agent) &&
+    return !agent_is_follower(agent) &&
+           (guard_is_signing_state_rising(agent) || is_rising_since_stall(agent)) &&
            !rpc_failure_shows_closed_port(agent_get_own_node(agent)->failure);
 }
 

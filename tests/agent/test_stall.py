@@ -186,3 +186,41 @@ def test_late_answers_after_a_stall_stop_no_node_without_a_signing_state(world, 
     assert_node_keeps_signing(world, pid)
     with freeze(pid):
         agent.says("without a turn")
+
+
+def test_a_stop_that_waits_for_a_permit_can_be_cancelled():
+    with World() as world:
+        world.devnet("cosmos", 4, "--block-time", "2s", "--timeout-propose", "1s")
+        began, ends = world.net.home / "began", world.net.home / "ends"
+        world.tool("before", f"touch {began}; until [ -e {ends} ]; do sleep 1; done")
+        agent = start_agent(world, hooks__pre_stop=world.tools / "before", hooks__timeout="90s")
+        pid = world.net.pid(0)
+        with freeze(pid):
+            time.sleep(STALL_S)
+            assert agent.command("reboot")[0] == 0
+            world.until(began.exists, "the stop begins without a turn")
+        time.sleep(2 * TIMEOUT_S)
+        ends.touch()
+        world.until(lambda: "took too long" in agent.command("status")[1], "the stop waits")
+        assert agent.command("cancel")[0] == 0
+        agent.until(lambda status: status["state"] in ("IDLE", "DONE"), "the turn is over")
+        assert_node_keeps_signing(world, pid)
+
+
+def test_a_node_for_which_the_chain_has_waited_is_not_stopped_behind_late_answers(world):
+    """The whole host pauses, so the signing state stays that far behind the clock."""
+    is_late = threading.Event()
+
+    def delay(_, answer):
+        return Reply(envelope(encode(answer).encode()), delay_s=14 if is_late.is_set() else 0)
+
+    methods = ("status", "block", "commit", "header", "blockchain", "abci_info")
+    proxy = world.stack.enter_context(Proxy(world.net.urls[0], dict.fromkeys(methods, delay)))
+    agent, pid = start_agent(world, chain__node=proxy.here), world.net.pid(0)
+    assert agent.command("reboot")[0] == 0
+    is_late.set()
+    time.sleep(STALL_S)
+    with freeze(agent.process.pid), freeze(pid):
+        time.sleep(2 * TIMEOUT_S)
+    time.sleep(STALL_S)
+    assert_node_keeps_signing(world, pid)
