@@ -640,6 +640,7 @@ add_library(stagger_node STATIC
     upgrade/checklist_network.c
     upgrade/checklist_own.c
     upgrade/confirmed.c
+    upgrade/confirmed_proposal.c
     upgrade/target.c
     upgrade/era.c
     upgrade/binary_groups.c

@@ -492,7 +492,7 @@ void plan_requests_poll(struct agent *agent);
  * plans since the agent's start; that one is repeated. */
 void plan_requests_check_before_install(struct agent *agent);
 
-/* --- confirmed.c --- */
+/* --- confirmed.c, confirmed_proposal.c --- */
 
 /* Saves the name and a digest of the resources of the plan that the operator confirms now. Does
  * nothing unless upgrade.mode is ask and a plan is known. */

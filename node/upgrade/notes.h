@@ -1,7 +1,7 @@
 /* Keeps what the agent has found out about KIRA's plans, and cannot ask for again after a restart.
  * It is one JSON object in the agent's folder, and each note says which plan or binary it is about.
  *
- *     confirmed   a proposal that the operator has confirmed during its vote   confirmed.c
+ *     confirmed   a proposal that is confirmed during its vote        confirmed_proposal.c
  *     rehearsed   the result of each part of the rehearsal                     rehearse.c
  *     release     the release that the binary of a fork names                  rehearse.c
  *     previous    a mended build of the old version, brought during a halt     old_version.c
