@@ -1,4 +1,5 @@
 /* Takes the fresh look after a stall, and then lets the core act on it (node/state/look.h). */
+#include "coord/source.h"
 #include "node/agent/internal.h"
 #include "node/status/alarm.h"
 
@@ -19,6 +20,8 @@ static void ask_node_again(struct agent *agent)
     if (agent->feed)
         feed_look(agent->feed);
     alarm_ask_node(agent);
+    if (agent->turn.started && !agent->instance.suspended && !agent->follow.blind)
+        agent_ask_plan(agent);
     if (agent->instance.suspended)
         sight_request_stored(agent);
     else
@@ -29,6 +32,16 @@ static bool has_node_shown_its_head(const struct agent *agent)
 {
     const struct feed_own *own = agent_get_own_node(agent);
     return own->answers && own->seen_ms >= agent->look.asked_ms;
+}
+
+/* A node that has stood still too first shows the block that it was working on. */
+static bool has_node_shown_new_block(const struct agent *agent)
+{
+    if (!agent->follow.ready || !has_node_shown_its_head(agent) ||
+        stall_has_come_since(agent->follow.block_seen_ms))
+        return false;
+    return agent_may_idle(agent) ||
+           source_is_block_recent(agent->alarm.latest.time, agent_now(), agent_pace_ms(agent));
 }
 
 /* Returns whether the sources have said all that they can about a node without a new block. A
@@ -51,11 +64,10 @@ static bool is_look_complete(const struct agent *agent)
     bool is_sight_due = agent->sight.ticket != 0 && agent->sight.answered_ms < agent->look.asked_ms;
     bool has_unread_blocks =
         agent->follow.ready && feed_head(agent->feed).n > view_head(feed_view(agent->feed)).n;
-    bool has_new_block = agent->follow.ready && has_node_shown_its_head(agent) &&
-                         !stall_has_come_since(agent->follow.block_seen_ms);
-    if (is_sight_due || agent->alarm.sight.ticket != 0 || has_unread_blocks)
+    if (is_sight_due || agent->alarm.sight.ticket != 0 || has_unread_blocks ||
+        agent->queries.plan_ticket != 0)
         return false;
-    return has_new_block || is_stillness_confirmed(agent);
+    return has_node_shown_new_block(agent) || is_stillness_confirmed(agent);
 }
 
 /* Ends the look, and gives the core what it has not heard. The alarm comes first, since the node's

@@ -14,6 +14,7 @@
 #define UNATTENDED_HALT_MS 600000
 #define LASTING_SILENCE_MS 60000
 #define PROOF_BLOCKS 3
+#define RINGS_MS 20000 /* with newer evidence, an alarm that rings has not been judged again yet */
 
 /* Returns whether the node has just shown a new block, and is being asked for its signatures. Two
  * late answers in a row take longer than the look after a stall. */
@@ -68,6 +69,7 @@ static bool is_restart_harmless(const struct agent *agent, const struct coord_no
     bool crashes = (guard_is_crashing(agent) || agent_turn_cannot_start(agent)) && !node->reachable;
     bool is_asked = agent->turn.asked_ms > agent->alarm.evidence.made_ms;
     bool is_overdue = is_asked && agent->alarm.answer_for_restart == ALARM_RINGS &&
+                      alarm_measure_evidence_ms(agent) >= RINGS_MS &&
                       !unseen_is_node_signing(agent) && !awaits_signatures(agent);
     if (agent->core.memory.errand != ERRAND_REBOOT)
         return false;
