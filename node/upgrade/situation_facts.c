@@ -232,6 +232,7 @@ static const char *explain_failure_at_height(const struct agent *agent)
     bool is_starting =
         (at_height_is_switching(agent) && agent->node.step == STEP_START) ||
         (runtime_health(agent->runtime) == RUNTIME_UP && !agent->guard.progress.answers &&
+         is_recent(agent->alarm.exits.latest_ms, STEP_PAUSE_MS) && /* a hang shows only later */
          (agent->alarm.is_loading || is_recent(agent->alarm.node_started_ms, BEGINS_MS)));
     if (*failure && !(is_starting && agent->guard.cause.exits == 0))
         return failure;
