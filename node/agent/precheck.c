@@ -198,7 +198,7 @@ json_t *precheck_judge_request(struct agent *agent, const struct agent_request *
     const char *finding = precheck_get_finding(agent, request);
     bool is_barred = *finding && !findings->can_be_repaired;
     if (restart_takes_request(agent, request)) { /* it is stopped only by what its driver refuses */
-        finding = runtime_get_start_obstacle(agent->runtime);
+        finding = agent->runtime ? runtime_get_start_obstacle(agent->runtime) : "";
         is_barred = *finding && request->owner == REQUEST_OF_OPERATOR;
     }
     if (is_barred && !request->force)

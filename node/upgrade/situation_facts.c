@@ -36,6 +36,12 @@ static bool is_recent(int64_t at_ms, int64_t span_ms)
     return at_ms != 0 && zclock_mono() - at_ms < span_ms;
 }
 
+/* A new agent reports before it has a driver. */
+static bool is_node_up(const struct agent *agent)
+{
+    return agent->runtime && runtime_health(agent->runtime) == RUNTIME_UP;
+}
+
 /* Returns after how long without a block a chain counts as standing. */
 static int64_t choose_still_ms(const struct agent *agent)
 {
@@ -231,7 +237,7 @@ static const char *explain_failure_at_height(const struct agent *agent)
     const char *last_exit = agent->guard.cause.last_exit;
     bool is_starting =
         (at_height_is_switching(agent) && agent->node.step == STEP_START) ||
-        (runtime_health(agent->runtime) == RUNTIME_UP && !agent->guard.progress.answers &&
+        (is_node_up(agent) && !agent->guard.progress.answers &&
          is_recent(agent->alarm.exits.latest_ms, STEP_PAUSE_MS) && /* a hang shows only later */
          (agent->alarm.is_loading || is_recent(agent->alarm.node_started_ms, BEGINS_MS)));
     if (*failure && !(is_starting && agent->guard.cause.exits == 0))
@@ -448,8 +454,7 @@ static const char *explain_attempt_failure(const struct agent *agent,
     bool is_past =
         !is_recent(alarm->exits.latest_ms, BEGINS_MS) &&
         (progress->answers ? !is_recent(progress->height_ms, BEGINS_MS) : alarm->is_migrating);
-    bool is_of_steps = !is_recent(alarm->exits.latest_ms, STEP_PAUSE_MS) &&
-                       runtime_health(agent->runtime) == RUNTIME_UP;
+    bool is_of_steps = !is_recent(alarm->exits.latest_ms, STEP_PAUSE_MS) && is_node_up(agent);
     if (summary->ladder->memory.ends >= EXITS_MIN && !is_past && !is_of_steps)
         return *summary->failure ? summary->failure : "it keeps exiting";
     bool hangs = !progress->answers && !alarm->might_migrate_unseen &&

@@ -199,7 +199,7 @@ static void describe_cause(const struct wording *w, char text[PART_MAX])
 /* Returns the step that brings back data which the new version has not touched. */
 static const char *name_way_to_good_data(const struct wording *w)
 {
-    if (runtime_makes_backups(w->agent->runtime))
+    if (!w->agent->runtime || runtime_makes_backups(w->agent->runtime))
         return "restore the backup from before the upgrade";
     return w->facts->of.course == COURSE_UNSEEN ? "load a snapshot from before the upgrade"
                                                 : "load a snapshot from after the upgrade";
@@ -523,7 +523,7 @@ static const char *mention_stopped_node(const struct wording *w)
 {
     const struct agent *agent = w->agent;
     bool is_stopped = w->facts->is_started && agent->upgrade->at_height.is_supervised &&
-                      agent->node.step == STEP_NONE &&
+                      agent->runtime && agent->node.step == STEP_NONE &&
                       runtime_health(agent->runtime) == RUNTIME_DOWN &&
                       !runtime_has_exited(agent->runtime) && !guard_signs_elsewhere(agent);
     return is_stopped && !is_in_attempt(w) && w->diagnosis.situation != SITUATION_SKIPPED

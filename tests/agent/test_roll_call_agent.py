@@ -148,7 +148,7 @@ class Night(unittest.TestCase):
             ["10", "10", "20"],
         )
         self.assertEqual(metrics["stagger_upgrade_power"], "40")
-        self.read_page("#checklist", r"10 of 40[^]*not ready: validator-1\s", "before")
+        self.read_page("#checklist", r"1 of 4 validators[^]*not ready: validator-1\s", "before")
 
     def test_an_upgrade_from_readiness_to_the_first_block(self) -> None:
         seeds: list[str] = []

@@ -49,7 +49,8 @@ SCRIPTS = {
     "--expect work-hides-nothing,stopped-is-seen",
     "chaos_halts": "tests.chaos.halts --build {build}",
     "chaos_old_halts": "tests.chaos.halts --build {build} --released 1847fea "
-    "disagreement/app-hash/voted/alone-quick --expect halt-is-named,halt-pages,advice-leads-out",
+    "disagreement/app-hash/voted/alone-quick working/good/fork/alone-slow "
+    "--expect halt-is-named,halt-pages,advice-leads-out",
     "chaos_calm": "tests.chaos --build {build} --calm",
     "chaos_kills": (
         "tests.chaos --build {build} --kills "
@@ -59,6 +60,7 @@ SCRIPTS = {
         "tests.chaos --build {build} --as-released patch-*,return-*,plan-* --sample 6 --no-shrink"
     ),
     "chaos_updates": "tests.chaos --build {build} --updates * --sample 3 --no-shrink",
+    "chaos_updated_return": "tests.chaos --build {build} --updates way-back-* --no-shrink",
     "chaos_mishaps": (
         "tests.chaos --build {build} --seeds 3504,3511,3518,3532,3534,3591 --no-shrink"
     ),
