@@ -198,8 +198,9 @@ void restart_note_step_end(struct agent *agent, bool ok, uint32_t failed_starts,
         return;
     agent->queries.node_started_ms = zclock_mono();
     upgrade_note_restart(agent);
-    if (agent->desk)
-        agent->desk->restart.stage = RESTART_NOT_TYPED;
+    if (!agent->desk)
+        return;
+    agent->desk->restart.stage = RESTART_NOT_TYPED;
     if (needs_turn)
         agent->desk->restart.ask_for_turn(agent);
 }

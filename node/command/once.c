@@ -68,7 +68,7 @@ static int list_words(struct span span, char words[ONCE_LINE_MAX])
     static const char *const articles[] = {"the ", "its ", "this ", "a "};
     const char *end = span.text + span.length;
     int count = 0;
-    strcpy(words, " ");
+    text_fit(words, ONCE_LINE_MAX, " ");
     for (const char *at = span.text; at < end;) {
         size_t length = strcspn(at, " :;,()`");
         bool is_word = length > 0 && (length > 1 || *at != '.');

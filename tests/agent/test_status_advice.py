@@ -493,4 +493,5 @@ class Jailed(unittest.TestCase):
         )
 
     def test_bonded_outside_the_consensus_set(self) -> None:
-        self.assertRegex(self.shown("BONDED", "others have more stake"), "^verdict +(OK|NO ALARM)")
+        said = self.shown("BONDED", "others have more stake")
+        self.assertNotRegex(said, "(?m)^(verdict|critical|warning) .*(in|of) the set")

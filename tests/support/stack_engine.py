@@ -67,7 +67,7 @@ class StackEngine(socketserver.ThreadingUnixStreamServer):
         self.created += 1
         state = {"Paused": False, "Restarting": False, "ExitCode": 0, "Error": ""}
         policy = {"Name": "always", "MaximumRetryCount": 0}
-        container = {
+        container: dict[str, Any] = {
             "Id": f"{self.created:064x}",
             "Name": f"/{name}",
             "Image": self.find_image(body["Image"]),
