@@ -21,7 +21,7 @@ stagger_pytest(test_chaos_table unit 120 test_table.py)
 stagger_pytest(test_chaos_halts unit 120 test_halts.py)
 stagger_pytest(test_chaos_priority run 120 test_priority.py)
 stagger_script(chaos_few run 600 PROPERTIES COST 60)
-stagger_script(chaos_twice run 600 PROPERTIES COST 20)
+stagger_script(chaos_twice long 600)
 stagger_script(chaos_quiet run 600)
 stagger_script(chaos_table_few run 600)
 
