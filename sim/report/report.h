@@ -21,6 +21,7 @@
 
 #include <stdio.h>
 
+#include "coord/outlook.h"
 #include "sim/model/model.h"
 #include "sim/report/basis.h"
 #include "sim/report/words.h"
@@ -72,6 +73,7 @@ struct report_upgrade {
     double standstill_s;   /* from the halt to the first block that stays; < 0: none came */
     double refused_s; /* from its first block until the last of its nodes took transactions again */
     bool too_late;    /* it stands behind the middle of a trial, where no agent may give up */
+    struct outlook_tally tally; /* who was ready at the halt, as the agents count */
     uint32_t missing[WHY_COUNT];
     uint32_t reboots, rebooted; /* so many were to reboot afterwards, in turns; so many have */
     double reboots_s;           /* until the last of them was back; < 0: none was */

@@ -220,6 +220,19 @@ static void add_sentence(struct sheet *sentences, const char *text, const char *
                   ending);
 }
 
+/* Adds the count and the margin in the agents' words, unless no agent has reported. */
+static void describe_readiness(const struct outlook_tally *tally, struct sheet *sentences)
+{
+    char count[OUTLOOK_TEXT_MAX], number[WORDS_MAX];
+    uint32_t silent = tally->count[OUTLOOK_SILENT];
+    if (tally->count[OUTLOOK_READY] + tally->count[OUTLOOK_UNPREPARED] == 0)
+        return;
+    sheet_add(sentences, "At the halt, %s.", outlook_describe_count(tally, count));
+    if (silent > 0)
+        sheet_add(sentences, "Not checked: %s validator%s for which no agent reports.",
+                  words_number(number, silent), words_plural(silent));
+}
+
 static void describe_upgrade(const struct result *row, struct sheet *sentences)
 {
     char verdict[REPORT_VERDICT_MAX], text[REPORT_VERDICT_MAX + 40], proviso[PROVISO_MAX] = "";
@@ -232,6 +245,7 @@ static void describe_upgrade(const struct result *row, struct sheet *sentences)
     add_sentence(sentences, text, rest, runs ? condition_write_proviso(proviso, row->basis) : "");
     if (rest && !by_absent)
         add_sentence(sentences, rest + 2, NULL, "");
+    describe_readiness(&row->upgrade.tally, sentences);
     if (row->basis && strcmp(row->chain, "kira") == 0)
         condition_add_vote_risk(sentences, row->basis, by_absent);
     if (report_needs_return_by_hand(row))

@@ -219,6 +219,21 @@ static void assign_last_block(struct network *net)
     }
 }
 
+/* Counts the validators as the agents do. Nothing is known of one that is upgraded by hand. */
+static void count_ready_hosts(const struct network *net, struct outlook_tally *tally)
+{
+    for (uint32_t host_id = 0; host_id < net->host_count; host_id++) {
+        const struct network_host *host = &net->hosts[host_id];
+        struct outlook_validator validator = {.is_in_set = true,
+                                              .is_not_signing = !host->node_up,
+                                              .lacks_yes = host->position == VALIDATOR_NONE,
+                                              .host = OUTLOOK_SILENT};
+        if (host->wants_agent && !host->lost)
+            validator.host = host->prepared ? OUTLOOK_READY : OUTLOOK_UNPREPARED;
+        outlook_count(tally, outlook_classify(&validator), host->power);
+    }
+}
+
 /* Halts the old chain: tells the agents, calls the operators who work by hand, and starts the
  * liars. */
 static void on_halt_reached(struct network *net, const struct happening *happening)
@@ -230,6 +245,7 @@ static void on_halt_reached(struct network *net, const struct happening *happeni
         net->over = true;
         return;
     }
+    count_ready_hosts(net, &net->result->upgrade.tally);
     net->halted = true;
     net->block_ms = net->now_ms;
     net->viable_attempt = network_find_viable_attempt(net);

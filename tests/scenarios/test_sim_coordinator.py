@@ -179,6 +179,19 @@ class Votes(unittest.TestCase):
             self.assertEqual("min_validators is 9, above the 7" in said, done == 0)
 
 
+class Readiness(unittest.TestCase):
+    def test_one_run_has_the_count_and_the_margin_in_the_agents_words(self) -> None:
+        for words, count, unchecked in (
+            ("", "5 of 5 validators are ready, and 4 are needed: 1 to spare", False),
+            ("--lost 1", "4 of 5 validators are ready, and 4 are needed: none to spare", True),
+            ("--no-agent 40%", "3 of 5 validators are ready, and 4 are needed: 1 too few", True),
+            ("--no-vote 20%", "4 of 4 validators are ready, and 3 are needed: 1 to spare", False),
+        ):
+            said = simulate(f"--validators 5 --upgrade fork {words}")[1]
+            self.assertIn(f"At the halt, {count}.", said)
+            self.assertEqual("Not checked:" in said, unchecked, said)
+
+
 class Names(unittest.TestCase):
     def test_exactly_those_have_no_agent_in_every_kind_of_run(self) -> None:
         named = f"--genesis net.csv --no-agent 'v7, beta, inc.,{NAMES[2]}' --trace trace"
