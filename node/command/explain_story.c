@@ -15,11 +15,6 @@
 #define STEPS_LAST 12  /* and these */
 #define COUNT_OF(list) (sizeof(list) / sizeof *(list))
 
-static bool has_prefix(const char *text, const char *prefix)
-{
-    return strncmp(text, prefix, strlen(prefix)) == 0;
-}
-
 static const char *get_line(const json_t *said, size_t index)
 {
     return in_text(json_array_get(said, index), "text");
@@ -30,9 +25,10 @@ static const char *get_line(const json_t *said, size_t index)
 static const char *find_halted_upgrade(const char *line)
 {
     static const char at_height[] = " has come, and upgrade ";
-    if (has_prefix(line, "height ") && strstr(line, at_height))
+    if (text_starts_with(line, "height ") && strstr(line, at_height))
         return strstr(line, at_height) + strlen(at_height);
-    bool is_halt = has_prefix(line, "upgrade ") && strstr(line, ": the chain has halted for the");
+    bool is_halt =
+        text_starts_with(line, "upgrade ") && strstr(line, ": the chain has halted for the");
     return is_halt ? line + strlen("upgrade ") : NULL;
 }
 
@@ -41,7 +37,8 @@ static const char *find_halted_upgrade(const char *line)
 static size_t find_beginning(const json_t *said)
 {
     for (size_t i = json_array_size(said); i-- > 0;)
-        if (has_prefix(get_line(said, i), REQUEST_LINE) || find_halted_upgrade(get_line(said, i)))
+        if (text_starts_with(get_line(said, i), REQUEST_LINE) ||
+            find_halted_upgrade(get_line(said, i)))
             return i;
     return json_array_size(said);
 }
@@ -49,10 +46,10 @@ static size_t find_beginning(const json_t *said)
 /* Returns the line without a beginning like "block 12: " or "epoch 4: ". */
 static const char *skip_position(const char *line)
 {
-    if (!has_prefix(line, "block ") && !has_prefix(line, "epoch "))
+    if (!text_starts_with(line, "block ") && !text_starts_with(line, "epoch "))
         return line;
     const char *end = line + strlen("block ") + strspn(line + strlen("block "), "0123456789");
-    return has_prefix(end, ": ") ? end + strlen(": ") : line;
+    return text_starts_with(end, ": ") ? end + strlen(": ") : line;
 }
 
 /* Copies a line of an upgrade with the version that it means in place of "attempt N". */
@@ -89,15 +86,15 @@ static void reword_line(const json_t *entry, char text[ONCE_LINE_MAX])
     if (strcmp(in_text(entry, "level"), "debug") == 0 || control_is_internal(line))
         return;
     for (size_t i = 0; i < COUNT_OF(wordings); i++)
-        if (has_prefix(line, wordings[i][0])) {
+        if (text_starts_with(line, wordings[i][0])) {
             text_fit(text, ONCE_LINE_MAX, "%s", wordings[i][1]);
             return;
         }
-    if (has_prefix(line, "current is ")) {
+    if (text_starts_with(line, "current is ")) {
         text_fit(text, ONCE_LINE_MAX, "the version is %s", line + strlen("current is "));
         return;
     }
-    bool is_of_upgrade = has_prefix(line, "upgrade ") && after_name &&
+    bool is_of_upgrade = text_starts_with(line, "upgrade ") && after_name &&
                          strchr(line + strlen("upgrade "), ' ') == after_name + 1;
     name_attempts(is_of_upgrade ? after_name + strlen(": ") : line, text);
 }
@@ -122,7 +119,7 @@ static json_t *list_steps(const json_t *said, size_t first, const char *cause)
         if (step) {
             json_set(step, "count", json_integer(in_number(step, "count") + 1));
         } else if (*text) {
-            since = has_prefix(text, "restoring ") ? json_array_size(steps) : since;
+            since = text_starts_with(text, "restoring ") ? json_array_size(steps) : since;
             json_array_append_new(steps,
                                   json_pack("{s:s, s:o, s:i}", "time", in_text(entry, "time"),
                                             "text", json_text(text), "count", 1));
@@ -156,7 +153,7 @@ static void print_request(struct once *once, const json_t *entry)
 {
     const char *line = in_text(entry, "text"), *time = in_text(entry, "time");
     const char *upgrade = find_halted_upgrade(line);
-    if (has_prefix(line, REQUEST_LINE))
+    if (text_starts_with(line, REQUEST_LINE))
         once_print_fact(once, "asked", "%s", line + strlen(REQUEST_LINE));
     else if (upgrade)
         once_print_fact(once, "asked", "upgrade %.*s", (int)strcspn(upgrade, " :"), upgrade);

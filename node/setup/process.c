@@ -240,18 +240,33 @@ pid_t host_find_parent_script(const struct host *host, pid_t pid)
     return is_script ? (pid_t)about.parent : 0;
 }
 
-/* Returns whether this is the command itself, or has started it, as sudo does. Their arguments can
+/* The command itself, and the processes that have started it, as sudo does. Their arguments can
  * name a node's command. */
-static bool is_own_or_ancestor(long pid)
+struct own_processes {
+    long pids[9];
+    size_t count;
+};
+
+static struct own_processes list_own_processes(void)
 {
-    long one = getpid();
-    for (int depth = 0; depth < 8 && one > 1 && one != pid; depth++) {
+    struct own_processes own = {{getpid()}, 1};
+    while (own.count < sizeof own.pids / sizeof *own.pids) {
         char path[64];
         struct process_stat about;
-        snprintf(path, sizeof path, "/proc/%ld/stat", one);
-        one = process_stat(path, &about) ? about.parent : 0;
+        snprintf(path, sizeof path, "/proc/%ld/stat", own.pids[own.count - 1]);
+        if (!process_stat(path, &about) || about.parent <= 1)
+            break;
+        own.pids[own.count++] = about.parent;
     }
-    return one == pid && (pid > 1 || pid == getpid());
+    return own;
+}
+
+static bool is_own_process(const struct own_processes *own, long pid)
+{
+    for (size_t i = 0; i < own->count; i++)
+        if (own->pids[i] == pid)
+            return true;
+    return false;
 }
 
 void host_add_process_nodes(const struct host *host, struct host_nodes *nodes)
@@ -259,11 +274,12 @@ void host_add_process_nodes(const struct host *host, struct host_nodes *nodes)
     char path[HOST_PATH_MAX], folder[HOST_PATH_MAX], own[HOST_PATH_MAX];
     host_resolve_path(host, "/proc", path);
     read_cgroup("/proc/self", own);
+    const struct own_processes callers = list_own_processes();
     DIR *LISTED list = opendir(path);
     for (const char *name; (name = disk_next(list)) != NULL;) {
         char *end = NULL;
         long pid = strtol(name, &end, 10);
-        if (*end || pid <= 0 || (host->root_fd < 0 && is_own_or_ancestor(pid)))
+        if (*end || pid <= 0 || (host->root_fd < 0 && is_own_process(&callers, pid)))
             continue;
         snprintf(folder, sizeof folder, "%.4000s/%ld", path, pid);
         add_process_node(host, folder, (pid_t)pid, own, nodes);

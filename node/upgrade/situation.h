@@ -43,6 +43,13 @@ struct situation_watch {
     int64_t asked_ms;
 };
 
+/* Returns whether the cause is the one that was seen last. All ways to lack peers are one. */
+static inline bool situation_is_as_mute(const struct situation_watch *watch,
+                                        enum halt_muteness muteness)
+{
+    return muteness == watch->muteness || (muteness >= MUTE_ALONE && watch->muteness >= MUTE_ALONE);
+}
+
 /* The facts, with what is needed to put them into words. */
 struct situation_facts {
     struct diagnosis_facts of;

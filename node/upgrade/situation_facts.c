@@ -589,8 +589,7 @@ bool situation_gather_facts(const struct agent *agent, const struct upgrade_repo
         return false;
     if (guard_awaits_signing_choice(agent))
         facts->of.need = NEEDS_SIGNING_CHOICE;
-    bool is_still_alone = watch->muteness >= MUTE_ALONE && facts->of.muteness >= MUTE_ALONE;
-    if (watch->muteness != MUTE_NOT && (watch->muteness == facts->of.muteness || is_still_alone))
+    if (watch->muteness != MUTE_NOT && situation_is_as_mute(watch, facts->of.muteness))
         facts->of.mute_ms = measure_age_ms(agent, watch->mute_ms);
     return true;
 }

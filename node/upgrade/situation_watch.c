@@ -158,14 +158,13 @@ static void track_others_and_vote(struct agent *agent, const struct situation_fa
 {
     struct situation_watch *watch = &agent->upgrade->situation;
     int64_t now_ms = agent_clock(agent).ms;
-    bool is_still_alone = watch->muteness >= MUTE_ALONE && facts->of.muteness >= MUTE_ALONE;
     if (facts->others_height > watch->others_height) {
         watch->others_height = facts->others_height;
         watch->rose_ms = now_ms;
     }
     if (facts->of.is_return && agent->upgrade->halt.core.memory.state == LADDER_FAILED)
         watch->others_height = 0; /* the next attempt has heights of its own */
-    if (facts->of.muteness != watch->muteness && !is_still_alone)
+    if (!situation_is_as_mute(watch, facts->of.muteness))
         watch->mute_ms =
             now_ms - (facts->of.muteness == MUTE_SIGNER ? measure_unread_ms(agent) : 0);
     watch->muteness = facts->of.muteness;
