@@ -4,6 +4,7 @@ advice, run as printed, fixes it.
 
 from __future__ import annotations
 
+import json
 import os
 import shlex
 import shutil
@@ -404,7 +405,11 @@ class Jailed(unittest.TestCase):
                 return said if all(part in said for part in parts) else ""
 
             try:
-                return poll(status, f"status says {parts}", again_s=0.2)
+                said = poll(status, f"status says {parts}", again_s=0.2)
+                words = [STAGGER, "status", "--json", "--config", conf]
+                answer = subprocess.run(words, capture_output=True, check=False, env=CLEAN).stdout
+                self.concerns = json.loads(answer)["concerns"]
+                return said
             finally:
                 agent.terminate()
                 agent.wait()
@@ -495,3 +500,5 @@ class Jailed(unittest.TestCase):
     def test_bonded_outside_the_consensus_set(self) -> None:
         said = self.shown("BONDED", "others have more stake")
         self.assertNotRegex(said, "(?m)^(verdict|critical|warning) .*(in|of) the set")
+        levels = [one["level"] for one in self.concerns if "more stake" in one["text"]]
+        self.assertEqual(levels, ["info"])
