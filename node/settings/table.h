@@ -285,7 +285,7 @@ IS_TEXT(DOCKER_PROGRAM, "docker", "program", "docker-program", NULL, 1, 199, "FI
         "the node's binary in its image, if a script starts it")
 IS_COMMAND(DOCKER_START, "docker", "start", "docker-start", NULL,
            "starts the node if its container does not do that itself, such as `/scaller "
-           "start`; by default the node is started as it was before")
+           "start`; by default the last start is repeated, if that command does nothing else")
 
 /* [systemd] */
 IS_TEXT(SYSTEMD_UNIT, "systemd", "unit", "systemd-unit", NULL, 1, 255, "UNIT", "the node's unit")
