@@ -181,13 +181,15 @@ static bool describe_shortage(const struct agent *agent, const struct draw *draw
                               : "min_validators";
     }
     if (draw->by_power && !is_at_minimum)
-        text_fit(text, FAULT_MAX,
-                 "%.1f %% of the voting power is live, and the network needs %.1f %%: that is %s",
-                 100 * (double)draw->live / (double)draw->reference,
-                 100 * (double)needed / (double)draw->reference, rule);
+        text_fit(
+            text, FAULT_MAX,
+            "%.1f %% of the voting power is live, and the network needs %.1f %%: that limit is %s",
+            100 * (double)draw->live / (double)draw->reference,
+            100 * (double)needed / (double)draw->reference, rule);
     else
         text_fit(text, FAULT_MAX,
-                 "%u of %u validators are live, and the network needs %" PRId64 ": that is %s",
+                 "%u of %u validators are live, and the network needs %" PRId64
+                 ": that limit is %s",
                  draw->live_count, draw->reference_count, needed, rule);
     return true;
 }

@@ -10,6 +10,7 @@
 #include "node/notify/alerts.h"
 #include "node/upgrade/upgrade.h"
 #include "node/guard/guard.h"
+#include "node/guard/health.h"
 #include "node/runtime/start_obstacle.h"
 #include "node/state/permit.h"
 #include "node/status/planned.h"
@@ -46,6 +47,10 @@ static struct agent_reason explain_node_state(const struct agent *agent, const c
 {
     static const uint8_t untold[ADDRESS_SIZE];
     const struct coord_node *node = &agent->core.node;
+    if ((!node->known || !node->reachable) && status_signs_without_rpc(agent))
+        return reason_format(code, true,
+                             "this node signs, but does not answer in time: check chain.node, and "
+                             "the node's RPC");
     if (!node->known || !node->reachable)
         return reason_format(code, true,
                              "this node does not answer: start it, or correct chain.node");
@@ -58,6 +63,10 @@ static struct agent_reason explain_node_state(const struct agent *agent, const c
             code, true, "this node signs with a different key: check [account] and chain.node");
     uint64_t lag =
         height_before(height_at(guard_chain_height(agent)), agent_get_own_node(agent)->latest.n).n;
+    if (health_judge_node(agent).is_alone)
+        return reason_format(code, true,
+                             "this node has no peers to catch up from: check that its sentries or "
+                             "other peers run");
     if (node->lag == 0 || (agent->feed && lag == 0))
         return reason_format(code, true,
                              "this node is catching up; the agent continues once it is in sync");

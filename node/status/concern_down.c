@@ -7,7 +7,6 @@
 #include "node/home/holder.h"
 #include "node/home/node_user.h"
 #include "node/home/places.h"
-#include "node/status/alarm.h"
 #include "node/status/concern.h"
 #include "node/status/planned.h"
 #include "node/status/status.h"
@@ -51,12 +50,6 @@ const char *status_describe_peers(const struct agent *agent, char text[STATUS_PE
         snprintf(text, STATUS_PEERS_MAX, "; it has %" PRId64 " peer%s", peers,
                  peers == 1 ? "" : "s");
     return text;
-}
-
-bool status_has_restart_found_no_peers(const struct agent *agent)
-{
-    return witness_count_peers(agent) == 0 &&
-           status_measure_start_ms(agent) < alarm_measure_evidence_ms(agent);
 }
 
 struct advice advise_on_starting_node(const struct agent *agent)

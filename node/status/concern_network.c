@@ -120,7 +120,8 @@ static struct advice advise_on_lone_node(const struct agent *agent)
 {
     if (situation_is_signing_state_ahead(agent))
         return situation_advise_on_signing_state(agent);
-    if (!status_has_restart_found_no_peers(agent) || rpc_endpoint_count(agent->rpc) > 1)
+    bool was_restarted = status_measure_start_ms(agent) < alarm_measure_evidence_ms(agent);
+    if (!was_restarted || witness_count_peers(agent) != 0 || rpc_endpoint_count(agent->rpc) > 1)
         return advise_restart(agent);
     return (struct advice){.text = "set chain.others and restart the agent, since the network "
                                    "might have upgraded without this node"};

@@ -9,6 +9,7 @@
 #include "node/base/phrase.h"
 #include "node/guard/guard.h"
 #include "node/guard/health.h"
+#include "node/guard/witness.h"
 #include "node/chain/obstacle.h"
 #include "node/backup/backup.h"
 #include "node/backup/folder.h"
@@ -143,21 +144,17 @@ static void report_node_lag(const struct agent *agent, uint64_t own, uint64_t he
     const struct advice log = remedy_advise_log(agent->settings);
     bool hangs = silent || (agent_is_follower(agent) && guard_is_node_stalled(agent));
     const char *state = hangs ? "hangs at" : "shows";
-    bool is_cut_off = status_has_restart_found_no_peers(agent);
-    struct advice mend = {.text = ""};
+    const struct advice mend = hangs ? advise_undo_or_restart(agent) : (struct advice){.text = ""};
+    bool has_no_peers = hangs && witness_count_peers(agent) == 0;
     char peers[STATUS_PEERS_MAX];
-    if (hangs)
-        mend = is_cut_off ? advise_undo(agent) : advise_undo_or_restart(agent);
     struct concern *concern = concern_add(
         all, MESSAGE_NODE, hangs ? MESSAGE_CRITICAL : MESSAGE_WARNING, "down", 0,
         "its node %s block %" PRIu64 ", %" PRIu64 " behind the others, and is not catching "
-        "up%s: %s%s%s; %s",
+        "up%s: %s%s%scheck its peers and its disk; %s",
         silent ? "hangs and signs nothing, at" : state, own, head - own,
-        status_describe_peers(agent, peers), mend.text,
-        *mend.text ? "; if that does not help, " : "",
-        is_cut_off ? "check that its sentries or other peers run, since a restart has found none"
-                   : "check its peers and its disk",
-        log.text);
+        status_describe_peers(agent, peers),
+        has_no_peers ? "check that its sentries or other peers run; if they do, " : "", mend.text,
+        hangs ? "; if that does not help, " : "", log.text);
     concern_set_remedy(agent, concern, mend.remedy);
     concern_set_remedy(agent, concern, log.remedy);
 }

@@ -52,9 +52,6 @@ bool status_does_upgrade_fail_alone(const struct agent *agent);
 /* Writes "; it has 3 peers", or "" if that is not known. Returns `text`. */
 const char *status_describe_peers(const struct agent *agent, char text[STATUS_PEERS_MAX]);
 
-/* Returns whether the node has no peers, although it was restarted since it last worked. */
-bool status_has_restart_found_no_peers(const struct agent *agent);
-
 /* A rough time until this validator's turn or return, with its basis. */
 struct status_estimate {
     bool known;

@@ -150,6 +150,7 @@ def test_timeouts_stop_no_node_until_it_ceases_to_sign(world):
     assert agent.command("reboot")[0] == 0
     time.sleep(STALL_S)  # the last alarm rings
     assert_node_keeps_signing(world, pid)
+    assert "start it" not in agent.command("status")[1]
     with freeze(pid):
         agent.says("without a turn")
 

@@ -66,7 +66,7 @@ def test_a_validator_refuses_until_the_crashed_one_is_back(tmp_path: Path) -> No
     lines = run_demo(tmp_path, "--crash")
     story = (
         "validator 4: has crashed",
-        "its agent says: 4 of 5 validators are live, and the network needs 4: that is min_",
+        "its agent says: 4 of 5 validators are live, and the network needs 4: that limit is ",
         "the crashed host boots",
         "validator 4: is starting again",
         "validator 4: is back",
