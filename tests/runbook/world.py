@@ -27,6 +27,7 @@ import signal
 import socket
 import subprocess
 import tempfile
+import textwrap
 import threading
 import time
 import uuid
@@ -38,6 +39,7 @@ from typing import Any, NamedTuple, Self
 from tests.fleet.place import INSIDE
 from tests.support.agent_case import CLEAN, Agent
 from tests.support.net import GONE, STAGGER, Devnet, Refused, poll, skip
+from tests.support.status_text import find_repetition
 
 SIGNED = 2  # block_id_flag of a signature
 BLOCKS = 3  # consecutive blocks that must have the validator's signature
@@ -458,11 +460,19 @@ class World:
             r"\b[A-Z]{3,}\b", line
         )
 
+    def read_status(self) -> None:
+        """Records the text for people. Raises BadAdvice if it says something twice."""
+        text = self.run(0, "stagger status").stdout
+        self.typed.append("$ stagger status\n" + textwrap.indent(text, "    "))
+        if repeated := find_repetition(text):
+            raise BadAdvice(f"status says this twice: {repeated}")
+
     def obey(self, it: Scene) -> None:
         """Plays the scene, and follows the advice of status until the validator signs. Raises
         BadAdvice if that fails."""
         acts = it.play(self) or {}
         shown = self.wait_for(it.says, it.limit_s)
+        self.read_status()
         end = time.monotonic() + it.limit_s
         since, last, done, looks = self.head(), "", set(), 0
         while time.monotonic() < end:
