@@ -2,6 +2,7 @@
 #include "node/state/sight.h"
 
 #include "node/base/json_value.h"
+#include "node/chain/proposals.h"
 #include "node/state/state.h"
 #include "proto/base/text.h"
 
@@ -81,15 +82,23 @@ void sight_request(struct agent *agent)
             rpc_call(agent->rpc, "abci_info", NULL, 0, on_abci_info_answered, agent);
 }
 
+static bool is_upgrade_in_vote(const struct agent *agent)
+{
+    const struct chain_facts *facts = agent_facts(agent);
+    return facts->ballot_count > 0 || (facts->proposals && facts->proposals->count > 0);
+}
+
+/* During a vote, the version shows whether the node runs the upgrade too early. */
 void sight_poll_version(struct agent *agent, bool answers)
 {
     struct node_sight *sight = &agent->sight;
     bool is_awaited =
         !sight->is_version_current && agent->runtime && runtime_traits(agent->runtime)->reinit;
+    bool is_wanted = agent->page || (!sight->is_version_current && is_upgrade_in_vote(agent));
     if (!answers || agent->node.step != STEP_NONE) {
         sight->is_version_current = false;
         sight->version_due_ms = 0;
-    } else if (is_awaited || (agent->page && zclock_mono() >= sight->version_due_ms)) {
+    } else if (is_awaited || (is_wanted && zclock_mono() >= sight->version_due_ms)) {
         sight_request(agent);
     }
 }

@@ -214,7 +214,8 @@ class Readiness(Prepared):
         height = self.schedule_upgrade(VOTE_BLOCKS + 2)
         self.prepare(agent, "1.5.9")
         agent.until(lambda status: (status["upgrade"] or {}).get("program") == "unfit", "unfit")
-        self.assertRegex(agent.command("status")[1], "(?s)not ready.*release.*does not know")
+        agent.until(lambda status: "not ready" in status["headline"], "it pages")
+        self.assertRegex(agent.command("status")[1], "(?s)CRITICAL.*not ready.*does not know")
         agent.stop()
         agent.start().runs()
         agent.until(lambda status: (status["upgrade"] or {}).get("program") == "unfit", "kept")
@@ -366,7 +367,9 @@ class Readiness(Prepared):
 
         poll(is_settled, "enough are ready", 600, 2)
         self.assertNotIn("stops", answers)
-        self.assertEqual(self.sent.read_text(), "")
+        # Each agent has restarted its node, which the others list in chain.others.
+        sent = [line for line in self.sent.read_text().splitlines() if "chain.others" not in line]
+        self.assertEqual(sent, [])
 
     def test_a_version_that_runs_before_its_vote_warns(self) -> None:
         agent = self.start_agent()
