@@ -127,7 +127,7 @@ bool resource_settings_good(const struct settings *settings, struct fault *fault
             return settings_refuse(settings, SETTING_UPGRADE_RESOURCES, fault,
                                    "expected ID: program, service, ignored, container NAME or the "
                                    "path of a command, with commas between them, such as "
-                                   "sekai-node: program, interx: container sekin-interx-1");
+                                   "sekai-node: program, proxy: container sekin-proxy-1");
     return !own || is_checksum_waived(own) || normalize_checksum(own, checksum) ||
            settings_refuse(settings, SETTING_UPGRADE_CHECKSUM, fault,
                            "expected sha256: and 64 hex digits, the 40 of a commit, or none");
