@@ -66,5 +66,12 @@ def test_only_a_forced_request_skips_the_turn(history, line, count):
     assert count_violations(history) == count
 
 
+def test_a_node_that_has_run_next_to_a_spare_needs_no_turn_until_unpause(history):
+    history.shifts = [Period(100, 400)]
+    assert count_violations(history) == 0
+    history.commands = [Command(500, "stagger unpause", status=0)]
+    assert count_violations(history) == 1
+
+
 def test_a_stalled_agent_is_absent_only_for_its_stall(history):
     assert (measure_absence(history, 500, 700), measure_absence(history, 601, 700)) == (45, 0)

@@ -33,8 +33,16 @@ def had_turn(history: History, run: Run, at: float) -> bool:
     )
 
 
+def has_run_next_to_spare(history: History, run: Run, at: float) -> bool:
+    """The stop for a second signer waits for no look, and stays due until `unpause`."""
+    return any(
+        shift.overlaps(run.at, at) and not history.find_commands(shift.since, at, "unpause")
+        for shift in history.shifts
+    )
+
+
 def needs_no_turn(history: History, run: Run, at: float) -> bool:
-    """Returns whether the stop is that of an upgrade, of a rollback, or one that was forced."""
+    """Returns whether the stop is for an upgrade, a rollback or a second signer, or was forced."""
     successor = next((other for other in history.runs if other.at >= at and other is not run), None)
     is_rollback = not run.version.works or bool(
         successor and successor.by == Actor.STAGGER and successor.version.rank < run.version.rank
@@ -44,7 +52,7 @@ def needs_no_turn(history: History, run: Run, at: float) -> bool:
         for command in history.find_commands(run.at, at, "reboot", "pause")
     )
     is_upgrade = history.count_events(run.at, at + UPGRADE_S, Event.UPGRADE_HEIGHT_REACHED) > 0
-    return is_rollback or is_forced or is_upgrade
+    return is_rollback or is_forced or is_upgrade or has_run_next_to_spare(history, run, at)
 
 
 def check_turn_or_proof(history: History) -> Violations:
