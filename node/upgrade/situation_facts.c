@@ -397,6 +397,9 @@ static void add_reported_votes(const struct agent *agent, const struct upgrade_r
         facts->of.absence = ABSENCE_UNBEGUN;
     else if (facts->is_started && sum_absent_power(agent, ROLL_LAUNCHED, true) <= spare)
         facts->of.absence = ABSENCE_MUTE;
+    /* If enough have started and no one votes, not even this validator, no call brings a vote. */
+    if (facts->of.absence == ABSENCE_MUTE && facts->is_counted && facts->back == 0)
+        facts->of.votes = VOTES_NOT_LACKING;
     if (facts->is_counted)
         return;
     if (state == LADDER_HALTED)

@@ -564,6 +564,17 @@ static struct shell_line advise_by_hand(const struct wording *w)
     return remedy_advise_log(w->agent->settings).remedy;
 }
 
+/* KIRA's own sentence is still that from before the halt, so a host in a maintenance is told what
+ * it lacks, as any other is. */
+static void write_sentence_in_maintenance(const struct wording *w, struct upgrade_report *report)
+{
+    struct diagnosis_facts managed = w->facts->of;
+    managed.is_unmanaged = false;
+    const struct wording lacking = {w->agent, report, w->facts, diagnosis_decide(&managed)};
+    if (lacking.diagnosis.situation == SITUATION_LACKING)
+        write_sentence(&lacking, report);
+}
+
 void situation_add_to_report(const struct agent *agent, struct upgrade_report *report)
 {
     struct situation_facts facts;
@@ -578,6 +589,8 @@ void situation_add_to_report(const struct agent *agent, struct upgrade_report *r
                          !halt_has_network_left(agent) &&
                          (!is_unmanaged || agent->follow.halted ||
                           (at_height_is_stopped_before(agent) && facts.of.course == COURSE_UNSEEN));
+    if (is_unmanaged && report->tells_halt && is_in_attempt(&w))
+        write_sentence_in_maintenance(&w, report);
     if (is_unmanaged)
         report->remedy = advise_by_hand(&w);
     else if (report->tells_halt)
