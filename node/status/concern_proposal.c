@@ -44,6 +44,8 @@ static void check_early_version(const struct agent *agent, struct concerns *all)
     char about[MESSAGE_ABOUT_MAX], line[SHELL_TEXT_MAX];
     if (!name)
         return;
+    if (!*previous && agent->runtime) /* the patch is still on trial */
+        previous = runtime_previous(agent->runtime);
     const struct shell_line back =
         SHELL_LINE("stagger", "reboot", "--to", *previous ? previous : "VERSION");
     bool can_install = runtime_driver(agent->settings)->starts;

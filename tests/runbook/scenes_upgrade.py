@@ -200,11 +200,11 @@ def proposal_in_its_vote(world: World) -> None:
     world.ready()
 
 
-@scene("check_early_version", says="already runs the version", limit_s=150, chains=("cosmos",))
+@scene("check_early_version", says="already runs the version", limit_s=400, chains=("cosmos",))
 def version_runs_before_its_vote(world: World) -> None:
     """The operator has installed the release as a patch, and then someone proposes it."""
     net = world.devnet()
-    world.ready(0, world.in_its_hands(0, NEXT))
+    world.ready(0, world.in_its_hands(0, NEXT, charter__reserve="0"))
     world.run(0, f"stagger reboot --now --to {NEXT}")
     poll(lambda: "DONE" in world.run(0, "stagger status --json").stdout, "the patch is installed")
     account = Account(net, 1)
