@@ -21,12 +21,12 @@ TASK_MAX_S = 90
 def list_halt_lines():
     """Returns the commands of the tutorial's halt, and waits for what its text promises."""
     vote, supply, others = find_code_blocks(read_section("node/guide/INSTALL.md", "## Try a halt"))
-    wait = "until stagger {} | grep '{}'; do sleep 1; done".format
+    wait = "n=0; until stagger {} | grep '{}'; do test $((n += 1)) -lt 600; sleep 1; done".format
     return [
         vote,
         wait("status", "stuck in upgrade"),
         supply,
-        wait("status", "call .*validator-"),
+        wait("status", "missing.*validator-"),
         others,
         WHEN_READY,
         "stagger explain | grep 'asked *upgrade v0.4.14'",

@@ -110,7 +110,11 @@ class Page(unittest.TestCase):
         self.assertNotEqual(self.read_colour("#all .away"), self.read_colour("#strip i"))
 
     def test_a_height_is_dated_by_the_pace_that_the_fleet_uses(self) -> None:
-        state = make_state() | {"open": {}, "far_pace": 6000}
+        state = make_state() | {
+            "open": {},
+            "line": {"permits": [], "next": [], "waiting": 0},
+            "far_pace": 6000,
+        }
         state["head"]["pace"] = 1000
         self.show(state)
         self.assertIn("about 10", self.browser.evaluate("describeWhen(0, 109)"))
