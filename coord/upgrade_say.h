@@ -34,7 +34,7 @@
     X(LINE_TIE, BROKEN,                                                                            \
       "half of the others have a different genesis: the operators have to decide which is right")  \
     X(LINE_FEW_AGENTS, UNUSUAL,                                                                    \
-      "agents have only $1 of $2 voting power, not more than two thirds: even if they agree "      \
+      "only $1 of $2 validators have an agent, not more than two thirds: even if they agree "      \
       "they may be wrong, and they cannot bring the network back")                                 \
     X(LINE_BARRED, UNUSUAL,                                                                        \
       "this validator has signed block $2 before, and attempt $1 begins at $3: it joins when "     \
@@ -61,29 +61,29 @@
     X(LINE_RETRY, INFO, "the operator tries attempt $1 again")                                     \
     X(LINE_TRUST, UNUSUAL, "the operator confirms that this node's data is right in attempt $1")   \
     X(LINE_WAIT_AGENTS, UNUSUAL,                                                                   \
-      "agents with $2 more of $3 voting power are needed to bring the network back if the "        \
+      "agents for $2 more of $3 validators are needed to bring the network back if the "           \
       "upgrade fails: ask the other operators to run one")                                         \
     X(LINE_WAIT_LAST, INFO,                                                                        \
-      "waiting until $2 more of $3 voting power report the same last block: their nodes have to "  \
+      "waiting until $2 more of $3 validators report the same last block: their nodes have to "    \
       "reach it, and their agents have to run")                                                    \
     X(LINE_WAIT_GENESIS, INFO,                                                                     \
-      "waiting until $2 more of $3 voting power report the same genesis for attempt $1 as this "   \
+      "waiting until $2 more of $3 validators report the same genesis for attempt $1 as this "     \
       "node; if you know that it is right, run `stagger upgrade trust`")                           \
     X(LINE_WAIT_STALLED, UNUSUAL,                                                                  \
-      "attempt $1 makes no blocks, and is abandoned when $2 more of $3 voting power report that "  \
+      "attempt $1 makes no blocks, and is abandoned when $2 more of $3 validators report that "    \
       "too: the others must start their nodes, or run an agent and `stagger upgrade give-up`")     \
     X(LINE_WAIT_LEFT, UNUSUAL,                                                                     \
-      "attempt $1 is abandoned; the next begins when agents with $2 more of $3 voting power "      \
+      "attempt $1 is abandoned; the next begins when $2 more of $3 validators "                    \
       "follow")                                                                                    \
     X(LINE_WAIT_BLOCKS, BROKEN,                                                                    \
-      "attempt $1 makes no blocks and can no longer be abandoned: $2 more of $3 voting power "     \
+      "attempt $1 makes no blocks and can no longer be abandoned: $2 more of $3 validators "       \
       "have to return to it, with a patched version if it needs one, and `stagger upgrade retry`") \
     X(LINE_WAIT_GIVEN_UP, UNUSUAL,                                                                 \
-      "attempt $1 is abandoned here, and everywhere when $2 more of $3 voting power run "          \
+      "attempt $1 is abandoned here, and everywhere when $2 more of $3 validators run "            \
       "`stagger upgrade give-up` too; `stagger upgrade retry` takes it back")                      \
     X(LINE_WAIT_NO_BLOCKS, UNUSUAL,                                                                \
       "attempt $1 makes no blocks: `stagger upgrade give-up` restores the old version once "       \
-      "hosts with $2 of $3 voting power have run it")                                              \
+      "$2 of $3 validators have run it")                                                           \
     X(LINE_WAIT_PATCH, BROKEN,                                                                     \
       "attempt $1 makes no blocks and can no longer be abandoned: more than two thirds need a "    \
       "patched version: `stagger upgrade prepare --file FILE`, then `stagger upgrade retry`")      \

@@ -11,7 +11,7 @@
  *       binary        missing    the plan has no URL for it
  *                     to type    stagger upgrade prepare --name v0.4.14 --file FILE
  *       vote          ok         YES
- *       fallback      none       agents with 3 more voting power are needed
+ *       fallback      none       a return to the old version needs agents for 3 more ...
  *
  *   K1 a row's state and command follow from values. A sentence is only passed on, whole.
  *   K2 a row has at most one command, which the agent would accept now.

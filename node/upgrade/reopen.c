@@ -168,8 +168,7 @@ static void describe_closed_mempool(const struct halt *halt, struct height proof
     size_t used = (size_t)snprintf(text, size, "refused until block %" PRIu64, proof.n);
     if (count.heard < count.total && used < size && !agent_is_follower(halt->agent))
         snprintf(text + used, size - used,
-                 ", but perhaps not by validators without an agent, with "
-                 "%" PRId64 " of %" PRId64 " voting power",
+                 ", but perhaps not by the %" PRId64 " of %" PRId64 " validators without an agent",
                  count.total - count.heard, count.total);
 }
 

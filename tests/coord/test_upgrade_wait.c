@@ -48,14 +48,14 @@ static void test_too_few_agents(void **state)
     world_plan(&w, &setup);
     world_gossip(&w);
     assert_int_equal(missing_validators(), 3);
-    assert_non_null(strstr(sentence, "agents with 1 more of 4"));
+    assert_non_null(strstr(sentence, "agents for 1 more of 4"));
     world_begin(&w, &setup);
     advance_time(HOUR_MS);
     world_gossip(&w);
     assert_int_equal(w.hosts[3].ladder.memory.state, LADDER_LAUNCHED); /* no node is left stopped */
     assert_true(w.hosts[3].up);
     assert_int_equal(missing_validators(), 3);
-    assert_non_null(strstr(sentence, "when 1 more of 4 voting power report that too"));
+    assert_non_null(strstr(sentence, "when 1 more of 4 validators report that too"));
     assert_non_null(strstr(sentence, "`stagger upgrade give-up`"));
 }
 
@@ -94,7 +94,7 @@ static void test_no_blocks(void **state)
     world_gossip(&w);
     assert_int_equal(missing_validators(), 7);
     assert_non_null(strstr(sentence, "makes no blocks: `stagger upgrade give-up`"));
-    assert_non_null(strstr(sentence, "with 3 of 4 voting power"));
+    assert_non_null(strstr(sentence, "once 3 of 4 validators"));
 }
 
 /* If blocks stop after the middle of the trial, the attempt cannot be abandoned, and the message
@@ -110,7 +110,7 @@ static void test_too_late(void **state)
     advance_time(HOUR_MS);
     assert_false(w.hosts[3].ladder.memory.stalled);
     assert_int_equal(missing_validators(), 7);
-    assert_non_null(strstr(sentence, "2 more of 4 voting power have to return"));
+    assert_non_null(strstr(sentence, "2 more of 4 validators have to return"));
     world_gossip(&w);
     assert_int_equal(missing_validators(), 0); /* all are there */
     assert_non_null(strstr(sentence, "need a patched version"));

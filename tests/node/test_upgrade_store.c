@@ -552,8 +552,7 @@ static void mempool_is_closed_during_trial(void **state)
     set_voters(4);
     expect_mempool_closed_until(
         home, 0, 161,
-        "refused until block 161, but perhaps not by validators without an agent, "
-        "with 3 of 4 voting power");
+        "refused until block 161, but perhaps not by the 3 of 4 validators without an agent");
     write_mempool_size(home, "200"); /* by an operator who has not seen why it was 0 */
     reopen_save_closed_mempool(&agent->upgrade->halt);
     assert_int_equal(mempool_read_closed_until(home).n, 161);
