@@ -4,6 +4,13 @@
 #include "node/agent/desk.h"
 #include "node/state/request_line.h"
 
+static const char *const purposes[REQUEST_OWNER_COUNT] = {
+    [REQUEST_OF_OPERATOR] = "",
+    [REQUEST_OF_PLAN] = ", for an upgrade",
+    [REQUEST_OF_SERVICES] = ", for an upgrade",
+    [REQUEST_OF_AGREED_HEIGHT] = ", so that the node loads the height of an upgrade",
+    [REQUEST_OF_SIGNING_STATE] = ", so that the node loads its signing state"};
+
 void agent_log_request(struct agent *agent, const struct agent_request *request, bool is_return)
 {
     bool is_at_once = request->now || agent_request_skips_turn(request);
@@ -15,5 +22,5 @@ void agent_log_request(struct agent *agent, const struct agent_request *request,
         what = *request->target ? "a rollback to " : "a rollback";
     }
     agent_say(agent, LEVEL_DEBUG, REQUEST_LINE "%s%s%s%s", what, detail,
-              is_at_once ? ", without a turn" : "", request->plan ? ", for an upgrade" : "");
+              is_at_once ? ", without a turn" : "", purposes[request->owner]);
 }

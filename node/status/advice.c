@@ -10,6 +10,7 @@
 #include "node/status/status.h"
 #include "node/backup/swap.h"
 #include "node/upgrade/versions.h"
+#include "proto/base/input.h"
 #include "proto/base/shown.h"
 
 /* A node that works can need this long, and so many blocks, for its first signature. */
@@ -91,6 +92,26 @@ struct advice advise_restart(const struct agent *agent)
     return advice;
 }
 
+/* Writes the command that stops the node in this maintenance. It replaces the request, so it
+ * repeats that one's options. Returns `line`. */
+static const char *write_stop_command(const struct agent *agent, char line[SHELL_TEXT_MAX])
+{
+    const struct shell_line reason = SHELL_LINE(agent->turn.reason);
+    bool can_repeat = *agent->turn.reason && *shell_write_line(&reason, line);
+    struct shell_line stop = SHELL_LINE("stagger", "pause", "--stop", "--reason",
+                                        can_repeat ? agent->turn.reason : "work");
+    int64_t expected_ms = agent->core.memory.expected_ms;
+    char expected[INPUT_DURATION_MAX];
+    input_duration_text(expected_ms, expected);
+    if (expected_ms > 0 && expected_ms != settings_ms(agent->settings, SETTING_AGENT_EXPECTED)) {
+        shell_add_word(&stop, "--expected");
+        shell_add_word(&stop, expected);
+    }
+    if (*agent->turn.until_boot)
+        shell_add_word(&stop, "--until-boot");
+    return shell_write_line(&stop, line);
+}
+
 struct advice advise_stop_by_hand(const struct agent *agent)
 {
     struct advice advice = {
@@ -98,13 +119,11 @@ struct advice advise_stop_by_hand(const struct agent *agent)
     int pid = agent->runtime && runtime_traits(agent->runtime)->is_parent
                   ? runtime_pid(agent->runtime)
                   : 0;
-    const struct shell_line stop = SHELL_LINE("stagger", "pause", "--stop", "--reason",
-                                              *agent->turn.reason ? agent->turn.reason : "work");
     char line[SHELL_TEXT_MAX];
     if (pid > 0 && agent->core.node.reachable)
         text_fit(advice.text, sizeof advice.text,
                  "you can stop the node now, by `%s`; `stagger unpause` starts it again",
-                 shell_write_line(&stop, line));
+                 write_stop_command(agent, line));
     else if (pid > 0) /* in a maintenance, the agent stops only a node that answers */
         snprintf(advice.text, sizeof advice.text,
                  "you can stop the node now, by `kill %d`; `stagger unpause` starts it again", pid);

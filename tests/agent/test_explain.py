@@ -1,0 +1,26 @@
+"""Tests that `stagger explain` names the agent's own work, and that the advised stop of a
+maintenance keeps its request. They need the virtual clock."""
+
+from __future__ import annotations
+
+import re
+
+from tests.agent import test_upgrade_agreed
+
+
+class Words(test_upgrade_agreed.Case):
+    def test_the_arming_and_the_halt_are_named(self) -> None:
+        self.begin("dcl")
+        self.prepare(self.world.head() + 200)
+        self.wait_turn_after_arming()
+        self.assertRegex(self.type("explain").stdout, "asked +a restart, so that the node loads")
+        self.wait_state("gone")
+        self.assertRegex(self.type("explain").stdout, "asked +upgrade v2\n")
+
+    def test_the_advised_stop_keeps_the_maintenance_as_it_was_asked(self) -> None:
+        self.begin("dcl")
+        done = self.type("pause --force --until-boot --expected 90m --reason 'a `b`' --wait")
+        (line,) = set(re.findall("`stagger (pause --stop[^`]*)`", done.stdout))
+        self.assertEqual(line, "pause --stop --reason work --expected 90m --until-boot")
+        self.assertEqual(self.type(f"{line} --wait").returncode, 0)
+        self.assertGreater(self.agent.status()["estimate"]["in_ms"], 80 * 60 * 1000)
