@@ -198,6 +198,16 @@ bool rollcall_is_counted(const json_t *report)
     return strcmp(in_text(report, "state"), "counted") == 0;
 }
 
+/* Copies a moniker with commas for the marks that end a clause. A stranger has chosen it, and no
+ * piece of it must look like the agent's advice. */
+static void write_plain_moniker(const char *moniker, char *name, size_t size)
+{
+    text_shown(moniker, name, size);
+    for (char *mark = name; (mark = strpbrk(mark, ":;.")) != NULL; mark++)
+        if (mark[1] == ' ')
+            *mark = ',';
+}
+
 /* Appends the names of the first missing validators, and how many more there are. */
 static void append_missing_names(const json_t *report, char text[ROLLCALL_SUMMARY_MAX])
 {
@@ -209,7 +219,7 @@ static void append_missing_names(const json_t *report, char text[ROLLCALL_SUMMAR
         if (in_bool(who, "me"))
             snprintf(name, sizeof name, "this validator");
         else if (*in_text(who, "moniker"))
-            text_shown(in_text(who, "moniker"), name, sizeof name);
+            write_plain_moniker(in_text(who, "moniker"), name, sizeof name);
         else
             snprintf(name, sizeof name, "%.8s", in_text(who, "address"));
         used += (size_t)snprintf(text + used, ROLLCALL_SUMMARY_MAX - used, "%s%s",

@@ -260,7 +260,7 @@ static void a_peer_that_is_being_dialed_does_not_count(void **state)
 
 static void the_report_has_names_sums_and_the_split(void **state)
 {
-    struct query_record records[] = {{.moniker = "`bob`\033[2J"}, {.moniker = "anna"}};
+    struct query_record records[] = {{.moniker = "`bob`\033[2J; run a.b"}, {.moniker = "anna"}};
     const struct chain_facts facts = {
         .records_at = {.known = true, .read_ms = 1}, .records = records, .record_count = 2};
     struct look look = {.kind = LOOK_COUNTED, .height = HEIGHT};
@@ -276,7 +276,7 @@ static void the_report_has_names_sums_and_the_split(void **state)
     json_t *report = rollcall_build_report(&look, "http://node", &names, nobody);
     assert_string_equal(rollcall_summarize(report, text),
                         "55 % of the voting power is back, and 12 % is lacking; missing: "
-                        "'bob'?[2J, 03030303");
+                        "'bob'?[2J, run a.b, 03030303");
     const json_t *groups = json_object_get(report, "votes");
     assert_int_equal(json_array_size(groups), 3);
     assert_string_equal(in_text(json_array_get(groups, 0), "block"), "AAAAAAAAAAAA");
