@@ -186,7 +186,7 @@ static void report_node_unready(const struct agent *agent, const struct upgrade_
                  " block%s (about %s on an idle chain, sooner with transactions)",
                  blocks, blocks == 1 ? "" : "s", left);
     else if (in_ms == FEW_READY_MS) /* the time is only a guess */
-        snprintf(when, sizeof when, "comes");
+        snprintf(when, sizeof when, "is scheduled");
     else if (in_ms < 1000 && in_ms > -1000)
         snprintf(when, sizeof when, "is due now");
     else
