@@ -13,6 +13,7 @@
 
 #define STEPS_FIRST 12 /* of a long story, these are told, */
 #define STEPS_LAST 12  /* and these */
+#define DAY_CHARS 10   /* "2026-11-21" */
 #define COUNT_OF(list) (sizeof(list) / sizeof *(list))
 
 static const char *get_line(const json_t *said, size_t index)
@@ -28,7 +29,8 @@ static const char *find_halted_upgrade(const char *line)
     if (text_starts_with(line, "height ") && strstr(line, at_height))
         return strstr(line, at_height) + strlen(at_height);
     bool is_halt =
-        text_starts_with(line, "upgrade ") && strstr(line, ": the chain has halted for the");
+        text_starts_with(line, "upgrade ") && (strstr(line, ": the chain has halted for the") ||
+                                               strstr(line, ": stopping the node, to install "));
     return is_halt ? line + strlen("upgrade ") : NULL;
 }
 
@@ -73,7 +75,6 @@ static void reword_line(const json_t *entry, char text[ONCE_LINE_MAX])
         {"step failed: ", ""},
         {"the operator's command: reboot", ""},
         {"the operator's command: pause", ""},
-        {"http", ""}, /* a node that is stopped does not answer */
         {"joining the queue ", "waiting for a turn"},
         {"number ", "the turn has come"},
         {"it is this validator's turn", "the turn has come"},
@@ -85,6 +86,8 @@ static void reword_line(const json_t *entry, char text[ONCE_LINE_MAX])
     *text = '\0';
     if (strcmp(in_text(entry, "level"), "debug") == 0 || control_is_internal(line))
         return;
+    if (text_starts_with(line, "http") && (control_is_routine(entry) || strstr(line, ": status: ")))
+        return; /* a node that is stopped does not answer */
     for (size_t i = 0; i < COUNT_OF(wordings); i++)
         if (text_starts_with(line, wordings[i][0])) {
             text_fit(text, ONCE_LINE_MAX, "%s", wordings[i][1]);
@@ -96,7 +99,18 @@ static void reword_line(const json_t *entry, char text[ONCE_LINE_MAX])
     }
     bool is_of_upgrade = text_starts_with(line, "upgrade ") && after_name &&
                          strchr(line + strlen("upgrade "), ' ') == after_name + 1;
-    name_attempts(is_of_upgrade ? after_name + strlen(": ") : line, text);
+    if (is_of_upgrade)
+        name_attempts(after_name + strlen(": "), text);
+    else
+        text_fit(text, ONCE_LINE_MAX, "%s", line);
+}
+
+/* Returns whether the line has the cause, or begins with it at a different time of the node's. */
+static bool has_cause(const char *line, const char *cause)
+{
+    char front[ONCE_LINE_MAX];
+    text_fit(front, sizeof front, "%.*s", (int)strlen(cause), line);
+    return *cause && (strstr(line, cause) || text_gist(front) == text_gist(cause));
 }
 
 /* Returns the lines from `first` on as an array of {time, text, count}, reworded. A line that
@@ -111,7 +125,7 @@ static json_t *list_steps(const json_t *said, size_t first, const char *cause)
         const json_t *entry = json_array_get(said, i);
         size_t same = since;
         reword_line(entry, text);
-        if (*cause && strstr(text, cause))
+        if (has_cause(text, cause))
             continue;
         while (same < json_array_size(steps) && text_gist(get_line(steps, same)) != text_gist(text))
             same++;
@@ -128,7 +142,8 @@ static json_t *list_steps(const json_t *said, size_t first, const char *cause)
     return steps;
 }
 
-static void print_steps(struct once *once, const json_t *steps)
+/* Prints the steps with their times, and with their date if that is not the one of `day`. */
+static void print_steps(struct once *once, const json_t *steps, const char *day)
 {
     size_t count = json_array_size(steps);
     char clock[16], text[ONCE_LINE_MAX];
@@ -142,6 +157,10 @@ static void print_steps(struct once *once, const json_t *steps)
         if (in_number(step, "count") > 1)
             line = text_fit(text, sizeof text, "%s (and %d more like it)", line,
                             (int)in_number(step, "count") - 1);
+        if (strncmp(in_text(step, "time"), day, DAY_CHARS) != 0) {
+            day = in_text(step, "time");
+            once_print_fact(once, "on", "%.*s", DAY_CHARS, day);
+        }
         status_page_format_clock(in_text(step, "time"), clock);
         clock[strcspn(clock, " ")] = '\0';
         once_print_clauses(once, clock, line);
@@ -154,7 +173,7 @@ static void print_request(struct once *once, const json_t *entry)
     const char *line = in_text(entry, "text"), *time = in_text(entry, "time");
     const char *upgrade = find_halted_upgrade(line);
     if (text_starts_with(line, REQUEST_LINE))
-        once_print_fact(once, "asked", "%s", line + strlen(REQUEST_LINE));
+        once_print_quote(once, "asked", line + strlen(REQUEST_LINE));
     else if (upgrade)
         once_print_fact(once, "asked", "upgrade %.*s", (int)strcspn(upgrade, " :"), upgrade);
     else
@@ -163,12 +182,15 @@ static void print_request(struct once *once, const json_t *entry)
         once_print_fact(once, "when", "%.10s %.8s UTC", time, strlen(time) > 11 ? time + 11 : "");
 }
 
-/* Returns whether something has gone wrong from line `first` on. */
-static bool has_broken_line(const json_t *said, size_t first)
+/* Returns whether a step or a version has failed from line `first` on. */
+static bool has_failed_step(const json_t *said, size_t first)
 {
+    static const char *const openings[] = {"step failed: ", "restoring the previous version",
+                                           "the restart has failed"};
     for (size_t i = first; i < json_array_size(said); i++)
-        if (strcmp(in_text(json_array_get(said, i), "level"), "broken") == 0)
-            return true;
+        for (size_t k = 0; k < COUNT_OF(openings); k++)
+            if (text_starts_with(get_line(said, i), openings[k]))
+                return true;
     return false;
 }
 
@@ -180,16 +202,19 @@ void explain_print_story(FILE *out, const json_t *answer)
     const char *why = in_text(json_object_get(answer, "why"), "sentence");
     size_t first = find_beginning(said);
     bool is_upgrade = find_halted_upgrade(get_line(said, first)) != NULL;
+    const char *day = in_text(json_array_get(said, first), "time");
     print_request(&once, json_array_get(said, first));
     first = first < json_array_size(said) ? first : 0;
-    if (is_upgrade || !has_broken_line(said, first))
+    if (is_upgrade || !has_failed_step(said, first))
         failure = ""; /* it is that of an earlier turn */
     if (*failure) {
         once_print_fact(&once, "result", "the turn has failed");
         once_print_clauses(&once, "why", failure);
     }
     json_t *steps = list_steps(said, first, failure);
-    print_steps(&once, steps);
+    once.tells_events = true;
+    print_steps(&once, steps, day);
+    once.tells_events = false;
     json_decref(steps);
     once_print_fact(&once, "now", "%s", state);
     once_print_clauses(&once, "", why);

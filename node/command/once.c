@@ -3,17 +3,19 @@
 
 #include <ctype.h>
 #include <stdarg.h>
+#include <stdint.h>
 #include <string.h>
 #include <strings.h>
 
 #include "node/command/commands.h"
 #include "node/notify/brief.h"
 #include "proto/base/shown.h"
+#include "proto/base/text.h"
 
 #define WORDS_MIN 3         /* fewer only introduce what follows, as "its last line" does */
 #define JOINT 2             /* bytes of ": ", "; " and ". " */
 #define DETAILS "Details: " /* after which brief_move_command_up() has put the cause */
-#define COUNT_OF(list) (sizeof(list) / sizeof *(list))
+#define LAST_LINE "last line: "
 
 struct span {
     const char *text;
@@ -34,6 +36,14 @@ static void append_text(char *text, size_t size, const char *more)
 static bool has_prefix(const char *text, const char *prefix)
 {
     return strncasecmp(text, prefix, strlen(prefix)) == 0;
+}
+
+/* Returns whether the text begins with one of the openings, whose list ends with NULL. */
+static bool has_opening(const char *text, const char *const *openings)
+{
+    while (*openings && !has_prefix(text, *openings))
+        openings++;
+    return *openings != NULL;
 }
 
 /* Returns the text up to the first of these marks that ends a word outside of quotes and
@@ -61,27 +71,47 @@ static const char *skip_span(struct span span)
 
 /* --- what has been said --- */
 
+/* Returns the length of the time with which a quoted line of the node begins at `at`, or 0. */
+static size_t measure_time_stamp(struct span span, const char *at)
+{
+    size_t length = strcspn(at, " "), before = strcspn(at, ":");
+    bool is_line = (size_t)(at - span.text) >= strlen(LAST_LINE) &&
+                   has_prefix(at - strlen(LAST_LINE), LAST_LINE);
+    return is_line && before < length && isdigit((unsigned char)at[before + 1]) ? length : 0;
+}
+
 /* Writes the span's words in lower case and between blanks, without punctuation and articles, so
- * that "its node" equals "the node". Returns their number. */
+ * that "its node" equals "the node". Returns their number. The words of a command are joined by
+ * underscores, and so are those that follow a negation or a condition: a piece of them means
+ * something else. */
 static int list_words(struct span span, char words[ONCE_LINE_MAX])
 {
-    static const char *const articles[] = {"the ", "its ", "this ", "a "};
+    static const char *const articles[] = {"the ", "its ", "this ", "a ", NULL};
+    static const char *const qualifiers[] = {"cannot ", "if ",     "never ", "no ",      "not ",
+                                             "once ",   "unless ", "until ", "whether ", NULL};
     const char *end = span.text + span.length;
+    bool is_qualified = false, is_command = false, is_joined = false;
     int count = 0;
-    text_fit(words, ONCE_LINE_MAX, " ");
+    *words = '\0';
     for (const char *at = span.text; at < end;) {
-        size_t length = strcspn(at, " :;,()`");
-        bool is_word = length > 0 && (length > 1 || *at != '.');
-        length = length < (size_t)(end - at) ? length : (size_t)(end - at);
-        for (size_t i = 0; i < COUNT_OF(articles); i++)
-            is_word &= !has_prefix(at, articles[i]);
+        at += measure_time_stamp(span, at);
+        size_t length = at < end ? strcspn(at, " :;,()`") : 0;
+        bool is_word = length > 0 && (length > 1 || *at != '.') && !has_opening(at, articles);
+        length = at + length > end && length > 0 ? (size_t)(end - at) : length;
         if (is_word) {
+            append_text(words, ONCE_LINE_MAX, is_joined ? "_" : " ");
             append_span(words, ONCE_LINE_MAX, (struct span){at, length - (at[length - 1] == '.')});
-            append_text(words, ONCE_LINE_MAX, " ");
+            is_qualified = at[length - 1] != '.' && (is_qualified || has_opening(at, qualifiers));
+            is_joined = is_qualified || is_command;
             count++;
+        } else if (length == 0 && *at != ' ') {
+            is_command ^= *at == '`';
+            is_joined &= is_command && *at != '`';
+            is_qualified = false;
         }
         at += length + (length == 0);
     }
+    append_text(words, ONCE_LINE_MAX, " ");
     for (char *c = words; *c; c++)
         *c = (char)tolower((unsigned char)*c);
     return count;
@@ -101,6 +131,16 @@ static bool is_said(const struct once *once, struct span span)
     return list_words(span, words) >= WORDS_MIN && strstr(once->words, words);
 }
 
+void once_count_as_said(struct once *once, const char *text)
+{
+    remember_words(once, (struct span){text, strlen(text)});
+}
+
+bool once_has_words(const struct once *once, const char *text, size_t length)
+{
+    return is_said(once, (struct span){text, length});
+}
+
 bool once_has_command(const struct once *once, const char *command)
 {
     char quoted[ONCE_LINE_MAX];
@@ -110,8 +150,9 @@ bool once_has_command(const struct once *once, const char *command)
 static void remember_command(struct once *once, const char *command)
 {
     char quoted[ONCE_LINE_MAX];
-    append_text(once->commands, sizeof once->commands,
-                text_fit(quoted, sizeof quoted, "`%s`\n", command));
+    if (!once_has_command(once, command))
+        append_text(once->commands, sizeof once->commands,
+                    text_fit(quoted, sizeof quoted, "`%s`\n", command));
 }
 
 /* Returns whether the clause tells the reader what to do, or under which condition. */
@@ -123,11 +164,16 @@ static bool is_advice(struct span clause)
         "if ",      "keep ",    "let ",       "list ",    "load ", "make ",   "never ",
         "once ",    "only if ", "otherwise ", "provide ", "put ",  "remove ", "repeat ",
         "restart ", "restore ", "run ",       "send ",    "set ",  "start ",  "stop ",
-        "to sign ", "unless ",  "wait ",      "when ",    "you ",  "wait, "};
-    for (size_t i = 0; i < COUNT_OF(openings); i++)
-        if (has_prefix(clause.text, openings[i]))
-            return true;
-    return memchr(clause.text, '`', clause.length) != NULL;
+        "to sign ", "unless ",  "wait ",      "when ",    "you ",  "wait, ",  NULL};
+    return has_opening(clause.text, openings) || memchr(clause.text, '`', clause.length);
+}
+
+/* Returns whether the node's own words begin in this part. */
+static bool is_quotation(struct span part)
+{
+    char text[ONCE_LINE_MAX];
+    text_fit(text, sizeof text, "%.*s", (int)part.length, part.text);
+    return brief_find_quotation_end(text) != text;
 }
 
 /* Returns the next part of a clause: up to a colon, but with enough words to say something. */
@@ -155,41 +201,84 @@ static bool is_rest_said(const struct once *once, const char *at, const char *en
     return true;
 }
 
-/* Writes the parts of the clause that are new. Its advice stays whole, or is left out whole. */
-static void write_news(const struct once *once, struct span clause, char news[ONCE_LINE_MAX])
+/* Returns whether a neighbour that is printed needs the clause: one before it that it restricts, or
+ * one after it that refers to it. */
+static bool is_needed(const struct once *once, struct span clause)
+{
+    static const char *const restrictions[] = {"but ",  "do not ", "never ",
+                                               "only ", "unless ", NULL};
+    static const char *const sequels[] = {"if not",     "if so", "if that ", "if they ",
+                                          "otherwise ", "then ", NULL};
+    if (once->has_kept_clause && has_opening(clause.text, restrictions))
+        return true;
+    while (has_opening(skip_span(clause), sequels)) {
+        clause = take_until(skip_span(clause), ";.");
+        if (!is_rest_said(once, clause.text, clause.text + clause.length))
+            return true;
+    }
+    return false;
+}
+
+/* Writes the parts of the clause that are new. Its advice and the node's words stay whole, or are
+ * left out whole. `is_first` means that the clause begins its text. */
+static void write_news(struct once *once, struct span clause, bool is_first,
+                       char news[ONCE_LINE_MAX])
 {
     const char *end = clause.text + clause.length;
+    once->has_kept_clause &= !is_first;
+    bool keeps_all = is_needed(once, clause);
     *news = '\0';
     for (const char *at = clause.text; at < end;) {
         struct span part = take_part(at, end);
+        bool is_whole = is_advice(part) || is_quotation(part);
+        bool is_subject = once->tells_events && is_first && at == clause.text;
         /* A short end belongs to what introduces it, as in "missing: anna". */
         bool is_end = part.text + part.length >= end && !*news &&
                       (at > clause.text || memchr(part.text, ':', part.length));
-        bool is_new =
-            is_advice(part) || is_end ? !is_rest_said(once, at, end) : !is_said(once, part);
-        if (is_advice(part))
+        bool is_new = is_whole || is_end ? !is_rest_said(once, at, end) : !is_said(once, part);
+        if (is_whole)
             part.length = (size_t)(end - at);
-        if (is_new) {
+        if (is_new || is_subject || keeps_all) {
             append_text(news, ONCE_LINE_MAX, *news ? ": " : "");
             append_span(news, ONCE_LINE_MAX, part);
         }
         at = skip_span(part);
     }
+    once->has_kept_clause = *news != '\0';
 }
 
 /* --- commands --- */
 
-/* Appends words that point to a command which stands above, such as
- * `the "reboot" command above`. */
-static void append_reference(char line[ONCE_LINE_MAX], const char *command)
+/* Returns the first word of a command, or the one or two words after "stagger". */
+static struct span name_command(const char *command)
 {
     const char *name = command + (has_prefix(command, "stagger ") ? strlen("stagger ") : 0);
-    size_t length = strcspn(name, " ");
+    size_t length = strcspn(name, " `");
     if (name != command && name[length] == ' ' && islower((unsigned char)name[length + 1]))
-        length += 1 + strcspn(name + length + 1, " ");
-    append_text(line, ONCE_LINE_MAX, "the \"");
-    append_span(line, ONCE_LINE_MAX, (struct span){name, length});
-    append_text(line, ONCE_LINE_MAX, "\" command above");
+        length += 1 + strcspn(name + length + 1, " `");
+    return (struct span){name, length};
+}
+
+/* Appends words that point to a command which stands above, such as `the "reboot" command above`,
+ * or `the second "reboot" command above` if several have that name. Returns false if no such words
+ * identify the command. */
+static bool append_reference(const struct once *once, char line[ONCE_LINE_MAX], const char *command)
+{
+    static const char *const ordinals[] = {"first ", "second ", "third "};
+    const struct span name = name_command(command);
+    size_t count = 0, index = SIZE_MAX;
+    for (const char *at = once->commands; *at && strchr(at, '\n'); at = strchr(at, '\n') + 1) {
+        const struct span other = name_command(at + 1);
+        if (text_starts_with(at + 1, command) && at[1 + strlen(command)] == '`')
+            index = count;
+        count += other.length == name.length && memcmp(other.text, name.text, name.length) == 0;
+    }
+    if (!strchr(command, ' ') || index >= sizeof ordinals / sizeof *ordinals)
+        return false;
+    size_t used = strlen(line);
+    text_fit(line + used, ONCE_LINE_MAX - used, "the %s\"%.*s\" command above",
+             count > 1 ? ordinals[index] : "", (int)name.length, name.text);
+    return true;
 }
 
 /* Appends words that point to the line "to type". A command in brackets, or after a colon at the
@@ -218,9 +307,7 @@ static void replace_commands(struct once *once, const char *text, char line[ONCE
         text = close + 1;
         if (once->remedy && strcmp(command, once->remedy) == 0) {
             text = point_to_remedy(line, text);
-        } else if (strchr(command, ' ') && once_has_command(once, command)) {
-            append_reference(line, command);
-        } else {
+        } else if (!append_reference(once, line, command)) {
             append_span(line, ONCE_LINE_MAX, (struct span){open, (size_t)(text - open)});
             remember_command(once, command);
         }
@@ -245,29 +332,47 @@ void once_print_fact(struct once *once, const char *label, const char *format, .
         print_line(once->out, "%s", line);
 }
 
+void once_print_quote(const struct once *once, const char *label, const char *text)
+{
+    print_line(once->out, "%-10s %s", label, text);
+}
+
+/* Returns whether the text is more than a command that has a line elsewhere. */
+static bool has_content(const struct once *once, const char *text)
+{
+    char command[ONCE_LINE_MAX];
+    if (*text != '`' || strchr(text + 1, '`') != text + strlen(text) - 1)
+        return *text != '\0';
+    text_fit(command, sizeof command, "%.*s", (int)strlen(text) - 2, text + 1);
+    return !once_has_command(once, command) &&
+           !(once->remedy && strcmp(command, once->remedy) == 0);
+}
+
 bool once_print_news(struct once *once, const char *label, const char *text)
 {
     char line[ONCE_LINE_MAX] = "", news[ONCE_LINE_MAX];
+    const char *first = text;
     for (struct span clause; *text; text = skip_span(clause)) {
         clause = take_until(text, ";.");
-        write_news(once, clause, news);
+        write_news(once, clause, text == first, news);
         if (*line && *news)
             append_span(line, sizeof line, (struct span){text - JOINT, JOINT});
         append_text(line, sizeof line, news);
     }
-    if (*line)
-        once_print_fact(once, label, "%s", line);
-    return *line != '\0';
+    if (!has_content(once, line))
+        return false;
+    once_print_fact(once, label, "%s", line);
+    return true;
 }
 
 /* Prints what is new in the clause. If there is any, later lines need no label. */
-static void print_clause(struct once *once, const char **label, struct span clause)
+static void print_clause(struct once *once, const char **label, struct span clause, bool is_first)
 {
     char news[ONCE_LINE_MAX];
     if (has_prefix(clause.text, DETAILS))
         clause = (struct span){clause.text + strlen(DETAILS), clause.length - strlen(DETAILS)};
-    write_news(once, clause, news);
-    if (!*news)
+    write_news(once, clause, is_first, news);
+    if (!has_content(once, news))
         return;
     once_print_fact(once, *label, "%s", news);
     *label = "";
@@ -275,9 +380,10 @@ static void print_clause(struct once *once, const char **label, struct span clau
 
 void once_print_clauses(struct once *once, const char *label, const char *text)
 {
+    const char *first = text;
     for (struct span clause; *text; text = skip_span(clause)) {
         clause = take_until(text, ";.");
-        print_clause(once, &label, clause);
+        print_clause(once, &label, clause, text == first);
     }
 }
 
@@ -306,13 +412,14 @@ static void print_advice(struct once *once, const char *text)
             remedy == text && (left == 0 || (text[strlen(quoted)] == ' ' &&
                                              !has_prefix(text + strlen(quoted), " or ")));
         if (!is_subject)
-            print_clause(once, &label, clause);
+            print_clause(once, &label, clause, false);
         if (!remedy || remedy >= text + clause.length)
             continue;
         print_remedy(once);
         remember_words(once, clause);
         if (is_subject && left > 0)
             once_print_fact(once, "", "that%.*s", left, text + strlen(quoted));
+        once->has_kept_clause = true;
         label = "also";
     }
     print_remedy(once);

@@ -24,7 +24,9 @@
 
 struct once {
     FILE *out;
-    const char *remedy; /* the command that is about to get the line "to type"; NULL: none */
+    const char *remedy;   /* the command that is about to get the line "to type"; NULL: none */
+    bool tells_events;    /* each text keeps its first part, which says what has happened */
+    bool has_kept_clause; /* the previous clause of this text was printed */
     char words[ONCE_MEMORY_MAX], commands[ONCE_MEMORY_MAX]; /* that were said; start empty */
 };
 
@@ -32,6 +34,10 @@ struct once {
  * has no column for one. */
 __attribute__((format(printf, 3, 4))) void once_print_fact(struct once *once, const char *label,
                                                            const char *format, ...);
+
+/* Prints words that a person has chosen, such as a reason, as they are. They replace nothing that
+ * follows. */
+void once_print_quote(const struct once *once, const char *label, const char *text);
 
 /* Prints what is new in the text, on one line. Returns whether anything is. */
 bool once_print_news(struct once *once, const char *label, const char *text);
@@ -42,6 +48,12 @@ void once_print_clauses(struct once *once, const char *label, const char *text);
 /* Prints what follows the headline of a problem: its cause under "why", its advice under "to do",
  * and once->remedy under "to type". */
 void once_print_problem(struct once *once, const char *text);
+
+/* Leaves this text out of what follows, since other words have said the same. */
+void once_count_as_said(struct once *once, const char *text);
+
+/* Returns whether these words have been printed. */
+bool once_has_words(const struct once *once, const char *text, size_t length);
 
 /* Returns whether this command has been printed. */
 bool once_has_command(const struct once *once, const char *command);

@@ -183,6 +183,17 @@ static bool is_repetition(const json_t *object, const char *sentence)
     return clause && strcmp(clause + 2, in_text(object, "text")) == 0;
 }
 
+/* Prints a sentence of the agent without the causes that were told before. An alert's "last turn" is the one that is watched. */
+static void tell_event(struct teller *teller, const char *lead, const char *sentence)
+{
+    static const char last_turn[] = "its last turn ";
+    char text[ONCE_LINE_MAX];
+    bool is_of_turn = teller->waits && strncmp(sentence, last_turn, strlen(last_turn)) == 0;
+    text_fit(text, sizeof text, "%s%s%s", lead, is_of_turn ? "the turn has " : "",
+             sentence + (is_of_turn ? strlen(last_turn) : 0));
+    (void)once_print_news(&teller->said, NULL, text);
+}
+
 /* Prints the agent's unusual sentences, and the obstacles that tell_why() does not tell. */
 static void tell_said(struct teller *teller, const json_t *object)
 {
@@ -197,7 +208,7 @@ static void tell_said(struct teller *teller, const json_t *object)
             continue;
         if (obstacle && (has_why || !note_obstacle(teller, obstacle)))
             continue;
-        (void)once_print_news(&teller->said, NULL, control_skip_height(text));
+        tell_event(teller, "", control_skip_height(text));
         /* A sentence that begins with the step has told that step already. */
         if (*step && strncmp(text, step, strlen(step)) == 0)
             text_fit(teller->step, sizeof teller->step, "%s", step);
@@ -235,7 +246,7 @@ static void tell_step(struct teller *teller, const json_t *object)
     else if (is_new)
         print_line(stdout, "%s", step);
     if ((!has_steps || in_bool(object, "hindered")) && note_obstacle(teller, why))
-        print_line(stdout, "not yet: %s", why);
+        tell_event(teller, "not yet: ", why);
 }
 
 static void tell_more(void *owner, const json_t *object)
@@ -414,7 +425,7 @@ static int say(struct command_call *call)
     bool turn = command->bit & (PAUSE | REBOOT | ROLLBACK | WAIT),
          boots = wishes->until_boot && wishes->wait;
     struct teller teller = {.command = command->name,
-                            .said = {.out = stdout},
+                            .said = {.out = stdout, .tells_events = true},
                             .receipt = {.request = wishes->cancel ? "cancel" : command->name,
                                         .target = wishes->to,
                                         .restores = wishes->restore},

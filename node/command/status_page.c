@@ -114,6 +114,17 @@ static void print_when(struct once *out, const json_t *status_json)
         once_print_fact(out, "when", "%.*s", (int)strcspn(text, "\n"), text);
 }
 
+/* Returns whether the reason for the state is only that the node's RPC is closed, while a problem
+ * says why the node is not up. Its advice to start the node could contradict that problem's. */
+static bool is_reason_a_symptom(const json_t *status_json)
+{
+    const char *health = in_text(json_object_get(status_json, "runtime"), "health");
+    const char *reason = in_text(json_object_get(status_json, "why"), "sentence");
+    const json_t *worst = json_array_get(json_object_get(status_json, "concerns"), 0);
+    return (strcmp(health, "down") == 0 || strcmp(health, "starting") == 0) &&
+           strcmp(in_text(worst, "level"), "critical") == 0 && strstr(reason, "; start it, or ");
+}
+
 /* Prints this validator's name, state and its reason, queue position and estimated wait. */
 static void print_validator_state(struct once *out, const json_t *status_json)
 {
@@ -130,8 +141,9 @@ static void print_validator_state(struct once *out, const json_t *status_json)
                         in_text(status_json, "address"), in_text(status_json, "chain_id"));
     status_print_state(out, status_json, is_turn_requested(status_json) ? purpose : "");
     if (*in_text(status_json, "operator_reason"))
-        once_print_fact(out, "reason", "%s", in_text(status_json, "operator_reason"));
-    if (strcmp(in_text(why, "sentence"), in_text(status_json, "state_sentence")) != 0)
+        once_print_quote(out, "reason", in_text(status_json, "operator_reason"));
+    if (strcmp(in_text(why, "sentence"), in_text(status_json, "state_sentence")) != 0 &&
+        !is_reason_a_symptom(status_json))
         print_field_if_set(out, "why", why, "sentence");
     print_queue_position(out, status_json);
     print_when(out, status_json);
@@ -176,7 +188,7 @@ static void print_validator_list(struct once *out, const char *label, const json
     }
     if (count > (int64_t)shown)
         snprintf(text + used, sizeof text - used, " and %" PRId64 " more", count - (int64_t)shown);
-    once_print_fact(out, label, "%s", count > 0 ? text : "nobody");
+    once_print_quote(out, label, count > 0 ? text : "nobody");
 }
 
 /* Writes the name of a validator that is permitted to pause, and whether it is this one or has
@@ -260,7 +272,9 @@ static void print_checklist(struct once *out, const json_t *checklist)
 {
     static const char *const names[] = {"host", "arming", "vote", "install", "network"};
     const json_t *task = checklist_find_task(checklist);
-    bool is_ready = in_bool(checklist, "ready") && strcmp(in_text(checklist, "phase"), "over") != 0;
+    const char *install = in_text(checklist_find_row(checklist, "install"), "state");
+    bool is_ready = in_bool(checklist, "ready") && strcmp(install, "failed") != 0 &&
+                    strcmp(in_text(checklist, "phase"), "over") != 0;
     char title[CHECKLIST_TITLE_MAX], text[LINE_MAX_BYTES];
     once_print_fact(out, "upgrade", "%s%s", checklist_format_title(checklist, title),
                     is_ready ? ": the node is ready for it" : "");
@@ -316,6 +330,19 @@ static void print_upgrade(struct once *out, const json_t *status_json)
     const json_t *lost = json_object_get(status_json, "lost");
     for (size_t i = 0; i < json_array_size(lost); i++)
         print_field_if_set(out, "lost", json_array_get(lost, i), "text");
+}
+
+/* Prints the roll call. If a problem has given the share that is back, it gives only the count. */
+static void print_roll_call(struct once *out, const json_t *report)
+{
+    const char *text = in_text(report, "text"), *rest = strchr(text, ';');
+    json_t *shown = json_deep_copy(report);
+    if (rollcall_is_counted(report) && rest && once_has_words(out, text, strcspn(text, "(")))
+        json_set(shown, "text",
+                 json_sprintf("%" PRId64 " of %" PRId64 " are back%s", in_number(report, "back"),
+                              in_number(report, "total"), rest));
+    rollcall_print(out->out, "", shown, NAMED_MAX);
+    json_decref(shown);
 }
 
 /* Prints the latest block, how many validators are live, and which are down. Prints nothing before
@@ -536,7 +563,7 @@ static void print_page(FILE *file, const json_t *status, bool wants_details)
     status_print_notes(out, status);
     print_holds_and_failures(out, status);
     print_upgrade(out, status);
-    rollcall_print(file, "", json_object_get(status, ROLLCALL_KEY), NAMED_MAX);
+    print_roll_call(out, json_object_get(status, ROLLCALL_KEY));
     print_chain(out, status);
     if (wants_details || is_draw_the_reason(status))
         print_chain_draw(out, status);

@@ -57,16 +57,27 @@ static const json_t *find_same_task(const json_t *status_json, const json_t *con
     return is_same ? task : NULL;
 }
 
+/* Returns whether the text ends with its only command, so that it gives no other way. */
+static bool has_one_way(const char *text)
+{
+    const char *open = strchr(text, '`'), *close = open ? strchr(open + 1, '`') : NULL;
+    return close && !close[1];
+}
+
 /* Prints the cause of the worst problem, whose headline is the verdict, and what to do. If the
- * checklist has that problem too, its shorter words serve. */
+ * checklist has that problem too, its shorter words serve, unless the advice is more than its
+ * command. */
 static void print_worst_problem(struct once *out, const json_t *status_json, const json_t *concern,
                                 bool wants_details)
 {
     const json_t *task = wants_details ? NULL : find_same_task(status_json, concern);
+    const char *rest = skip_headline(in_text(concern, "text"));
     char since[MOMENT_MAX], text[ONCE_LINE_MAX];
     text_fit(text, sizeof text, "%s %s: %s", in_text(task, "name"), in_text(task, "state"),
              in_text(task, "reason"));
-    once_print_problem(out, task ? text : skip_headline(in_text(concern, "text")));
+    once_print_problem(out, task && has_one_way(rest) ? text : rest);
+    if (task)
+        once_count_as_said(out, text);
     if (*in_text(concern, "since"))
         once_print_fact(out, "since", "%s",
                         status_format_moment(status_json, in_text(concern, "since"), since));
@@ -133,10 +144,12 @@ void status_print_past(struct once *out, const json_t *status_json, bool wants_d
         else if (!has_failed && strcmp(in_text(ended, "ended"), in_text(last, "ended")) > 0)
             last = ended;
     }
+    /* The headline of this kind does not say what is over. */
+    bool is_care = strcmp(in_text(last, "kind"), message_kind_name(MESSAGE_CARE)) == 0;
     if (last)
         once_print_fact(out, "over", "%s %s%s",
                         status_format_moment(status_json, in_text(last, "ended"), moment),
-                        in_text(last, "headline"), more);
+                        in_text(last, is_care ? "text" : "headline"), more);
 }
 
 void status_print_state(struct once *out, const json_t *status_json, const char *purpose)

@@ -56,6 +56,8 @@ class FailedPatch(test_trial_evidence.Case):
         self.start_validator(backups=None)
         said = self.fail_patch("v2")
         self.assertNotIn(NO_BACKUP, said)
+        for text in (said, self.agent.command("explain")[1]):  # each try has a different time
+            self.assertEqual((text.count("its last line"), text.count("panic:")), (1, 1), text)
         self.assertIn(RESTORES_DATA, said)
         self.assertNotIn("no backups", self.list_backups()[1])
         self.assertIn("last turn failed", self.read_status())

@@ -183,7 +183,7 @@ class Night(unittest.TestCase):
         text = agent.command("status")[1]
         self.assertRegex(
             text,
-            r"roll call  50 % of the voting power is back \(20 of 40\); 17.5 % \(7\) is lacking",
+            r"(?s)50 % of the voting power is back.*roll call  20 of 40 are back; 17.5 % \(7\) is",
         )
         metrics = self.read_metrics()
         self.assertEqual(

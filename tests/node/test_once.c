@@ -10,6 +10,7 @@
 
 #include "node/command/explain_story.h"
 #include "node/command/once.h"
+#include "node/command/status_page.h"
 
 #define PANIC "simd ended with status 2; its last line: panic: no such table"
 
@@ -88,6 +89,119 @@ static void unpaired_marks_lose_no_words(void **state)
            "           e: \n");
 }
 
+static void a_piece_of_a_negation_or_of_a_command_is_new(void **state)
+{
+    (void)state;
+    begin(NULL);
+    once_print_clauses(&once, "note",
+                       "do not start the spare node now; run `stagger cancel --restore`");
+    once_print_clauses(&once, "why", "start the spare node now; run `stagger cancel`");
+    once_print_clauses(&once, "why", "do not start the spare node now; run `stagger cancel`");
+    once_print_fact(&once, "state", "`stagger cancel` ends it");
+    expect("note       do not start the spare node now\n"
+           "           run `stagger cancel --restore`\n"
+           "why        start the spare node now\n"
+           "           run `stagger cancel`\n"
+           "state      the second \"cancel\" command above ends it\n");
+}
+
+static void a_condition_in_its_own_clause_stays(void **state)
+{
+    (void)state;
+    begin(NULL);
+    once_print_news(&once, "one", "stop the spare node; then `a b`; never use an older file");
+    once_print_news(&once, "two", "stop the spare node; then `c d`; never use an older file");
+    assert_false(
+        once_print_news(&once, "", "stop the spare node; then `c d`; never use an older file"));
+    expect("one        stop the spare node; then `a b`; never use an older file\n"
+           "two        stop the spare node; then `c d`; never use an older file\n");
+}
+
+static void a_command_alone_gets_no_second_line(void **state)
+{
+    (void)state;
+    begin("stagger upgrade go");
+    once_print_fact(&once, "verdict", "it waits for a word");
+    once_print_problem(&once,
+                       "`stagger upgrade go`. Details: it waits for a word: `stagger upgrade go`");
+    once_print_clauses(&once, "note", "it waits for a word: `stagger upgrade go`");
+    expect("verdict    it waits for a word\n"
+           "to type    stagger upgrade go\n");
+}
+
+static void events_keep_their_subject_and_the_nodes_whole_line(void **state)
+{
+    (void)state;
+    begin(NULL);
+    once.tells_events = true;
+    once_print_news(&once, NULL,
+                    "simd has exited; its last line: 3:04PM ERR: no such table; try 1");
+    once_print_news(&once, NULL,
+                    "simd has exited; its last line: 3:05PM ERR: no such table; try 2");
+    once_print_news(&once, NULL, "simd has exited; its last line: 3:05PM FATAL: no such table");
+    expect("simd has exited; its last line: 3:04PM ERR: no such table; try 1\n"
+           "simd has exited; try 2\n"
+           "simd has exited; its last line: 3:05PM FATAL: no such table\n");
+}
+
+static void a_persons_words_are_neither_changed_nor_remembered(void **state)
+{
+    (void)state;
+    begin(NULL);
+    once_print_quote(&once, "reason", "the disk is full; run `stagger unpause`");
+    once_print_news(&once, "why", "the disk is full; run `stagger unpause`");
+    expect("reason     the disk is full; run `stagger unpause`\n"
+           "why        the disk is full; run `stagger unpause`\n");
+}
+
+/* Expects that the page of this status, whose JSON has ' for ", has `wanted` and not `unwanted`. */
+static void expect_page(const char *status, const char *wanted, const char *unwanted)
+{
+    char *text = strdup(status);
+    for (char *at = text; (at = strchr(at, '\'')) != NULL;)
+        *at = '"';
+    json_t *parsed = json_loads(text, 0, NULL);
+    assert_non_null(parsed);
+    begin(NULL);
+    status_page(once.out, parsed);
+    assert_int_equal(fclose(once.out), 0);
+    if (!strstr(printed, wanted) || strstr(printed, unwanted))
+        fail_msg("%s", printed);
+    json_decref(parsed);
+    free(printed);
+    free(text);
+}
+
+static void the_checklist_replaces_no_condition(void **state)
+{
+    (void)state;
+    expect_page("{'concerns': [{'level': 'critical', 'kind': 'unready', 'remedy': 'a b', 'text': "
+                "'it did not halt: `a b` installs it; if no one has upgraded, run `c d`'}], "
+                "'checklist': {'rows': [{'name': 'arming', 'state': 'missed', 'level': 'task', "
+                "'reason': 'the node has passed the height', 'command': 'a b'}]}}",
+                "if no one has upgraded, run `c d`", "passed the height");
+}
+
+static void no_row_contradicts_a_different_one(void **state)
+{
+    (void)state;
+    expect_page("{'checklist': {'ready': true, 'rows': [{'name': 'install', 'state': 'failed', "
+                "'level': 'task', 'reason': 'its turn failed'}]}}",
+                "install failed", "ready for it");
+    expect_page("{'concerns': [{'level': 'critical', 'text': 'it could sign twice'}], "
+                "'runtime': {'health': 'starting'}, "
+                "'why': {'sentence': 'it cannot be reached; start it, or correct its address'}}",
+                "it could sign twice", "start it");
+}
+
+static void what_is_over_is_named(void **state)
+{
+    (void)state;
+    expect_page("{'past': [{'kind': 'care', 'ended': '2027-01-01T01:33:00.000Z', "
+                "'headline': 'that is over', 'text': 'after 5m of a full disk'}]}",
+                "after 5m of a full disk", "that is over");
+}
+
 static void add_line(json_t *said, const char *level, const char *text)
 {
     json_array_append_new(said, json_pack("{s:s, s:s, s:s}", "time", "2027-01-01T01:33:00.000Z",
@@ -107,6 +221,7 @@ static void explain_tells_the_last_request(void **state)
     add_line(said, "unusual", PANIC "; it is started again in 1s");
     add_line(said, "broken", "the new version has exited during its trial (1 of 3 times)");
     add_line(said, "broken", "the new version has exited during its trial (2 of 3 times)");
+    add_line(said, "broken", "restoring the previous version");
     json_t *answer =
         json_pack("{s:o, s:s, s:s}", "said", said, "failure", PANIC, "state_sentence", "signing");
     begin(NULL);
@@ -120,16 +235,69 @@ static void explain_tells_the_last_request(void **state)
            "01:33:00   the turn has come\n"
            "01:33:00   the new version has exited during its trial (1 of 3 times) (and 1 more like "
            "it)\n"
+           "01:33:00   restoring the previous version\n"
            "now        signing\n");
+}
+
+static void explain_adds_nothing_to_a_maintenance(void **state)
+{
+    json_t *said = json_array();
+    (void)state;
+    add_line(said, "debug", "requested: a maintenance");
+    add_line(said, "broken", "the journal cannot be written");
+    add_line(said, "unusual", "http://a: status: the host cannot be reached");
+    add_line(said, "unusual", "http://a has refused the pause");
+    add_line(said, "unusual", "simd ended; its last line: dial attempt 3 failed");
+    json_object_set_new(json_array_get(said, 4), "time", json_string("2027-01-05T00:10:00.000Z"));
+    json_t *answer =
+        json_pack("{s:o, s:s, s:s}", "said", said, "failure", PANIC, "state_sentence", "down");
+    begin(NULL);
+    explain_print_story(once.out, answer);
+    json_decref(answer);
+    expect("asked      a maintenance\n"
+           "when       2027-01-01 01:33:00 UTC\n"
+           "01:33:00   the journal cannot be written\n"
+           "01:33:00   http://a has refused the pause\n"
+           "on         2027-01-05\n"
+           "00:10:00   simd ended\n"
+           "           its last line: dial attempt 3 failed\n"
+           "now        down\n");
+}
+
+static void an_installation_in_a_halt_is_not_the_turn_before_it(void **state)
+{
+    json_t *said = json_array();
+    (void)state;
+    add_line(said, "debug", "requested: a restart");
+    add_line(said, "info", "upgrade v2: stopping the node, to install v2.1 for it");
+    json_t *answer = json_pack("{s:o, s:s}", "said", said, "state_sentence", "down");
+    begin(NULL);
+    explain_print_story(once.out, answer);
+    json_decref(answer);
+    expect("asked      upgrade v2\n"
+           "when       2027-01-01 01:33:00 UTC\n"
+           "01:33:00   stopping the node, to install v2.1 for it\n"
+           "now        down\n");
 }
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(a_problem_has_its_cause_and_one_command),
-                                       cmocka_unit_test(a_condition_stays_with_its_command),
-                                       cmocka_unit_test(words_of_the_node_are_no_advice),
-                                       cmocka_unit_test(details_are_the_cause),
-                                       cmocka_unit_test(unpaired_marks_lose_no_words),
-                                       cmocka_unit_test(explain_tells_the_last_request)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_problem_has_its_cause_and_one_command),
+        cmocka_unit_test(a_condition_stays_with_its_command),
+        cmocka_unit_test(words_of_the_node_are_no_advice),
+        cmocka_unit_test(details_are_the_cause),
+        cmocka_unit_test(unpaired_marks_lose_no_words),
+        cmocka_unit_test(a_piece_of_a_negation_or_of_a_command_is_new),
+        cmocka_unit_test(a_condition_in_its_own_clause_stays),
+        cmocka_unit_test(a_command_alone_gets_no_second_line),
+        cmocka_unit_test(events_keep_their_subject_and_the_nodes_whole_line),
+        cmocka_unit_test(a_persons_words_are_neither_changed_nor_remembered),
+        cmocka_unit_test(the_checklist_replaces_no_condition),
+        cmocka_unit_test(no_row_contradicts_a_different_one),
+        cmocka_unit_test(what_is_over_is_named),
+        cmocka_unit_test(explain_tells_the_last_request),
+        cmocka_unit_test(explain_adds_nothing_to_a_maintenance),
+        cmocka_unit_test(an_installation_in_a_halt_is_not_the_turn_before_it)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
