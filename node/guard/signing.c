@@ -270,6 +270,8 @@ void guard_poll_signing_state(struct agent *agent, bool at_once)
         return;
     if (s->found_ms == 0 || zclock_mono() - s->found_ms >= FIND_MS)
         locate_signing_file(agent);
+    if (s->was_stopped && agent_node_is_free(agent) && guard_is_node_seen_running(agent))
+        s->was_stopped = false; /* its next stop is not the agent's, even if no block has come */
     if (!s->path)
         return;
     struct height restarted =

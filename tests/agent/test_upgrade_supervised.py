@@ -6,6 +6,7 @@ pytest tests/agent/test_upgrade_supervised.py
 
 import json
 import subprocess
+import time
 import unittest
 from pathlib import Path
 
@@ -333,6 +334,32 @@ class Overruled(Scripted):
             self.agent.command("reboot", "--to", "good", "--force", "--end-maintenance")[0], 0
         )
         self.assert_upgraded()
+
+
+class Paused(Scripted):
+    """The new version has failed on a chain that stays halted, and the agent has stopped it."""
+
+    def setUp(self):
+        super().setUp()
+        self.write_script("health", f"kill -0 $(cat {self.folder}/pid)")
+        self.agent.write(command__health=self.folder / "health")
+        Overruled.fail_upgrade(self, others_continue=False)
+        words = ("pause", "--force", "--stop", "--reason", "rescue", "--wait")
+        self.assertEqual(self.agent.command(*words)[0], 0)
+        (self.folder / "cured").touch()
+
+    def test_the_end_of_the_maintenance_starts_the_node(self):
+        self.assertEqual(self.agent.command("unpause")[0], 0)
+        self.agent.asked(lambda: self.read_version() == NEW, "the node runs")
+
+    def test_a_node_that_its_operator_has_started_and_stopped_since_stays_down(self):
+        self.run_script("start")
+        time.sleep(40)  # until command.health has been asked
+        self.assertEqual(self.agent.command("unpause")[0], 0)
+        time.sleep(20)
+        self.run_script("stop")
+        time.sleep(60)
+        self.assertEqual(self.read_version(), "", self.agent.tail())
 
 
 class LeftAlone(Scripted):
