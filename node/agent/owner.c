@@ -348,6 +348,7 @@ static void note_driver_step(struct agent *agent, bool ok, const char *text)
     enum coord_step_kind step = node->step;
     node->step = STEP_NONE;
     node->percent = -1;
+    node->lapsed_ms = 0;
     node->facts.is_switch = node->facts.is_restart = false;
     guard_end_step(agent, step, ok);
     agent->guard.signing.was_stopped |= ok && step == STEP_STOP;

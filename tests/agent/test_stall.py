@@ -206,6 +206,13 @@ def test_a_stop_that_waits_for_a_permit_can_be_cancelled():
         assert agent.command("cancel")[0] == 0
         agent.until(lambda status: status["state"] in ("IDLE", "DONE"), "the turn is over")
         assert_node_keeps_signing(world, pid)
+        began.unlink()
+        ends.unlink()
+        with freeze(pid):
+            time.sleep(STALL_S)
+            assert agent.command("reboot")[0] == 0
+            world.until(began.exists, "the next stop begins")
+            assert "took too long" not in agent.command("status")[1]
 
 
 def test_a_node_for_which_the_chain_has_waited_is_not_stopped_behind_late_answers(world):
