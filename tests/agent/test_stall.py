@@ -2,6 +2,7 @@
 stop that has to wait is next to its opposite, which must not."""
 
 import contextlib
+import json
 import os
 import signal
 import subprocess
@@ -232,3 +233,25 @@ def test_a_node_for_which_the_chain_has_waited_is_not_stopped_behind_late_answer
         time.sleep(2 * TIMEOUT_S)
     time.sleep(STALL_S)
     assert_node_keeps_signing(world, pid)
+
+
+def test_a_stall_excuses_no_signing_state_that_keeps_falling_behind(world):
+    """The node answers nothing, and signs at less than half of the chain's pace."""
+    agent, pid = start_agent(world), world.net.pid(0)
+    state = world.net.home_of(0) / "data/priv_validator_state.json"
+
+    def sign_slowly(seconds):
+        end = time.monotonic() + seconds
+        while time.monotonic() < end and "without a turn" not in agent.log():
+            height = int(json.loads(state.read_text())["height"]) + 1
+            state.write_text(json.dumps({"height": str(height), "round": 0, "step": 3}))
+            time.sleep(5)
+
+    with freeze(pid):
+        with freeze(agent.process.pid):
+            time.sleep(STEPS_S)
+        sign_slowly(4 * STALL_S)
+        assert "keeps voting" not in agent.command("status")[1]
+        assert agent.command("reboot")[0] == 0
+        sign_slowly(TIMEOUT_S + STEPS_S)
+        assert "without a turn" in agent.log(), agent.tail()
