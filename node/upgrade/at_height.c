@@ -212,8 +212,7 @@ static struct height_plan get_scheduled_plan(const struct agent *agent)
     return plan;
 }
 
-/* Returns whether the validator set has exactly one member. Returns false while no blocks are
- * known. */
+/* Returns whether the validator set is known, and has exactly one member. */
 static bool is_only_validator(const struct agent *agent)
 {
     const struct view *view = agent_view(agent);
@@ -357,23 +356,24 @@ static void find_upgrade_in_log(struct agent *agent)
               name_shorten(plan.name).text);
 }
 
-/* Returns the upgrade that comes next: of the chain, of a file written by hand, or an agreed
- * one. */
+/* Returns the next upgrade: of the chain, of a file written by hand, or an agreed one. */
 static struct height_plan find_next_plan(const struct agent *agent)
 {
     const struct height_facts *facts = &agent->upgrade->at_height.facts;
     return agreed_choose_next_plan(agent, facts->by_hand ? facts->asked : facts->planned);
 }
 
-/* Sets at_height->plan to the upgrade that is due, on trial, has failed or comes next. */
+/* Sets at_height->plan to the upgrade that is due, on trial, has failed or comes next. The chain's
+ * plan stays for a node that is stopped before it, since upgraded nodes no longer show it. */
 static void choose_plan(struct agent *agent, const struct height_plan *due)
 {
     struct upgrade_at_height *at_height = &agent->upgrade->at_height;
+    bool is_of_chain = at_height->plan.height == at_height->named.height;
     if (due->height > 0)
         at_height->plan = *due;
     else if (agent->owner.life.stage == LIFE_FINAL)
         at_height->plan = agent->owner.life.upgrade;
-    else if (!at_height_is_stopped_before(agent)) /* upgraded nodes no longer show the plan */
+    else if (!is_of_chain || !at_height_is_stopped_before(agent))
         at_height->plan = find_next_plan(agent);
 }
 

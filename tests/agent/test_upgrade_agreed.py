@@ -472,6 +472,17 @@ class Changing(Case):
         self.wait_working()
         self.assertEqual(self.read_version(), OLD)
 
+    def test_a_plan_can_move_after_its_height_has_come_in_a_maintenance(self) -> None:
+        self.begin()
+        height = self.world.head() + 40
+        self.prepare(height)
+        self.wait_turn_after_arming()
+        self.assertEqual(self.type("pause --force --stop --reason disk --wait").returncode, 0)
+        self.agent.until(lambda status: status["situation"] == "unmanaged", "the height has come")
+        self.prepare(FAR)
+        status = self.agent.until(lambda status: status["upgrade"]["height"] == FAR, "it has moved")
+        self.assertIsNone(status["situation"])
+
     def test_a_setting_that_was_replaced_is_written_again(self) -> None:
         self.begin()
         self.prepare(FAR)
