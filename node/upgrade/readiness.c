@@ -335,6 +335,14 @@ static bool is_returning_to_set(const struct agent *agent)
            !view_in_set(view, agent->core.self, height_after(view_head(view), 1));
 }
 
+/* Returns whether this host is known to lack something other than a working node. */
+static bool is_own_host_unready(const struct agent *agent, const struct upgrade_report *upgrade)
+{
+    unsigned marks = own_note_build_for_height(agent, upgrade).marks & ~(unsigned)HOST_NODE_IS_DOWN;
+    return !(marks & HOST_IS_TRYING) &&
+           build_own_statement(agent, upgrade, marks).words.word == ROLL_PREPARING;
+}
+
 bool readiness_visit_validators(const struct agent *agent, const struct upgrade_report *upgrade,
                                 readiness_visitor *visit, void *owner)
 {
@@ -344,7 +352,7 @@ bool readiness_visit_validators(const struct agent *agent, const struct upgrade_
     struct voice *voices = list_voices(agent, upgrade, &count);
     for (const struct voice *voice = voices; voice < voices + count; voice++)
         visit(owner, voice->part, &voice->note, describe_validator(agent, voice->validator));
-    if (is_returning_to_set(agent))
+    if (is_returning_to_set(agent) && !is_own_host_unready(agent, upgrade))
         visit(owner, OUTLOOK_NOT_SIGNING, &(struct host_note){.is_told = false},
               describe_validator(agent, view_validator(agent_view(agent), agent->core.self)));
     free(voices);

@@ -320,6 +320,21 @@ class Readiness(Prepared):
         self.wait_for_answer(first, "unknown")
         self.assertEqual(self.net.height(3), height)
 
+    def test_a_returning_validator_counts_only_if_it_has_the_binary(self) -> None:
+        """Without it, two of three are ready. It cannot return while its node takes no block."""
+        first, second, _ = self.start_connected_agents(3)
+        self.schedule_upgrade(1000, node=3)
+        self.prepare(second, NEW)
+        self.assertEqual(first.command("pause", "--stop", "--reason", "work", "--wait")[0], 0)
+        program = self.net.home_of(0) / "cosmovisor/genesis/bin/node"
+        program.write_text('#!/bin/sh\n[ "$1" != start ] || exec sleep 600\n')
+        first.command("unpause")
+        first.until(lambda status: status["state"] == "SYNCING", "it is returning")
+        self.wait_for_answer(first, "stops")
+        self.prepare(first, NEW)
+        first.until(lambda status: status["upgrade"]["program"] == "ready", "it has the binary")
+        self.wait_for_answer(first, "unknown")
+
     def test_a_turn_waits_before_an_announced_height_too(self) -> None:
         first, *_ = agents = self.start_connected_agents(3)
         for agent in agents:
