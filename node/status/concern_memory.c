@@ -46,12 +46,20 @@ static int64_t find_listed_since_ms(const struct known_concern *known,
     return is_past_start ? agent_now().ms : known->listed_ms;
 }
 
+/* Returns whether the answer about the network has changed. It stays one case, with one alert, but
+ * "will not continue" must not get the time of "not known". */
+static bool has_answer_changed(const struct known_concern *known, const struct concern *concern)
+{
+    return concern->kind == MESSAGE_FEW_READY &&
+           strncmp(known->gist, concern->text, strlen(known->gist)) != 0;
+}
+
 void concern_restore_start_time(const struct agent *agent, struct concern *concern)
 {
     const struct known_concern *known = find_remembered_concern(agent->concerns, concern);
     if (concern->since_ms <= 0)
         concern->since_ms = agent_now().ms;
-    if (known && known->since_ms < concern->since_ms)
+    if (known && known->since_ms < concern->since_ms && !has_answer_changed(known, concern))
         concern->since_ms = known->since_ms;
     concern->listed_ms = agent_now().ms - find_listed_since_ms(known, concern);
 }

@@ -335,6 +335,27 @@ class Readiness(Prepared):
         first.until(lambda status: status["upgrade"]["program"] == "ready", "it has the binary")
         self.wait_for_answer(first, "unknown")
 
+    def test_the_answer_that_the_network_stops_has_its_own_time(self) -> None:
+        first, second, _ = self.start_connected_agents(3)
+        self.prepare(first, NEW)
+        self.prepare(second, NEW)
+        self.schedule_upgrade(1000, node=3)
+
+        def find_since(words: str) -> str:
+            def find_concern(status: dict[str, Any]) -> Any:
+                return next((one for one in status["concerns"] if words in one["text"]), None)
+
+            return str(find_concern(first.until(find_concern, words))["since"])
+
+        time.sleep(60)
+        in_doubt_since = find_since("not known whether")
+        self.prepare(second, "1.5.9")
+        time.sleep(30)
+        since = find_since("will not continue")
+        self.assertGreater(since, in_doubt_since)
+        time.sleep(10)
+        self.assertEqual(find_since("will not continue"), since)
+
     def test_a_turn_waits_before_an_announced_height_too(self) -> None:
         first, *_ = agents = self.start_connected_agents(3)
         for agent in agents:
