@@ -368,7 +368,7 @@ static void send_through_command(struct sender *sender, struct delivery *deliver
         {"BEGAN", message->began},
         {"MONIKER", message->moniker},
         {"CHAIN", message->chain_id},
-        {"TEXT", message->text},
+        {"TEXT", *message->text || !message->over ? message->text : message_get_headline(message)},
         {"LINE", message_format_line(message, line, sizeof line)},
     };
     char *environment[sizeof pairs / sizeof *pairs + 1] = {NULL};

@@ -369,6 +369,17 @@ class Readiness(Prepared):
         self.assertRegex(said, rf"upgrade {PLAN}\s+comes at height 140")
         first.until(lambda status: not status["in_set"], "force goes ahead")
 
+    def test_the_end_of_a_forgotten_problem_has_a_text(self) -> None:
+        agent = self.start_agent(self.pager)
+        self.schedule_upgrade(18)
+        poll(lambda: "not ready" in self.sent.read_text(), "an alert", 300, 5)
+        agent.stop()
+        (agent.dir / "concerns").unlink()
+        self.place_version(f"upgrades/{PLAN}", NEW)
+        agent.start()
+        poll(lambda: "over info" in self.sent.read_text(), "its end", 300, 5)
+        self.assertNotIn("over info \n", self.sent.read_text())
+
     def test_a_try_that_hangs_does_not_hold_back_the_page(self) -> None:
         agent = self.start_agent(self.pager)
         self.prepare(agent, NEW)
