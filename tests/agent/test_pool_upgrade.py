@@ -12,7 +12,7 @@ from typing import Any
 
 from tests.agent import test_idle_chain as idle
 from tests.agent.test_trial_evidence import NEW, OLD, PLAN
-from tests.support.agent_case import Agent
+from tests.support.agent_case import Agent, Proxy
 from tests.support.gossip_net import free_ports
 from tests.support.net import ask, fetch, poll
 from tests.support.wire import Account, trustee
@@ -355,6 +355,25 @@ class Readiness(Prepared):
         self.assertGreater(since, in_doubt_since)
         time.sleep(10)
         self.assertEqual(find_since("will not continue"), since)
+
+    def test_a_shared_sentry_is_named_unless_enough_validators_are_peers(self) -> None:
+        names = ["sentry", "validator-1"]
+
+        def list_peers(*_: Any) -> dict[str, Any]:
+            peers = [{"node_info": {"id": f"{i:040}", "moniker": n}} for i, n in enumerate(names)]
+            return {"n_peers": str(len(peers)), "peers": peers}
+
+        node = self.enterContext(Proxy(self.net.urls[0], {"net_info": list_peers}))
+        agent = self.start_agent({"chain.node": node.here})
+        self.prepare(agent, NEW)
+        self.schedule_upgrade(1000)
+
+        def is_named(status: dict[str, Any]) -> bool:
+            return "the sentries of validator-0" in (status["outlook"] or {}).get("text", "")
+
+        agent.until(is_named, "its sentries are named")
+        names.append("validator-2")
+        agent.until(lambda status: not is_named(status), "it depends on no sentry")
 
     def test_a_turn_waits_before_an_announced_height_too(self) -> None:
         first, *_ = agents = self.start_connected_agents(3)

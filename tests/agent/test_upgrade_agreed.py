@@ -286,6 +286,21 @@ class Recovering(Case):
         self.begin("dcl")
         self.restore_older_backup()
 
+    def test_only_the_backup_of_the_halt_keeps_a_version_that_has_not_signed(self) -> None:
+        self.begin(backups="3")
+        for line in ("pause --stop --reason backup --wait", "backup make", "unpause --wait"):
+            self.assertEqual(self.type(line).returncode, 0, line)
+        good = self.binary.read_text()
+        self.binary.write_text(good.replace("\nexec ", '\n[ "$1" != start ] || exit 2\nexec ', 1))
+        self.prepare(self.world.head() + 30)
+        self.world.wait_for("ended with status 2", 60)
+        self.agent.stop()
+        older, of_halt = sorted(one.name for one in self.home.glob("data-backup-*Z"))
+        for backup, version in ((of_halt, "v2"), (older, "genesis")):
+            done = self.type(f"backup restore {backup}")
+            self.assertEqual(done.returncode, 0, done.stderr)
+            self.assertEqual((self.home / "cosmovisor/current").resolve().name, version)
+
     def test_a_backup_has_its_height_without_a_signing_state(self) -> None:
         """A node with a remote signer leaves that file at height 0."""
         self.begin()
