@@ -12,7 +12,7 @@ from typing import Any
 
 from tests.agent import test_idle_chain as idle
 from tests.agent.test_trial_evidence import NEW, OLD, PLAN
-from tests.support.agent_case import Agent
+from tests.support.agent_case import Agent, Proxy
 from tests.support.gossip_net import free_ports
 from tests.support.net import ask, fetch, poll
 from tests.support.wire import Account, trustee
@@ -321,6 +321,61 @@ class Readiness(Prepared):
         self.wait_for_answer(first, "unknown")
         self.assertEqual(self.net.height(3), height)
 
+    def test_a_returning_validator_counts_only_if_it_has_the_binary(self) -> None:
+        """Without it, two of three are ready. It cannot return while its node takes no block."""
+        first, second, _ = self.start_connected_agents(3)
+        self.schedule_upgrade(1000, node=3)
+        self.prepare(second, NEW)
+        self.assertEqual(first.command("pause", "--stop", "--reason", "work", "--wait")[0], 0)
+        program = self.net.home_of(0) / "cosmovisor/genesis/bin/node"
+        program.write_text('#!/bin/sh\n[ "$1" != start ] || exec sleep 600\n')
+        first.command("unpause")
+        first.until(lambda status: status["state"] == "SYNCING", "it is returning")
+        self.wait_for_answer(first, "stops")
+        self.prepare(first, NEW)
+        first.until(lambda status: status["upgrade"]["program"] == "ready", "it has the binary")
+        self.wait_for_answer(first, "unknown")
+
+    def test_the_answer_that_the_network_stops_has_its_own_time(self) -> None:
+        first, second, _ = self.start_connected_agents(3)
+        self.prepare(first, NEW)
+        self.prepare(second, NEW)
+        self.schedule_upgrade(1000, node=3)
+
+        def find_since(words: str) -> str:
+            def find_concern(status: dict[str, Any]) -> Any:
+                return next((one for one in status["concerns"] if words in one["text"]), None)
+
+            return str(find_concern(first.until(find_concern, words))["since"])
+
+        time.sleep(60)
+        in_doubt_since = find_since("not known whether")
+        self.prepare(second, "1.5.9")
+        time.sleep(30)
+        since = find_since("will not continue")
+        self.assertGreater(since, in_doubt_since)
+        time.sleep(10)
+        self.assertEqual(find_since("will not continue"), since)
+
+    def test_a_shared_sentry_is_named_unless_enough_validators_are_peers(self) -> None:
+        names = ["sentry", "validator-1"]
+
+        def list_peers(*_: Any) -> dict[str, Any]:
+            peers = [{"node_info": {"id": f"{i:040}", "moniker": n}} for i, n in enumerate(names)]
+            return {"n_peers": str(len(peers)), "peers": peers}
+
+        node = self.enterContext(Proxy(self.net.urls[0], {"net_info": list_peers}))
+        agent = self.start_agent({"chain.node": node.here})
+        self.prepare(agent, NEW)
+        self.schedule_upgrade(1000)
+
+        def is_named(status: dict[str, Any]) -> bool:
+            return "the sentries of validator-0" in (status["outlook"] or {}).get("text", "")
+
+        agent.until(is_named, "its sentries are named")
+        names.append("validator-2")
+        agent.until(lambda status: not is_named(status), "it depends on no sentry")
+
     def test_a_turn_waits_before_an_announced_height_too(self) -> None:
         first, *_ = agents = self.start_connected_agents(3)
         for agent in agents:
@@ -333,6 +388,17 @@ class Readiness(Prepared):
         said = first.command("pause", "--force", "--expected", "20m", "--reason", "a new disk")[1]
         self.assertRegex(said, rf"upgrade {PLAN}\s+comes at height 140")
         first.until(lambda status: not status["in_set"], "force goes ahead")
+
+    def test_the_end_of_a_forgotten_problem_has_a_text(self) -> None:
+        agent = self.start_agent(self.pager)
+        self.schedule_upgrade(18)
+        poll(lambda: "not ready" in self.sent.read_text(), "an alert", 300, 5)
+        agent.stop()
+        (agent.dir / "concerns").unlink()
+        self.place_version(f"upgrades/{PLAN}", NEW)
+        agent.start()
+        poll(lambda: "over info" in self.sent.read_text(), "its end", 300, 5)
+        self.assertNotIn("over info \n", self.sent.read_text())
 
     def test_a_try_that_hangs_does_not_hold_back_the_page(self) -> None:
         agent = self.start_agent(self.pager)

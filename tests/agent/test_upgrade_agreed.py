@@ -286,6 +286,21 @@ class Recovering(Case):
         self.begin("dcl")
         self.restore_older_backup()
 
+    def test_only_the_backup_of_the_halt_keeps_a_version_that_has_not_signed(self) -> None:
+        self.begin(backups="3")
+        for line in ("pause --stop --reason backup --wait", "backup make", "unpause --wait"):
+            self.assertEqual(self.type(line).returncode, 0, line)
+        good = self.binary.read_text()
+        self.binary.write_text(good.replace("\nexec ", '\n[ "$1" != start ] || exit 2\nexec ', 1))
+        self.prepare(self.world.head() + 30)
+        self.world.wait_for("ended with status 2", 60)
+        self.agent.stop()
+        older, of_halt = sorted(one.name for one in self.home.glob("data-backup-*Z"))
+        for backup, version in ((of_halt, "v2"), (older, "genesis")):
+            done = self.type(f"backup restore {backup}")
+            self.assertEqual(done.returncode, 0, done.stderr)
+            self.assertEqual((self.home / "cosmovisor/current").resolve().name, version)
+
     def test_a_backup_has_its_height_without_a_signing_state(self) -> None:
         """A node with a remote signer leaves that file at height 0."""
         self.begin()
@@ -471,6 +486,17 @@ class Changing(Case):
         self.wait_state("gone")
         self.wait_working()
         self.assertEqual(self.read_version(), OLD)
+
+    def test_a_plan_can_move_after_its_height_has_come_in_a_maintenance(self) -> None:
+        self.begin()
+        height = self.world.head() + 40
+        self.prepare(height)
+        self.wait_turn_after_arming()
+        self.assertEqual(self.type("pause --force --stop --reason disk --wait").returncode, 0)
+        self.agent.until(lambda status: status["situation"] == "unmanaged", "the height has come")
+        self.prepare(FAR)
+        status = self.agent.until(lambda status: status["upgrade"]["height"] == FAR, "it has moved")
+        self.assertIsNone(status["situation"])
 
     def test_a_setting_that_was_replaced_is_written_again(self) -> None:
         self.begin()
