@@ -338,14 +338,14 @@ def has_advanced(run: Run) -> bool:
 
 def check_stillness(history: NetworkHistory, host: HostRecord) -> Violations:
     """A halt is a named reason, but it has a deadline. A stop or start of the node is progress,
-    unless it exits without a new block."""
+    unless it exits without a new block. So is the end of a slow start."""
     pool_halts = [(one.halted_at, one.final_at) for one in history.upgrades if one.is_of_pool]
     for status in host.history.statuses:
         last_at = max(
             status.agent_started_at,
             *(block.at for block in host.history.find_blocks(0, status.at)[-1:]),
             *(
-                run.at
+                run.serves_at if run.serves_at <= status.at else run.at
                 for run in host.history.runs
                 if run.at <= status.at
                 and run.by == Actor.STAGGER
