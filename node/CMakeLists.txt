@@ -523,6 +523,7 @@ add_library(stagger_node STATIC
     setup/unit_links.c
     state/damage.c
     state/log.c
+    state/log_carry.c
     state/look.c
     state/pace.c
     state/permit.c

@@ -29,6 +29,7 @@ def list_halt_lines():
         wait("status", "missing.*validator-"),
         others,
         WHEN_READY,
+        "stagger explain",
         "stagger explain | grep 'asked *upgrade v0.4.14'",
     ]
 
