@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/stat.h>
 
 #include "coord/upgrade_say.h"
 #include "node/base/json_value.h"
@@ -285,13 +286,36 @@ static struct advice advise_fixed_binary(const struct wording *w)
     return advice;
 }
 
+/* Returns whether the upgrade's binary was written after the halt had begun. */
+static bool is_binary_brought_in_halt(const struct wording *w)
+{
+    const struct next_binary *program = &w->agent->upgrade->program;
+    char path[COSMOVISOR_PATH_MAX];
+    struct stat about;
+    return program->has_tree && cosmovisor_binary(&program->tree, w->report->name, path, NULL) &&
+           stat(path, &about) == 0 &&
+           (int64_t)about.st_mtime * 1000 > agent_now().ms - w->facts->of.halted_ms;
+}
+
+/* Two steps are needed, and the node's error stays the same after the first. So the command to type
+ * moves on to the second once a binary has been brought. */
 static struct advice advise_new_state(const struct wording *w)
 {
-    struct advice advice = advise_binary(w, "bring the binary that the others run: ");
+    bool can_restore = w->facts->of.course == COURSE_CONTINUES && w->agent->runtime &&
+                       runtime_makes_backups(w->agent->runtime);
+    bool is_brought = can_restore && is_binary_brought_in_halt(w);
+    struct advice advice = advise_binary(
+        w, is_brought ? "unless it is in place now, bring the binary that the others run: "
+                      : "bring the binary that the others run: ");
     size_t used = strlen(advice.text);
     text_fit(advice.text + used, sizeof advice.text - used,
-             "; its data have the wrong state too, so then %s" SEE_ENTRY("The data are ruined"),
-             name_way_to_good_data(w));
+             "; its data have the wrong state%s %s%s" SEE_ENTRY("The data are ruined"),
+             is_brought ? ", so" : " too, so then", name_way_to_good_data(w),
+             is_brought
+                 ? ": stop the agent, run `stagger backup restore latest`, and start the agent"
+                 : "");
+    if (is_brought)
+        advice.remedy = SHELL_LINE("stagger", "backup", "restore", "latest");
     return advice;
 }
 

@@ -129,9 +129,18 @@ class Operator:
         self.host.unpack_snapshot("kept")
         await self.type("stagger unpause")
 
-    async def restore_backup(self, _: re.Match[str]) -> None:
+    async def expect_restore_to_type(self) -> None:
+        """He has brought the right binary, and must not be told only that again."""
+        await asyncio.sleep(PATIENCE_S)
+        text = find_advice(self.record.looks[-1].status)
+        if "continues without" in text and "`stagger backup restore latest`" not in text:
+            self.fail("the advice stays the same after its first step", text)
+
+    async def restore_backup(self, match: re.Match[str]) -> None:
         """OPERATOR.md, "The data are ruined"."""
         host = self.host
+        if "wrong state too" in match.string and host.driver.agent_runs_node:
+            await self.expect_restore_to_type()
         await host.agent.stop()
         await host.stop_node_by_hand()
         said = await self.type("stagger backup restore latest")
@@ -183,7 +192,7 @@ class Operator:
 
 
 DEEDS: dict[str, Deed] = {
-    r"`(?:sudo )?(stagger (?!upgrade trust)[^`]+)`": Operator.type_quoted,
+    r"`(?:sudo )?(stagger (?!upgrade trust|backup restore)[^`]+)`": Operator.type_quoted,
     r"`(--unsafe-skip-upgrades \d+)`": Operator.add_option,
     r"`ln -sfn [^`]+`": Operator.link_first_version,
     r"correct that setting": Operator.correct_setting,
