@@ -242,6 +242,9 @@ bool status_explain_node_down(const struct agent *agent, bool lasts, struct advi
     if (!status_is_meant_to_run(agent) || planned_explains_absence(agent) ||
         ((lasts || !*trouble) && !is_node_down(agent)))
         return false;
+    /* Between the tries of a turn's start, only the step has the reason. */
+    if (!*trouble && agent->core.memory.step == STEP_START && !can_runtime_see_node(agent))
+        trouble = agent->node.failure;
     if (*trouble && !agent->node.halted &&
         (advise_on_stray_node(agent, trouble, advice) || advise_on_roots_data(agent, advice)))
         return true;

@@ -38,6 +38,17 @@ class FailedPatch(test_trial_evidence.Case):
         done = subprocess.run(words, capture_output=True, text=True, check=True)
         return done.stdout, done.stderr
 
+    def test_the_cause_stays_between_the_tries_of_a_start(self) -> None:
+        self.start_network("cosmos", "--signed-blocks-window", "10000")
+        self.place_version("upgrades/v2", f"{OLD}-no-start")
+        agent = self.start_agent({"limits.retry": None})
+        agent.until(lambda status: status.get("signing"), "it signs")
+        agent.command("reboot", "--now", "--to", "v2")
+        time.sleep(60)  # two of the three tries
+        agent.says("restoring the previous version")
+        self.assertIn("its node is down: node ended with status", agent.log())
+        self.assertNotIn("its node does not answer", agent.log())
+
     def test_no_backup_is_announced_and_never_claimed(self) -> None:
         self.start_validator(backups="0")
         dry_run = self.agent.command("reboot", "--now", "--to", "v3", "--dry-run")[1]
