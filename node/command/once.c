@@ -16,6 +16,7 @@
 #define JOINT 2             /* bytes of ": ", "; " and ". " */
 #define DETAILS "Details: " /* after which brief_move_command_up() has put the cause */
 #define LAST_LINE "last line: "
+#define CUT "..." /* with which text_mark_cut() ends a text */
 
 struct span {
     const char *text;
@@ -46,6 +47,32 @@ static bool has_opening(const char *text, const char *const *openings)
     return *openings != NULL;
 }
 
+/* Returns whether the double quote at `at` begins a quotation inside another, as in err="...". */
+static bool is_inner_opening(const char *at)
+{
+    return strchr(" =(", at[-1]) && !strchr(" ;,)", at[1]);
+}
+
+/* Returns the last character of the quotation or bracket that begins at `open`, or NULL. A line of
+ * the node that was cut lacks its closing marks. It ends with the cut, and not with the marks of a
+ * later quotation. */
+static const char *find_closing(const char *open)
+{
+    if (*open == '`')
+        return strchr(open + 1, '`');
+    int depth = 1;
+    for (const char *at = open + 1; *at; at++) {
+        if (*open == '(')
+            depth += (*at == '(') - (*at == ')');
+        else if (*at == '"' && at[-1] != '\\')
+            depth += is_inner_opening(at) ? 1 : -1;
+        if (depth == 0)
+            return at;
+    }
+    const char *cut = strstr(open, CUT);
+    return cut ? cut + strlen(CUT) - (cut[strlen(CUT)] != '"') : NULL;
+}
+
 /* Returns the text up to the first of these marks that ends a word outside of quotes and
  * brackets. */
 static struct span take_until(const char *text, const char *marks)
@@ -53,8 +80,7 @@ static struct span take_until(const char *text, const char *marks)
     size_t length = 0;
     for (; text[length]; length++) {
         char c = text[length];
-        const char *closing =
-            strchr("`\"(", c) ? strchr(text + length + 1, c == '(' ? ')' : c) : NULL;
+        const char *closing = strchr("`\"(", c) ? find_closing(text + length) : NULL;
         if (closing)
             length = (size_t)(closing - text);
         else if (strchr(marks, c) && text[length + 1] == ' ')

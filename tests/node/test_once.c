@@ -13,6 +13,7 @@
 #include "node/command/status_page.h"
 
 #define PANIC "simd ended with status 2; its last line: panic: no such table"
+#define CUT_LINE "5:48AM ERR in validation err=\"step; wrong AppHash.  Expected 31EE, got..."
 
 static struct once once;
 static char *printed;
@@ -280,6 +281,28 @@ static void an_installation_in_a_halt_is_not_the_turn_before_it(void **state)
            "now        down\n");
 }
 
+static void a_cut_line_of_the_node_ends_with_its_cut(void **state)
+{
+    (void)state;
+    begin("a b");
+    once_print_problem(&once, CUT_LINE "; bring the binary: `a b`; then restore (\"Ruined\" in X)");
+    expect("why        " CUT_LINE "\n"
+           "to do      bring the binary\n"
+           "to type    a b\n"
+           "also       then restore (\"Ruined\" in X)\n");
+    begin(NULL);
+    once_print_clauses(&once, "cut", "it differs: \"" CUT_LINE "\"; see \"Ruined\"; go on");
+    once_print_clauses(&once, "whole", "it logged \"ERR err=\"x; y\" z=\"\"\"; it goes on");
+    once_print_clauses(&once, "bracket", "panic: (a; b...; read more (in X)");
+    expect("cut        it differs: \"" CUT_LINE "\"\n"
+           "           see \"Ruined\"\n"
+           "           go on\n"
+           "whole      it logged \"ERR err=\"x; y\" z=\"\"\"\n"
+           "           it goes on\n"
+           "bracket    panic: (a; b...\n"
+           "           read more (in X)\n");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -298,6 +321,7 @@ int main(void)
         cmocka_unit_test(what_is_over_is_named),
         cmocka_unit_test(explain_tells_the_last_request),
         cmocka_unit_test(explain_adds_nothing_to_a_maintenance),
-        cmocka_unit_test(an_installation_in_a_halt_is_not_the_turn_before_it)};
+        cmocka_unit_test(an_installation_in_a_halt_is_not_the_turn_before_it),
+        cmocka_unit_test(a_cut_line_of_the_node_ends_with_its_cut)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
