@@ -391,8 +391,18 @@ bool once_print_news(struct once *once, const char *label, const char *text)
     return true;
 }
 
-/* Prints what is new in the clause. If there is any, later lines need no label. */
-static void print_clause(struct once *once, const char **label, struct span clause, bool is_first)
+/* Returns whether the text begins with a word that has a capital only at a sentence's beginning. */
+static bool begins_with_common_word(const char *text)
+{
+    static const char *const words[] = {"a ",   "an ",   "it ",   "its ",  "no ",    "other ",
+                                        "the ", "then ", "that ", "this ", "until ", NULL};
+    return has_opening(text, words) || is_advice((struct span){text, 0});
+}
+
+/* Prints what is new in the clause. If there is any, later lines need no label. It begins in lower
+ * case like the other lines, unless it `is_quoted` from the node. */
+static void print_clause(struct once *once, const char **label, struct span clause, bool is_first,
+                         bool is_quoted)
 {
     char news[ONCE_LINE_MAX];
     if (has_prefix(clause.text, DETAILS))
@@ -400,16 +410,18 @@ static void print_clause(struct once *once, const char **label, struct span clau
     write_news(once, clause, is_first, news);
     if (!has_content(once, news))
         return;
+    if (!is_quoted && begins_with_common_word(news) && !isupper((unsigned char)news[1]))
+        *news = (char)tolower((unsigned char)*news);
     once_print_fact(once, *label, "%s", news);
     *label = "";
 }
 
 void once_print_clauses(struct once *once, const char *label, const char *text)
 {
-    const char *first = text;
+    const char *first = text, *quoted_end = brief_find_quotation_end(text);
     for (struct span clause; *text; text = skip_span(clause)) {
         clause = take_until(text, ";.");
-        print_clause(once, &label, clause, text == first);
+        print_clause(once, &label, clause, text == first, text < quoted_end);
     }
 }
 
@@ -438,7 +450,7 @@ static void print_advice(struct once *once, const char *text)
             remedy == text && (left == 0 || (text[strlen(quoted)] == ' ' &&
                                              !has_prefix(text + strlen(quoted), " or ")));
         if (!is_subject)
-            print_clause(once, &label, clause, false);
+            print_clause(once, &label, clause, false, false);
         if (!remedy || remedy >= text + clause.length)
             continue;
         print_remedy(once);

@@ -303,6 +303,20 @@ static void a_cut_line_of_the_node_ends_with_its_cut(void **state)
            "           read more (in X)\n");
 }
 
+static void a_clause_begins_in_lower_case_unless_it_is_a_name_or_the_nodes(void **state)
+{
+    (void)state;
+    begin(NULL);
+    once_print_problem(&once, "it runs. Docker has it. Check that file. Until then, wait");
+    once_print_clauses(&once, "note", "its last line: bad. The end");
+    expect("why        it runs\n"
+           "           Docker has it\n"
+           "to do      check that file\n"
+           "           until then, wait\n"
+           "note       its last line: bad\n"
+           "           The end\n");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -322,6 +336,7 @@ int main(void)
         cmocka_unit_test(explain_tells_the_last_request),
         cmocka_unit_test(explain_adds_nothing_to_a_maintenance),
         cmocka_unit_test(an_installation_in_a_halt_is_not_the_turn_before_it),
-        cmocka_unit_test(a_cut_line_of_the_node_ends_with_its_cut)};
+        cmocka_unit_test(a_cut_line_of_the_node_ends_with_its_cut),
+        cmocka_unit_test(a_clause_begins_in_lower_case_unless_it_is_a_name_or_the_nodes)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
