@@ -72,18 +72,23 @@ static void print_split_votes(FILE *out, const char *indent, const json_t *repor
                indent, "");
 }
 
-void rollcall_print(FILE *out, const char *indent, const json_t *report, size_t rows)
+void rollcall_print_doubts(FILE *out, const char *indent, const char *label, const json_t *report)
 {
     int64_t missing = in_number(report, "missing_count"), members = in_number(report, "members");
+    if (missing > 1 && members - missing <= 1)
+        print_line(out, "%s%-10s if %s has lost its peers, it cannot see the others", indent, label,
+                   in_text(report, "node"));
+    print_split_votes(out, indent, report);
+}
+
+void rollcall_print(FILE *out, const char *indent, const json_t *report, size_t rows)
+{
     if (!json_is_object(report))
         return;
     print_line(out, "%s%-10s %s", indent, "roll call", in_text(report, "text"));
     if (!rollcall_is_counted(report))
         return;
-    rollcall_print_validators(out, indent, "missing", json_object_get(report, "missing"), missing,
-                              in_number(report, "total"), rows);
-    if (missing > 1 && members - missing <= 1)
-        print_line(out, "%s%-10s if %s has lost its peers, it cannot see the others", indent, "",
-                   in_text(report, "node"));
-    print_split_votes(out, indent, report);
+    rollcall_print_validators(out, indent, "missing", json_object_get(report, "missing"),
+                              in_number(report, "missing_count"), in_number(report, "total"), rows);
+    rollcall_print_doubts(out, indent, "", report);
 }

@@ -16,6 +16,10 @@
  * Prints nothing if `report` is not an object. */
 void rollcall_print(FILE *out, const char *indent, const json_t *report, size_t rows);
 
+/* Prints only the last lines of a counted roll call: that its node might be cut off, after `label`,
+ * and the votes if they are split. */
+void rollcall_print_doubts(FILE *out, const char *indent, const char *label, const json_t *report);
+
 /* Prints the first `rows` validators of a list that has `count` in all, each with its share of the
  * `total` voting power. `label` stands before the first. */
 void rollcall_print_validators(FILE *out, const char *indent, const char *label, const json_t *list,

@@ -332,9 +332,42 @@ static void print_upgrade(struct once *out, const json_t *status_json)
         print_field_if_set(out, "lost", json_array_get(lost, i), "text");
 }
 
-/* Prints the roll call. If a problem has given the share that is back, it gives only the count. */
-static void print_roll_call(struct once *out, const json_t *report)
+/* Returns whether a problem or a note has these words. */
+static bool has_concern_with(const json_t *status_json, const char *words)
 {
+    const json_t *list = json_object_get(status_json, "concerns");
+    for (size_t i = 0; i < json_array_size(list); i++)
+        if (strstr(in_text(json_array_get(list, i), "text"), words))
+            return true;
+    return false;
+}
+
+/* Prints what a roll call has beyond its summary: the missing validators that the summary only
+ * counts, and the doubts. */
+static void print_rest_of_roll_call(struct once *out, const json_t *report)
+{
+    json_t *rest = json_deep_copy(json_object_get(report, "missing"));
+    for (size_t i = 0; i < ROLLCALL_CALLED_MAX; i++)
+        (void)json_array_remove(rest, 0);
+    if (json_array_size(rest) > 0)
+        rollcall_print_validators(out->out, "", "missing", rest,
+                                  in_number(report, "missing_count") - ROLLCALL_CALLED_MAX,
+                                  in_number(report, "total"), NAMED_MAX);
+    json_decref(rest);
+    rollcall_print_doubts(out->out, "", "roll call", report);
+}
+
+/* Prints the roll call, without what a problem has said. With details, or if the problem has given
+ * only the share that is back, it has the count and all rows. */
+static void print_roll_call(struct once *out, const json_t *status_json, bool wants_details)
+{
+    const json_t *report = json_object_get(status_json, ROLLCALL_KEY);
+    char summary[ROLLCALL_SUMMARY_MAX];
+    if (!wants_details && *rollcall_summarize(report, summary) &&
+        has_concern_with(status_json, summary)) {
+        print_rest_of_roll_call(out, report);
+        return;
+    }
     const char *text = in_text(report, "text"), *rest = strchr(text, ';');
     json_t *shown = json_deep_copy(report);
     if (rollcall_is_counted(report) && rest && once_has_words(out, text, strcspn(text, "(")))
@@ -563,7 +596,7 @@ static void print_page(FILE *file, const json_t *status, bool wants_details)
     status_print_notes(out, status);
     print_holds_and_failures(out, status);
     print_upgrade(out, status);
-    print_roll_call(out, json_object_get(status, ROLLCALL_KEY));
+    print_roll_call(out, status, wants_details);
     print_chain(out, status);
     if (wants_details || is_draw_the_reason(status))
         print_chain_draw(out, status);

@@ -51,7 +51,6 @@ static const json_t *find_same_task(const json_t *status_json, const json_t *con
 {
     const json_t *task = checklist_find_task(json_object_get(status_json, CHECKLIST_KEY));
     bool is_same = strcmp(in_text(concern, "kind"), message_kind_name(MESSAGE_UNREADY)) == 0 &&
-                   !in_bool(json_object_get(status_json, "upgrade"), "stands") &&
                    strcmp(in_text(task, "name"), "progress") != 0 && *in_text(task, "command") &&
                    strcmp(in_text(task, "command"), in_text(concern, "remedy")) == 0;
     return is_same ? task : NULL;
@@ -66,7 +65,7 @@ static bool has_one_way(const char *text)
 
 /* Prints the cause of the worst problem, whose headline is the verdict, and what to do. If the
  * checklist has that problem too, its shorter words serve, unless the advice is more than its
- * command. */
+ * command, or the chain has halted. Either way the lack is told once. */
 static void print_worst_problem(struct once *out, const json_t *status_json, const json_t *concern,
                                 bool wants_details)
 {
@@ -75,7 +74,8 @@ static void print_worst_problem(struct once *out, const json_t *status_json, con
     char since[MOMENT_MAX], text[ONCE_LINE_MAX];
     text_fit(text, sizeof text, "%s %s: %s", in_text(task, "name"), in_text(task, "state"),
              in_text(task, "reason"));
-    once_print_problem(out, task && has_one_way(rest) ? text : rest);
+    bool is_halted = in_bool(json_object_get(status_json, "upgrade"), "stands");
+    once_print_problem(out, task && !is_halted && has_one_way(rest) ? text : rest);
     if (task)
         once_count_as_said(out, text);
     if (*in_text(concern, "since"))

@@ -9,7 +9,6 @@
 #define MISSING_MAX 1000 /* validators that are listed; missing_count has all */
 #define BLOCKS_MAX 16    /* different blocks that are listed */
 #define VOTERS_MAX 100   /* validators that are listed for each of them */
-#define CALLED_MAX 5     /* validators that a summary names */
 #define TEXT_MAX (2 * FAULT_MAX)
 
 struct rollcall_share rollcall_format_share(int64_t power, int64_t total)
@@ -213,7 +212,7 @@ static void append_missing_names(const json_t *report, char text[ROLLCALL_SUMMAR
 {
     const json_t *missing = json_object_get(report, "missing");
     size_t used = strlen(text), named = 0;
-    for (; named < json_array_size(missing) && named < CALLED_MAX; named++) {
+    for (; named < json_array_size(missing) && named < ROLLCALL_CALLED_MAX; named++) {
         const json_t *who = json_array_get(missing, named);
         char name[41];
         if (in_bool(who, "me"))

@@ -25,6 +25,7 @@
 #include "node/settings/settings.h"
 
 #define ROLLCALL_KEY "roll_call" /* in a status, and in the page's state */
+#define ROLLCALL_CALLED_MAX 5    /* validators that a summary names */
 #define ROLLCALL_SUMMARY_MAX 400
 
 struct rollcall;

@@ -181,10 +181,9 @@ class Night(unittest.TestCase):
         )
         self.assertEqual(status["headline"], f"upgrade {NAME} waits for more validators")
         text = agent.command("status")[1]
-        self.assertRegex(
-            text,
-            r"(?s)50 % of the voting power is back.*roll call  20 of 40 are back; 17.5 % \(7\) is",
-        )
+        for words in ("50 % of the voting power is back", "is lacking", "validator-2"):
+            self.assertEqual(text.count(words), 1, text)
+        self.assertIn("roll call  20 of 40 are back", agent.command("status", "--details")[1])
         metrics = self.read_metrics()
         self.assertEqual(
             [metrics[f"stagger_roll_call_{name}_power"] for name in ("back", "needed", "lacking")],

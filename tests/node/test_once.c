@@ -317,6 +317,24 @@ static void a_clause_begins_in_lower_case_unless_it_is_a_name_or_the_nodes(void 
            "           The end\n");
 }
 
+static void a_halt_has_its_cause_once(void **state)
+{
+    (void)state;
+    expect_page("{'concerns': [{'level': 'critical', 'kind': 'unready', 'remedy': 'a b', 'text': "
+                "'it is stuck: there is no such file; put it there: `a b`'}], "
+                "'upgrade': {'stands': true}, "
+                "'checklist': {'rows': [{'name': 'binary', 'state': 'missing', 'level': 'task', "
+                "'reason': 'the plan has no download', 'command': 'a b'}]}}",
+                "there is no such file", "binary missing");
+    expect_page("{'concerns': [{'level': 'warning', 'text': 'it waits: 55 % of the voting power is "
+                "back, and 12 % is lacking; missing: a, b, c, d, e and 1 more; call them'}], "
+                "'roll_call': {'state': 'counted', 'text': 'sums', 'back': 55, 'lacking': 12, "
+                "'total': 100, 'members': 9, 'missing_count': 6, 'missing': [{'moniker': 'a'}, "
+                "{'moniker': 'b'}, {'moniker': 'c'}, {'moniker': 'd'}, {'moniker': 'e'}, "
+                "{'moniker': 'f', 'power': 2}]}}",
+                "\nmissing       2 %  f (", "roll call");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -337,6 +355,7 @@ int main(void)
         cmocka_unit_test(explain_adds_nothing_to_a_maintenance),
         cmocka_unit_test(an_installation_in_a_halt_is_not_the_turn_before_it),
         cmocka_unit_test(a_cut_line_of_the_node_ends_with_its_cut),
-        cmocka_unit_test(a_clause_begins_in_lower_case_unless_it_is_a_name_or_the_nodes)};
+        cmocka_unit_test(a_clause_begins_in_lower_case_unless_it_is_a_name_or_the_nodes),
+        cmocka_unit_test(a_halt_has_its_cause_once)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
