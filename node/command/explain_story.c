@@ -7,6 +7,7 @@
 #include "node/command/control.h"
 #include "node/command/once.h"
 #include "node/command/status_page.h"
+#include "node/notify/brief.h"
 #include "node/state/request_line.h"
 #include "proto/base/shown.h"
 #include "proto/base/text.h"
@@ -34,15 +35,64 @@ static const char *find_halted_upgrade(const char *line)
     return is_halt ? line + strlen("upgrade ") : NULL;
 }
 
-/* Returns the index of the line with which the last story begins, or the number of lines if the log
- * has none. */
-static size_t find_beginning(const json_t *said)
+/* Returns the upgrade's name like find_halted_upgrade(), but also from the other lines that only an
+ * upgrade's halt or its end brings. A line about its preparation gives NULL. */
+static const char *find_running_upgrade(const char *line)
 {
-    for (size_t i = json_array_size(said); i-- > 0;)
-        if (text_starts_with(get_line(said, i), REQUEST_LINE) ||
-            find_halted_upgrade(get_line(said, i)))
-            return i;
-    return json_array_size(said);
+    static const char *const leads[] = {"its node is stuck in upgrade ",
+                                        "the chain continues without this node after upgrade ",
+                                        "the validators disagree after upgrade ",
+                                        "this validator cannot vote after upgrade ",
+                                        "this node is cut off after upgrade ",
+                                        "the agent cannot tell why upgrade "};
+    static const char *const sequels[] = {
+        " has succeeded",  " has failed",           " does not work here",
+        " is tried again", " waits for more",       " takes long",
+        " is over for",    ": the node has halted", ": its binary was replaced",
+        ": attempt ",      ": the upgrade is over"};
+    for (size_t i = 0; i < COUNT_OF(leads); i++)
+        if (text_starts_with(line, leads[i]))
+            return line + strlen(leads[i]);
+    if (!text_starts_with(line, "upgrade "))
+        return find_halted_upgrade(line);
+    const char *name = line + strlen("upgrade ");
+    for (size_t i = 0; i < COUNT_OF(sequels); i++)
+        if (text_starts_with(name + strcspn(name, " :"), sequels[i]))
+            return name;
+    return find_halted_upgrade(line);
+}
+
+static bool is_same_name(const char *one, const char *other)
+{
+    size_t length = strcspn(one, " :");
+    return length == strcspn(other, " :") && memcmp(one, other, length) == 0;
+}
+
+struct story {
+    size_t first;          /* index of its first line */
+    const json_t *opening; /* that line; NULL if the log begins in its middle, or has no story */
+    const char *upgrade;   /* its name, up to a blank or a colon; NULL: it is no upgrade */
+};
+
+/* Finds the last story. It begins with a request, with a halt, or else with the first sign of an
+ * upgrade that is running. A later sign returns to the story of that upgrade. */
+static struct story find_last_story(const json_t *said)
+{
+    struct story last = {0}, of_upgrade = {0};
+    for (size_t i = 0; i < json_array_size(said); i++) {
+        const char *line = get_line(said, i), *name = find_running_upgrade(line);
+        const struct story here = {i, json_array_get(said, i), name};
+        if (text_starts_with(line, REQUEST_LINE))
+            last = here;
+        else if (find_halted_upgrade(line))
+            last = of_upgrade = here;
+        else if (name && of_upgrade.upgrade && is_same_name(name, of_upgrade.upgrade))
+            last = of_upgrade;
+        else if (name)
+            last = of_upgrade =
+                last.opening || last.upgrade ? here : (struct story){.upgrade = name};
+    }
+    return last;
 }
 
 /* Returns the line without a beginning like "block 12: " or "epoch 4: ". */
@@ -113,6 +163,37 @@ static bool has_cause(const char *line, const char *cause)
     return *cause && (strstr(line, cause) || text_gist(front) == text_gist(cause));
 }
 
+/* Returns the next word that can be the name of a version, like "v2-rc" or "0.50.9", or the end of
+ * the text. A count, a duration or a time is none. */
+static const char *find_version_name(const char *at)
+{
+    for (size_t length; *at; at += length + strspn(at + length, " ")) {
+        length = strcspn(at, " ");
+        size_t dots = 0;
+        for (size_t i = 0; i < length; i++)
+            dots += at[i] == '.';
+        if (strcspn(at, "0123456789") < length && (isalpha((unsigned char)*at) || dots > 1))
+            break;
+    }
+    return at;
+}
+
+/* Returns whether the lines differ only in numbers, and not in the name of a version. In the node's
+ * own words, every word with a digit counts as a number. */
+static bool is_alike(const char *one, const char *other)
+{
+    if (text_gist(one) != text_gist(other))
+        return false;
+    if (brief_find_quotation_end(one) != one)
+        return true;
+    for (;; one += strcspn(one, " "), other += strcspn(other, " ")) {
+        one = find_version_name(one);
+        other = find_version_name(other);
+        if (!*one || !*other || !is_same_name(one, other))
+            return !*one && !*other;
+    }
+}
+
 /* Returns the lines from `first` on as an array of {time, text, count}, reworded. A line that
  * repeats an earlier one with other numbers only counts, unless the node has changed its version
  * since. A line that quotes the `cause` is left out. */
@@ -127,7 +208,7 @@ static json_t *list_steps(const json_t *said, size_t first, const char *cause)
         reword_line(entry, text);
         if (has_cause(text, cause))
             continue;
-        while (same < json_array_size(steps) && text_gist(get_line(steps, same)) != text_gist(text))
+        while (same < json_array_size(steps) && !is_alike(get_line(steps, same), text))
             same++;
         json_t *step = json_array_get(steps, same);
         if (step) {
@@ -168,17 +249,17 @@ static void print_steps(struct once *once, const json_t *steps, const char *day)
 }
 
 /* Prints what the story is about, and when it began. */
-static void print_request(struct once *once, const json_t *entry)
+static void print_request(struct once *once, struct story story)
 {
-    const char *line = in_text(entry, "text"), *time = in_text(entry, "time");
-    const char *upgrade = find_halted_upgrade(line);
+    const char *line = in_text(story.opening, "text"), *time = in_text(story.opening, "time");
+    const char *upgrade = story.upgrade;
     if (text_starts_with(line, REQUEST_LINE))
         once_print_quote(once, "asked", line + strlen(REQUEST_LINE));
     else if (upgrade)
         once_print_fact(once, "asked", "upgrade %.*s", (int)strcspn(upgrade, " :"), upgrade);
     else
         once_print_fact(once, "asked", "no turn or upgrade that the agent still remembers");
-    if (entry)
+    if (story.opening)
         once_print_fact(once, "when", "%.10s %.8s UTC", time, strlen(time) > 11 ? time + 11 : "");
 }
 
@@ -194,24 +275,51 @@ static bool has_failed_step(const json_t *said, size_t first)
     return false;
 }
 
+/* Returns how a story has ended, or NULL if the log does not show its end. A turn that was
+ * cancelled, or had a failure on its way, is only "over". */
+static const char *describe_result(const json_t *said, struct story story)
+{
+    bool is_rollback = text_starts_with(in_text(story.opening, "text"), REQUEST_LINE "a rollback");
+    bool is_smooth = true;
+    for (size_t i = story.first; i < json_array_size(said); i++) {
+        const char *line = skip_position(get_line(said, i)), *name = find_running_upgrade(line);
+        const char *rest = name && story.upgrade && is_same_name(name, story.upgrade)
+                               ? name + strcspn(name, " :")
+                               : "";
+        if (text_starts_with(rest, " has succeeded"))
+            return "the upgrade has succeeded";
+        if (text_starts_with(rest, ": the upgrade is over"))
+            return strstr(rest, "attempt 0") ? "the upgrade has succeeded"
+                                             : "the upgrade has failed, and the old version runs";
+        is_smooth &= !text_starts_with(line, "the operator's command: cancel") &&
+                     !text_starts_with(line, "step failed: ") &&
+                     (is_rollback || !text_starts_with(line, "restoring the previous version"));
+        if (story.opening && !story.upgrade && text_starts_with(line, "done, "))
+            return !is_smooth    ? "the turn is over"
+                   : is_rollback ? "the rollback is done"
+                                 : "the turn is done";
+    }
+    return NULL;
+}
+
 void explain_print_story(FILE *out, const json_t *answer)
 {
     struct once once = {.out = out};
     const json_t *said = json_object_get(answer, "said");
     const char *failure = in_text(answer, "failure"), *state = in_text(answer, "state_sentence");
     const char *why = in_text(json_object_get(answer, "why"), "sentence");
-    size_t first = find_beginning(said);
-    bool is_upgrade = find_halted_upgrade(get_line(said, first)) != NULL;
-    const char *day = in_text(json_array_get(said, first), "time");
-    print_request(&once, json_array_get(said, first));
-    first = first < json_array_size(said) ? first : 0;
-    if (is_upgrade || !has_failed_step(said, first))
+    const struct story story = find_last_story(said);
+    const char *day = in_text(story.opening, "time"), *result = describe_result(said, story);
+    print_request(&once, story);
+    if (story.upgrade || !has_failed_step(said, story.first))
         failure = ""; /* it is that of an earlier turn */
     if (*failure) {
         once_print_fact(&once, "result", "the turn has failed");
         once_print_clauses(&once, "why", failure);
+    } else if (result) {
+        once_print_fact(&once, "result", "%s", result);
     }
-    json_t *steps = list_steps(said, first, failure);
+    json_t *steps = list_steps(said, story.first, failure);
     once.tells_events = true;
     print_steps(&once, steps, day);
     once.tells_events = false;

@@ -335,6 +335,53 @@ static void a_halt_has_its_cause_once(void **state)
                 "\nmissing       2 %  f (", "roll call");
 }
 
+/* Expects the story of these lines, whose list ends with NULL. */
+static void expect_story(const char *const *lines, const char *story)
+{
+    json_t *said = json_array();
+    for (; *lines; lines++)
+        add_line(said, strstr(*lines, "requested: ") ? "debug" : "info", *lines);
+    json_t *answer = json_pack("{s:o, s:s}", "said", said, "state_sentence", "up");
+    begin(NULL);
+    explain_print_story(once.out, answer);
+    json_decref(answer);
+    expect(story);
+}
+
+static void an_upgrade_is_told_without_its_first_line(void **state)
+{
+    (void)state;
+    expect_story((const char *[]){"requested: a maintenance", "block 3: done, signing again",
+                                  "its node is stuck in upgrade v2: there is no such file", NULL},
+                 "asked      upgrade v2\n"
+                 "when       2027-01-01 01:33:00 UTC\n"
+                 "01:33:00   its node is stuck in upgrade v2: there is no such file\n"
+                 "now        up\n");
+    expect_story((const char *[]){"upgrade v3: it runs here: v3-rc", "upgrade v3: it runs here: v3",
+                                  "upgrade v3 has succeeded", NULL},
+                 "asked      upgrade v3\n"
+                 "result     the upgrade has succeeded\n"
+                 "on         2027-01-01\n"
+                 "01:33:00   it runs here: v3-rc\n"
+                 "01:33:00   it runs here: v3\n"
+                 "01:33:00   upgrade v3 has succeeded\n"
+                 "now        up\n");
+}
+
+static void a_rollback_has_a_result_and_outlasts_a_preparation(void **state)
+{
+    (void)state;
+    expect_story((const char *[]){"requested: a rollback to v1", "restoring the previous version",
+                                  "block 3: done, signing again", "upgrade v2: it is ready", NULL},
+                 "asked      a rollback to v1\n"
+                 "when       2027-01-01 01:33:00 UTC\n"
+                 "result     the rollback is done\n"
+                 "01:33:00   restoring the previous version\n"
+                 "01:33:00   done, signing again\n"
+                 "01:33:00   it is ready\n"
+                 "now        up\n");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -356,6 +403,8 @@ int main(void)
         cmocka_unit_test(an_installation_in_a_halt_is_not_the_turn_before_it),
         cmocka_unit_test(a_cut_line_of_the_node_ends_with_its_cut),
         cmocka_unit_test(a_clause_begins_in_lower_case_unless_it_is_a_name_or_the_nodes),
-        cmocka_unit_test(a_halt_has_its_cause_once)};
+        cmocka_unit_test(a_halt_has_its_cause_once),
+        cmocka_unit_test(an_upgrade_is_told_without_its_first_line),
+        cmocka_unit_test(a_rollback_has_a_result_and_outlasts_a_preparation)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
