@@ -68,14 +68,18 @@ const char *control_skip_height(const char *sentence)
     return sentence + length;
 }
 
-/* Prints the unusual sentences of a refusal or failure, but not its obstacle: its text has that. */
+/* Prints the unusual sentences of a refusal or failure, but not its obstacle or the alert about
+ * the failed turn: its text has those. */
 static void print_said(const json_t *object)
 {
     const json_t *said = json_object_get(object, "said");
+    bool has_given_up = strcmp(in_text(object, "code"), "gave-up") == 0;
     for (size_t i = 0; i < json_array_size(said); i++) {
         const json_t *entry = json_array_get(said, i);
         const char *text = in_text(entry, "text");
-        if (!control_is_routine(entry) && !control_find_obstacle(text))
+        bool is_told = control_find_obstacle(text) || text_starts_with(text, "step failed: ") ||
+                       (has_given_up && text_starts_with(text, "its last turn failed"));
+        if (!control_is_routine(entry) && !is_told)
             print_line(stdout, "%s", control_skip_height(text));
     }
 }
@@ -124,9 +128,9 @@ static void hear(const struct control_talk *talk, json_t *object, bool last)
         talk->answer(talk->owner, object);
     else if (talk->more)
         print_said(object);
+    fflush(stdout); /* so that a failure is the last line, also in a pipe */
     if (last && !in_bool(object, "ok"))
         stderr_say(talk->command, "%s", in_text(object, "text"));
-    fflush(stdout);
 }
 
 /* --- whose agent it is --- */

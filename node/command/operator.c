@@ -11,6 +11,7 @@
 #include "node/runtime/runtime.h"
 #include "proto/base/value.h"
 #include "proto/base/shown.h"
+#include "proto/base/text.h"
 #include "node/home/places.h"
 #include "node/base/prompt.h"
 #include "node/binary/plan_info.h"
@@ -144,6 +145,7 @@ struct teller {
     json_t *told;         /* the obstacles so far, as its keys */
     int64_t due_ms;       /* the time that was told last */
     bool waits;           /* it prints one line for each step */
+    bool tells_failure;   /* its answer says so if the turn fails */
     char step[FAULT_MAX]; /* the one that was told last */
     struct once said;     /* the agent's unusual sentences so far */
 };
@@ -194,6 +196,14 @@ static void tell_event(struct teller *teller, const char *lead, const char *sent
     (void)once_print_news(&teller->said, NULL, text);
 }
 
+/* Returns whether other lines tell this in the operator's words: a failed step has its cause and its obstacle,
+ * and a failed turn has the answer. */
+static bool is_told_otherwise(const struct teller *teller, const char *sentence)
+{
+    return text_starts_with(sentence, "step failed: ") ||
+           (teller->tells_failure && text_starts_with(sentence, "its last turn failed"));
+}
+
 /* Prints the agent's unusual sentences, and the obstacles that tell_why() does not tell. */
 static void tell_said(struct teller *teller, const json_t *object)
 {
@@ -204,7 +214,8 @@ static void tell_said(struct teller *teller, const json_t *object)
         const char *text = in_text(json_array_get(said, i), "text"),
                    *obstacle = control_find_obstacle(text);
         bool is_routine = control_is_routine(json_array_get(said, i));
-        if (is_repetition(object, text) || (is_routine && (teller->waits || !obstacle)))
+        if (is_repetition(object, text) || is_told_otherwise(teller, text) ||
+            (is_routine && (teller->waits || !obstacle)))
             continue;
         if (obstacle && (has_why || !note_obstacle(teller, obstacle)))
             continue;
@@ -430,6 +441,10 @@ static int say(struct command_call *call)
                                         .target = wishes->to,
                                         .restores = wishes->restore},
                             .turn = turn || wishes->wait,
+                            .tells_failure =
+                                command->bit == WAIT
+                                    ? !wishes->what || strcmp(wishes->what, "done") == 0
+                                    : wishes->wait && (command->bit & (REBOOT | ROLLBACK)),
                             .waits = wishes->wait || command->bit == WAIT};
     const struct control_talk talk = {
         .command = command->name,

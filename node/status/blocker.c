@@ -280,14 +280,15 @@ static struct agent_reason explain_wait_in_queue(const struct agent *agent)
 #define TAKEN_MS 15000 /* in which a transaction that a node has taken causes a block */
 #define AGAIN_MAX (TURNS_TIME_MAX + 20)
 
-/* Writes "; tried again at 2026-12-22T07:00:30Z", or "". It is a fixed time, because watchers
+/* Writes "; tried again at 07:00:30 UTC", or "". It is a fixed time, because watchers
  * are shown each new sentence. */
 static const char *format_retry_time(struct instant at, char text[AGAIN_MAX])
 {
     char time[TURNS_TIME_MAX];
-    bool known = at.ms != INSTANT_NEVER.ms;
-    snprintf(text, AGAIN_MAX, "%s%s", known ? "; tried again at " : "",
-             known ? turns_time(at, time) : "");
+    const char *clock = at.ms != INSTANT_NEVER.ms ? strchr(turns_time(at, time), 'T') : NULL;
+    *text = '\0';
+    if (clock)
+        snprintf(text, AGAIN_MAX, "; tried again at %.8s UTC", clock + 1);
     return text;
 }
 

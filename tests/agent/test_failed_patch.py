@@ -28,6 +28,8 @@ class FailedPatch(test_trial_evidence.Case):
             "reboot", "--now", "--to", version, "--wait", "--timeout", "40s"
         )
         self.assertNotEqual(status, 0, said)
+        self.assertNotRegex(said, r"step failed|turn (has )?failed, and|again at \d{4}-")
+        self.assertLessEqual(said.count("`stagger explain`"), 1, said)
         return " ".join(said.split())
 
     def read_status(self) -> str:
