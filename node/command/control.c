@@ -263,7 +263,10 @@ static enum command_status meet(const struct control_talk *talk, struct control_
     }
     bool good = is_ours(talk, wait->path, status);
     *who = '\0';
-    if (good && *in_text(status, "address"))
+    if (good && *in_text(status, "address") && !*in_text(status, "moniker"))
+        snprintf(who, WHO_MAX, "%.8s on %s", in_text(status, "address"),
+                 in_text(status, "chain_id"));
+    else if (good && *in_text(status, "address"))
         snprintf(who, WHO_MAX, "%s (%.8s) on %s", in_text(status, "moniker"),
                  in_text(status, "address"), in_text(status, "chain_id"));
     if (talk->before && !*talk->before)

@@ -13,6 +13,7 @@
 #include "node/rollcall/rollcall.h"
 #include "node/upgrade/checklist.h"
 #include "proto/base/shown.h"
+#include "proto/base/text.h"
 
 #define LINE_MAX_BYTES 2048
 #define NAMED_MAX 12 /* validators of a list that are named; the others are counted */
@@ -136,10 +137,15 @@ static void print_validator_state(struct once *out, const json_t *status_json)
                         *in_text(status_json, "moniker") ? in_text(status_json, "moniker")
                                                          : "this node",
                         in_text(status_json, "chain_id"));
+    else if (*in_text(status_json, "address") && !*in_text(status_json, "moniker"))
+        once_print_fact(out, "validator", "%.8s on %s", in_text(status_json, "address"),
+                        in_text(status_json, "chain_id"));
     else if (*in_text(status_json, "address"))
         once_print_fact(out, "validator", "%s (%.8s) on %s", in_text(status_json, "moniker"),
                         in_text(status_json, "address"), in_text(status_json, "chain_id"));
-    status_print_state(out, status_json, is_turn_requested(status_json) ? purpose : "");
+    bool is_named = text_starts_with(in_text(status_json, "state_sentence"), "a rollback ");
+    status_print_state(out, status_json,
+                       is_turn_requested(status_json) && !is_named ? purpose : "");
     if (*in_text(status_json, "operator_reason"))
         once_print_quote(out, "reason", in_text(status_json, "operator_reason"));
     if (strcmp(in_text(why, "sentence"), in_text(status_json, "state_sentence")) != 0 &&

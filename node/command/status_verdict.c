@@ -7,6 +7,7 @@
 #include "node/command/status_check.h"
 #include "node/status/concern.h"
 #include "proto/base/shown.h"
+#include "proto/base/text.h"
 
 /* Returns the check level of entry `index` of the concerns; OK beyond their end. */
 static enum check_level get_level_at(const json_t *concerns, size_t index)
@@ -40,6 +41,8 @@ static const char *describe_planned_work(const json_t *status)
 {
     const char *errand = in_text(status, "errand"), *state = in_text(status, "state");
     bool waits = strstr("IDLE JOINING WAITING DONE", state) != NULL;
+    if (text_starts_with(in_text(status, "state_sentence"), "a rollback "))
+        return in_text(status, "state_sentence");
     if (strcmp(errand, "reboot") == 0)
         return waits ? "a restart is waiting for its turn" : "a restart is in progress";
     if (strcmp(errand, "maintenance") == 0)

@@ -56,6 +56,14 @@ static const char *describe_signing_state(const struct agent *agent)
                                           : "in the set, but its node does not answer";
 }
 
+/* Returns whether the requested turn brings back the previous version. */
+static bool is_rollback_queued(const struct agent *agent)
+{
+    const struct coord_memory *m = &agent->core.memory;
+    return coord_between_turns(m->state) && m->errand == ERRAND_REBOOT &&
+           (agent->owner.life.wants_return || guard_is_way_back_queued(agent));
+}
+
 /* Returns the status sentence for a validator between turns. */
 static const char *describe_idle_state(const struct agent *agent,
                                        const struct validator_status *status)
@@ -70,7 +78,9 @@ static const char *describe_idle_state(const struct agent *agent,
         return "in the set, but not signing";
     if (status->set == SET_SIGNING)
         return describe_signing_state(agent);
-    return agent->core.memory.state == COORD_DONE ? "the turn is over" : "no turn is in progress";
+    bool is_kept_down = !start_is_allowed(agent->guard.answer) &&
+                        !start_is_delayed(agent->guard.answer) && !status_node_answers(agent);
+    return is_kept_down ? "the agent keeps its node down" : "no turn is in progress";
 }
 
 /* Returns the status sentence for the part of a turn in which the node is stopped and worked on. A
@@ -145,6 +155,8 @@ static const char *describe_state(const struct agent *agent, const struct valida
                                                     : "starting: asking the chain";
     if (group_delays_stop(agent))
         return "its turn has begun; the node keeps running until its group allows the stop";
+    if (is_rollback_queued(agent))
+        return "a rollback is waiting for its turn";
     if (agent_is_follower(agent))
         return follower_describe_state(agent, status);
     if (state == COORD_PAUSED)

@@ -382,6 +382,15 @@ static void a_rollback_has_a_result_and_outlasts_a_preparation(void **state)
                  "now        up\n");
 }
 
+static void a_rollback_and_a_nameless_validator_are_called_what_they_are(void **state)
+{
+    (void)state;
+    expect_page("{'errand': 'reboot', 'state': 'WAITING', "
+                "'state_sentence': 'a rollback is waiting for its turn'}",
+                "OK: a rollback is waiting for its turn", "restart");
+    expect_page("{'address': '4EBDD53F00', 'chain_id': 'c'}", "validator  4EBDD53F on c", "(4EB");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -405,6 +414,7 @@ int main(void)
         cmocka_unit_test(a_clause_begins_in_lower_case_unless_it_is_a_name_or_the_nodes),
         cmocka_unit_test(a_halt_has_its_cause_once),
         cmocka_unit_test(an_upgrade_is_told_without_its_first_line),
-        cmocka_unit_test(a_rollback_has_a_result_and_outlasts_a_preparation)};
+        cmocka_unit_test(a_rollback_has_a_result_and_outlasts_a_preparation),
+        cmocka_unit_test(a_rollback_and_a_nameless_validator_are_called_what_they_are)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
