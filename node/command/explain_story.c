@@ -280,6 +280,7 @@ static bool has_failed_step(const json_t *said, size_t first)
 static const char *describe_result(const json_t *said, struct story story)
 {
     bool is_rollback = text_starts_with(in_text(story.opening, "text"), REQUEST_LINE "a rollback");
+    const char *done = is_rollback ? "the rollback is done" : "the turn is done";
     bool is_smooth = true;
     for (size_t i = story.first; i < json_array_size(said); i++) {
         const char *line = skip_position(get_line(said, i)), *name = find_running_upgrade(line);
@@ -295,9 +296,7 @@ static const char *describe_result(const json_t *said, struct story story)
                      !text_starts_with(line, "step failed: ") &&
                      (is_rollback || !text_starts_with(line, "restoring the previous version"));
         if (story.opening && !story.upgrade && text_starts_with(line, "done, "))
-            return !is_smooth    ? "the turn is over"
-                   : is_rollback ? "the rollback is done"
-                                 : "the turn is done";
+            return is_smooth ? done : "the turn is over";
     }
     return NULL;
 }

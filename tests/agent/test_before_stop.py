@@ -144,7 +144,9 @@ def test_an_urgent_patch_and_its_rollback(world):
     expect(agent, 0, "still on trial", "reboot --now --to v2 --wait")
     assert read_version(world) == "v2" and list(world.net.home_of(0).glob("data-backup-*"))
     expect(agent, 0, "", "rollback")
+    expect(agent, 0, "OK: a rollback is waiting for its turn", "status")
     expect(agent, 0, "", "rollback --now --wait")
+    expect(agent, 0, "the rollback is done", "explain")
     assert read_version(world) == "genesis"
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import re
 
-from tests.agent import test_upgrade_agreed
+from tests.agent import test_start_gate, test_upgrade_agreed
 
 
 class Words(test_upgrade_agreed.Case):
@@ -24,3 +24,20 @@ class Words(test_upgrade_agreed.Case):
         self.assertEqual(line, "pause --stop --reason work --expected 90m --until-boot")
         self.assertEqual(self.type(f"{line} --wait").returncode, 0)
         self.assertGreater(self.agent.status()["estimate"]["in_ms"], 80 * 60 * 1000)
+
+
+class KeptDown(test_start_gate.Case):
+    def test_no_one_is_advised_to_start_a_node_that_could_sign_twice(self) -> None:
+        agent = self.world.ready(0, {**self.world.in_its_hands(), "chain.others": None})
+        self.assertEqual(agent.command("reboot", "--now", "--wait")[0], 0)
+        agent.asked((agent.dir / "signing-state.json").exists, "the agent has a copy")
+        agent.stop()
+        self.net.node("stop", 0)
+        (self.net.home_of(0) / test_start_gate.STATE).write_text(test_start_gate.format_state(0))
+        agent.start()
+        agent.until(
+            lambda status: status.get("state_sentence") == "the agent keeps its node down",
+            "the node is kept down",
+        )
+        for command in ("status", "explain"):
+            self.assertNotRegex(agent.command(command)[1], r"start it, or|turn is over|  \(")
