@@ -16,6 +16,7 @@
 #define JOINT 2             /* bytes of ": ", "; " and ". " */
 #define DETAILS "Details: " /* after which brief_move_command_up() has put the cause */
 #define LAST_LINE "last line: "
+#define CUT "..." /* with which text_mark_cut() ends a text */
 
 struct span {
     const char *text;
@@ -46,6 +47,32 @@ static bool has_opening(const char *text, const char *const *openings)
     return *openings != NULL;
 }
 
+/* Returns whether the double quote at `at` begins a quotation inside another, as in err="...". */
+static bool is_inner_opening(const char *at)
+{
+    return strchr(" =(", at[-1]) && !strchr(" ;,)", at[1]);
+}
+
+/* Returns the last character of the quotation or bracket that begins at `open`, or NULL. A line of
+ * the node that was cut lacks its closing marks. It ends with the cut, and not with the marks of a
+ * later quotation. */
+static const char *find_closing(const char *open)
+{
+    if (*open == '`')
+        return strchr(open + 1, '`');
+    int depth = 1;
+    for (const char *at = open + 1; *at; at++) {
+        if (*open == '(')
+            depth += (*at == '(') - (*at == ')');
+        else if (*at == '"' && at[-1] != '\\')
+            depth += is_inner_opening(at) ? 1 : -1;
+        if (depth == 0)
+            return at;
+    }
+    const char *cut = strstr(open, CUT);
+    return cut ? cut + strlen(CUT) - (cut[strlen(CUT)] != '"') : NULL;
+}
+
 /* Returns the text up to the first of these marks that ends a word outside of quotes and
  * brackets. */
 static struct span take_until(const char *text, const char *marks)
@@ -53,8 +80,7 @@ static struct span take_until(const char *text, const char *marks)
     size_t length = 0;
     for (; text[length]; length++) {
         char c = text[length];
-        const char *closing =
-            strchr("`\"(", c) ? strchr(text + length + 1, c == '(' ? ')' : c) : NULL;
+        const char *closing = strchr("`\"(", c) ? find_closing(text + length) : NULL;
         if (closing)
             length = (size_t)(closing - text);
         else if (strchr(marks, c) && text[length + 1] == ' ')
@@ -365,8 +391,18 @@ bool once_print_news(struct once *once, const char *label, const char *text)
     return true;
 }
 
-/* Prints what is new in the clause. If there is any, later lines need no label. */
-static void print_clause(struct once *once, const char **label, struct span clause, bool is_first)
+/* Returns whether the text begins with a word that has a capital only at a sentence's beginning. */
+static bool begins_with_common_word(const char *text)
+{
+    static const char *const words[] = {"a ",   "an ",   "it ",   "its ",  "no ",    "other ",
+                                        "the ", "then ", "that ", "this ", "until ", NULL};
+    return has_opening(text, words) || is_advice((struct span){text, 0});
+}
+
+/* Prints what is new in the clause. If there is any, later lines need no label. It begins in lower
+ * case like the other lines, unless it `is_quoted` from the node. */
+static void print_clause(struct once *once, const char **label, struct span clause, bool is_first,
+                         bool is_quoted)
 {
     char news[ONCE_LINE_MAX];
     if (has_prefix(clause.text, DETAILS))
@@ -374,16 +410,18 @@ static void print_clause(struct once *once, const char **label, struct span clau
     write_news(once, clause, is_first, news);
     if (!has_content(once, news))
         return;
+    if (!is_quoted && begins_with_common_word(news) && !isupper((unsigned char)news[1]))
+        *news = (char)tolower((unsigned char)*news);
     once_print_fact(once, *label, "%s", news);
     *label = "";
 }
 
 void once_print_clauses(struct once *once, const char *label, const char *text)
 {
-    const char *first = text;
+    const char *first = text, *quoted_end = brief_find_quotation_end(text);
     for (struct span clause; *text; text = skip_span(clause)) {
         clause = take_until(text, ";.");
-        print_clause(once, &label, clause, text == first);
+        print_clause(once, &label, clause, text == first, text < quoted_end);
     }
 }
 
@@ -412,7 +450,7 @@ static void print_advice(struct once *once, const char *text)
             remedy == text && (left == 0 || (text[strlen(quoted)] == ' ' &&
                                              !has_prefix(text + strlen(quoted), " or ")));
         if (!is_subject)
-            print_clause(once, &label, clause, false);
+            print_clause(once, &label, clause, false, false);
         if (!remedy || remedy >= text + clause.length)
             continue;
         print_remedy(once);

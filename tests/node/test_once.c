@@ -13,6 +13,7 @@
 #include "node/command/status_page.h"
 
 #define PANIC "simd ended with status 2; its last line: panic: no such table"
+#define CUT_LINE "5:48AM ERR in validation err=\"step; wrong AppHash.  Expected 31EE, got..."
 
 static struct once once;
 static char *printed;
@@ -280,6 +281,116 @@ static void an_installation_in_a_halt_is_not_the_turn_before_it(void **state)
            "now        down\n");
 }
 
+static void a_cut_line_of_the_node_ends_with_its_cut(void **state)
+{
+    (void)state;
+    begin("a b");
+    once_print_problem(&once, CUT_LINE "; bring the binary: `a b`; then restore (\"Ruined\" in X)");
+    expect("why        " CUT_LINE "\n"
+           "to do      bring the binary\n"
+           "to type    a b\n"
+           "also       then restore (\"Ruined\" in X)\n");
+    begin(NULL);
+    once_print_clauses(&once, "cut", "it differs: \"" CUT_LINE "\"; see \"Ruined\"; go on");
+    once_print_clauses(&once, "whole", "it logged \"ERR err=\"x; y\" z=\"\"\"; it goes on");
+    once_print_clauses(&once, "bracket", "panic: (a; b...; read more (in X)");
+    expect("cut        it differs: \"" CUT_LINE "\"\n"
+           "           see \"Ruined\"\n"
+           "           go on\n"
+           "whole      it logged \"ERR err=\"x; y\" z=\"\"\"\n"
+           "           it goes on\n"
+           "bracket    panic: (a; b...\n"
+           "           read more (in X)\n");
+}
+
+static void a_clause_begins_in_lower_case_unless_it_is_a_name_or_the_nodes(void **state)
+{
+    (void)state;
+    begin(NULL);
+    once_print_problem(&once, "it runs. Docker has it. Check that file. Until then, wait");
+    once_print_clauses(&once, "note", "its last line: bad. The end");
+    expect("why        it runs\n"
+           "           Docker has it\n"
+           "to do      check that file\n"
+           "           until then, wait\n"
+           "note       its last line: bad\n"
+           "           The end\n");
+}
+
+static void a_halt_has_its_cause_once(void **state)
+{
+    (void)state;
+    expect_page("{'concerns': [{'level': 'critical', 'kind': 'unready', 'remedy': 'a b', 'text': "
+                "'it is stuck: there is no such file; put it there: `a b`'}], "
+                "'upgrade': {'stands': true}, "
+                "'checklist': {'rows': [{'name': 'binary', 'state': 'missing', 'level': 'task', "
+                "'reason': 'the plan has no download', 'command': 'a b'}]}}",
+                "there is no such file", "binary missing");
+    expect_page("{'concerns': [{'level': 'warning', 'text': 'it waits: 55 % of the voting power is "
+                "back, and 12 % is lacking; missing: a, b, c, d, e and 1 more; call them'}], "
+                "'roll_call': {'state': 'counted', 'text': 'sums', 'back': 55, 'lacking': 12, "
+                "'total': 100, 'members': 9, 'missing_count': 6, 'missing': [{'moniker': 'a'}, "
+                "{'moniker': 'b'}, {'moniker': 'c'}, {'moniker': 'd'}, {'moniker': 'e'}, "
+                "{'moniker': 'f', 'power': 2}]}}",
+                "\nmissing       2 %  f (", "roll call");
+}
+
+/* Expects the story of these lines, whose list ends with NULL. */
+static void expect_story(const char *const *lines, const char *story)
+{
+    json_t *said = json_array();
+    for (; *lines; lines++)
+        add_line(said, strstr(*lines, "requested: ") ? "debug" : "info", *lines);
+    json_t *answer = json_pack("{s:o, s:s}", "said", said, "state_sentence", "up");
+    begin(NULL);
+    explain_print_story(once.out, answer);
+    json_decref(answer);
+    expect(story);
+}
+
+static void an_upgrade_is_told_without_its_first_line(void **state)
+{
+    (void)state;
+    expect_story((const char *[]){"requested: a maintenance", "block 3: done, signing again",
+                                  "its node is stuck in upgrade v2: there is no such file", NULL},
+                 "asked      upgrade v2\n"
+                 "when       2027-01-01 01:33:00 UTC\n"
+                 "01:33:00   its node is stuck in upgrade v2: there is no such file\n"
+                 "now        up\n");
+    expect_story((const char *[]){"upgrade v3: it runs here: v3-rc", "upgrade v3: it runs here: v3",
+                                  "upgrade v3 has succeeded", NULL},
+                 "asked      upgrade v3\n"
+                 "result     the upgrade has succeeded\n"
+                 "on         2027-01-01\n"
+                 "01:33:00   it runs here: v3-rc\n"
+                 "01:33:00   it runs here: v3\n"
+                 "01:33:00   upgrade v3 has succeeded\n"
+                 "now        up\n");
+}
+
+static void a_rollback_has_a_result_and_outlasts_a_preparation(void **state)
+{
+    (void)state;
+    expect_story((const char *[]){"requested: a rollback to v1", "restoring the previous version",
+                                  "block 3: done, signing again", "upgrade v2: it is ready", NULL},
+                 "asked      a rollback to v1\n"
+                 "when       2027-01-01 01:33:00 UTC\n"
+                 "result     the rollback is done\n"
+                 "01:33:00   restoring the previous version\n"
+                 "01:33:00   done, signing again\n"
+                 "01:33:00   it is ready\n"
+                 "now        up\n");
+}
+
+static void a_rollback_and_a_nameless_validator_are_called_what_they_are(void **state)
+{
+    (void)state;
+    expect_page("{'errand': 'reboot', 'state': 'WAITING', "
+                "'state_sentence': 'a rollback is waiting for its turn'}",
+                "OK: a rollback is waiting for its turn", "restart");
+    expect_page("{'address': '4EBDD53F00', 'chain_id': 'c'}", "validator  4EBDD53F on c", "(4EB");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -298,6 +409,12 @@ int main(void)
         cmocka_unit_test(what_is_over_is_named),
         cmocka_unit_test(explain_tells_the_last_request),
         cmocka_unit_test(explain_adds_nothing_to_a_maintenance),
-        cmocka_unit_test(an_installation_in_a_halt_is_not_the_turn_before_it)};
+        cmocka_unit_test(an_installation_in_a_halt_is_not_the_turn_before_it),
+        cmocka_unit_test(a_cut_line_of_the_node_ends_with_its_cut),
+        cmocka_unit_test(a_clause_begins_in_lower_case_unless_it_is_a_name_or_the_nodes),
+        cmocka_unit_test(a_halt_has_its_cause_once),
+        cmocka_unit_test(an_upgrade_is_told_without_its_first_line),
+        cmocka_unit_test(a_rollback_has_a_result_and_outlasts_a_preparation),
+        cmocka_unit_test(a_rollback_and_a_nameless_validator_are_called_what_they_are)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
