@@ -404,7 +404,8 @@ static struct agent_reason find_blocker_besides_group(const struct agent *agent,
     if (agent->log.waiting_for[0] && status_is_node_starting(agent))
         return reason_format("agent", true, "%s", advise_on_starting_node(agent).text);
     /* No one should start a node that the agent refuses to start. */
-    if (strstr(agent->log.waiting_for, "; start it, or ") && !start_is_allowed(agent->guard.answer))
+    if (agent->log.waiting_for[0] && !status_node_answers(agent) &&
+        !start_is_allowed(agent->guard.answer) && !start_is_delayed(agent->guard.answer))
         return reason_format("agent", true, "%s", status->sentence);
     if (agent->log.waiting_for[0])
         return reason_format("agent", true, "%s", agent->log.waiting_for);
