@@ -16,7 +16,7 @@
 #include "node/upgrade/checklist.h"
 
 #define NAME_BYTES 256
-#define REASON_BYTES 400
+#define COMMAND_BYTES 400
 #define ROWS_MAX 16                                      /* of a checklist */
 #define DETAILS_MAX 4                                    /* of one of those */
 #define AHEAD_MAX_MS (INT64_C(100) * 365 * 86400 * 1000) /* no estimate reaches further */
@@ -39,7 +39,7 @@ static const char *cut_outside_commands(char *cut, size_t size, const char *text
 /* Sets a key to the text, cut to `size` bytes. An empty text sets nothing. */
 static void set_text(json_t *object, const char *key, const char *text, size_t size)
 {
-    char cut[MESSAGE_TEXT_MAX];
+    char cut[CHECKLIST_REASON_MAX];
     assert(size <= sizeof cut);
     if (*text)
         json_set(object, key, json_text(cut_outside_commands(cut, size, text)));
@@ -93,19 +93,20 @@ bool watch_row_is_plain_call(const char *text)
     return strncmp(text, "stagger ", strlen("stagger ")) == 0 && text[strspn(text, plain)] == '\0';
 }
 
-/* A command is copied whole, and only if a shell would see nothing but words in it. */
+/* A sentence has as much room as an agent gives it, since its last words can be the needed step. A
+ * command is copied whole, and only if a shell would see nothing but words in it. */
 static json_t *copy_checklist_row(const json_t *from)
 {
     const char *command = in_text(from, "command");
     const json_t *details = json_object_get(from, "details");
     json_t *row = json_pack("{s:[]}", "details");
-    char cut[REASON_BYTES];
+    char cut[CHECKLIST_REASON_MAX];
     copy_name(row, from, "name");
     copy_name(row, from, "state");
     copy_name(row, from, "level");
-    set_text(row, "reason", in_text(from, "reason"), REASON_BYTES);
-    if (watch_row_is_plain_call(command) && strlen(command) < REASON_BYTES)
-        set_text(row, "command", command, REASON_BYTES);
+    set_text(row, "reason", in_text(from, "reason"), CHECKLIST_REASON_MAX);
+    if (watch_row_is_plain_call(command) && strlen(command) < COMMAND_BYTES)
+        set_text(row, "command", command, COMMAND_BYTES);
     for (size_t i = 0; i < json_array_size(details) && i < DETAILS_MAX; i++)
         json_array_append_new(
             json_object_get(row, "details"),

@@ -6,8 +6,6 @@
 #include "node/upgrade/checklist_row.h"
 #include "proto/base/shown.h"
 
-#define REASON_MAX 3200
-
 static const char *const level_names[] = {
     [ROW_OK] = "ok", [ROW_OPEN] = "open", [ROW_TASK] = "task"};
 
@@ -16,7 +14,7 @@ static const char *const level_names[] = {
 __attribute__((format(printf, 1, 0))) static json_t *format_sentence(const char *format,
                                                                      va_list arguments)
 {
-    char text[REASON_MAX];
+    char text[CHECKLIST_REASON_MAX];
     if (vsnprintf(text, sizeof text, format, arguments) >= (int)sizeof text)
         text_mark_cut(text, sizeof text);
     return json_hide_secrets(text);

@@ -27,6 +27,7 @@
 #include "node/upgrade/prospect.h"
 
 #define CHECKLIST_KEY "checklist"
+#define CHECKLIST_REASON_MAX 3200 /* bytes of a row's reason, and of each detail */
 
 enum checklist_phase {
     CHECKLIST_NONE, /* there is no upgrade, or the agent does not know its state yet */

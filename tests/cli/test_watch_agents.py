@@ -374,8 +374,15 @@ class Remedies(Case):
             )
             self.assertEqual(self.rows(url)[0]["concerns"][0]["remedy"], remedy)
 
+    def test_the_longest_reason_of_an_agent_keeps_its_last_step(self):
+        reason = "a long line of its log; then restore the backup".rjust(3199, "x")
+        rows = [{"name": "progress", "reason": reason, "details": [reason]}]
+        url = self.mocks.add(answer("anna") | {"checklist": {"rows": rows}})
+        self.assertEqual(self.rows(url)[0]["checklist"]["rows"], rows)
+        self.assertIn(reason, self.watch("--text", *PATIENT, "--agent", url).stdout)
+
     def test_a_long_reason_is_not_cut_within_its_command(self):
-        start = "a long line of its log " * 16
+        start = "a long line of its log " * 138
         rows = [
             {"name": "progress", "reason": f"{start}`stagger reboot --to v1 --file FILE` helps"}
         ]
