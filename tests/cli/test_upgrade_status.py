@@ -15,6 +15,8 @@ import time
 import unittest
 from typing import Any
 
+from tests.support.mock_agents import answer_in_failed_upgrade, check_failed_upgrade_is_told_once
+
 STAGGER = os.environ.get("STAGGER", "")
 DUE = time.strftime("%Y-%m-%dT%H:%M:00.000Z", time.gmtime(time.time() + 7800))
 
@@ -47,7 +49,7 @@ def make_upgrade_status(agents: int, ready: int, total: int = 7, **more: Any) ->
 
 
 class Status(unittest.TestCase):
-    def say(self, upgrade: Any, plan: Any = None) -> list[str]:
+    def say(self, upgrade: Any, plan: Any = None, **more: Any) -> list[str]:
         """Returns the lines of `upgrade status` for a mock agent that answers with this upgrade and
         plan, with single blanks between their columns."""
         with (
@@ -63,7 +65,8 @@ class Status(unittest.TestCase):
                     with line, line.makefile("rw") as words:
                         words.readline()
                         words.write(
-                            json.dumps({"ok": True, "upgrade": upgrade, "plan": plan}) + "\n"
+                            json.dumps({"ok": True, "upgrade": upgrade, "plan": plan, **more})
+                            + "\n"
                         )
 
             agent = threading.Thread(target=serve_answers, daemon=True)
@@ -216,6 +219,18 @@ class Status(unittest.TestCase):
             ],
         )
         self.assertEqual(len(self.say({**trial, "waits_ms": None, "waits_until": None})), 3)
+
+    def test_a_halt_has_its_command_and_its_roll_call_once(self) -> None:
+        told = answer_in_failed_upgrade()
+        lines = self.say(told["upgrade"], checklist=told["checklist"])
+        check_failed_upgrade_is_told_once("\n".join(lines))
+        reason = "v2 waits: 55 % of the voting power is back, and 12 % is lacking; missing: bert"
+        told["checklist"]["rows"][0] |= {"reason": f"{reason}; call them", "command": None}
+        call = {"state": "counted", "back": 55, "lacking": 12, "total": 100, "missing_count": 1}
+        call["missing"] = [{"moniker": "bert", "address": "AB" * 20, "power": 45}]
+        lines = self.say(told["upgrade"], checklist=told["checklist"], roll_call=call)
+        self.assertEqual(lines[1], "progress stuck v2 waits; call them")
+        self.assertRegex(lines[3], "missing 45 % bert")
 
     def test_other_kinds(self) -> None:
         self.assertEqual(self.say(None), ["no upgrade is scheduled"])

@@ -28,6 +28,8 @@ from tests.support.mock_agents import (
     TRICKLES,
     MockAgents,
     answer,
+    answer_in_failed_upgrade,
+    check_failed_upgrade_is_told_once,
     concern,
     upgrade,
 )
@@ -388,6 +390,14 @@ class Remedies(Case):
         ]
         url = self.mocks.add(answer("anna") | {"checklist": {"rows": rows}})
         self.assertEqual(self.rows(url)[0]["checklist"]["rows"][0]["reason"], start + "...")
+
+    def test_a_problem_its_cause_and_its_command_stand_once(self):
+        url = self.mocks.add(answer_in_failed_upgrade())
+        text = self.watch("--text", *PATIENT, "--agent", url).stdout
+        check_failed_upgrade_is_told_once(text)
+        self.assertIn("at height 60, in progress", text)
+        screen = Screen(self, 120, 20, *PATIENT, "--agent", url).shows("progress stuck")
+        check_failed_upgrade_is_told_once(" ".join(" ".join(screen).split()))
 
     def test_a_checklist_is_a_strangers_too(self):
         rows = [

@@ -72,6 +72,36 @@ def answer(
     return told if earlier else {**told, "version": "v1.5.2", "upgrade": coming}
 
 
+BRING = "stagger upgrade prepare --name v2 --file FILE"
+
+
+def answer_in_failed_upgrade() -> Json:
+    """Returns the answer of an agent whose new version fails, in the words of a real one."""
+    headline, cause = "upgrade v2 does not work here", "its binary has no handler: simd has ended"
+    rest = (
+        'its last line: Error: UPGRADE "v2" NEEDED at height: 60: ; it is started again in 8s; '
+        f'bring a binary that works: `{BRING}` ("The new version fails" in OPERATOR.md); '
+        "then restore the backup"
+    )
+    jail = "a chain that continues jails the validator in about 6h"
+    alert = concern("critical", f"{headline}; {rest}; {jail}. Details: {cause}", "halted", BRING)
+    row = {"name": "progress", "state": "stuck", "level": "task", "command": BRING}
+    rows = [row | {"reason": f"{headline}: {cause}; {rest}"}]
+    coming = upgrade("v2", 0, False, 60) | {"stands": True}
+    return answer("anna", alert, coming=coming) | {
+        "checklist": {"name": "v2", "phase": "running", "rows": rows}
+    }
+
+
+def check_failed_upgrade_is_told_once(text: str) -> None:
+    """Asserts that a view of that answer has each part once, and in this order."""
+    parts = ("does not work here", "no handler", "NEEDED", "a binary that works", "restore the")
+    for part in (*parts, BRING):
+        assert text.count(part) == 1, (part, text)
+    assert sorted(parts, key=text.index) == list(parts), text
+    assert "Details" not in text, text
+
+
 class MockAgents:
     def __init__(self) -> None:
         self.bodies: dict[str, bytes | str] = {}  # by path
