@@ -56,6 +56,7 @@ struct watch {
     uint32_t ticks;
     int64_t block_ms; /* zclock_mono() of the latest block */
     json_t *network;
+    struct query_plan plan; /* the scheduled one; it is kept during its halt */
     char trouble[FAULT_MAX];
 };
 
@@ -157,6 +158,20 @@ static bool start_polling_agents(struct watch *watch, struct fault *fault)
 
 /* --- the page --- */
 
+/* Returns whether the roll call is that of the scheduled plan's halt. */
+static bool has_halted_for_plan(const struct watch *watch)
+{
+    const struct query_plan *plan = &watch->plan;
+    const json_t *report = rollcall_get(watch->rollcall);
+    if (!report || !plan->present)
+        return false;
+    if (plan->height > 0)
+        return plan->height == in_number(report, "last_block");
+    return !(plan->instate && plan->skip_handler) &&
+           in_number(json_object_get(watch->network, "head"), "time") >=
+               chain_upgrade_time(plan).ms;
+}
+
 /* Sends the current state of the network, or of the watched agents, to the web page. */
 static void publish_page_state(void *owner)
 {
@@ -184,6 +199,8 @@ static void publish_page_state(void *owner)
         json_object_set_new(state, "plan", plan);
     if (rollcall_get(watch->rollcall))
         json_set(state, ROLLCALL_KEY, json_incref(rollcall_get(watch->rollcall)));
+    if (has_halted_for_plan(watch))
+        json_set(state, "halted_for", json_text(watch->plan.name));
     if (watch->trouble[0])
         json_array_append_new(warnings, json_text(watch->trouble));
     json_object_set_new(state, "still", json_boolean(still || rollcall_get(watch->rollcall)));
@@ -273,6 +290,15 @@ static bool start_block_feed(struct watch *watch, struct fault *fault)
     return true;
 }
 
+/* Remembers the scheduled plan. A node that has upgraded no longer reports it, although the chain
+ * still waits for the others. */
+static void remember_plan(struct watch *watch, const struct chain_facts *facts)
+{
+    bool is_at_halt = watch->plan.height > 0 && watch->plan.height == facts->status.latest_height;
+    if (facts->next.present || !(is_at_halt || has_halted_for_plan(watch)))
+        watch->plan = facts->next;
+}
+
 /* Starts the block feed on the first answer, and later updates its validators. Reconnects if the
  * start fails or the chain id has changed. */
 static void on_chain_answered(void *owner, const struct fault *trouble)
@@ -281,6 +307,8 @@ static void on_chain_answered(void *owner, const struct fault *trouble)
     const struct chain_facts *facts = chain_facts(watch->chain);
     struct fault fault;
     watch->ticket = 0;
+    if (!trouble)
+        remember_plan(watch, facts);
     if (!watch->feed) {
         if (trouble || !start_block_feed(watch, &fault))
             schedule_reconnect(watch, trouble ? trouble->text : fault.text);

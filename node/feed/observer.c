@@ -29,6 +29,28 @@ int64_t observer_count_members(const struct view *view)
     return view_by_power(view) ? pulse->members_weight : pulse->members;
 }
 
+static int compare_gaps(const void *a, const void *b)
+{
+    int64_t x = *(const int64_t *)a, y = *(const int64_t *)b;
+    return (x > y) - (x < y);
+}
+
+/* Returns the median time between the view's blocks, or 0 if it has only one. Unlike their mean it
+ * is not stretched by a halt, which would make jail or an upgrade seem further away than it is. */
+static int64_t measure_median_gap_ms(const struct view *view)
+{
+    int64_t gaps[VIEW_BLOCKS_KEPT];
+    size_t count = 0;
+    for (struct height h = view_head(view); h.n > 1 && count < VIEW_BLOCKS_KEPT; h.n--) {
+        const struct view_pulse *before = view_pulse(view, height_before(h, 1));
+        if (!before)
+            break;
+        gaps[count++] = instant_since(view_pulse(view, h)->time, before->time);
+    }
+    qsort(gaps, count, sizeof *gaps, compare_gaps);
+    return count > 0 ? gaps[count / 2] : 0;
+}
+
 /* Returns the "head" object: the latest block, the live validators and, if the epoch has them, the
  * limits on downtime, such as the floor, the least that must keep signing. */
 static json_t *make_head_json(const struct view *view)
@@ -39,6 +61,7 @@ static json_t *make_head_json(const struct view *view)
     json_set(head, "height", json_number(pulse->height.n));
     json_set(head, "time", json_integer(pulse->time.ms));
     json_set(head, "pace", json_integer(view_block_ms(view, view_head(view))));
+    json_set(head, "median_pace", json_integer(measure_median_gap_ms(view)));
     json_set(head, "live", json_integer(observer_count_live(view)));
     json_set(head, "members", json_integer(observer_count_members(view)));
     json_set(head, "power", json_boolean(view_by_power(view)));

@@ -11,6 +11,7 @@ import json
 import os
 import re
 import subprocess
+import time
 import unittest
 from pathlib import Path
 from typing import Any
@@ -21,6 +22,7 @@ from tests.support.browser import Browser, find_chromium
 from tests.support.net import STAGGER, claim_ports, fetch, poll
 from tests.support.roll_call import Status, get_state, list_missing
 from tests.support.rpc_server import Reply
+from tests.support.views import read_page_state
 from tests.support.wire import Account, upgrade
 
 OLD, NEW, NAME = "1.5.2", "1.6.0", "v1.6.0"
@@ -252,3 +254,32 @@ class Night(unittest.TestCase):
         self.open_page(self.web)
         text = self.read_page("#callrows", r"validator-[12][^]*validator-[12]", "watch")
         self.assertFalse(re.search(r"\blive\b", text), text)
+
+
+def test_the_page_of_a_node_names_the_upgrade_and_keeps_the_pace_of_before_the_halt() -> None:
+    listen = f"127.0.0.1:{claim_ports()}"
+    with Homes("dcl", "--empty-blocks", "250ms") as net:
+        net.start_all_nodes(OLD)
+        net.wait_for_blocks()
+        height = net.height(3) + AHEAD_BLOCKS // 2
+        for number, what in ((1, "submit"), (2, "approve")):
+            account = Account(net, number)
+            account.run(upgrade(account, what, NAME, height), node=3)
+        words = [STAGGER, "watch", "--node", net.urls[0], "--web-listen", listen]
+        with subprocess.Popen(words, env=CLEAN, stdout=subprocess.PIPE, text=True) as watch:
+            try:
+                assert watch.stdout
+                url = watch.stdout.readline().strip().rstrip("/")
+                poll(lambda: read_page_state(url).get("halted_for") == NAME, "the halt", 120, 1)
+                net.stop_nodes(0, 1, 2, 3)
+                net.start_node(0, NEW)
+                time.sleep(35)  # it asks for the plan again, which this node no longer has
+                assert read_page_state(url).get("halted_for") == NAME
+                for number in (1, 2, 3):
+                    net.start_node(number, NEW)
+                poll(lambda: read_page_state(url)["head"]["height"] > height + 2, "blocks", 120, 1)
+                state = read_page_state(url)
+                assert "halted_for" not in state
+                assert 0 < 1.5 * state["head"]["median_pace"] < state["head"]["pace"], state["head"]
+            finally:
+                watch.terminate()
