@@ -12,7 +12,12 @@ from typing import Any
 from tests import SOURCE
 from tests.manual.pictures import create_server
 from tests.support.browser import Browser, find_chromium
-from tests.support.mock_agents import answer, concern
+from tests.support.mock_agents import (
+    answer,
+    answer_in_failed_upgrade,
+    check_failed_upgrade_is_told_once,
+    concern,
+)
 from tests.support.net import skip
 
 WIDTHS = (390, 1280)
@@ -28,6 +33,11 @@ CUT_CELLS = (
     "[...document.querySelectorAll('#fleet td, #fleet td *')].filter(part => part.clientWidth && "
     "part.scrollWidth > part.clientWidth + 1).length"
 )
+STRAY_MARKS = """[...document.querySelectorAll('#concerns code')].filter(code => {
+    const mark = new Range();
+    mark.selectNode(code.nextSibling);
+    return mark.getClientRects()[0].left < code.parentNode.getBoundingClientRect().left + 1;
+}).length"""
 
 
 def make_state(**mine: Any) -> dict[str, Any]:
@@ -168,13 +178,62 @@ class Page(unittest.TestCase):
         )
         self.assertRegex(text, ROWS_TEXT)
         self.assertIn("anna: it misses blocks\n", text)
-        self.assertIn(trouble.replace("`", ""), text.lower())
-        self.assertIn("To type: stagger reboot\n", text)
+        self.assertRegex(
+            text,
+            r"5 of 20; its node is slow\s+The command below restarts it\s+To type: stagger reboot\n",
+        )
+
+    def test_a_halt_has_its_cause_and_its_command_once(self) -> None:
+        told = answer_in_failed_upgrade()
+        check_failed_upgrade_is_told_once(self.show(make_state() | told))
+        text = self.show({"agents": [told | {"url": "http://anna", "level": "critical"}]})
+        check_failed_upgrade_is_told_once(text)
+        self.assertIn("not ready for v2, which is in progress", text)
+
+    def test_a_halt_is_named_and_its_roll_call_stands_once(self) -> None:
+        headline = "upgrade v2 waits for more validators"
+        news = f"{headline}: 60 % of the voting power is back, and 10 % is lacking; missing: bert"
+        row = make_row("progress", "running", "open", f"{news}; call their operators")
+        call = {"state": "counted", "last_block": 60, "back": 6, "lacking": 1, "total": 10}
+        call |= {"votes": [], "missing_count": 1}
+        call["missing"] = [{"moniker": "bert", "address": "BB", "power": 4}]
+        told = {
+            "headline": headline,
+            "concerns": [concern("info", row["reason"], "halted") | {"whose": "upgrade"}],
+            "upgrade": {"name": "v2", "stands": True, "ready": True},
+            "checklist": {"name": "v2", "phase": "running", "rows": [row]},
+            "roll_call": call,
+        }
+        own = answer("anna") | told | {"url": "http://anna", "answers": True, "level": "info"}
+        for state in (make_state() | told, {"agents": [own]}):
+            text = self.show(state)
+            for part in ("waits for more", "is back", "bert"):
+                self.assertEqual(text.count(part), 1, text)
+        self.assertIn("test-1 has halted for upgrade v2; your node needs nothing", text)
+        self.assertIn("v2 is in progress", text)
+        text = self.show({"roll_call": call, "halted_for": "v2"})
+        self.assertIn("The chain has halted for upgrade v2, after block 60", text)
+
+    def test_the_time_until_jail_ignores_a_halt_and_stands_once(self) -> None:
+        state = make_state() | {
+            "open": {"permit": False, "left": 9000},
+            "line": {"permits": [], "next": [], "waiting": 0},
+        }
+        state["head"] |= {"pace": 4000, "median_pace": 2000}
+        self.assertIn("9000 more blocks, about 5 h 0 min, before", self.show(state))
+        self.assertIn("9000 more blocks before", self.show(state | answer_in_failed_upgrade()))
+
+    def test_a_long_path_fits_and_no_mark_begins_a_line(self) -> None:
+        lines = [f"see `tail /tmp/stagger-{'x' * 60}/node.log`; it helps"]
+        lines += [f"{'i' * count} `stagger reboot --to v2 --now`; it helps" for count in range(60)]
+        self.show(make_state() | {"warnings": lines})
+        self.browser.shape(WIDTHS[0])
+        self.assertEqual(self.browser.evaluate(STRAY_MARKS), 0)
 
     def test_a_line_of_the_log_keeps_its_time(self) -> None:
         trouble = "its node is down; its last line: 2027-01-02T21:48:21.000Z panic"
         state = {"headline": "its node is down", "concerns": [concern("critical", trouble)]}
-        self.assertIn(trouble[1:], self.show(make_state() | state))
+        self.assertIn(trouble.split("; its")[1], self.show(make_state() | state))
 
     def test_the_fleet_unfolds_the_first_checklist_that_needs_someone(self) -> None:
         agents = [
@@ -218,11 +277,16 @@ class Page(unittest.TestCase):
         self.assertIn("Missing of your own: anna (20 %). Call bert (20 %)", text)
 
     def test_a_page_whose_agent_is_gone_says_so_first(self) -> None:
-        self.show(make_state())
+        old = concern("critical", "its node is down") | {"since": "2020-01-01T00:00:00.000Z"}
+        self.show(make_state() | {"headline": old["text"], "concerns": [old]})
         self.server.shutdown()
         self.server.server_close()
         self.browser.evaluate("connect()")  # as after the end of its stream
         self.browser.until("document.querySelector('#verdict').innerText.includes('not answer')")
+        self.assertRegex(
+            self.browser.evaluate("document.querySelector('#since').innerText"),
+            r"for \d+ s. Its last news: its node is down",
+        )
 
 
 def setUpModule() -> None:
