@@ -28,6 +28,8 @@ from tests.support.mock_agents import (
     TRICKLES,
     MockAgents,
     answer,
+    answer_in_failed_upgrade,
+    check_failed_upgrade_is_told_once,
     concern,
     upgrade,
 )
@@ -374,13 +376,28 @@ class Remedies(Case):
             )
             self.assertEqual(self.rows(url)[0]["concerns"][0]["remedy"], remedy)
 
+    def test_the_longest_reason_of_an_agent_keeps_its_last_step(self):
+        reason = "a long line of its log; then restore the backup".rjust(3199, "x")
+        rows = [{"name": "progress", "reason": reason, "details": [reason]}]
+        url = self.mocks.add(answer("anna") | {"checklist": {"rows": rows}})
+        self.assertEqual(self.rows(url)[0]["checklist"]["rows"], rows)
+        self.assertIn(reason, self.watch("--text", *PATIENT, "--agent", url).stdout)
+
     def test_a_long_reason_is_not_cut_within_its_command(self):
-        start = "a long line of its log " * 16
+        start = "a long line of its log " * 138
         rows = [
             {"name": "progress", "reason": f"{start}`stagger reboot --to v1 --file FILE` helps"}
         ]
         url = self.mocks.add(answer("anna") | {"checklist": {"rows": rows}})
         self.assertEqual(self.rows(url)[0]["checklist"]["rows"][0]["reason"], start + "...")
+
+    def test_a_problem_its_cause_and_its_command_stand_once(self):
+        url = self.mocks.add(answer_in_failed_upgrade())
+        text = self.watch("--text", *PATIENT, "--agent", url).stdout
+        check_failed_upgrade_is_told_once(text)
+        self.assertIn("at height 60, in progress", text)
+        screen = Screen(self, 120, 20, *PATIENT, "--agent", url).shows("progress stuck")
+        check_failed_upgrade_is_told_once(" ".join(" ".join(screen).split()))
 
     def test_a_checklist_is_a_strangers_too(self):
         rows = [
