@@ -115,15 +115,19 @@ static void print_when(struct once *out, const json_t *status_json)
         once_print_fact(out, "when", "%.*s", (int)strcspn(text, "\n"), text);
 }
 
-/* Returns whether the reason for the state is only that the node's RPC is closed, while a problem
- * says why the node is not up. Its advice to start the node could contradict that problem's. */
+/* Returns whether the reason for the state is only that the node is down or its RPC closed, while a
+ * problem says why the node is not up. Its advice to start the node could contradict that
+ * problem's. */
 static bool is_reason_a_symptom(const json_t *status_json)
 {
     const char *health = in_text(json_object_get(status_json, "runtime"), "health");
     const char *reason = in_text(json_object_get(status_json, "why"), "sentence");
     const json_t *worst = json_array_get(json_object_get(status_json, "concerns"), 0);
+    bool is_about_node =
+        strcmp(in_text(worst, "kind"), "node") == 0 && !is_turn_requested(status_json);
     return (strcmp(health, "down") == 0 || strcmp(health, "starting") == 0) &&
-           strcmp(in_text(worst, "level"), "critical") == 0 && strstr(reason, "; start it, or ");
+           strcmp(in_text(worst, "level"), "critical") == 0 &&
+           (is_about_node || strstr(reason, "; start it, or "));
 }
 
 /* Prints this validator's name, state and its reason, queue position and estimated wait. */

@@ -4,6 +4,7 @@ import re
 from collections import Counter
 
 CAUSE_WORDS = 8  # fewer can be the same by chance
+NO_WORDS = r"`[^`]*`|since \S+ UTC|http://\S+|[:;,\"()]"
 LISTS = ("down ",)  # these rows say the same of several validators
 
 
@@ -14,7 +15,7 @@ def find_repetition(text: str) -> str:
     for line in text.splitlines():
         if line.startswith(("to type", *LISTS)):
             continue
-        words = re.sub(r"`[^`]*`|[:;,\"()]", " ", line).lower().split()
+        words = re.sub(NO_WORDS, " ", line).lower().split()
         starts = range(len(words) - CAUSE_WORDS + 1)
         phrases += {" ".join(words[at : at + CAUSE_WORDS]) for at in starts}
     return next((said for said, count in Counter(commands + phrases).items() if count > 1), "")
