@@ -6,7 +6,7 @@ import pytest
 
 from tests.chaos.history import Actor, Block, Command, History, Period, Run, Version
 from tests.chaos.judge.facts import measure_absence
-from tests.chaos.judge.turns import OWN_TURN, check_turn_or_proof
+from tests.chaos.judge.turns import OWN_TURN, SECOND_SIGNER, check_turn_or_proof
 from tests.chaos.network import BLOCK_S
 
 STOP_S = 601
@@ -66,8 +66,10 @@ def test_only_a_forced_request_skips_the_turn(history, line, count):
     assert count_violations(history) == count
 
 
-def test_a_node_that_has_run_next_to_a_spare_needs_no_turn_until_unpause(history):
+def test_a_second_signer_that_the_agent_has_seen_lifts_the_turn_until_unpause(history):
     history.shifts = [Period(100, 400)]
+    assert count_violations(history) == 1
+    history.lines = [(200, "agent", f"{SECOND_SIGNER} (block 33)")]
     assert count_violations(history) == 0
     history.commands = [Command(500, "stagger unpause", status=0)]
     assert count_violations(history) == 1

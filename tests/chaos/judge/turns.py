@@ -9,6 +9,7 @@ AFTERMATH_S = 60  # after a stall, in which a stop can still rest on what was se
 SIGNED_BLOCKS = 8  # a node that has signed so many in a row is needed, whenever the agent looks
 UPGRADE_S = 3 * BLOCK_S  # before the halt, in which a stop belongs to the upgrade
 OWN_TURN = "it is this validator's turn"
+SECOND_SIGNER = "its key signs elsewhere"
 
 
 def was_signing(history: History, run: Run, at: float) -> bool:
@@ -33,10 +34,15 @@ def had_turn(history: History, run: Run, at: float) -> bool:
     )
 
 
-def has_run_next_to_spare(history: History, run: Run, at: float) -> bool:
-    """The stop for a second signer waits for no look, and stays due until `unpause`."""
+def is_kept_down_for_spare(history: History, at: float) -> bool:
+    """The stop for a second signer waits for no look, and stays due until `unpause`. That needs a
+    spare that has really signed, and an agent that has noticed it."""
     return any(
-        shift.overlaps(run.at, at) and not history.find_commands(shift.since, at, "unpause")
+        not history.find_commands(shift.since, at, "unpause")
+        and any(
+            shift.since <= said_at <= at and who == "agent" and SECOND_SIGNER in text
+            for said_at, who, text in history.lines
+        )
         for shift in history.shifts
     )
 
@@ -52,7 +58,7 @@ def needs_no_turn(history: History, run: Run, at: float) -> bool:
         for command in history.find_commands(run.at, at, "reboot", "pause")
     )
     is_upgrade = history.count_events(run.at, at + UPGRADE_S, Event.UPGRADE_HEIGHT_REACHED) > 0
-    return is_rollback or is_forced or is_upgrade or has_run_next_to_spare(history, run, at)
+    return is_rollback or is_forced or is_upgrade or is_kept_down_for_spare(history, at)
 
 
 def check_turn_or_proof(history: History) -> Violations:
