@@ -534,6 +534,7 @@ class Commands(SupervisedCase):
                 command__health=f"test ! -e {broken}",
             )
             self.await_signing()
+            self.agent.until(lambda status: status["runtime"]["health"] == "up", "it has started")
             broken.touch()
         self.agent.until(
             lambda status: status["runtime"]["health"] == "down", "the health check fails"
