@@ -180,7 +180,8 @@ class Page(unittest.TestCase):
         self.assertIn("anna: it misses blocks\n", text)
         self.assertRegex(
             text,
-            r"5 of 20; its node is slow\s+The command below restarts it\s+To type: stagger reboot\n",
+            r"5 of 20; its node is slow\s+The command below restarts it\s+"
+            r"To type: stagger reboot\n",
         )
 
     def test_a_halt_has_its_cause_and_its_command_once(self) -> None:
