@@ -182,9 +182,12 @@ static bool return_to_operators_file(struct agent *agent, const json_t *fallback
     struct signing_state file;
     bool is_read = signing_state_read(s->path, &file), is_missing = is_read && !file.content;
     bool has_copy = is_read && is_file_put_back(s, &file);
-    /* A node that stands has read its state before the operator replaced the file. */
+    /* A node that stands has read its state before the operator replaced the file. That state is
+     * in its way only if it lies beyond the latest block, since the chain might just be resting. */
+    const struct guard_progress *progress = &agent->guard.progress;
     bool is_replaced = is_read && signing_is_lower(file.point, s->copy.point) &&
-                       agent->guard.progress.answers && guard_is_node_stalled(agent);
+                       progress->answers && guard_is_node_stalled(agent) &&
+                       s->copy.point.height > progress->height;
     signing_state_clear(&file);
     if ((has_copy || is_missing) &&
         !signing_state_write(s->path, has_copy && s->replaced ? s->replaced : fallback, fault))

@@ -143,3 +143,15 @@ class Turn(Resting):
         self.assertRegex(said, r"(?s)chain\.others.*\nwhen +back in about [56] min")
         self.assertNotRegex(self.sent.read_text(), "critical|warning")
         self.assertIn("a block every 10 min while idle", agent.command("status")[1])
+
+    def test_a_reset_of_the_signing_state_stops_no_node_that_can_vote(self) -> None:
+        agent = self.start_agent()
+        wait_long((agent.dir / "signing-state.json").exists, "the agent has a copy")
+        time.sleep(REST_S / 5)  # by now, a chain that never rests would count as halted
+        blank = {"height": "0", "round": 0, "step": 0}
+        (self.home / "data/priv_validator_state.json").write_text(json.dumps(blank))
+        before = agent.status()["state"]
+        status, said = agent.command("signing-state", "reset")
+        self.assertEqual(status, 0, said)
+        time.sleep(REST_S / 10)
+        self.assertEqual(agent.status()["state"], before, agent.command("explain")[1])
