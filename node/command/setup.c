@@ -406,8 +406,8 @@ static void probe_node_rpc(struct setup *setup)
     if (!setup->network.answers && setup->node && listens_inside_container(setup->node))
         setup_add_line(setup->notes,
                        "the node's RPC listens on its container's loopback, which a published port "
-                       "does not reach: set laddr in [rpc] of its config.toml to "
-                       "tcp://0.0.0.0:26657, and restart the node");
+                       "does not reach: publish that port only as 127.0.0.1:26657:26657, set laddr "
+                       "in [rpc] of its config.toml to tcp://0.0.0.0:26657, and restart the node");
     setup->same_node = answers_match_node(setup->before, setup->node);
     const char *id = setup->node ? setup->node->chain_id : "";
     if (!setup->network.answers || named || !*id || strcmp(id, setup->network.chain_id) == 0)
