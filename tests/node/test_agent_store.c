@@ -283,6 +283,11 @@ enum runtime_health runtime_health(const struct runtime *r)
     return RUNTIME_UNKNOWN;
 }
 
+bool runtime_has_exited(const struct runtime *r)
+{
+    return runtime_health(r) == RUNTIME_DOWN;
+}
+
 bool runtime_sees_node(const struct runtime *r)
 {
     (void)r;
