@@ -278,7 +278,8 @@ IS_PATH(DOCKER_SOCKET, "docker", "socket", "docker-socket", "/var/run/docker.soc
 IS_TEXT(DOCKER_CONTAINER, "docker", "container", "docker-container", NULL, 1, 128, "NAME",
         "the node's container")
 IS_DURATION(DOCKER_GRACE, "docker", "grace", "docker-grace", "30s", 0, 600000,
-            "how long to wait between the container's stop signal and SIGKILL")
+            "how long to wait between the container's stop signal and SIGKILL; if this is not "
+            "set, a longer stop timeout of the container counts")
 IS_TEXT(DOCKER_UPGRADES, "docker", "upgrades", "docker-upgrades", "upgrade", 1, 120, "REPOSITORY",
         "name of the images for upgrades; the tag is the name of the plan")
 IS_TEXT(DOCKER_PROGRAM, "docker", "program", "docker-program", NULL, 1, 199, "FILE",
