@@ -128,7 +128,7 @@ static void say_restored(struct backup_run *run, const struct restore_request *r
                  *result->replaced ? "is in " : "was removed to free space", result->replaced);
     else
         snprintf(data, sizeof data, "%.300s", run->text);
-    snprintf(run->text, sizeof run->text, "%s%s%s%s%s%s", data,
+    snprintf(run->text, sizeof run->text, "%s%s%s%.340s%s%s", data,
              *data && *result->settings ? "; " : "",
              *result->settings ? "the previous settings are back: " : "", result->settings,
              *result->folder && (*data || *result->settings) ? "; " : "", result->folder);
