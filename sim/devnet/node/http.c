@@ -152,10 +152,8 @@ static enum MHD_Result handle(struct devnet_exchange *exchange, const char *path
     };
     exchange->handled = true;
     if (exchange->http->stopping)
-        devnet_exchange_answer(exchange, MHD_HTTP_SERVICE_UNAVAILABLE, "text/plain",
-                               strdup("the node is being stopped\n"));
-    else
-        exchange->http->handler(exchange->http->context, &request, exchange);
+        return MHD_NO; /* a real node closes the connection too; a 503 would make clients wait */
+    exchange->http->handler(exchange->http->context, &request, exchange);
     free(exchange->body);
     exchange->body = NULL;
     if (exchange->response)
