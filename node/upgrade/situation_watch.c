@@ -154,6 +154,16 @@ static int64_t measure_unread_ms(const struct agent *agent)
     return running_ms < HALTED_MS ? running_ms : HALTED_MS;
 }
 
+/* Returns for how long the validator had been mute before that could be seen. A signing state shows
+ * as ahead only once the node has stalled, but it has been so since either height last changed. */
+static int64_t measure_unnoticed_ms(const struct agent *agent, enum halt_muteness muteness)
+{
+    int64_t shown_ms = agent->guard.progress.height_ms, raised_ms = agent->guard.signing.raised_ms;
+    if (muteness == MUTE_SIGNING_STATE && situation_is_signing_state_ahead(agent))
+        return zclock_mono() - (shown_ms > raised_ms ? shown_ms : raised_ms);
+    return muteness == MUTE_SIGNER ? measure_unread_ms(agent) : 0;
+}
+
 static void track_others_and_vote(struct agent *agent, const struct situation_facts *facts)
 {
     struct situation_watch *watch = &agent->upgrade->situation;
@@ -165,8 +175,7 @@ static void track_others_and_vote(struct agent *agent, const struct situation_fa
     if (facts->of.is_return && agent->upgrade->halt.core.memory.state == LADDER_FAILED)
         watch->others_height = 0; /* the next attempt has heights of its own */
     if (!situation_is_as_mute(watch, facts->of.muteness))
-        watch->mute_ms =
-            now_ms - (facts->of.muteness == MUTE_SIGNER ? measure_unread_ms(agent) : 0);
+        watch->mute_ms = now_ms - measure_unnoticed_ms(agent, facts->of.muteness);
     watch->muteness = facts->of.muteness;
 }
 

@@ -129,6 +129,33 @@ static void a_node_gets_a_moment_to_show_the_first_block(void **state)
     assert_int_equal(diagnose(), SITUATION_BEHIND);
 }
 
+/* Lets the agent find a signing state that is far ahead of its node, and was written so long ago. */
+static enum situation diagnose_signing_state_of(int64_t ago_ms)
+{
+    struct agent *agent = night.agent;
+    count_votes(2);
+    json_object_set_new(roll_call, "own_vote", json_false());
+    agent->follow.halted = true;
+    agent->guard.signing.copy.point.height = night.chain.height + 20;
+    agent->guard.signing.raised_ms = night.chain.now.ms - ago_ms;
+    situation_watch_halt(agent);
+    return diagnose();
+}
+
+static void an_old_signing_state_that_is_ahead_is_named_at_once(void **state)
+{
+    (void)state;
+    assert_int_equal(diagnose_signing_state_of(MINUTE_MS), SITUATION_CANNOT_VOTE);
+    assert_says("signing-state reset");
+}
+
+/* At the first block after a halt, the state can be read before the node's height. */
+static void a_signing_state_that_has_just_risen_is_not_named(void **state)
+{
+    (void)state;
+    assert_int_not_equal(diagnose_signing_state_of(0), SITUATION_CANNOT_VOTE);
+}
+
 static void a_full_disk_is_past_once_a_later_start_votes(void **state)
 {
     (void)state;
@@ -233,6 +260,8 @@ int main(void)
         TEST(a_node_that_sees_only_its_own_vote_cannot_tell),
         TEST(votes_of_others_show_that_too_few_are_back),
         TEST(a_node_gets_a_moment_to_show_the_first_block),
+        TEST(an_old_signing_state_that_is_ahead_is_named_at_once),
+        TEST(a_signing_state_that_has_just_risen_is_not_named),
         TEST(a_full_disk_is_past_once_a_later_start_votes),
         TEST(a_vote_does_not_excuse_a_later_failure_of_consensus),
         TEST(a_wrong_state_is_not_cured_by_a_binary_alone),
