@@ -38,7 +38,7 @@ struct devnet_http *devnet_http_start(zloop_t *loop, bool to_all, uint16_t port,
                                       devnet_http_handler *handler, void *context,
                                       struct fault *fault);
 
-/* Every exchange has its answer. What is asked this moment gets status 503. */
+/* Every exchange has its answer. A connection that asks at this moment is closed. */
 void devnet_http_stop(struct devnet_http **http);
 
 /* A parameter of the address, decoded; NULL when it is not there. Lives as long as the handler's call. */
