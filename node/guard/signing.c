@@ -160,6 +160,7 @@ static void raise_signing_copy(struct agent *agent, struct signing_state *file)
         s->seen_time = view_pulse(view, s->seen_block)->time;
     }
     s->has_risen |= s->copy.content != NULL;
+    s->raised_ms = zclock_mono();
     guard_forget_restoration(s);
     signing_state_clear(&s->copy);
     s->copy = *file;

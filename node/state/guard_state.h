@@ -120,6 +120,7 @@ struct guard_signing {
     json_t *replaced;         /* the file before that; NULL: it was missing */
     bool needs_restart;       /* the node runs on a state that no longer counts */
     bool has_risen;           /* the agent has seen the node's file rise */
+    int64_t raised_ms;        /* zclock_mono() when the copy was last raised; 0: not in this run */
     /* The file is still that of the previous key or chain, and has this height. */
     bool is_file_inherited;
     uint64_t inherited_height;

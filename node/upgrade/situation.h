@@ -32,7 +32,6 @@ struct situation_watch {
     int64_t present_ms, known_ms;
     enum halt_muteness muteness;
     int64_t mute_ms;
-    int64_t above_ms; /* since when the signing state is above a node with peers; 0: it is not */
     uint64_t others_height; /* the latest block after the halt that others have shown, */
     int64_t rose_ms;        /* and since when */
     uint32_t failed_stops;  /* in a row */
@@ -98,10 +97,8 @@ enum halt_defect situation_classify_failure(const char *error);
  * It is for a node that keeps exiting outside of an upgrade. */
 const char *situation_advise_on_exit(const char *error);
 
-/* Returns whether the signing state is above the node's next block, and no one is seen beyond that
- * block. */
-bool situation_is_signing_state_above(const struct agent *agent);
-/* Returns whether the node also rests there. Such a validator cannot vote for the next block. */
+/* Returns whether the node rests below the height of its signing state, and no one is seen beyond
+ * it. Such a validator cannot vote for the next block. */
 bool situation_is_signing_state_ahead(const struct agent *agent);
 
 /* Says what is wrong with a signing state that is ahead, and when it can be reset. It has no remedy

@@ -45,23 +45,18 @@ const char *situation_advise_on_exit(const char *error)
                : "";
 }
 
-bool situation_is_signing_state_above(const struct agent *agent)
+bool situation_is_signing_state_ahead(const struct agent *agent)
 {
     const struct guard_progress *progress = &agent->guard.progress;
     const struct guard_signing *signing = &agent->guard.signing;
     uint64_t next = progress->height + 1;
-    if (!progress->answers || signing->is_file_lower || progress->height == 0 ||
-        agent_is_follower(agent))
+    if (!progress->answers || !guard_is_node_stalled(agent) || signing->is_file_lower ||
+        progress->height == 0 || agent_is_follower(agent))
         return false;
     bool are_others_ahead =
         (witness_is_fresh(&progress->others) && progress->others.height > next) ||
         (witness_is_fresh(&progress->peers) && progress->peers.height > next + 1);
     return signing->copy.point.height > next && !are_others_ahead;
-}
-
-bool situation_is_signing_state_ahead(const struct agent *agent)
-{
-    return guard_is_node_stalled(agent) && situation_is_signing_state_above(agent);
 }
 
 struct advice situation_advise_on_signing_state(const struct agent *agent)

@@ -154,25 +154,16 @@ static int64_t measure_unread_ms(const struct agent *agent)
     return running_ms < HALTED_MS ? running_ms : HALTED_MS;
 }
 
-/* Returns for how long the validator had been mute before that could be seen. A signing state
- * counts only once the node has stalled, and the wait for that is part of its time. */
+/* Returns for how long the validator had been mute before that could be seen. A signing state shows
+ * as ahead only once no one is seen beyond the stalled node. If its peers show that they wait too,
+ * it has been ahead since either height last changed. Otherwise the node might be catching up. */
 static int64_t measure_unnoticed_ms(const struct agent *agent, enum halt_muteness muteness)
 {
-    int64_t above_ms = agent->upgrade->situation.above_ms;
-    int64_t shown_ms = agent->guard.progress.height_ms;
-    if (muteness == MUTE_SIGNING_STATE && above_ms != 0)
-        return zclock_mono() - (shown_ms > above_ms ? shown_ms : above_ms);
+    int64_t shown_ms = agent->guard.progress.height_ms, raised_ms = agent->guard.signing.raised_ms;
+    if (muteness == MUTE_SIGNING_STATE && situation_is_signing_state_ahead(agent) &&
+        witness_is_fresh(&agent->guard.progress.peers))
+        return zclock_mono() - (shown_ms > raised_ms ? shown_ms : raised_ms);
     return muteness == MUTE_SIGNER ? measure_unread_ms(agent) : 0;
-}
-
-/* A node without peers cannot catch up, so its signing state shows nothing yet. */
-static void track_signing_state(struct agent *agent)
-{
-    struct situation_watch *watch = &agent->upgrade->situation;
-    if (!situation_is_signing_state_above(agent) || witness_measure_alone_ms(agent) > 0)
-        watch->above_ms = 0;
-    else if (watch->above_ms == 0)
-        watch->above_ms = zclock_mono();
 }
 
 static void track_others_and_vote(struct agent *agent, const struct situation_facts *facts)
@@ -212,7 +203,6 @@ void situation_watch_halt(struct agent *agent)
         open_watch(agent, &report);
     if (situation_gather_facts(agent, &report, &facts)) {
         track_progress(agent, &report, &facts);
-        track_signing_state(agent);
         track_others_and_vote(agent, &facts);
         track_row(agent, report.name, report.diagnosis.row);
         ask_whether_applied(agent);

@@ -7,7 +7,6 @@
 
 #include <cmocka.h>
 
-#include "node/guard/guard.h"
 #include "node/guard/witness.h"
 #include "node/rollcall/rollcall.h"
 #include "node/upgrade/situation.h"
@@ -130,36 +129,24 @@ static void a_node_gets_a_moment_to_show_the_first_block(void **state)
     assert_int_equal(diagnose(), SITUATION_BEHIND);
 }
 
-/* Lets the node lack its own vote, with a signing state that is far above its height. */
-static void raise_signing_state(void)
+/* Lets the agent find a signing state that is far ahead of its node, and this old. */
+static enum situation diagnose_signing_state_of(int64_t ago_ms)
 {
+    struct agent *agent = night.agent;
     count_votes(2);
     json_object_set_new(roll_call, "own_vote", json_false());
-    night.agent->follow.halted = true;
-    night.agent->guard.signing.copy.point.height = night.chain.height + 20;
-}
-
-/* Lets the agent watch the halt each second, while nothing else changes. */
-static enum situation diagnose_after(int seconds)
-{
-    situation_watch_halt(night.agent);
-    for (int i = 0; i < seconds; i++) {
-        night.chain.now.ms += 1000;
-        night.agent->witnesses.counted_ms = night.chain.now.ms;
-        situation_watch_halt(night.agent);
-    }
+    agent->follow.halted = true;
+    agent->guard.signing.copy.point.height = night.chain.height + 20;
+    agent->guard.signing.raised_ms = night.chain.now.ms - ago_ms;
+    situation_watch_halt(agent);
     return diagnose();
 }
 
-static void a_signing_state_is_named_as_soon_as_the_node_has_stalled(void **state)
+static void an_old_signing_state_is_named_at_once_if_the_peers_wait_too(void **state)
 {
     (void)state;
-    raise_signing_state();
-    night.agent->guard.progress.height_ms = night.chain.now.ms;
-    assert_int_not_equal(diagnose_after(14), SITUATION_CANNOT_VOTE);
-    while (!guard_is_node_stalled(night.agent))
-        (void)diagnose_after(1);
-    assert_int_equal(diagnose(), SITUATION_CANNOT_VOTE);
+    witness_record_height(&night.agent->guard.progress.peers, night.chain.height);
+    assert_int_equal(diagnose_signing_state_of(MINUTE_MS), SITUATION_CANNOT_VOTE);
     assert_says("signing-state reset");
 }
 
@@ -167,17 +154,15 @@ static void a_signing_state_is_named_as_soon_as_the_node_has_stalled(void **stat
 static void a_signing_state_that_has_just_risen_is_not_named(void **state)
 {
     (void)state;
-    raise_signing_state();
-    assert_int_not_equal(diagnose_after(14), SITUATION_CANNOT_VOTE);
+    witness_record_height(&night.agent->guard.progress.peers, night.chain.height);
+    assert_int_not_equal(diagnose_signing_state_of(0), SITUATION_CANNOT_VOTE);
 }
 
-/* A node that catches up can hang in a slow block, and then shows no heights of its peers. */
-static void the_time_in_which_peers_were_ahead_does_not_count(void **state)
+/* A node that catches up shows no heights of its peers at first, or in a slow block. */
+static void a_signing_state_is_not_named_at_once_without_the_peers_heights(void **state)
 {
     (void)state;
-    raise_signing_state();
-    witness_record_height(&night.agent->guard.progress.peers, night.chain.height + 20);
-    assert_int_not_equal(diagnose_after(25), SITUATION_CANNOT_VOTE);
+    assert_int_not_equal(diagnose_signing_state_of(MINUTE_MS), SITUATION_CANNOT_VOTE);
 }
 
 static void a_full_disk_is_past_once_a_later_start_votes(void **state)
@@ -284,9 +269,9 @@ int main(void)
         TEST(a_node_that_sees_only_its_own_vote_cannot_tell),
         TEST(votes_of_others_show_that_too_few_are_back),
         TEST(a_node_gets_a_moment_to_show_the_first_block),
-        TEST(a_signing_state_is_named_as_soon_as_the_node_has_stalled),
+        TEST(an_old_signing_state_is_named_at_once_if_the_peers_wait_too),
         TEST(a_signing_state_that_has_just_risen_is_not_named),
-        TEST(the_time_in_which_peers_were_ahead_does_not_count),
+        TEST(a_signing_state_is_not_named_at_once_without_the_peers_heights),
         TEST(a_full_disk_is_past_once_a_later_start_votes),
         TEST(a_vote_does_not_excuse_a_later_failure_of_consensus),
         TEST(a_wrong_state_is_not_cured_by_a_binary_alone),
