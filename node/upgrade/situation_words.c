@@ -297,8 +297,9 @@ static bool is_binary_brought_in_halt(const struct wording *w)
            (int64_t)about.st_mtime * 1000 > agent_now().ms - w->facts->of.halted_ms;
 }
 
-/* Two steps are needed, and the node's error stays the same after the first. So the command to type
- * moves on to the second once a binary has been brought. */
+/* Two steps are needed, and the node's error stays the same after the first. So the advice moves on
+ * to the second once a binary has been brought. That one has no single command to type, since the
+ * restore is refused while the node runs. */
 static struct advice advise_new_state(const struct wording *w)
 {
     bool can_restore = w->facts->of.course == COURSE_CONTINUES && w->agent->runtime &&
@@ -311,11 +312,11 @@ static struct advice advise_new_state(const struct wording *w)
     text_fit(advice.text + used, sizeof advice.text - used,
              "; its data have the wrong state%s %s%s" SEE_ENTRY("The data are ruined"),
              is_brought ? ", so" : " too, so then", name_way_to_good_data(w),
-             is_brought
-                 ? ": stop the agent, run `stagger backup restore latest`, and start the agent"
-                 : "");
+             is_brought ? ": stop the agent and then the node, run `stagger backup restore "
+                          "latest`, and start the agent"
+                        : "");
     if (is_brought)
-        advice.remedy = SHELL_LINE("stagger", "backup", "restore", "latest");
+        advice.remedy = (struct shell_line){0};
     return advice;
 }
 
