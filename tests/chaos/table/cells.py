@@ -53,6 +53,9 @@ DUES = {
     "LATE": Due("critical", SHORT_WORK_S + 60, blocks=12, counts_from_stop=True),
     # A node that neither answers nor computes does not migrate. The others need 20 s to switch.
     "SWITCH": Due("critical", 20 + 30 + 60),
+    # Without chain.others nothing shows that the chain continues, so the agent cannot tell why the
+    # halt lasts. That is critical five minutes after the minute that a start gets.
+    "BLIND": Due("critical", 60 + 300),
     # `unpause` gets its ten quiet blocks, and agent.expected for one start.
     "RETURN": Due("critical", 300, blocks=11),
     # A signature is missed one block later, in the next block's commit.
@@ -91,7 +94,7 @@ def list_cells() -> list[Cell]:
 
 
 def find_due(cell: Cell, host: dict[str, str]) -> Due:
-    """Returns what is due on this host, which differs from the table in two cases."""
+    """Returns what is due on this host, which differs from the table in three cases."""
     # On DCL a maintenance leaves the node to the operator, so the agent does not hold it down.
     is_barred = (cell.situation, cell.order) == ("spare", "after")
     if cell.trouble == "foreign" and host["chain"] == "idle" and not is_barred:
@@ -99,6 +102,8 @@ def find_due(cell: Cell, host: dict[str, str]) -> Due:
     # The operator's commands do not tell the agent of an exit, so that looks like a slow start.
     if cell.rule == "FAILS" and host["driver"] == "command":
         return DUES["LATE"]
+    if (cell.rule, cell.trouble, host["others"]) == ("SWITCH", "hangs", "no"):
+        return DUES["BLIND"]
     return DUES[cell.rule]
 
 
