@@ -167,6 +167,7 @@ class Halts:
         conf.write_text(re.sub(r"(?m)^args *=[^;\n]*", rf"\g<0> {option} ", conf.read_text()))
         self.stop_agent()
         operator.start_agent()
+        wait_until(lambda: operator.run(f"{commands[0]} --dry-run").returncode != 3, "it is ready")
         for command in commands:
             operator.type(command)
 
