@@ -147,7 +147,7 @@ class Turn(Resting):
     def test_a_reset_of_the_signing_state_stops_no_node_that_can_vote(self) -> None:
         agent = self.start_agent()
         wait_long((agent.dir / "signing-state.json").exists, "the agent has a copy")
-        time.sleep(REST_S / 5)  # by now, a chain that never rests would count as halted
+        time.sleep(REST_S / 5)  # after this, a chain that never rests would count as halted
         blank = {"height": "0", "round": 0, "step": 0}
         (self.home / "data/priv_validator_state.json").write_text(json.dumps(blank))
         before = agent.status()["state"]
