@@ -296,6 +296,13 @@ json_t *rollcall_get(const struct rollcall *rollcall)
     return rollcall ? rollcall->report : NULL;
 }
 
+bool rollcall_awaits_own_prevote(const struct rollcall *rollcall)
+{
+    return rollcall_get(rollcall) && rollcall->config.has_own_node &&
+           rollcall->probes[0].look.kind == LOOK_COUNTED &&
+           rollcall->probes[0].look.tally.awaits_own_prevote;
+}
+
 int64_t rollcall_get_halt_ms(const struct rollcall *rollcall)
 {
     return rollcall_get(rollcall) ? zclock_mono() - rollcall->halted_ms : 0;

@@ -73,7 +73,11 @@ json_t *rollcall_get(const struct rollcall *rollcall);
 /* Returns why the votes for a block that is late cannot be read, while that is not yet known to be
  * a halt. Returns "" otherwise. */
 const char *rollcall_explain_unreadable(const struct rollcall *rollcall);
-/* Returns how often that result has changed. `rollcall` can be NULL. */
+/* Returns whether the own node has enough prevotes, and has not left their step. CometBFT leaves it
+ * only when a vote is added, so this lasts if peers have sent it a prevote that its key cannot
+ * sign again. `rollcall` can be NULL. */
+bool rollcall_awaits_own_prevote(const struct rollcall *rollcall);
+/* Returns how often the result of rollcall_get() has changed. `rollcall` can be NULL. */
 uint64_t rollcall_count_changes(const struct rollcall *rollcall);
 /* Returns for how long it has had a result, or 0 if it has none. `rollcall` can be NULL. */
 int64_t rollcall_get_halt_ms(const struct rollcall *rollcall);

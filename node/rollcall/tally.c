@@ -94,6 +94,9 @@ bool tally_count_votes(const struct reply_consensus *votes, const struct member 
     bool needs_precommit = waits_for_precommits(votes, members, tally->needed);
     const struct reply_round *counted = is_too_early ? &votes->previous : &votes->current;
     tally->round = is_too_early ? votes->round - 1 : votes->round;
+    tally->awaits_own_prevote =
+        votes->step == CONSENSUS_PREVOTE &&
+        sum_voted_power(votes->current.prevotes, members, count) >= tally->needed;
     for (uint32_t i = 0; i < count; i++) {
         struct tally_entry *entry = &tally->entries[i];
         bool has_voted = needs_precommit

@@ -63,6 +63,10 @@ struct advice situation_advise_on_signing_state(const struct agent *agent)
 {
     const struct guard_signing *signing = &agent->guard.signing;
     struct advice advice = {.text = ""};
+    if (signing->copy.point.height == agent->guard.progress.height + 1)
+        return (struct advice){
+            .text = "its key has already voted on this block, and its node lacks those votes, so "
+                    "put back the WAL that was replaced" SEE_ENTRY("This validator cannot vote")};
     text_fit(advice.text, sizeof advice.text,
              "its signing state is at height %" PRIu64 ", so it signs nothing before that; only if "
              "all validators have agreed to return, %s`stagger signing-state reset` lets it sign "

@@ -68,11 +68,13 @@ static void add_others_height(const struct agent *agent, uint64_t height,
 }
 
 /* Returns whether the validator has signed for the block that the chain waits for, and its node has
- * long lacked that vote, as after a restore that has lost the WAL. */
+ * long lacked that vote or cannot get past it, as after a restore that has lost the WAL. */
 static bool has_lost_own_vote(const struct agent *agent, const json_t *call)
 {
     const struct guard_signing *signing = &agent->guard.signing;
-    return json_is_false(json_object_get(call, "own_vote")) && !signing->is_file_lower &&
+    bool lacks_vote = json_is_false(json_object_get(call, "own_vote")) ||
+                      rollcall_awaits_own_prevote(agent->rollcall);
+    return lacks_vote && !signing->is_file_lower &&
            !is_recent(agent->guard.progress.height_ms, BEGINS_MS) &&
            signing->copy.point.height == agent->guard.progress.height + 1 &&
            (int64_t)signing->copy.point.round >= in_number(call, "round");
@@ -86,10 +88,20 @@ static enum halt_muteness find_muteness(const struct agent *agent)
         return MUTE_SIGNER;
     if (witness_measure_alone_ms(agent) > 0)
         return !has_own_vote && in_number(call, "back") > 0 ? MUTE_CUT_OFF : MUTE_ALONE;
-    return !has_own_vote && agent->guard.progress.answers &&
-                   (situation_is_signing_state_ahead(agent) || has_lost_own_vote(agent, call))
+    bool is_ahead = !has_own_vote && situation_is_signing_state_ahead(agent);
+    return is_ahead || (agent->guard.progress.answers && has_lost_own_vote(agent, call))
                ? MUTE_SIGNING_STATE
                : MUTE_NOT;
+}
+
+/* Returns whether the node is stuck in the rounds that it had passed before it lost its WAL. What
+ * it rejects there was proposed before, perhaps by its own earlier binary. */
+static bool is_stuck_in_old_rounds(const struct agent *agent)
+{
+    const struct situation_watch *watch = &agent->upgrade->situation;
+    return watch->muteness == MUTE_SIGNING_STATE &&
+           measure_age_ms(agent, watch->mute_ms) >= CONNECTS_MS &&
+           has_lost_own_vote(agent, rollcall_get(agent->rollcall));
 }
 
 static enum halt_activity find_activity_of_node(const struct agent *agent, bool continues)
@@ -193,7 +205,8 @@ static void add_started_node(const struct agent *agent, const char *error,
     if (logged->kind == FAILURE_DISK_FULL) {
         facts->of.need = NEEDS_ROOM;
         SET_TEXT(facts->cause, logged->text);
-    } else if (rejects && !is_recent(progress->height_ms, HALTED_MS)) {
+    } else if (rejects && !is_recent(progress->height_ms, HALTED_MS) &&
+               (has_failed || !is_stuck_in_old_rounds(agent))) {
         facts->of.dispute = DISPUTE_HASH;
         SET_TEXT(facts->cause, logged->text);
     } else if (facts->of.muteness == MUTE_SIGNER || agent->node.halted) {

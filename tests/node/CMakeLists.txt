@@ -148,7 +148,7 @@ if(NOT CMAKE_INTERPROCEDURAL_OPTIMIZATION) # the clock is set forward by wrappin
     stagger_test(test_unknown_facts SOURCES test_unknown_facts.c incident_world.c incident_binary.c ../coord/member_world.c ../coord/member_chain.c LIBS stagger_node)
     target_link_options(test_unknown_facts PRIVATE "-Wl,--wrap=runtime_pid,--wrap=rollcall_get")
     stagger_test(test_situation SOURCES test_situation.c incident_world.c incident_binary.c ../coord/member_world.c ../coord/member_chain.c LIBS stagger_node)
-    target_link_options(test_situation PRIVATE "-Wl,--wrap=runtime_pid,--wrap=rollcall_get")
+    target_link_options(test_situation PRIVATE "-Wl,--wrap=runtime_pid,--wrap=rollcall_get,--wrap=rollcall_awaits_own_prevote")
     foreach(name IN ITEMS backup_is_full sender_create sender_destroy sender_close_if_idle sender_start_delivery sender_wait_until_idle feed_head feed_own
             feed_validator feed_view gossip_count gossip_double gossip_entry gossip_find gossip_record gossip_stats journal_has_gap
             journal_trouble observer_make_summary page_create page_destroy page_publish_state ready_get_change ready_get_digest ready_get_state ready_get_text runtime_health

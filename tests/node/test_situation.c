@@ -21,12 +21,19 @@
 #define WRONG_HASH "wrong Block.Header.AppHash.  Expected AAAA, got BBBB"
 
 static json_t *roll_call;
+static bool awaits_own_prevote;
 static char sentence[REPORT_TEXT_MAX];
 
 STAND_IN(json_t *, rollcall_get, const struct rollcall *rollcall)
 {
     (void)rollcall;
     return roll_call;
+}
+
+STAND_IN(bool, rollcall_awaits_own_prevote, const struct rollcall *rollcall)
+{
+    (void)rollcall;
+    return awaits_own_prevote;
 }
 
 STAND_IN(int, runtime_pid, const struct runtime *runtime)
@@ -51,6 +58,7 @@ static int begin_test(void **state)
 {
     (void)state;
     night_begin();
+    awaits_own_prevote = false;
     night.reachable = false;
     night.chain_stopped = true;
     night_advance(MINUTE_MS);
@@ -148,6 +156,39 @@ static void an_old_signing_state_is_named_at_once_if_the_peers_wait_too(void **s
     witness_record_height(&night.agent->guard.progress.peers, night.chain.height);
     assert_int_equal(diagnose_signing_state_of(MINUTE_MS), SITUATION_CANNOT_VOTE);
     assert_says("signing-state reset");
+}
+
+/* Lets the node reject a proposal in round 7, for which its key has signed. */
+static enum situation diagnose_rejection_after(int64_t waited_ms)
+{
+    struct agent *agent = night.agent;
+    count_votes(NEEDED);
+    json_object_set_new(roll_call, "round", json_integer(7));
+    agent->follow.halted = true;
+    agent->guard.signing.copy.point =
+        (struct signing_point){.height = night.chain.height + 1, .round = 7};
+    agent->guard.cause.rejection = (struct failure_line){FAILURE_WRONG_HASH, WRONG_HASH};
+    situation_watch_halt(agent);
+    agent->upgrade->situation.mute_ms -= waited_ms;
+    return diagnose();
+}
+
+static void a_node_that_is_stuck_in_an_old_round_has_no_dispute(void **state)
+{
+    (void)state;
+    awaits_own_prevote = true;
+    assert_int_equal(diagnose_rejection_after(MINUTE_MS), SITUATION_CANNOT_VOTE);
+    assert_says("put back the WAL");
+    assert_null(strstr(sentence, "reset"));
+}
+
+/* A node can be seen in that step just before it adds its own prevote. */
+static void a_dispute_stays_while_the_node_votes(void **state)
+{
+    (void)state;
+    assert_int_equal(diagnose_rejection_after(MINUTE_MS), SITUATION_DISAGREEMENT);
+    awaits_own_prevote = true;
+    assert_int_equal(diagnose_rejection_after(0), SITUATION_DISAGREEMENT);
 }
 
 /* At the first block after a halt, the state can be read before the node's height. */
@@ -270,6 +311,8 @@ int main(void)
         TEST(votes_of_others_show_that_too_few_are_back),
         TEST(a_node_gets_a_moment_to_show_the_first_block),
         TEST(an_old_signing_state_is_named_at_once_if_the_peers_wait_too),
+        TEST(a_node_that_is_stuck_in_an_old_round_has_no_dispute),
+        TEST(a_dispute_stays_while_the_node_votes),
         TEST(a_signing_state_that_has_just_risen_is_not_named),
         TEST(a_signing_state_is_not_named_at_once_without_the_peers_heights),
         TEST(a_full_disk_is_past_once_a_later_start_votes),

@@ -9,6 +9,7 @@ the last, and never without the second. $DEVNET_KEEP keeps the homes and logs.
 """
 
 import argparse
+import json
 import re
 import shutil
 import time
@@ -26,6 +27,8 @@ from tests.support.net import need_stagger, poll
 LARGE, SMALL = OTHERS
 AHEAD = 18  # blocks from a proposal to its height; the agent looks for a plan every 30 s
 NOTICE_S = 180  # for status to name a situation, on a busy machine
+PREVOTE_S = 10  # between the two votes of a round without a majority
+PREVOTE_STEP = 2
 STATE_FILE = "data/priv_validator_state.json"
 
 
@@ -47,6 +50,7 @@ class HaltNet(ScenarioNet):
                 ("consensus", "skip_timeout_commit"): "false",
                 ("consensus", "timeout_commit"): f'"{BLOCK_S}s"',
                 ("consensus", "peer_gossip_sleep_duration"): '"50ms"',
+                ("consensus", "timeout_prevote"): f'"{PREVOTE_S if number == OURS else 1}s"',
             },
         )
 
@@ -171,11 +175,28 @@ class Halts:
         for command in commands:
             operator.type(command)
 
-    def play_app_hashes(self) -> None:
-        """This host's build computes a different state, and the chain needs its vote."""
+    def read_signed_step(self) -> tuple[int, int]:
+        state = json.loads((self.operator.home / STATE_FILE).read_text())
+        return state["round"], state["step"]
+
+    def await_own_prevote(self) -> None:
+        """Returns when the large validator has just got this one's prevote for a new round."""
+        before, _ = self.read_signed_step()
+
+        def has_arrived() -> bool:
+            at_round, step = self.read_signed_step()
+            rounds = self.net.call(LARGE, "consensus_state")["round_state"]["height_vote_set"]
+            votes = [vote for one in rounds if one["round"] == at_round for vote in one["prevotes"]]
+            return at_round > before and step == PREVOTE_STEP and votes.count("nil-Vote") == 1
+
+        poll(has_arrived, "the prevote has arrived", NOTICE_S, 0.1)
+
+    def restore_after_dispute(self, name: str, options: str = "") -> str:
+        """This host's build computes a different state, and the chain needs its vote. Its node is
+        stopped between the two votes of a round. Returns what the restore has printed."""
         net, operator = self.net, self.operator
-        self.binary = net.make_version("hash", handler="hash")
-        self.reach_halt("hash", net.make_version("hash-other", handler="hash", breaking=True))
+        self.binary = net.make_version(name, handler=name)
+        self.reach_halt(name, net.make_version(f"{name}-other", handler=name, breaking=True))
         net.stop_node(SMALL)
         net.restart_node(LARGE, self.binary)
         self.await_situation("disagreement", "critical", "compare")
@@ -185,16 +206,38 @@ class Halts:
         }
         assert len(hashes) == 2
         # The comparison has shown whose build is wrong. OPERATOR.md has the rest.
-        operator.type(f"stagger upgrade prepare --name hash --file {self.binary}")
+        operator.type(f"stagger upgrade prepare --name {name} --file {self.binary}")
         self.stop_agent()
         refusal = operator.type("stagger backup restore latest", statuses=(1, 2))
+        self.await_own_prevote()
         operator.type(re.findall(r"kill \d+", refusal)[0])
-        wait_until(
-            lambda: operator.run("stagger backup restore latest").returncode == 0, "the restore"
-        )
+
+        def restore() -> str | None:
+            done = operator.run(f"stagger backup restore latest {options}")
+            return done.stdout if done.returncode == 0 else None
+
+        said: str = poll(restore, "the restore", NOTICE_S, 1)
+        assert self.read_signed_step()[1] == PREVOTE_STEP
         operator.start_agent()
-        net.wait_signing()
-        net.restart_node(SMALL, self.binary)
+        return said
+
+    def play_app_hashes(self) -> None:
+        """The restore keeps the WAL, so the node casts its second vote."""
+        assert "the WAL stays" in self.restore_after_dispute("hash")
+        self.net.wait_signing()
+        self.net.restart_node(SMALL, self.binary)
+
+    def play_lost_wal(self) -> None:
+        """A forced restore replaces the WAL, and the operator puts it back as OPERATOR.md says."""
+        operator = self.operator
+        said = self.restore_after_dispute("wal", options="--force")
+        (replaced,) = re.findall(r"the data that it replaced is in (\S+)", said)
+        self.await_situation("cannot_vote", "critical", "put back the WAL")
+        operator.type("stagger pause --force --wait")
+        operator.type(f"cp -a {operator.home / replaced}/cs.wal {operator.home}/data/")
+        operator.type("stagger unpause")
+        self.net.wait_signing()
+        self.net.restart_node(SMALL, self.binary)
 
     def copy_all_data(self, source: str, target: str) -> None:
         """Stops all nodes, and copies a folder in each home."""
@@ -236,6 +279,7 @@ SCENES = {
     "own-failure": Halts.play_own_failure,
     "skip": Halts.play_skip,
     "app-hashes": Halts.play_app_hashes,
+    "lost-wal": Halts.play_lost_wal,
     "older-backup": Halts.play_older_backup,
 }
 
