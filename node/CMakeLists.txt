@@ -109,7 +109,6 @@ add_library(stagger_node STATIC
     backup/restore_earlier.c
     backup/restore_folder.c
     backup/restore_places.c
-    backup/restore_wal.c
     backup/space_check.c
     backup/swap.c
     backup/swap_step.c
@@ -424,7 +423,6 @@ add_library(stagger_node STATIC
     home/toml_syntax.c
     home/upgrade_info.c
     home/version_name.c
-    home/wal.c
     journal/append.c
     journal/code.c
     journal/disk.c

@@ -262,7 +262,7 @@ static void list_data_losses(const struct agent *agent, const char *name, uint64
         json_array_append_new(losses, json_string("the node has to catch up from there"));
     json_array_append_new(losses, describe_jail(agent));
     if (guard_judge_chain(agent) == VERDICT_CHAIN_HALTED)
-        json_array_append_new(losses, json_string("unless that backup is from this halt, the node's WAL is lost too, so the validator "
+        json_array_append_new(losses, json_string("the node's WAL is lost too, so the validator "
                                                   "cannot sign the rounds of this halt again"));
 }
 

@@ -320,7 +320,7 @@ static bool select_backup(struct restore_plan *plan, struct fault *fault)
 static void announce_wal(const struct restore_plan *plan)
 {
     char path[PLACE_MAX];
-    if (!plan->request->announce_wal || plan->result->keeps_wal)
+    if (!plan->request->announce_wal)
         return;
     plan_find_replaced_wal(plan, path);
     plan->request->announce_wal(path);

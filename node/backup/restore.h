@@ -10,7 +10,7 @@
  *     remove, then copy                 only in a rollback, and only if the room was counted; the backup stays
  *
  * The signing state and the validator's key never move, whatever their names, and a mounted disk
- * stays where it is. In a halt the WAL can stay too (restore_keeps_wal()).
+ * stays where it is.
  */
 #ifndef STAGGER_NODE_BACKUP_RESTORE_H
 #define STAGGER_NODE_BACKUP_RESTORE_H
@@ -25,7 +25,7 @@ struct restore_request {
     bool is_rollback; /* the agent gives up a version, whose data can go when the disk is full */
     bool may_discard; /* the present data can be removed first if there is no room for both */
     bool is_forced;   /* even a backup of a different node, or one that lacks a database */
-    /* Is told where the replaced WAL will be, before anything is copied. The path can end with "*".
+    /* Is told where the present WAL will be, before anything is copied. The path can end with "*".
      * Can be NULL. */
     void (*announce_wal)(const char *path);
 };
@@ -37,7 +37,6 @@ struct restore_result {
     char settings[FAULT_MAX];
     char folder[FAULT_MAX]; /* likewise for the version's folder */
     bool has_other_genesis; /* the node's is not the one with which the backup was made */
-    bool keeps_wal;         /* the node's own has stayed in place */
     bool is_used_up;        /* the backup no longer exists */
     /* and an earlier restore, which is finished now, has used it up; nothing else is known */
     bool was_interrupted;
@@ -48,12 +47,6 @@ struct restore_result {
  * swap_is_pending(). */
 MUST_CHECK bool restore_run(const struct backup *backup, const struct restore_request *request,
                             struct restore_result *result, struct fault *fault);
-
-/* Returns whether restoring the backup at `source` leaves the node's WAL in place. It does if no
- * block has been committed since the backup, and the key has signed for the next one or signs
- * remotely. A forced restore replaces the WAL, and so does any if its files lie in data/ itself. */
-bool restore_keeps_wal(const struct backup *backup, const struct restore_request *request,
-                       const char *source);
 
 /* Takes the node's lock and finishes or drops an interrupted restore (swap_settle()); succeeds at
  * once if there is none. With `is_urgent` it fails instead of copying data, which is slow. */

@@ -85,16 +85,6 @@ void plan_find_fixed_files(struct restore_plan *plan)
     }
 }
 
-void plan_keep_wal(struct restore_plan *plan)
-{
-    char path[PLACE_MAX], real[PATH_MAX];
-    place_find_wal_file(plan->backup->tree.home, path);
-    *strrchr(path, '/') = '\0';
-    keep_path(plan, path);
-    if (place_find_wal(plan->backup->tree.home, real))
-        plan_keep_entry(plan, real);
-}
-
 /* --- entries that stay in place --- */
 
 /* Adds a name to the entries that are not replaced as a whole, unless it is listed already. With

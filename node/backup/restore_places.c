@@ -200,23 +200,12 @@ static bool find_place(const struct restore_plan *plan, struct place_outside *pl
         place->name);
 }
 
-static bool is_wal_part(const struct place_outside *place)
-{
-    return strcmp(place->name, "wal_file") == 0 || strcmp(place->name, LINKED_WAL) == 0;
-}
-
 bool plan_find_places(struct restore_plan *plan, struct fault *fault)
 {
     char source[PATH_MAX];
-    plan->result->keeps_wal = !does_setting_change(plan, "wal_file") &&
-                              restore_keeps_wal(plan->backup, plan->request, plan->source);
-    if (plan->result->keeps_wal)
-        plan_keep_wal(plan);
     for (unsigned i = 0; i < PLACES_OUTSIDE; i++) {
         struct place_outside *place = &plan->places[plan->place_count];
         bool is_outside = place_outside(plan->backup->tree.home, plan->backup->data, i, place);
-        if (plan->result->keeps_wal && is_wal_part(place))
-            continue;
         if (!find_part(plan, place->name, source)) {
             if ((is_outside && !check_db_dir_is_saved(plan, place, fault)) ||
                 !check_plain_copy_is_whole(plan, place, is_outside, fault))

@@ -10,7 +10,7 @@
 #include "node/backup/restore.h"
 #include "node/backup/swap.h"
 
-#define PLAN_KEPT_MAX (27 + PLACES_OUTSIDE)
+#define PLAN_KEPT_MAX (24 + PLACES_OUTSIDE)
 #define PLAN_DISKS_MAX 16
 
 /* What removing and copying will do to the free room of one disk. */
@@ -60,10 +60,6 @@ struct plan_folder {
  * validator's key, and their targets if they are links. */
 void plan_find_fixed_files(struct restore_plan *plan);
 
-/* Records that the restore must leave the folder of the node's WAL where it is, and any link to
- * it. */
-void plan_keep_wal(struct restore_plan *plan);
-
 /* Records that the restore must leave the file or folder at `path` where it is. */
 void plan_keep_entry(struct restore_plan *plan, const char *path);
 
@@ -73,8 +69,7 @@ bool plan_replaces_link_by_files(const struct restore_plan *plan, const char *na
                                  char source[PATH_MAX]);
 
 /* Fills in plan->places with the folder to which each saved part of the state outside of data/
- * (wasm, db_dir, ...) is restored, and creates the folders that are missing. It leaves out a WAL
- * that stays. */
+ * (wasm, db_dir, ...) is restored, and creates the folders that are missing. */
 MUST_CHECK bool plan_find_places(struct restore_plan *plan, struct fault *fault);
 
 /* Calls plan_replace_folder() for each part of the state outside of data/ that plan_find_places()

@@ -303,9 +303,6 @@ static void print_restored(const struct backup *backup, const struct restore_req
     else
         puts("the backup does not say which version ran with it: check that `current` is that "
              "version");
-    if (result->keeps_wal)
-        puts("the WAL stays, since the validator needs it to vote in this halt; --force replaces "
-             "it too");
     if (*result->folder)
         print_line(stdout, "%s", result->folder);
     if (*result->settings)
@@ -472,8 +469,8 @@ static const struct command commands[] = {
      "version current that ran with the backup; without them, install that version yourself.\n"
      "Refused while a node is running. priv_validator_state.json stays as it is, so that nothing is\n"
      "signed twice. The data that is replaced is moved to a different folder, not deleted.\n\n"
-     "If the chain has halted, restore only a backup from this halt. An older one, or --force, also\n"
-     "replaces the node's WAL, without which it cannot sign the rounds of that height again.",
+     "If the chain has halted, wait: a restore also replaces the node's WAL, without which it\n"
+     "cannot sign the rounds of that height again.",
      .run = restore, .input = &input, .bit = FOR_RESTORE, .operand = "NAME|" LATEST, .most = 1},
     {"backup tidy",
      "Removes the backups that turns have made, and data that a backup has replaced, except for the\n"

@@ -196,7 +196,7 @@ bool restore_judge_risks(const struct settings *settings, const struct backup *b
     (void)fflush(stdout);
     lock_read_summary(&locks);
     bool has_warned = warn_of_sidecar(backup->data, &locks, SIDECAR_DEPTH);
-    has_warned |= !restore_keeps_wal(backup, request, path) && warn_if_chain_has_halted(settings);
+    has_warned |= warn_if_chain_has_halted(settings);
     bool is_guided = later.announced && !request->is_forced;
     if ((is_guided && is_backup_of_halt(backup, path, &later)) ||
         (!request->is_forced && is_backup_of_present_halt(settings, path))) {

@@ -164,7 +164,7 @@ struct advice advise_undo(const struct agent *agent)
     bool is_queued = coord_between_turns(m->state) && m->errand != ERRAND_NONE;
     const char *effect = guard_judge_chain(agent) == VERDICT_CHAIN_HALTED && agent->runtime &&
                                  runtime_has_backup(agent->runtime)
-                             ? " restores the previous version, but also its WAL if the backup is from before the halt: "
+                             ? " restores the previous version, but also its WAL: "
                                "the validator could not sign the rounds of this halt again"
                              : " restores the previous version";
     if (m->step == STEP_RESTORE || agent->owner.life.wants_return || guard_is_signer_away(agent) ||

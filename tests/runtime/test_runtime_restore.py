@@ -13,7 +13,6 @@ import pty
 import re
 import shutil
 import signal
-import struct
 import subprocess
 import sys
 import time
@@ -842,100 +841,6 @@ class Health(Case):
                 [names[3], "genesis", 100, None],
             ],
         )
-
-
-def frame_record(message):
-    """Returns a record of CometBFT's WAL, with a time and without a right checksum."""
-    timed = bytes.fromhex("0a0c0880b0e8d806108094ebdc03") + b"\x12" + bytes([len(message)]) + message
-    return struct.pack(">II", 0, len(timed)) + timed
-
-
-def end_block(height):
-    """Returns the record for a height below 16,384."""
-    number = bytes([height] if height < 128 else [height & 127 | 128, height >> 7])
-    inner = b"\x08" + number if height else b""
-    return frame_record(b"\x22" + bytes([len(inner)]) + inner)
-
-
-VOTE = frame_record(b"\x12\x70" + b"v" * 112)
-BEFORE_HALT = end_block(299) + VOTE + end_block(300)
-
-
-class WalInHalt(Case):
-    """The backup is from the halt after block 300, in which the node has voted since."""
-
-    def halt(self, files=None, signed=301, saved=BEFORE_HALT, **layout):
-        host = self.make_host(**layout)
-        (host.data / "cs.wal/wal").write_bytes(saved)
-        host.install_v2()
-        host.write_files("new")
-        self.present = files or {"wal": BEFORE_HALT + VOTE}
-        for name, content in self.present.items():
-            (host.data / "cs.wal" / name).write_bytes(content)
-        host.sign(signed, at_round=2)
-        return host
-
-    def assert_wal(self, files):
-        data = self.host.data
-        self.assertEqual({one.name: one.read_bytes() for one in data.glob("cs.wal/wal*")}, files)
-        self.assertEqual((data / "application.db/000002.log").read_text(), "old 000002.log")
-
-    def test_it_stays_in_any_layout(self):
-        for layout in (
-            {},
-            {"data": "link"},
-            {"data": "mount"},
-            {"wal": "link"},
-            {"wal": "mount"},
-            {"state": "renamed"},
-        ):
-            with self.subTest(layout):
-                self.halt(**layout)
-                said = self.succeed("restore", "latest")
-                self.assertIn("the WAL stays", said)
-                self.assertNotIn("warning", said)
-                self.assert_wal(self.present)
-
-    def test_it_stays_in_a_rollback(self):
-        self.halt()
-        self.roll_back()
-        self.assert_wal(self.present)
-
-    def test_it_stays_after_a_kill_or_a_new_file(self):
-        for files in (
-            {"wal": BEFORE_HALT + VOTE + VOTE[:20]},
-            {"wal.008": end_block(290), "wal.009": BEFORE_HALT, "wal.010": VOTE, "wal": VOTE},
-            {"wal.000": BEFORE_HALT + VOTE, "wal": end_block(0)},
-        ):
-            with self.subTest(list(files)):
-                self.halt(files)
-                self.succeed("restore", "latest")
-                self.assert_wal(files)
-
-    def test_it_stays_with_a_remote_signer(self):
-        host = self.halt(signed=0)
-        (host.config / "config.toml").write_text('priv_validator_laddr = "tcp://127.0.0.1:26659"\n')
-        self.succeed("restore", "latest")
-        self.assert_wal(self.present)
-
-    def test_it_is_replaced_if_its_votes_are_of_no_use(self):
-        for case in (
-            {"signed": 300},
-            {"signed": 302},
-            {"files": {"wal": BEFORE_HALT + end_block(301) + VOTE}, "signed": 302},
-            {"files": {"wal": bytes(4096)}},
-            {"files": {"wal": b"\xff" * 4096}},
-            {"saved": end_block(299)},
-        ):
-            with self.subTest(case):
-                self.halt(**case)
-                self.assertIn("replaces the WAL", self.succeed("restore", "latest"))
-                self.assert_wal({"wal": case.get("saved", BEFORE_HALT)})
-
-    def test_force_replaces_it(self):
-        self.halt()
-        self.assertIn("replaces the WAL", self.succeed("restore", "latest", "--force"))
-        self.assert_wal({"wal": BEFORE_HALT})
 
 
 class Wal(Case):
