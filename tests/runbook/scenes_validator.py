@@ -483,7 +483,7 @@ def by_trustees(world: World) -> Acts:
 
 
 @scene("check_set_membership", "it is not in the set", "INACTIVE", limit_s=200, in_real_time=True)
-def inactive(world: World) -> None:
+def inactive(world: World) -> Acts:
     """The validator has missed too many blocks, and can return only after ten minutes."""
     later = start_devnet_with_clock(world)
     net = world.net
@@ -496,8 +496,7 @@ def inactive(world: World) -> None:
         1,
     )
     net.node("start", 0)
-    world.wait_for("INACTIVE", 60)
-    later()
+    return {"INACTIVE": later}
 
 
 @scene("concerns_report_awaited_signature", says="waiting for its first signature", informs=True)
