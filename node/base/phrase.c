@@ -51,6 +51,7 @@ static const char *const *const wordings[PHRASE_COUNT] = {
                                  "AppHash does not match"),
     [PHRASE_APP_HASH] = ANY_OF("AppHash", "app hash"),
     [PHRASE_PROPOSAL_REJECTED] = ANY_OF("prevoting nil", "ProposalBlock is invalid"),
+    [PHRASE_WAL_REPLAYED] = ANY_OF("Replay: Done"),
     /* Tendermint has used the second wording up to 0.33. */
     [PHRASE_VOTE_NOT_SIGNED] = ANY_OF("failed signing vote", "error signing vote"),
     /* These are from Tendermint 0.32 to CometBFT 1, and their forks. */

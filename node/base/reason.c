@@ -105,6 +105,8 @@ void failure_update_from_rejection(struct failure_line *found, const char *colou
     char line[LINE_MAX_BYTES];
     if (is_rejected_proposal(strip_colours(coloured, line)))
         match_failure(found, line);
+    else if (phrase_is_in(line, PHRASE_WAL_REPLAYED))
+        *found = (struct failure_line){.kind = FAILURE_NONE};
 }
 
 bool failure_read_switch_name(const struct failure_line *failure, char *name, size_t room)

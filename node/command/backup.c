@@ -21,6 +21,7 @@
 #include "node/base/marked.h"
 #include "node/base/json_value.h"
 #include "node/base/rights.h"
+#include "node/base/shell.h"
 #include "node/backup/folder.h"
 
 #define PROGRESS_MS 1000
@@ -330,14 +331,37 @@ static bool has_signed_later_round(const char *home)
     return has && !place_signs_remotely(home);
 }
 
+static char replaced_wal[PLACE_MAX]; /* "" unless the restore has warned of it */
+
 static void warn_of_wal(const char *path)
 {
+    snprintf(replaced_wal, sizeof replaced_wal, "%s", path);
     (void)fflush(stdout);
     print_line(
         stderr,
         "warning: the validator last signed in a round above 0, so the chain has probably halted. This restore also "
         "replaces the WAL, so the validator cannot sign earlier rounds of that height again.");
     print_line(stderr, "warning: the replaced WAL will be in %s", path);
+}
+
+/* Prints the command that puts the replaced WAL back. The restore does not do that itself: if the
+ * others have reset their signing states, a node with their old votes reports the new ones as double
+ * signatures. The backup's older files can be hard links, so they are not written into. */
+static void advise_on_wal(const char *home)
+{
+    char folder[PATH_MAX], file[PLACE_MAX];
+    char from[SHELL_TEXT_MAX], head[SHELL_TEXT_MAX], to[SHELL_TEXT_MAX];
+    size_t length = strlen(replaced_wal);
+    if (length == 0 || !place_find_wal(home, folder) || strcmp(folder, replaced_wal) == 0)
+        return;
+    bool is_pattern = replaced_wal[length - 1] == '*';
+    replaced_wal[length - is_pattern] = '\0';
+    place_find_wal_file(home, file);
+    puts("if the chain is still halted, the validator needs its WAL to vote: put it back before "
+         "the node starts, unless the validators have agreed to reset their signing states:");
+    printf("    cp -a --remove-destination %s%s/%s* %s/\n", shell_quote_word(replaced_wal, from),
+           is_pattern ? "*" : "", shell_quote_word(strrchr(file, '/') + 1, head),
+           shell_quote_word(folder, to));
 }
 
 /* Returns the rights with which to restore from `path`. The home's owner can give any folder of root's there the name of a backup, so
@@ -389,6 +413,7 @@ static int restore(struct command_call *call)
         !restore_copy(call->settings, &backup, &request, &result, &call->fault))
         return COMMAND_USAGE;
     print_restored(&backup, &request, &result);
+    advise_on_wal(backup.tree.home);
     return COMMAND_DONE;
 }
 

@@ -76,6 +76,7 @@ const char *const place_links[] = {"application.db", "blockstore.db", "state.db"
 #define FOLDERS (sizeof folders / sizeof *folders)
 #define DB_DIR FOLDERS
 #define WAL_FILE (FOLDERS + 1)
+#define USUAL_WAL "data/cs.wal/wal"
 static const char *const linked[] = {"data-application.db", "data-blockstore.db", "data-state.db",
                                      "data-tx_index.db",    "data-cs.wal",        "data-wasm"};
 #define LINKS (sizeof linked / sizeof *linked)
@@ -208,9 +209,8 @@ bool place_find_wal(const char *home, char folder[PATH_MAX])
 {
     struct place_outside place = {.index = WAL_FILE};
     char value[PLACE_MAX];
-    place_set_path(&place, node_options_find_value(home, place_name(WAL_FILE), value)
-                               ? value
-                               : "data/cs.wal/wal");
+    place_set_path(&place,
+                   node_options_find_value(home, place_name(WAL_FILE), value) ? value : USUAL_WAL);
     return resolve_from_home(home, place.path, folder);
 }
 
@@ -254,6 +254,11 @@ static void find_named_file(const char *home, const char *key, const char *usual
 void place_signed(const char *home, char path[PLACE_MAX])
 {
     find_named_file(home, "priv_validator_state_file", "data/" PLACE_STATE, path);
+}
+
+void place_find_wal_file(const char *home, char path[PLACE_MAX])
+{
+    find_named_file(home, place_name(WAL_FILE), USUAL_WAL, path);
 }
 
 void place_find_key_file(const char *home, char path[PLACE_MAX])

@@ -60,6 +60,9 @@ MUST_CHECK bool place_create(const char *home, unsigned index, struct fault *fau
  * "data", or does not exist. */
 bool place_find_db_dir(const char *home, char folder[PATH_MAX]);
 
+/* Writes the path of the newest file of the node's WAL, as its settings have it. */
+void place_find_wal_file(const char *home, char path[PLACE_MAX]);
+
 /* Finds the folder of the node's WAL, without links. Returns false if there is none. */
 bool place_find_wal(const char *home, char folder[PATH_MAX]);
 

@@ -197,6 +197,11 @@ bool rollcall_is_counted(const json_t *report)
     return strcmp(in_text(report, "state"), "counted") == 0;
 }
 
+bool rollcall_has_no_votes(const json_t *report)
+{
+    return strcmp(in_text(report, "state"), "no_votes") == 0;
+}
+
 /* Copies a moniker with commas for the marks that end a clause. A stranger has chosen it, and no
  * piece of it must look like the agent's advice. */
 static void write_plain_moniker(const char *moniker, char *name, size_t size)

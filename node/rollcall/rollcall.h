@@ -86,6 +86,8 @@ int64_t rollcall_get_halt_ms(const struct rollcall *rollcall);
 
 /* Returns whether it has sums. */
 bool rollcall_is_counted(const json_t *report);
+/* Returns whether its node works on the missing block, and has seen no vote for it. */
+bool rollcall_has_no_votes(const json_t *report);
 /* Returns a new object with a report's sums and its first missing validators, for the view of many
  * agents. */
 json_t *rollcall_copy_sums(const json_t *report);

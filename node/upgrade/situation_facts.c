@@ -73,6 +73,7 @@ static bool has_lost_own_vote(const struct agent *agent, const json_t *call)
 {
     const struct guard_signing *signing = &agent->guard.signing;
     bool lacks_vote = json_is_false(json_object_get(call, "own_vote")) ||
+                      rollcall_has_no_votes(call) ||
                       rollcall_awaits_own_prevote(agent->rollcall);
     return lacks_vote && !signing->is_file_lower &&
            !is_recent(agent->guard.progress.height_ms, BEGINS_MS) &&

@@ -286,7 +286,8 @@ static struct advice advise_fixed_binary(const struct wording *w)
     return advice;
 }
 
-/* Returns whether the upgrade's binary was written after the halt had begun. */
+/* Returns whether the upgrade's binary was put in place after the halt had begun. A copy can keep
+ * its time of modification. */
 static bool is_binary_brought_in_halt(const struct wording *w)
 {
     const struct next_binary *program = &w->agent->upgrade->program;
@@ -294,7 +295,7 @@ static bool is_binary_brought_in_halt(const struct wording *w)
     struct stat about;
     return program->has_tree && cosmovisor_binary(&program->tree, w->report->name, path, NULL) &&
            stat(path, &about) == 0 &&
-           (int64_t)about.st_mtime * 1000 > agent_now().ms - w->facts->of.halted_ms;
+           (int64_t)about.st_ctime * 1000 > agent_now().ms - w->facts->of.halted_ms;
 }
 
 /* Two steps are needed, and the node's error stays the same after the first. So the advice moves on
@@ -308,13 +309,17 @@ static struct advice advise_new_state(const struct wording *w)
     struct advice advice = advise_binary(
         w, is_brought ? "unless it is in place now, bring the binary that the others run: "
                       : "bring the binary that the others run: ");
+    const char *last_steps = runtime_driver(w->agent->settings)->is_parent
+                                 ? "and start the agent"
+                                 : "start the agent, and run `stagger reboot`";
     size_t used = strlen(advice.text);
     text_fit(advice.text + used, sizeof advice.text - used,
-             "; its data have the wrong state%s %s%s" SEE_ENTRY("The data are ruined"),
+             "; its data have the wrong state%s %s%s%s" SEE_ENTRY("The data are ruined"),
              is_brought ? ", so" : " too, so then", name_way_to_good_data(w),
              is_brought ? ": stop the agent and then the node, run `stagger backup restore "
-                          "latest`, and start the agent"
-                        : "");
+                          "latest`, "
+                        : "",
+             is_brought ? last_steps : "");
     if (is_brought)
         advice.remedy = (struct shell_line){0};
     return advice;

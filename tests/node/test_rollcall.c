@@ -200,6 +200,25 @@ static void only_votes_that_show_presence_now_are_counted(void **state)
     }
 }
 
+static void a_node_that_stays_in_the_prevote_step_is_noticed(void **state)
+{
+    static const struct {
+        const char *position, *rounds;
+        bool awaits;
+    } cases[] = {{"101/0/4", "A0-0-/-0---", true},
+                 {"101/0/4", "A0---/-----", false},  /* too few prevotes */
+                 {"101/0/5", "A0-0-/-----", false},  /* its timeout runs */
+                 {"101/0/3", "A0-0-/-----", false}}; /* it waits for the proposal */
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct tally tally = {0};
+        struct fault fault;
+        assert_true(count_answer(make_answer(cases[i].position, cases[i].rounds), &tally, &fault));
+        assert_int_equal(tally.awaits_own_prevote, cases[i].awaits);
+        tally_destroy(&tally);
+    }
+}
+
 static void expect_refusal(json_t *answer, const char *words)
 {
     struct tally tally;
@@ -354,6 +373,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(saved_answers_of_each_version_are_counted),
         cmocka_unit_test(only_votes_that_show_presence_now_are_counted),
+        cmocka_unit_test(a_node_that_stays_in_the_prevote_step_is_noticed),
         cmocka_unit_test(an_answer_that_cannot_be_read_gives_no_sums),
         cmocka_unit_test(a_vote_of_sei_is_read),
         cmocka_unit_test(only_connected_peers_of_sei_count),

@@ -178,8 +178,37 @@ static void a_node_that_is_stuck_in_an_old_round_has_no_dispute(void **state)
     (void)state;
     awaits_own_prevote = true;
     assert_int_equal(diagnose_rejection_after(MINUTE_MS), SITUATION_CANNOT_VOTE);
-    assert_says("put back the WAL");
-    assert_null(strstr(sentence, "reset"));
+    assert_says("put that back, unless the validators reset");
+}
+
+/* No peer can send the old votes if all have restored their backups. */
+static void a_node_without_any_vote_lacks_its_wal_only_if_its_key_has_signed(void **state)
+{
+    (void)state;
+    struct agent *agent = night.agent;
+    json_decref(roll_call);
+    roll_call = json_pack("{s:s}", "state", "no_votes");
+    agent->follow.halted = true;
+    for (uint64_t ahead = 0; ahead <= 1; ahead++) {
+        agent->guard.signing.copy.point =
+            (struct signing_point){.height = night.chain.height + ahead, .round = 7};
+        situation_watch_halt(agent);
+        agent->upgrade->situation.mute_ms -= MINUTE_MS;
+        assert_int_equal(diagnose() == SITUATION_CANNOT_VOTE, ahead == 1);
+    }
+}
+
+static void a_proposal_from_the_wal_shows_no_dispute(void **state)
+{
+    (void)state;
+    struct failure_line *rejection = &night.agent->guard.cause.rejection;
+    count_votes(1);
+    failure_update_from_rejection(rejection, "ERR prevoting nil err=" WRONG_HASH);
+    assert_int_equal(diagnose(), SITUATION_DISAGREEMENT);
+    failure_update_from_rejection(rejection, "INF Replay: Done module=consensus");
+    assert_int_equal(diagnose(), SITUATION_TOO_FEW);
+    failure_update_from_rejection(rejection, "ERR prevoting nil err=" WRONG_HASH);
+    assert_int_equal(diagnose(), SITUATION_DISAGREEMENT);
 }
 
 /* A node can be seen in that step just before it adds its own prevote. */
@@ -312,6 +341,8 @@ int main(void)
         TEST(a_node_gets_a_moment_to_show_the_first_block),
         TEST(an_old_signing_state_is_named_at_once_if_the_peers_wait_too),
         TEST(a_node_that_is_stuck_in_an_old_round_has_no_dispute),
+        TEST(a_node_without_any_vote_lacks_its_wal_only_if_its_key_has_signed),
+        TEST(a_proposal_from_the_wal_shows_no_dispute),
         TEST(a_dispute_stays_while_the_node_votes),
         TEST(a_signing_state_that_has_just_risen_is_not_named),
         TEST(a_signing_state_is_not_named_at_once_without_the_peers_heights),

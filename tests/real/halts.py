@@ -191,9 +191,9 @@ class Halts:
 
         poll(has_arrived, "the prevote has arrived", NOTICE_S, 0.1)
 
-    def restore_after_dispute(self, name: str, options: str = "") -> str:
+    def restore_after_dispute(self, name: str) -> str:
         """This host's build computes a different state, and the chain needs its vote. Its node is
-        stopped between the two votes of a round. Returns what the restore has printed."""
+        stopped between the two votes of a round. Returns the command for the WAL."""
         net, operator = self.net, self.operator
         self.binary = net.make_version(name, handler=name)
         self.reach_halt(name, net.make_version(f"{name}-other", handler=name, breaking=True))
@@ -213,29 +213,28 @@ class Halts:
         operator.type(re.findall(r"kill \d+", refusal)[0])
 
         def restore() -> str | None:
-            done = operator.run(f"stagger backup restore latest {options}")
+            done = operator.run("stagger backup restore latest")
             return done.stdout if done.returncode == 0 else None
 
         said: str = poll(restore, "the restore", NOTICE_S, 1)
         assert self.read_signed_step()[1] == PREVOTE_STEP
-        operator.start_agent()
-        return said
+        return said.splitlines()[-1].strip()
 
     def play_app_hashes(self) -> None:
-        """The restore keeps the WAL, so the node casts its second vote."""
-        assert "the WAL stays" in self.restore_after_dispute("hash")
+        """The operator puts the WAL back, so the node casts its second vote."""
+        self.operator.type(self.restore_after_dispute("hash"))
+        self.operator.start_agent()
         self.net.wait_signing()
         self.net.restart_node(SMALL, self.binary)
 
     def play_lost_wal(self) -> None:
-        """A forced restore replaces the WAL, and the operator puts it back as OPERATOR.md says."""
+        """The operator overlooks that step, and status reminds him."""
         operator = self.operator
-        said = self.restore_after_dispute("wal", options="--force")
-        (replaced,) = re.findall(r"the data that it replaced is in (\S+)", said)
-        self.await_situation("cannot_vote", "critical", "put back the WAL")
-        operator.type("stagger pause --force --wait")
-        operator.type(f"cp -a {operator.home / replaced}/cs.wal {operator.home}/data/")
-        operator.type("stagger unpause")
+        command = self.restore_after_dispute("wal")
+        operator.start_agent()
+        self.await_situation("cannot_vote", "critical", "replaced its WAL")
+        for line in ("stagger pause --force --wait", command, "stagger unpause"):
+            operator.type(line)
         self.net.wait_signing()
         self.net.restart_node(SMALL, self.binary)
 

@@ -868,6 +868,26 @@ class Wal(Case):
                 self.assertIn("is restored", "".join(rest))
                 self.assert_data("old")
 
+    def test_the_printed_command_puts_it_back_and_leaves_the_backup_whole(self):
+        for layout in ({}, {"data": "link"}, {"data": "mount"}, {"wal": "link"}, {"wal": "mount"}):
+            with self.subTest(layout):
+                host = self.make_host(**layout)
+                put_file(host.data / "cs.wal/wal.000", "older")
+                host.write_files("old")
+                host.install_v2()
+                host.write_files("new")
+                put_file(host.data / "cs.wal/wal.001", "newer")
+                host.sign(200, at_round=2)
+                said = self.succeed("restore", "latest")
+                (command,) = re.findall(r"unless the validators have agreed to reset.*\n(.*)", said)
+                subprocess.run(["sh", "-c", command], check=True)
+                self.assertEqual(
+                    {one.name: one.read_text() for one in host.data.glob("cs.wal/wal*")},
+                    {"wal": "new wal", "wal.000": "older", "wal.001": "newer"},
+                )
+                self.succeed("restore", "latest")
+                self.assert_data("old")
+
     def test_it_comes_before_anything_is_copied(self):
         host = self.fail_upgrade()
         host.sign(200, at_round=1)
