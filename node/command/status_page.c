@@ -125,7 +125,9 @@ static bool is_reason_a_symptom(const json_t *status_json)
     const json_t *worst = json_array_get(json_object_get(status_json, "concerns"), 0);
     bool is_about_node =
         strcmp(in_text(worst, "kind"), "node") == 0 && !is_turn_requested(status_json);
-    return (strcmp(health, "down") == 0 || strcmp(health, "starting") == 0) &&
+    bool is_up_without_answer = strcmp(health, "up") == 0 && is_node_down(status_json);
+    return (strcmp(health, "down") == 0 || strcmp(health, "starting") == 0 ||
+            is_up_without_answer) &&
            strcmp(in_text(worst, "level"), "critical") == 0 &&
            (is_about_node || strstr(reason, "; start it, or "));
 }
