@@ -52,6 +52,8 @@ static const char *const *const wordings[PHRASE_COUNT] = {
     [PHRASE_APP_HASH] = ANY_OF("AppHash", "app hash"),
     [PHRASE_PROPOSAL_REJECTED] = ANY_OF("prevoting nil", "ProposalBlock is invalid"),
     [PHRASE_WAL_REPLAYED] = ANY_OF("Replay: Done"),
+    [PHRASE_ROUND_WAS_SIGNED] =
+        ANY_OF("round regression", "step regression", "vote: conflicting data"),
     /* Tendermint has used the second wording up to 0.33. */
     [PHRASE_VOTE_NOT_SIGNED] = ANY_OF("failed signing vote", "error signing vote"),
     /* These are from Tendermint 0.32 to CometBFT 1, and their forks. */

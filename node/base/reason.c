@@ -105,7 +105,7 @@ void failure_update_from_rejection(struct failure_line *found, const char *colou
     char line[LINE_MAX_BYTES];
     if (is_rejected_proposal(strip_colours(coloured, line)))
         match_failure(found, line);
-    else if (phrase_is_in(line, PHRASE_WAL_REPLAYED))
+    else if (phrase_is_in(line, PHRASE_WAL_REPLAYED) || phrase_is_in(line, PHRASE_ROUND_WAS_SIGNED))
         *found = (struct failure_line){.kind = FAILURE_NONE};
 }
 

@@ -58,8 +58,8 @@ struct failure_line {
 void failure_update_from_line(struct failure_line *found, const char *line);
 
 /* Does the same for the lines that failure_update_from_line() ignores: those in which the node only
- * refuses to vote for a proposed block. The end of the WAL's replay clears `found`, since those
- * blocks were proposed before the node's start, perhaps by its own earlier binary. */
+ * refuses to vote for a proposed block. A line that shows the round to be from before the node's
+ * start clears `found`, since its own earlier binary can have proposed that block. */
 void failure_update_from_rejection(struct failure_line *found, const char *line);
 
 /* Writes the name of the KIRA upgrade on the same data for which the node has halted. Returns false

@@ -25,7 +25,7 @@ struct tally_entry {
 struct tally {
     int32_t round; /* that is counted */
     int64_t total, needed, back;
-    bool awaits_own_prevote; /* the node has enough prevotes, and has not left their step */
+    bool awaits_own_prevote;     /* the node has enough prevotes, and has not left their step */
     struct tally_entry *entries; /* owned; the heaviest first, and equals by address */
     uint32_t count;
 };

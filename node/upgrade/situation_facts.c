@@ -73,8 +73,7 @@ static bool has_lost_own_vote(const struct agent *agent, const json_t *call)
 {
     const struct guard_signing *signing = &agent->guard.signing;
     bool lacks_vote = json_is_false(json_object_get(call, "own_vote")) ||
-                      rollcall_has_no_votes(call) ||
-                      rollcall_awaits_own_prevote(agent->rollcall);
+                      rollcall_has_no_votes(call) || rollcall_awaits_own_prevote(agent->rollcall);
     return lacks_vote && !signing->is_file_lower &&
            !is_recent(agent->guard.progress.height_ms, BEGINS_MS) &&
            signing->copy.point.height == agent->guard.progress.height + 1 &&
@@ -93,16 +92,6 @@ static enum halt_muteness find_muteness(const struct agent *agent)
     return is_ahead || (agent->guard.progress.answers && has_lost_own_vote(agent, call))
                ? MUTE_SIGNING_STATE
                : MUTE_NOT;
-}
-
-/* Returns whether the node is stuck in the rounds that it had passed before it lost its WAL. What
- * it rejects there was proposed before, perhaps by its own earlier binary. */
-static bool is_stuck_in_old_rounds(const struct agent *agent)
-{
-    const struct situation_watch *watch = &agent->upgrade->situation;
-    return watch->muteness == MUTE_SIGNING_STATE &&
-           measure_age_ms(agent, watch->mute_ms) >= CONNECTS_MS &&
-           has_lost_own_vote(agent, rollcall_get(agent->rollcall));
 }
 
 static enum halt_activity find_activity_of_node(const struct agent *agent, bool continues)
@@ -206,8 +195,7 @@ static void add_started_node(const struct agent *agent, const char *error,
     if (logged->kind == FAILURE_DISK_FULL) {
         facts->of.need = NEEDS_ROOM;
         SET_TEXT(facts->cause, logged->text);
-    } else if (rejects && !is_recent(progress->height_ms, HALTED_MS) &&
-               (has_failed || !is_stuck_in_old_rounds(agent))) {
+    } else if (rejects && !is_recent(progress->height_ms, HALTED_MS)) {
         facts->of.dispute = DISPUTE_HASH;
         SET_TEXT(facts->cause, logged->text);
     } else if (facts->of.muteness == MUTE_SIGNER || agent->node.halted) {

@@ -158,8 +158,8 @@ static void an_old_signing_state_is_named_at_once_if_the_peers_wait_too(void **s
     assert_says("signing-state reset");
 }
 
-/* Lets the node reject a proposal in round 7, for which its key has signed. */
-static enum situation diagnose_rejection_after(int64_t waited_ms)
+/* Lets the node show enough votes in round 7, for which its key has signed. */
+static enum situation diagnose_round_after(int64_t waited_ms)
 {
     struct agent *agent = night.agent;
     count_votes(NEEDED);
@@ -167,17 +167,16 @@ static enum situation diagnose_rejection_after(int64_t waited_ms)
     agent->follow.halted = true;
     agent->guard.signing.copy.point =
         (struct signing_point){.height = night.chain.height + 1, .round = 7};
-    agent->guard.cause.rejection = (struct failure_line){FAILURE_WRONG_HASH, WRONG_HASH};
     situation_watch_halt(agent);
     agent->upgrade->situation.mute_ms -= waited_ms;
     return diagnose();
 }
 
-static void a_node_that_is_stuck_in_an_old_round_has_no_dispute(void **state)
+static void a_node_that_stays_in_the_prevote_step_cannot_vote(void **state)
 {
     (void)state;
     awaits_own_prevote = true;
-    assert_int_equal(diagnose_rejection_after(MINUTE_MS), SITUATION_CANNOT_VOTE);
+    assert_int_equal(diagnose_round_after(MINUTE_MS), SITUATION_CANNOT_VOTE);
     assert_says("put that back, unless the validators reset");
 }
 
@@ -198,26 +197,31 @@ static void a_node_without_any_vote_lacks_its_wal_only_if_its_key_has_signed(voi
     }
 }
 
-static void a_proposal_from_the_wal_shows_no_dispute(void **state)
+static void a_proposal_of_an_old_round_shows_no_dispute(void **state)
 {
+    static const char *const lines[] = {
+        "INF Replay: Done module=consensus",
+        "ERR failed signing vote err=\"error signing vote: conflicting data\" height=134",
+        "ERR failed signing vote err=\"error signing vote: round regression at height 134\""};
     (void)state;
     struct failure_line *rejection = &night.agent->guard.cause.rejection;
     count_votes(1);
-    failure_update_from_rejection(rejection, "ERR prevoting nil err=" WRONG_HASH);
-    assert_int_equal(diagnose(), SITUATION_DISAGREEMENT);
-    failure_update_from_rejection(rejection, "INF Replay: Done module=consensus");
-    assert_int_equal(diagnose(), SITUATION_TOO_FEW);
-    failure_update_from_rejection(rejection, "ERR prevoting nil err=" WRONG_HASH);
-    assert_int_equal(diagnose(), SITUATION_DISAGREEMENT);
+    for (size_t i = 0; i < sizeof lines / sizeof *lines; i++) {
+        failure_update_from_rejection(rejection, "ERR prevoting nil err=" WRONG_HASH);
+        failure_update_from_rejection(rejection, "ERR failed signing vote err=\"EOF\"");
+        assert_int_equal(diagnose(), SITUATION_DISAGREEMENT);
+        failure_update_from_rejection(rejection, lines[i]);
+        assert_int_equal(diagnose(), SITUATION_TOO_FEW);
+    }
 }
 
 /* A node can be seen in that step just before it adds its own prevote. */
-static void a_dispute_stays_while_the_node_votes(void **state)
+static void a_node_that_passes_the_prevote_step_can_vote(void **state)
 {
     (void)state;
-    assert_int_equal(diagnose_rejection_after(MINUTE_MS), SITUATION_DISAGREEMENT);
+    assert_int_equal(diagnose_round_after(MINUTE_MS), SITUATION_UNKNOWN);
     awaits_own_prevote = true;
-    assert_int_equal(diagnose_rejection_after(0), SITUATION_DISAGREEMENT);
+    assert_int_equal(diagnose_round_after(0), SITUATION_UNKNOWN);
 }
 
 /* At the first block after a halt, the state can be read before the node's height. */
@@ -340,10 +344,10 @@ int main(void)
         TEST(votes_of_others_show_that_too_few_are_back),
         TEST(a_node_gets_a_moment_to_show_the_first_block),
         TEST(an_old_signing_state_is_named_at_once_if_the_peers_wait_too),
-        TEST(a_node_that_is_stuck_in_an_old_round_has_no_dispute),
+        TEST(a_node_that_stays_in_the_prevote_step_cannot_vote),
         TEST(a_node_without_any_vote_lacks_its_wal_only_if_its_key_has_signed),
-        TEST(a_proposal_from_the_wal_shows_no_dispute),
-        TEST(a_dispute_stays_while_the_node_votes),
+        TEST(a_proposal_of_an_old_round_shows_no_dispute),
+        TEST(a_node_that_passes_the_prevote_step_can_vote),
         TEST(a_signing_state_that_has_just_risen_is_not_named),
         TEST(a_signing_state_is_not_named_at_once_without_the_peers_heights),
         TEST(a_full_disk_is_past_once_a_later_start_votes),
