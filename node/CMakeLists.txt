@@ -241,6 +241,7 @@ add_library(stagger_node STATIC
     command/prepare_test.c
     command/replay.c
     command/restore_risks.c
+    command/restore_wal.c
     command/rights.c
     command/rollcall_print.c
     command/run.c

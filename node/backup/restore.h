@@ -25,7 +25,7 @@ struct restore_request {
     bool is_rollback; /* the agent gives up a version, whose data can go when the disk is full */
     bool may_discard; /* the present data can be removed first if there is no room for both */
     bool is_forced;   /* even a backup of a different node, or one that lacks a database */
-    /* Is told where the present WAL will be, before anything is copied. The path can end with "*".
+    /* Is told where the present WAL will be, before anything is copied. The path can have a "*".
      * Can be NULL. */
     void (*announce_wal)(const char *path);
 };

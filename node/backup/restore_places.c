@@ -283,7 +283,8 @@ void plan_find_replaced_wal(const struct restore_plan *plan, char path[PLACE_MAX
     find_replaced_folder_around(plan, wal, folder);
     backup_find_above(backup, above);
     if (*folder)
-        snprintf(path, PLACE_MAX, "%.4096s/" TREE_STORE "/%s-*", folder, plan->replaced);
+        snprintf(path, PLACE_MAX, "%.4096s/" TREE_STORE "/%s-*%.2000s", folder, plan->replaced,
+                 wal + strlen(folder));
     else if (place_is_within(wal, backup->data))
         snprintf(path, PLACE_MAX, "%s/%s%.2000s", above, plan->replaced,
                  wal + strlen(backup->data));

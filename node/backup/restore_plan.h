@@ -77,7 +77,7 @@ MUST_CHECK bool plan_find_places(struct restore_plan *plan, struct fault *fault)
 MUST_CHECK bool plan_replace_places(struct restore_plan *plan, struct fault *fault);
 
 /* Writes the folder to which the restore will move the present consensus WAL, or in which it stays.
- * The path ends with "*" if the folder's number is not known yet. */
+ * The path has a "*" if the folder's number is not known yet. */
 void plan_find_replaced_wal(const struct restore_plan *plan, char path[PLACE_MAX]);
 
 /* Creates two working folders in the folder `store`, one for the replacement and one for the

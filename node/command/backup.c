@@ -12,16 +12,16 @@
 #include "node/command/check_finding.h"
 #include "node/command/commands.h"
 #include "node/command/restore_risks.h"
+#include "node/command/restore_wal.h"
 #include "node/backup/backup.h"
 #include "node/runtime/host_lock.h"
 #include "node/backup/facts.h"
 #include "node/backup/restore.h"
-#include "node/home/signing_state.h"
+#include "node/home/places.h"
 #include "node/backup/swap.h"
 #include "node/base/marked.h"
 #include "node/base/json_value.h"
 #include "node/base/rights.h"
-#include "node/base/shell.h"
 #include "node/backup/folder.h"
 
 #define PROGRESS_MS 1000
@@ -320,50 +320,6 @@ static void print_restored(const struct backup *backup, const struct restore_req
         printf("the disk is full: remove %s if you do not need it\n", result->replaced);
 }
 
-/* A height that needs several rounds is rare while a chain produces blocks. */
-static bool has_signed_later_round(const char *home)
-{
-    char path[PLACE_MAX];
-    struct signing_state state;
-    place_signed(home, path);
-    bool has = signing_state_read(path, &state) && state.point.round > 0;
-    signing_state_clear(&state);
-    return has && !place_signs_remotely(home);
-}
-
-static char replaced_wal[PLACE_MAX]; /* "" unless the restore has warned of it */
-
-static void warn_of_wal(const char *path)
-{
-    snprintf(replaced_wal, sizeof replaced_wal, "%s", path);
-    (void)fflush(stdout);
-    print_line(
-        stderr,
-        "warning: the validator last signed in a round above 0, so the chain has probably halted. This restore also "
-        "replaces the WAL, so the validator cannot sign earlier rounds of that height again.");
-    print_line(stderr, "warning: the replaced WAL will be in %s", path);
-}
-
-/* Prints the command that puts the replaced WAL back. The restore does not do that itself: if the
- * others have reset their signing states, a node with their old votes reports the new ones as double
- * signatures. The backup's older files can be hard links, so they are not written into. */
-static void advise_on_wal(const char *home)
-{
-    char folder[PATH_MAX], file[PLACE_MAX];
-    char from[SHELL_TEXT_MAX], head[SHELL_TEXT_MAX], to[SHELL_TEXT_MAX];
-    size_t length = strlen(replaced_wal);
-    if (length == 0 || !place_find_wal(home, folder) || strcmp(folder, replaced_wal) == 0)
-        return;
-    bool is_pattern = replaced_wal[length - 1] == '*';
-    replaced_wal[length - is_pattern] = '\0';
-    place_find_wal_file(home, file);
-    puts("if the chain is still halted, the validator needs its WAL to vote: put it back before "
-         "the node starts, unless the validators have agreed to reset their signing states:");
-    printf("    cp -a --remove-destination %s%s/%s* %s/\n", shell_quote_word(replaced_wal, from),
-           is_pattern ? "*" : "", shell_quote_word(strrchr(file, '/') + 1, head),
-           shell_quote_word(folder, to));
-}
-
 /* Returns the rights with which to restore from `path`. The home's owner can give any folder of root's there the name of a backup, so
  * only one with databases is read as root. */
 static struct rights_owner choose_copy_reader(const char *path)
@@ -407,13 +363,13 @@ static int restore(struct command_call *call)
                             "name the backup: `stagger backup list` shows them, and `" LATEST
                             "` is the latest");
     snprintf(name, sizeof name, "%.63s", call->words[0]);
-    if (has_signed_later_round(backup.tree.home))
-        request.announce_wal = warn_of_wal;
+    restore_watch_wal(backup.tree.home, &request);
     if ((strcmp(name, LATEST) == 0 && !find_latest(&backup, name, &call->fault)) ||
         !restore_copy(call->settings, &backup, &request, &result, &call->fault))
         return COMMAND_USAGE;
     print_restored(&backup, &request, &result);
-    advise_on_wal(backup.tree.home);
+    if (!result.has_other_genesis)
+        restore_advise_on_wal(backup.tree.home);
     return COMMAND_DONE;
 }
 

@@ -522,6 +522,23 @@ class RootsUsualWork(Case):
         self.home.parent.chmod(0o700)
         self.check_backup_and_restore(self.home)
 
+    def test_the_wal_of_such_a_volume_is_put_back_with_the_users_rights(self):
+        self.make_users_home()
+        wal = write(self.home / "data/cs.wal/wal", "old", 0o600)
+        write(self.home / "data/priv_validator_state.json", '{"height": "5", "round": 2}', 0o600)
+        give(self.home / "data", USER)
+        os.chown(self.home.parent, 0, 0)
+        self.home.parent.chmod(0o700)
+        self.expect_success("backup", "make")
+        wal.write_text("new")
+        (command,) = re.findall(r"env -C .*", self.expect_success("backup", "restore", "latest"))
+        subprocess.run(["sh", "-c", command], check=True)
+        self.assertEqual((wal.read_text(), wal.stat().st_uid), ("new", USER))
+        shutil.rmtree(wal.parent)
+        wal.parent.symlink_to(self.private)
+        self.assertNotEqual(subprocess.run(["sh", "-c", command], check=False).returncode, 0)
+        self.assertFalse((self.private / "wal").exists())
+
     def test_a_link_in_such_a_volume_does_not_bring_roots_files_into_a_backup(self):
         self.make_home(self.home)
         write(self.private / "wasm/secret", SECRET)

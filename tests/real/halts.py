@@ -233,7 +233,11 @@ class Halts:
         command = self.restore_after_dispute("wal")
         operator.start_agent()
         self.await_situation("cannot_vote", "critical", "replaced its WAL")
-        for line in ("stagger pause --force --reason WAL --wait", command, "stagger unpause"):
+        for line in (
+            "stagger pause --force --stop --reason WAL --wait",
+            command,
+            "stagger unpause",
+        ):
             operator.type(line)
         self.net.wait_signing()
         self.net.restart_node(SMALL, self.binary)

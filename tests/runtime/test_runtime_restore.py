@@ -844,6 +844,25 @@ class Health(Case):
 
 
 class Wal(Case):
+    def put_wal_back(self):
+        """Restores the backup, runs the command that it prints, and returns that command."""
+        said = self.succeed("restore", "latest")
+        (command,) = re.findall(r"unless the validators have agreed to reset.*\n(.*)", said)
+        subprocess.run(["sh", "-c", command], check=True)
+        self.assertEqual((self.host.data / "cs.wal/wal").read_text(), "new wal")
+        return command
+
+    def test_it_can_be_put_back_into_a_backup_that_has_none(self):
+        host = self.fail_upgrade()
+        shutil.rmtree(host.home / self.backup / "cs.wal")
+        host.sign(200, at_round=2)
+        self.put_wal_back()
+
+    def test_it_can_be_put_back_with_a_remote_signer(self):
+        host = self.fail_upgrade()
+        (host.config / "config.toml").write_text('priv_validator_laddr = "tcp://127.0.0.1:26659"\n')
+        self.put_wal_back()
+
     def test_a_later_round_gets_a_warning_that_says_where_the_wal_goes(self):
         for layout in (
             {},
@@ -878,9 +897,7 @@ class Wal(Case):
                 host.write_files("new")
                 put_file(host.data / "cs.wal/wal.001", "newer")
                 host.sign(200, at_round=2)
-                said = self.succeed("restore", "latest")
-                (command,) = re.findall(r"unless the validators have agreed to reset.*\n(.*)", said)
-                subprocess.run(["sh", "-c", command], check=True)
+                self.put_wal_back()
                 self.assertEqual(
                     {one.name: one.read_text() for one in host.data.glob("cs.wal/wal*")},
                     {"wal": "new wal", "wal.000": "older", "wal.001": "newer"},
@@ -904,7 +921,7 @@ class Wal(Case):
         self.assertNotIn("WAL", self.succeed("restore", "latest"))
         host.sign(200, at_round=2)
         (host.config / "config.toml").write_text('priv_validator_laddr = "tcp://127.0.0.1:26659"\n')
-        self.assertNotIn("WAL", self.succeed("restore", "latest"))
+        self.assertNotIn("warning", self.succeed("restore", "latest"))
 
 
 SAVED = {
