@@ -228,19 +228,25 @@ class Halts:
         self.net.restart_node(SMALL, self.binary)
 
     def play_lost_wal(self) -> None:
-        """The operator overlooks that step, and status reminds him."""
-        operator = self.operator
+        """The operator overlooks that step, and status reminds him. The large validator loses its
+        WAL too, since its copy of the old votes can get this node past them."""
+        net, operator = self.net, self.operator
         command = self.restore_after_dispute("wal")
+        wal, aside = net.home_of(LARGE) / "data/cs.wal", net.home / "aside.wal"
+        net.stop_node(LARGE)
+        wal.rename(aside)
+        net.start_node(LARGE, wait=False)
         operator.start_agent()
         self.await_situation("cannot_vote", "critical", "replaced its WAL")
-        for line in (
-            "stagger pause --force --stop --reason WAL --wait",
-            command,
-            "stagger unpause",
-        ):
-            operator.type(line)
-        self.net.wait_signing()
-        self.net.restart_node(SMALL, self.binary)
+        operator.type("stagger pause --force --stop --reason WAL --wait")
+        operator.type(command)
+        operator.type("stagger unpause")
+        net.stop_node(LARGE)
+        shutil.rmtree(wal)
+        aside.rename(wal)
+        net.start_node(LARGE, wait=False)
+        net.wait_signing()
+        net.restart_node(SMALL, self.binary)
 
     def copy_all_data(self, source: str, target: str) -> None:
         """Stops all nodes, and copies a folder in each home."""
