@@ -8,11 +8,14 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "node/backup/folder.h"
 #include "node/base/shell.h"
 #include "node/command/commands.h"
 #include "node/home/places.h"
 #include "node/home/signing_state.h"
 #include "proto/base/shown.h"
+
+#define NS_PER_S INT64_C(1000000000)
 
 static char replaced_folder[PLACE_MAX]; /* "" unless it was noted; can have a "*" */
 
@@ -50,7 +53,8 @@ void restore_watch_wal(const char *home, struct restore_request *request)
         request->announce_wal = warn_of_wal;
 }
 
-/* Finds the replaced WAL's newest file, whose name is `head`. Returns false if there is none. */
+/* Finds the newest file of the WAL that this restore has replaced, whose name is `head`. Returns
+ * false if there is none. */
 static bool find_replaced_file(const char *head, char path[PLACE_MAX])
 {
     glob_t found = {0};
@@ -61,6 +65,38 @@ static bool find_replaced_file(const char *head, char path[PLACE_MAX])
         text_fit(path, PLACE_MAX, "%s", found.gl_pathv[0]);
     globfree(&found);
     return is_found;
+}
+
+/* Returns when a file was last written, or 0 if it is missing. */
+static int64_t read_modified_ns(const char *path)
+{
+    struct stat about;
+    return stat(path, &about) == 0 ? about.st_mtim.tv_sec * NS_PER_S + about.st_mtim.tv_nsec : 0;
+}
+
+/* Changes `path` to the same file of the WAL that was in use when the key last signed, which an
+ * earlier restore can have replaced. A node writes a vote there right after the signing state, so
+ * that is the oldest WAL that is not older than the state. */
+static void choose_wal_of_last_vote(const char *home, char path[PLACE_MAX])
+{
+    char pattern[PLACE_MAX];
+    glob_t found = {0};
+    const char *name = strstr(path, "/" BACKUP_REPLACED);
+    place_signed(home, pattern);
+    int64_t signed_ns = read_modified_ns(pattern), chosen_ns = INT64_MAX;
+    if (!name || place_signs_remotely(home))
+        return;
+    text_fit(pattern, sizeof pattern, "%.*s/" BACKUP_REPLACED "*%s", (int)(name - path), path,
+             strchr(name + 1, '/'));
+    size_t count = glob(pattern, 0, NULL, &found) == 0 ? found.gl_pathc : 0;
+    for (size_t i = 0; i < count; i++) {
+        int64_t modified_ns = read_modified_ns(found.gl_pathv[i]);
+        if (modified_ns >= signed_ns && modified_ns < chosen_ns) {
+            chosen_ns = modified_ns;
+            text_fit(path, PLACE_MAX, "%s", found.gl_pathv[i]);
+        }
+    }
+    globfree(&found);
 }
 
 /* Writes the words with which root runs a command as the home's owner, who can replace any folder
@@ -96,6 +132,7 @@ void restore_advise_on_wal(const char *home)
     bool has_stayed = place_find_wal(home, folder) && strcmp(folder, replaced_folder) == 0;
     if (!*replaced_folder || has_stayed || !find_replaced_file(slash + 1, replaced))
         return;
+    choose_wal_of_last_vote(home, replaced);
     *slash = '\0';
     puts("if the chain is halted, the validator needs its WAL to vote: put it back before the node "
          "starts, unless the validators have agreed to reset their signing states:");

@@ -63,15 +63,16 @@ struct advice situation_advise_on_signing_state(const struct agent *agent)
 {
     const struct guard_signing *signing = &agent->guard.signing;
     struct advice advice = {.text = ""};
-    bool has_lost_votes = signing->copy.point.height == agent->guard.progress.height + 1;
+    if (signing->copy.point.height == agent->guard.progress.height + 1)
+        return (struct advice){
+            .text = "its key has signed for the next block, and its node lacks those votes; put "
+                    "back the WAL that a restore has replaced, unless all validators have agreed "
+                    "to reset their signing states" SEE_ENTRY("This validator cannot vote")};
     text_fit(advice.text, sizeof advice.text,
-             "its signing state is at height %" PRIu64 ", %s; only if "
+             "its signing state is at height %" PRIu64 ", so it signs nothing before that; only if "
              "all validators have agreed to return, %s`stagger signing-state reset` lets it sign "
              "these heights again, which risks a double signature%s",
              signing->copy.point.height,
-             has_lost_votes ? "and its node lacks those votes; if a restore has replaced its WAL, "
-                              "put that back, unless the validators reset their signing states"
-                            : "so it signs nothing before that",
              signing->is_put_back ? "" : "put the backup's file in its place, after which ",
              SEE_ENTRY("This validator cannot vote"));
     return advice;

@@ -177,7 +177,7 @@ static void a_node_that_stays_in_the_prevote_step_cannot_vote(void **state)
     (void)state;
     awaits_own_prevote = true;
     assert_int_equal(diagnose_round_after(MINUTE_MS), SITUATION_CANNOT_VOTE);
-    assert_says("put that back, unless the validators reset");
+    assert_says("put back the WAL");
 }
 
 /* No peer can send the old votes if all have restored their backups. */

@@ -237,7 +237,7 @@ class Halts:
         wal.rename(aside)
         net.start_node(LARGE, wait=False)
         operator.start_agent()
-        self.await_situation("cannot_vote", "critical", "replaced its WAL")
+        self.await_situation("cannot_vote", "critical", "put back the WAL")
         operator.type("stagger pause --force --stop --reason WAL --wait")
         operator.type(command)
         operator.type("stagger unpause")

@@ -852,6 +852,19 @@ class Wal(Case):
         self.assertEqual((self.host.data / "cs.wal/wal").read_text(), "new wal")
         return command
 
+    def test_the_command_names_the_wal_that_was_in_use_at_the_last_vote(self):
+        for layout in ({}, {"wal": "link"}):
+            with self.subTest(layout):
+                host = self.fail_upgrade(**layout)
+                wal, now = host.data / "cs.wal/wal", time.time()
+                host.sign(200, at_round=9)
+                os.utime(host.home / host.state_name, (now + 20, now + 20))
+                for text, seconds in (("earlier votes", 10), ("new wal", 20), ("it hangs", 30)):
+                    wal.write_text(text)
+                    os.utime(wal, (now + seconds, now + seconds))
+                    self.succeed("restore", "latest")
+                self.put_wal_back()
+
     def test_it_can_be_put_back_into_a_backup_that_has_none(self):
         host = self.fail_upgrade()
         shutil.rmtree(host.home / self.backup / "cs.wal")
