@@ -68,12 +68,14 @@ static void add_others_height(const struct agent *agent, uint64_t height,
 }
 
 /* Returns whether the validator has signed for the block that the chain waits for, and its node has
- * long lacked that vote or cannot get past it, as after a restore that has lost the WAL. */
+ * long lacked that vote or cannot get past it, as after a restore that has lost the WAL. A
+ * consensus that has never left round 0 can also stand because its version hangs. */
 static bool has_lost_own_vote(const struct agent *agent, const json_t *call)
 {
     const struct guard_signing *signing = &agent->guard.signing;
+    bool stands = rollcall_has_no_votes(call) || rollcall_awaits_own_prevote(agent->rollcall);
     bool lacks_vote = json_is_false(json_object_get(call, "own_vote")) ||
-                      rollcall_has_no_votes(call) || rollcall_awaits_own_prevote(agent->rollcall);
+                      (stands && signing->copy.point.round > 0);
     return lacks_vote && !signing->is_file_lower &&
            !is_recent(agent->guard.progress.height_ms, BEGINS_MS) &&
            signing->copy.point.height == agent->guard.progress.height + 1 &&

@@ -180,6 +180,16 @@ static void a_node_that_stays_in_the_prevote_step_cannot_vote(void **state)
     assert_says("put back the WAL");
 }
 
+static void a_consensus_that_stands_in_round_0_shows_no_lost_wal(void **state)
+{
+    (void)state;
+    awaits_own_prevote = true;
+    assert_int_equal(diagnose_round_after(MINUTE_MS), SITUATION_CANNOT_VOTE);
+    night.agent->guard.signing.copy.point.round = 0;
+    json_object_set_new(roll_call, "round", json_integer(0));
+    assert_int_equal(diagnose(), SITUATION_UNKNOWN);
+}
+
 /* No peer can send the old votes if all have restored their backups. */
 static void a_node_without_any_vote_lacks_its_wal_only_if_its_key_has_signed(void **state)
 {
@@ -345,6 +355,7 @@ int main(void)
         TEST(a_node_gets_a_moment_to_show_the_first_block),
         TEST(an_old_signing_state_is_named_at_once_if_the_peers_wait_too),
         TEST(a_node_that_stays_in_the_prevote_step_cannot_vote),
+        TEST(a_consensus_that_stands_in_round_0_shows_no_lost_wal),
         TEST(a_node_without_any_vote_lacks_its_wal_only_if_its_key_has_signed),
         TEST(a_proposal_of_an_old_round_shows_no_dispute),
         TEST(a_node_that_passes_the_prevote_step_can_vote),
