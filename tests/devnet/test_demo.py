@@ -325,6 +325,7 @@ class Wrong(Case):
             number = chance.choice([signal.SIGINT, signal.SIGTERM, signal.SIGHUP])
             lines = chance.choice([0, 1, 2, 3, chance.randrange(4, 60)])
             with self.subTest(repeat=f"DEMO_SEED={seed}, number {turn}", signal=number, lines=lines):
+                Path(self.page).unlink(missing_ok=True)  # of a demo before that had time to finish
                 self.start(*QUICK)
                 for _ in range(lines):
                     self.child.stdout.readline()
