@@ -269,11 +269,11 @@ static void print_draw(struct once *out, const json_t *d, bool wanted)
 /* Prints the checklist's first row that needs the operator, without what a problem has said. */
 static void print_task(struct once *out, const json_t *task)
 {
-    const char *command = in_text(task, "command");
+    const char *command = in_text(task, "command"), *reason = in_text(task, "reason");
     char text[LINE_MAX_BYTES];
-    text_fit(text, sizeof text, "%s %s: %s", in_text(task, "name"), in_text(task, "state"),
-             in_text(task, "reason"));
-    once_print_clauses(out, "to do", text);
+    text_fit(text, sizeof text, "%s %s: %s", in_text(task, "name"), in_text(task, "state"), reason);
+    bool is_named = once_has_words(out, reason, strcspn(reason, ":;"));
+    once_print_clauses(out, "to do", is_named ? reason : text);
     if (*command && !once_has_command(out, command))
         once_print_fact(out, "", "`%s`", command);
 }
