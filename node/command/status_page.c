@@ -271,9 +271,10 @@ static void print_task(struct once *out, const json_t *task)
 {
     const char *command = in_text(task, "command"), *reason = in_text(task, "reason");
     char text[LINE_MAX_BYTES];
-    text_fit(text, sizeof text, "%s %s: %s", in_text(task, "name"), in_text(task, "state"), reason);
-    bool is_named = once_has_words(out, reason, strcspn(reason, ":;"));
-    once_print_clauses(out, "to do", is_named ? reason : text);
+    bool is_said = once_has_words(out, reason, strcspn(reason, ":;"));
+    text_fit(text, sizeof text, "%s %s%s %s", in_text(task, "name"), in_text(task, "state"),
+             is_said ? ";" : ":", reason);
+    once_print_clauses(out, "to do", text);
     if (*command && !once_has_command(out, command))
         once_print_fact(out, "", "`%s`", command);
 }
