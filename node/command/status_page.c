@@ -271,9 +271,12 @@ static void print_task(struct once *out, const json_t *task)
 {
     const char *command = in_text(task, "command"), *reason = in_text(task, "reason");
     char text[LINE_MAX_BYTES];
-    bool is_said = once_has_words(out, reason, strcspn(reason, ":;"));
-    text_fit(text, sizeof text, "%s %s%s %s", in_text(task, "name"), in_text(task, "state"),
-             is_said ? ";" : ":", reason);
+    text_fit(text, sizeof text, "%s %s: %s", in_text(task, "name"), in_text(task, "state"), reason);
+    size_t name_end = strcspn(text, ":"), cause_length = strcspn(reason, ":;");
+    /* As a clause of its own, a new name does not make a known cause look new. */
+    if (once_has_words(out, reason, cause_length) &&
+        !once_has_words(out, text, name_end + strlen(": ") + cause_length))
+        text[name_end] = ';';
     once_print_clauses(out, "to do", text);
     if (*command && !once_has_command(out, command))
         once_print_fact(out, "", "`%s`", command);
