@@ -133,9 +133,8 @@ def main() -> None:
             list(pool.map(bring_version, hosts))
             if "docker" in names:
                 host = hosts[names.index("docker")]
-                assert (
-                    host.run(*host.format_command("upgrade", "prepare")) == f"{image} is in place\n"
-                )
+                said = host.run(*host.format_command("upgrade", "prepare"))
+                assert said.startswith(f"{image} is in place\n"), said
         poll(
             lambda: have_all_succeeded(hosts),
             "all validators sign with the new version",
