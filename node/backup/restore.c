@@ -315,15 +315,15 @@ static bool select_backup(struct restore_plan *plan, struct fault *fault)
     return true;
 }
 
-/* Passes the path that the present consensus WAL will have after the restore to the request's
- * announce_wal(), if it has one. */
+/* Notes in the result where the present consensus WAL will be after the restore, and passes that
+ * path to the request's announce_wal(), if it has one. */
 static void announce_wal(const struct restore_plan *plan)
 {
-    char path[PLACE_MAX];
-    if (!plan->request->announce_wal)
+    if (!plan->request->name)
         return;
-    plan_find_replaced_wal(plan, path);
-    plan->request->announce_wal(path);
+    plan_find_replaced_wal(plan, plan->result->replaced_wal);
+    if (plan->request->announce_wal)
+        plan->request->announce_wal(plan->result->replaced_wal);
 }
 
 /* Frees the reserved disk space, prepares the replacement of version, settings and data, and

@@ -16,6 +16,7 @@
 #define STAGGER_NODE_BACKUP_RESTORE_H
 
 #include "node/backup/backup.h"
+#include "node/home/places.h"
 
 struct restore_request {
     const char *name;     /* of the backup; NULL: the data stay */
@@ -33,7 +34,8 @@ struct restore_request {
 struct restore_result {
     char version[RUNTIME_TARGET_MAX]; /* that is current now; "" if not known */
     char replaced[BACKUP_NAME_MAX]; /* the folder with the replaced data; "" if they were removed */
-    /* what has changed in them and where the replaced files are; "" for nothing */
+    char replaced_wal[PLACE_MAX];   /* the folder with the replaced WAL; can have a "*", or be "" */
+    /* what has changed in the settings and where the replaced files are; "" for nothing */
     char settings[FAULT_MAX];
     char folder[FAULT_MAX]; /* likewise for the version's folder */
     bool has_other_genesis; /* the node's is not the one with which the backup was made */

@@ -369,7 +369,7 @@ static int restore(struct command_call *call)
         return COMMAND_USAGE;
     print_restored(&backup, &request, &result);
     if (!result.has_other_genesis)
-        restore_advise_on_wal(backup.tree.home);
+        restore_advise_on_wal(backup.tree.home, result.replaced_wal);
     return COMMAND_DONE;
 }
 

@@ -6,11 +6,11 @@
 
 #include "node/backup/restore.h"
 
-/* Lets the restore note where the WAL goes if the validator might need it, and warn if the chain
- * has probably halted. */
+/* Lets the restore warn before it replaces the WAL, if the chain has probably halted. */
 void restore_watch_wal(const char *home, struct restore_request *request);
 
-/* Prints the command that puts a WAL back that was noted so. */
-void restore_advise_on_wal(const char *home);
+/* Prints the command that puts the WAL back from `replaced_folder`, if the validator might need it.
+ * It goes to standard error, since scripts read the restore's result on standard output. */
+void restore_advise_on_wal(const char *home, const char *replaced_folder);
 
 #endif

@@ -15,6 +15,7 @@
 #include "node/command/commands.h"
 #include "node/command/takeover.h"
 #include "node/driver/daemon.h"
+#include "node/home/root_command.h"
 #include "node/setup/access.h"
 #include "node/setup/install.h"
 #include "node/setup/node_binary.h"
@@ -178,15 +179,11 @@ static bool find_bar_of_step(struct takeover_step step, enum takeover_bar *bar)
 static const char *format_runuser(const struct host *host, struct rights_owner owner,
                                   char text[SHELL_TEXT_MAX])
 {
-    char word[SHELL_TEXT_MAX], number[16];
+    char number[16];
     struct host_user user;
     snprintf(number, sizeof number, "%u", (unsigned)owner.uid);
-    if (owner.uid == 0)
-        return "";
-    if (!host_user(host, number, &user))
-        return text_fit(text, SHELL_TEXT_MAX, "setpriv --reuid %s --regid %u --clear-groups ",
-                        number, (unsigned)owner.gid);
-    return text_fit(text, SHELL_TEXT_MAX, "runuser -u %s -- ", shell_quote_word(user.name, word));
+    const char *name = host_user(host, number, &user) ? user.name : NULL;
+    return root_command_format_user(owner.uid, owner.gid, name, text);
 }
 
 /* Writes the line that copies the present version. The home's user reads it, since that user can

@@ -68,3 +68,15 @@ struct shell_line root_command_make(struct shell_line action, const char *path)
     root_command_add_action(&find, action);
     return find;
 }
+
+const char *root_command_format_user(uid_t uid, gid_t gid, const char *name,
+                                     char text[SHELL_TEXT_MAX])
+{
+    char word[SHELL_TEXT_MAX];
+    if (uid == 0)
+        return "";
+    if (!name)
+        return text_fit(text, SHELL_TEXT_MAX, "setpriv --reuid %u --regid %u --clear-groups ",
+                        (unsigned)uid, (unsigned)gid);
+    return text_fit(text, SHELL_TEXT_MAX, "runuser -u %s -- ", shell_quote_word(name, word));
+}

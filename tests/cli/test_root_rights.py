@@ -9,6 +9,7 @@ import ctypes
 import hashlib
 import json
 import os
+import pwd
 import re
 import shutil
 import signal
@@ -538,6 +539,19 @@ class RootsUsualWork(Case):
         wal.parent.symlink_to(self.private)
         self.assertNotEqual(subprocess.run(["sh", "-c", command], check=False).returncode, 0)
         self.assertFalse((self.private / "wal").exists())
+
+    def test_the_wal_of_a_listed_user_is_put_back_with_runuser(self):
+        user = pwd.getpwnam("nobody").pw_uid
+        self.make_home(self.home)
+        wal = write(self.home / "data/cs.wal/wal", "old", 0o600)
+        write(self.home / "data/priv_validator_state.json", '{"height": "5", "round": 2}', 0o600)
+        give(self.home.parent, user)
+        self.expect_success("backup", "make")
+        wal.write_text("new")
+        (command,) = re.findall(r"env -C .*", self.expect_success("backup", "restore", "latest"))
+        self.assertIn(" runuser -u nobody -- ", command)
+        subprocess.run(["sh", "-c", command], check=True)
+        self.assertEqual((wal.read_text(), wal.stat().st_uid), ("new", user))
 
     def test_a_link_in_such_a_volume_does_not_bring_roots_files_into_a_backup(self):
         self.make_home(self.home)

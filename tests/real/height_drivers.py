@@ -134,7 +134,9 @@ def main() -> None:
             if "docker" in names:
                 host = hosts[names.index("docker")]
                 said = host.run(*host.format_command("upgrade", "prepare"))
-                assert said.startswith(f"{image} is in place\n"), said
+                result, next_step = said.splitlines()
+                assert result == f"{image} is in place", said
+                assert next_step.startswith(f"next: upgrade {UPGRADE}, at height {height}"), said
         poll(
             lambda: have_all_succeeded(hosts),
             "all validators sign with the new version",

@@ -936,6 +936,17 @@ class Wal(Case):
         (host.config / "config.toml").write_text('priv_validator_laddr = "tcp://127.0.0.1:26659"\n')
         self.assertNotIn("warning", self.succeed("restore", "latest"))
 
+    def test_standard_output_has_only_the_result(self):
+        without_errors = ("sh", "-c", 'exec "$@" 2>/dev/null', "sh")
+        for signer in ("", "tcp://127.0.0.1:26659"):
+            with self.subTest(signer):
+                host = self.fail_upgrade()
+                host.sign(200, at_round=2)
+                (host.config / "config.toml").write_text(f'priv_validator_laddr = "{signer}"\n')
+                said = self.succeed("restore", "latest", prefix=without_errors)
+                self.assertIn("is restored", said)
+                self.assertNotRegex(said, "WAL|env -C")
+
 
 SAVED = {
     "config.toml": (
