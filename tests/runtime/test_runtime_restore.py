@@ -865,6 +865,12 @@ class Wal(Case):
                     self.succeed("restore", "latest")
                 self.put_wal_back()
 
+    def test_no_command_offers_the_wal_of_the_backup(self):
+        host = self.fail_upgrade()
+        (host.config / "config.toml").write_text('priv_validator_laddr = "tcp://127.0.0.1:26659"\n')
+        self.assertIn("env -C", self.succeed("restore", "latest"))
+        self.assertNotIn("WAL", self.succeed("restore", "latest"))
+
     def test_it_can_be_put_back_into_a_backup_that_has_none(self):
         host = self.fail_upgrade()
         shutil.rmtree(host.home / self.backup / "cs.wal")
