@@ -183,6 +183,25 @@ static void the_checklist_replaces_no_condition(void **state)
                 "if no one has upgraded, run `c d`", "passed the height");
 }
 
+static void the_checklist_hides_no_further_lack(void **state)
+{
+    (void)state;
+    expect_page("{'concerns': [{'level': 'warning', 'kind': 'unready', 'remedy': 'a b', 'text': "
+                "'it is not ready: a setting stops the version; it has had no peers; "
+                "its binary was replaced: bring the right one with `a b`'}], "
+                "'checklist': {'rows': [{'name': 'binary', 'state': 'unfit', 'level': 'task', "
+                "'reason': 'it was replaced', 'command': 'a b'}, {'name': 'host', 'state': "
+                "'not ready', 'level': 'task', 'reason': 'a setting stops the version', "
+                "'details': ['it has had no peers']}]}}",
+                "it has had no peers", "binary unfit");
+    expect_page("{'concerns': [{'level': 'warning', 'kind': 'unready', 'remedy': 'a b', 'text': "
+                "'it is not ready: there is no such file; put it there: `a b`'}], "
+                "'checklist': {'rows': [{'name': 'binary', 'state': 'missing', 'level': 'task', "
+                "'reason': 'the plan has no download', 'command': 'a b'}, {'name': 'vote', "
+                "'state': 'missing', 'level': 'task', 'reason': 'it has not voted'}]}}",
+                "binary missing: the plan has no download", "no such file");
+}
+
 static void no_row_contradicts_a_different_one(void **state)
 {
     (void)state;
@@ -405,6 +424,7 @@ int main(void)
         cmocka_unit_test(events_keep_their_subject_and_the_nodes_whole_line),
         cmocka_unit_test(a_persons_words_are_neither_changed_nor_remembered),
         cmocka_unit_test(the_checklist_replaces_no_condition),
+        cmocka_unit_test(the_checklist_hides_no_further_lack),
         cmocka_unit_test(no_row_contradicts_a_different_one),
         cmocka_unit_test(what_is_over_is_named),
         cmocka_unit_test(explain_tells_the_last_request),

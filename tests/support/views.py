@@ -65,9 +65,9 @@ class Views:
                 assert re.search(rf"(?m)^ +{row} +{state}  +\S", text), (row, text)
                 assert command in text, (command, text)
         tasks = [verdict for verdict in verdicts if verdict[2] == "task"]
-        # Status leaves out a task that one of its problems is about.
-        has_problem = re.match(r"verdict +(CRITICAL|WARNING)", self.status)
-        if tasks and tasks[0][0] != "progress" and not has_problem:
+        # Status can leave out the name of a task whose command is that of its worst problem.
+        to_type = re.findall(r"(?m)^to type +(\S.*)$", self.status)
+        if tasks and tasks[0][0] != "progress" and tasks[0][3] not in to_type:
             assert f"{tasks[0][0]} {tasks[0][1]}" in self.status, self.status
         assert not tasks or tasks[0][3] in self.status, self.status
         if self.checklist["ready"] is False:
