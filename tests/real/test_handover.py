@@ -23,29 +23,37 @@ from tests.real.network import HOST, P2P_PORT, set_values
 from tests.real.scenario_net import GRPC_PORT, OURS, wait_until
 from tests.real.validator_host import AGENT, HOME, OLD_UNIT, UNIT, ValidatorHost, make_world
 from tests.support.net import STAGGER, dies_with_me
-from tests.support.releases import build_release, need_commit
+from tests.support.releases import build_release, has_commit, need_commit
 from tests.support.spare import read_signed_height
 
 START, GIVE_BACK = "stagger setup --start --yes", "stagger setup --give-back --yes"
 REMOVE = "apt-get remove -qq -o Dpkg::Use-Pty=0 stagger"
 FAILURE, ANY = range(1, 126), range(126)  # exit statuses
 KILLED = 137
+EARLIER = "df68e01"  # 0.5.0
 SLOW_S = 100
 SPARE = 9  # its ports are those of a node with this number
 DROP_IN = f"/etc/systemd/system/{AGENT}.d/own.conf"
 
 
+def build_earlier_package():
+    return build_release(Path(STAGGER).parent, EARLIER, is_packaged=True)
+
+
 @pytest.fixture(scope="module", name="world")
-def make_package_and_world():
+def make_packages_and_world():
+    """Builds both packages first, since Debian's mirror cannot be reached from the world."""
     package = packages()[0]
+    if has_commit(EARLIER):
+        build_earlier_package()
     with make_world() as (image, net):
         yield image, net, package
 
 
 @pytest.fixture(scope="module", name="released")
-def build_earlier_package():
-    need_commit("df68e01")
-    return build_release(Path(STAGGER).parent, "df68e01", is_packaged=True)
+def need_earlier_package():
+    need_commit(EARLIER)
+    return build_earlier_package()
 
 
 @pytest.fixture(name="bare_host")

@@ -24,11 +24,15 @@ OLDER_RELEASES = (
 PACKAGE_OPTIONS = ("-DSTAGGER_PORTABLE=ON", "-DCMAKE_INSTALL_PREFIX=/usr")
 
 
+def has_commit(commit: str) -> bool:
+    return not subprocess.run(
+        ["git", "-C", SOURCE, "cat-file", "-e", commit], stderr=subprocess.DEVNULL, check=False
+    ).returncode
+
+
 def need_commit(commit: str) -> None:
     """Skips the test if the history lacks the commit, as a shallow clone does."""
-    if subprocess.run(
-        ["git", "-C", SOURCE, "cat-file", "-e", commit], stderr=subprocess.DEVNULL, check=False
-    ).returncode:
+    if not has_commit(commit):
         skip(f"the commit {commit} is not in this clone")
 
 
