@@ -37,8 +37,9 @@ FAKETIME = next((path for path in Path("/usr/lib").glob("*/faketime/libfaketime.
 
 def clock_of(file):
     """The environment of an agent whose clock is off by what the file says: "-3600"."""
+    # With libfaketime's "fix", a timed wait for a condition ends at once, so the agent's idle threads would spin.
     return {"LD_PRELOAD": str(FAKETIME), "FAKETIME_TIMESTAMP_FILE": str(file), "FAKETIME_NO_CACHE": "1",
-            "FAKETIME_DONT_FAKE_MONOTONIC": "1", "DONT_FAKE_MONOTONIC": "1"}
+            "FAKETIME_DONT_FAKE_MONOTONIC": "1", "DONT_FAKE_MONOTONIC": "1", "FAKETIME_FORCE_MONOTONIC_FIX": "0"}
 
 
 class Agent:
