@@ -125,7 +125,7 @@ class Operator:
         """Waits until status shows a validator that signs, and has no command left to type."""
         self.wait_status(
             lambda status: (
-                status["signing"]
+                status.get("signing")  # An agent that has just started lacks this key.
                 and status["errand"] == "none"
                 and not any(
                     "remedy" in one or one["level"] in ("error", "critical")
