@@ -3,8 +3,9 @@ and an upgrade at a height, with the hook of DOCKER.md as it is printed.
 
     STAGGER=build/dev/stagger python3 -m tests.real.compose      as root, with Compose 2 or later
 
-The Engine, Compose and the nodes (Cosmos SDK 0.50) are real. A second validator has most of the
-voting power and no agent. So few get no permit of the open draw, so `runtime.signs_on` gives them.
+The Engine, Compose and the nodes (Cosmos SDK 0.50) are real. Two other validators have most of the
+voting power and no agent: a single one would commit each block before it has sent it, and this one
+would mostly vote for nil. So few get no permit of the open draw, so `runtime.signs_on` gives them.
 """
 
 import json
@@ -40,7 +41,7 @@ PATCH = "simd:patch"
 
 class UnequalNet(VotingNet):
     def stake_of(self, number: int) -> str:
-        return f"{(16, 1)[number]}00000000stake"
+        return f"{(8, 8, 1)[number]}00000000stake"
 
 
 def find_in_guide(pattern: str) -> str:
@@ -140,12 +141,14 @@ def fail_patch(host: ComposeHost) -> None:
     await_trial_end(host)
 
 
-def cross_upgrade(host: ComposeHost, other: DockerHost) -> None:
+def cross_upgrade(host: ComposeHost, others: list[DockerHost]) -> None:
     host.bring(SECOND)
     vote_for_upgrade(host.net, "")
-    poll((other.home / "data/upgrade-info.json").exists, "the chain halts", PATIENCE_S, 0.5)
-    other.prepare_restart(SECOND)
-    other.restart_node()
+    for other in others:
+        poll((other.home / "data/upgrade-info.json").exists, "the chain halts", PATIENCE_S, 0.5)
+    for other in others:
+        other.prepare_restart(SECOND)
+        other.restart_node()
     poll(
         lambda: f"upgrade {SECOND} has succeeded: this validator signs" in host.read_log(),
         "the upgrade succeeds",
@@ -163,15 +166,13 @@ def main() -> None:
         != 0
     ):
         skip("there is no Docker Compose of version 2 or later")
-    kinds = [DockerHost, ComposeHost]
+    kinds = [DockerHost, DockerHost, ComposeHost]
     with (
         start_supervisors([*kinds]) as supervisors,
-        start_hosts(UnequalNet("cosmos", 2, "--external-nodes"), [*kinds], supervisors) as (
-            other,
-            host,
-        ),
+        start_hosts(UnequalNet("cosmos", 3, "--external-nodes"), [*kinds], supervisors) as hosts,
     ):
-        assert isinstance(other, DockerHost) and isinstance(host, ComposeHost)
+        others, host = [one for one in hosts[:-1] if isinstance(one, DockerHost)], hosts[-1]
+        assert isinstance(host, ComposeHost)
         host.set_up("--signs-on=yes", "--attempts=1")
         assert re.match("warning .*would bring the old image back", read_warning(host)), (
             read_warning(host)
@@ -188,7 +189,7 @@ def main() -> None:
         check_up_changes_nothing(host, patch, "a patch")
         show(host, "rollback", "--wait")
         check_up_changes_nothing(host, host.build_image(FIRST), "a rollback")
-        cross_upgrade(host, other)
+        cross_upgrade(host, others)
         check_up_changes_nothing(host, host.build_image(SECOND), "an upgrade")
         assert "set `image:" not in host.read_log()
 
