@@ -247,3 +247,10 @@ bool file_have_same_bytes(int one, int other)
         at += size;
     }
 }
+
+bool file_paths_have_same_bytes(const char *one, const char *other)
+{
+    int OPENED first = open(one, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    int OPENED second = open(other, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    return file_have_same_bytes(first, second);
+}

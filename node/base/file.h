@@ -55,5 +55,6 @@ MUST_CHECK bool file_hash(int fd, uint8_t hash[HASH_SIZE], struct fault *fault);
 
 /* Returns whether two open files have the same bytes. A descriptor of -1 differs from everything. */
 bool file_have_same_bytes(int one, int other);
+bool file_paths_have_same_bytes(const char *one, const char *other);
 
 #endif

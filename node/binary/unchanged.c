@@ -39,13 +39,6 @@ struct version_pair {
     bool is_script;
 };
 
-static bool have_same_bytes(const char *one, const char *other)
-{
-    int OPENED first = open(one, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-    int OPENED second = open(other, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-    return file_have_same_bytes(first, second);
-}
-
 /* Writes the folder of the version that has the binary FOLDER/bin/NAME. */
 static void find_version_folder(const char *binary, char folder[COSMOVISOR_PATH_MAX])
 {
@@ -63,7 +56,7 @@ static bool is_file_known(void *owner, const char *path)
         return true;
     text_fit(prepared, sizeof prepared, "%s/%s", pair->prepared, path);
     text_fit(current, sizeof current, "%s/%s", pair->current, path);
-    return have_same_bytes(prepared, current);
+    return file_paths_have_same_bytes(prepared, current);
 }
 
 /* Writes the path of the executable of the process that has the node's databases, and returns
@@ -80,8 +73,8 @@ bool unchanged_matches_binary(const struct cosmovisor *tree, const char *binary)
     char current[COSMOVISOR_PATH_MAX] = "", executable[PROC_PATH_MAX], start[3];
     if (cosmovisor_binary(tree, NULL, current, NULL))
         find_version_folder(current, pair.current);
-    if (!have_same_bytes(binary, current) &&
-        !have_same_bytes(binary, name_running_executable(tree, executable)))
+    if (!file_paths_have_same_bytes(binary, current) &&
+        !file_paths_have_same_bytes(binary, name_running_executable(tree, executable)))
         return false;
     find_version_folder(binary, pair.prepared);
     pair.is_script = disk_text(binary, start, sizeof start) && strcmp(start, "#!") == 0;

@@ -1,7 +1,6 @@
 /* Warns that a restore replaces the WAL, and prints how to put it back (restore_wal.h). */
 #include "node/command/restore_wal.h"
 
-#include <fcntl.h>
 #include <glob.h>
 #include <pwd.h>
 #include <stdio.h>
@@ -84,15 +83,6 @@ static void choose_wal_of_last_vote(const char *home, char path[PLACE_MAX])
     globfree(&found);
 }
 
-/* Returns whether the replaced file is what the restore has brought, as after a repeated restore.
- * Such a WAL has no further vote. */
-static bool equals_restored_file(const char *replaced, const char *live)
-{
-    int OPENED one = open(replaced, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-    int OPENED other = open(live, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-    return file_have_same_bytes(one, other);
-}
-
 /* Writes the words with which root runs a command as the home's owner, who can replace any folder
  * there by a link. Writes "" for any other user. */
 static const char *format_change_of_user(const char *home, char text[SHELL_TEXT_MAX])
@@ -125,7 +115,8 @@ void restore_advise_on_wal(const char *home, const char *replaced_folder)
         !find_replaced_file(replaced_folder, slash + 1, replaced))
         return;
     choose_wal_of_last_vote(home, replaced);
-    if (equals_restored_file(replaced, live))
+    /* A repeated restore can replace the backup's own WAL, which has no further vote. */
+    if (file_paths_have_same_bytes(replaced, live))
         return;
     *slash = '\0';
     (void)fflush(stdout);
