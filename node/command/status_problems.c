@@ -56,21 +56,6 @@ static const json_t *find_same_task(const json_t *status_json, const json_t *con
     return is_same ? task : NULL;
 }
 
-/* Returns whether the checklist has a second row for what the node lacks. The problem's text then
- * names both. The vote and the network are problems of their own. */
-static bool has_further_lack(const json_t *status_json, const json_t *task)
-{
-    const json_t *rows = json_object_get(json_object_get(status_json, CHECKLIST_KEY), "rows");
-    for (size_t i = 0; i < json_array_size(rows); i++) {
-        const json_t *row = json_array_get(rows, i);
-        const char *name = in_text(row, "name");
-        if (row != task && strcmp(in_text(row, "level"), "task") == 0 &&
-            strcmp(name, "vote") != 0 && strcmp(name, "network") != 0)
-            return true;
-    }
-    return false;
-}
-
 /* Returns whether the text ends with its only command, so that it gives no other way. */
 static bool has_one_way(const char *text)
 {
@@ -90,8 +75,8 @@ static void print_worst_problem(struct once *out, const json_t *status_json, con
     text_fit(text, sizeof text, "%s %s: %s", in_text(task, "name"), in_text(task, "state"),
              in_text(task, "reason"));
     bool is_halted = in_bool(json_object_get(status_json, "upgrade"), "stands");
-    bool does_task_suffice =
-        task && !is_halted && has_one_way(rest) && !has_further_lack(status_json, task);
+    bool lacks_more = checklist_has_further_lack(json_object_get(status_json, CHECKLIST_KEY), task);
+    bool does_task_suffice = task && !lacks_more && !is_halted && has_one_way(rest);
     once_print_problem(out, does_task_suffice ? text : rest);
     if (task)
         once_count_as_said(out, text);
