@@ -425,6 +425,19 @@ void once_print_clauses(struct once *once, const char *label, const char *text)
     }
 }
 
+void once_print_named_cause(struct once *once, const char *label, const char *name,
+                            const char *cause)
+{
+    char text[ONCE_LINE_MAX];
+    struct span known = {cause, strcspn(cause, ":;")};
+    text_fit(text, sizeof text, "%s: %.*s", name, (int)known.length, cause);
+    /* As a clause of its own, a new name does not make a known cause look new. */
+    bool is_only_name_new = is_said(once, known) && !once_has_words(once, text, strlen(text));
+    text_fit(text, sizeof text, "%s%s %s", name, is_only_name_new ? ", for the reason above;" : ":",
+             cause);
+    once_print_clauses(once, label, text);
+}
+
 /* --- a problem --- */
 
 static void print_remedy(struct once *once)

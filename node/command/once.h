@@ -45,6 +45,10 @@ bool once_print_news(struct once *once, const char *label, const char *text);
 /* Prints what is new in the text, with one clause on each line, and the label before the first. */
 void once_print_clauses(struct once *once, const char *label, const char *text);
 
+/* Prints "name: cause" in the same way. If only the name is new, it points to the cause above. */
+void once_print_named_cause(struct once *once, const char *label, const char *name,
+                            const char *cause);
+
 /* Prints what follows the headline of a problem: its cause under "why", its advice under "to do",
  * and once->remedy under "to type". */
 void once_print_problem(struct once *once, const char *text);

@@ -269,15 +269,10 @@ static void print_draw(struct once *out, const json_t *d, bool wanted)
 /* Prints the checklist's first row that needs the operator, without what a problem has said. */
 static void print_task(struct once *out, const json_t *task)
 {
-    const char *command = in_text(task, "command"), *reason = in_text(task, "reason");
-    char text[LINE_MAX_BYTES];
-    text_fit(text, sizeof text, "%s %s: %s", in_text(task, "name"), in_text(task, "state"), reason);
-    size_t name_end = strcspn(text, ":"), cause_length = strcspn(reason, ":;");
-    /* As a clause of its own, a new name does not make a known cause look new. */
-    if (once_has_words(out, reason, cause_length) &&
-        !once_has_words(out, text, name_end + strlen(": ") + cause_length))
-        text[name_end] = ';';
-    once_print_clauses(out, "to do", text);
+    const char *command = in_text(task, "command");
+    char name[LINE_MAX_BYTES];
+    text_fit(name, sizeof name, "%s %s", in_text(task, "name"), in_text(task, "state"));
+    once_print_named_cause(out, "to do", name, in_text(task, "reason"));
     if (*command && !once_has_command(out, command))
         once_print_fact(out, "", "`%s`", command);
 }

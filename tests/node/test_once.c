@@ -145,6 +145,20 @@ static void events_keep_their_subject_and_the_nodes_whole_line(void **state)
            "simd has exited; its last line: 3:05PM FATAL: no such table\n");
 }
 
+static void a_new_name_points_to_its_known_cause(void **state)
+{
+    (void)state;
+    begin(NULL);
+    once_print_clauses(&once, "why", "the disk has no room");
+    once_print_named_cause(&once, "to do", "host not ready", "the disk has no room; free 2 GB");
+    once_print_named_cause(&once, "to do", "binary missing", "the plan has no download");
+    once_print_named_cause(&once, "to do", "binary missing", "the plan has no download");
+    expect("why        the disk has no room\n"
+           "to do      host not ready, for the reason above\n"
+           "           free 2 GB\n"
+           "to do      binary missing: the plan has no download\n");
+}
+
 static void a_persons_words_are_neither_changed_nor_remembered(void **state)
 {
     (void)state;
@@ -422,6 +436,7 @@ int main(void)
         cmocka_unit_test(a_condition_in_its_own_clause_stays),
         cmocka_unit_test(a_command_alone_gets_no_second_line),
         cmocka_unit_test(events_keep_their_subject_and_the_nodes_whole_line),
+        cmocka_unit_test(a_new_name_points_to_its_known_cause),
         cmocka_unit_test(a_persons_words_are_neither_changed_nor_remembered),
         cmocka_unit_test(the_checklist_replaces_no_condition),
         cmocka_unit_test(the_checklist_hides_no_further_lack),
