@@ -5,7 +5,7 @@ from itertools import combinations, product
 import pytest
 
 from tests.chaos.history import Block, History, Status
-from tests.chaos.table.cells import DUES, TROUBLES, Cell, list_cells
+from tests.chaos.table.cells import DUES, TROUBLES, Cell, find_due, list_cells
 from tests.chaos.table.checks import Alert, Record, check_cell
 from tests.chaos.table.hosts import VARIED, choose_hosts
 
@@ -31,6 +31,16 @@ def test_only_impossible_pairs_are_missing():
         ("spare-dies", "others", "no"),
         ("jailed", "chain", "idle"),
     }
+
+
+def test_only_a_version_that_hangs_unseen_in_a_halt_gets_the_longest_wait():
+    waiting = {
+        (cell.situation, cell.trouble, others)
+        for cell, host in choose_hosts(0).items()
+        for others in VARIED["others"]
+        if find_due(cell, host | {"others": others}) is DUES["BLIND"]
+    }
+    assert waiting == {("upgrade", "hangs", "no")}
 
 
 def make_alert(at, state="begins"):
