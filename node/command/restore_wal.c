@@ -18,6 +18,8 @@
 #include "node/home/signing_state.h"
 #include "proto/base/shown.h"
 
+#define PATTERN_MAX (2 * PLACE_MAX) /* each character of a path can need an escape */
+
 /* A height that needs several rounds is rare while a chain produces blocks. */
 static bool has_signed_later_round(const char *home)
 {
@@ -58,29 +60,50 @@ static bool find_replaced_file(const char *folder, const char *head, char path[P
     return is_found;
 }
 
-/* Changes `path` to the same file of the WAL that was in use when the key last signed, which an
- * earlier restore can have replaced. A node writes a vote there right after the signing state, so
- * that is the oldest WAL that is not older than the state. */
-static void choose_wal_of_last_vote(const char *home, char path[PLACE_MAX])
+/* Appends text to a pattern of glob(), so that it matches only itself. */
+static void append_literal(char pattern[PATTERN_MAX], const char *text, size_t length)
 {
-    char pattern[PLACE_MAX];
-    glob_t found = {0};
+    char *end = pattern + strlen(pattern);
+    for (size_t i = 0; i < length; i++) {
+        if (strchr("*?[\\", text[i]))
+            *end++ = '\\';
+        *end++ = text[i];
+    }
+    *end = '\0';
+}
+
+/* Lists `path` and the same file of each WAL that an earlier restore has replaced. */
+static void list_replaced_files(const char *path, glob_t *found)
+{
+    char pattern[PATTERN_MAX] = "";
     const char *name = strstr(path, "/" BACKUP_REPLACED);
-    place_signed(home, pattern);
-    int64_t signed_ns = disk_read_mtime_ns(pattern), chosen_ns = INT64_MAX;
-    if (!name || place_signs_remotely(home))
-        return;
-    text_fit(pattern, sizeof pattern, "%.*s/" BACKUP_REPLACED "*%s", (int)(name - path), path,
-             strchr(name + 1, '/'));
-    size_t count = glob(pattern, 0, NULL, &found) == 0 ? found.gl_pathc : 0;
-    for (size_t i = 0; i < count; i++) {
-        int64_t modified_ns = disk_read_mtime_ns(found.gl_pathv[i]);
+    append_literal(pattern, path, name ? (size_t)(name - path) : strlen(path));
+    if (name) {
+        const char *rest = strchr(name + 1, '/');
+        size_t used = strlen(pattern);
+        text_fit(pattern + used, sizeof pattern - used, "/" BACKUP_REPLACED "*");
+        append_literal(pattern, rest, strlen(rest));
+    }
+    (void)glob(pattern, 0, NULL, found);
+}
+
+/* Returns the file of the WAL that was in use when the key last signed, or else `latest`. A node
+ * writes a vote there right after the signing state, so that is the oldest WAL that is not older
+ * than the state. */
+static const char *find_wal_of_last_vote(const char *home, const glob_t *found, const char *latest)
+{
+    char path[PLACE_MAX];
+    place_signed(home, path);
+    int64_t signed_ns = disk_read_mtime_ns(path), chosen_ns = INT64_MAX;
+    const char *chosen = latest;
+    for (size_t i = 0; i < found->gl_pathc; i++) {
+        int64_t modified_ns = disk_read_mtime_ns(found->gl_pathv[i]);
         if (modified_ns >= signed_ns && modified_ns < chosen_ns) {
             chosen_ns = modified_ns;
-            text_fit(path, PLACE_MAX, "%s", found.gl_pathv[i]);
+            chosen = found->gl_pathv[i];
         }
     }
-    globfree(&found);
+    return chosen;
 }
 
 /* Writes the words with which root runs a command as the home's owner, who can replace any folder
@@ -104,31 +127,55 @@ static const char *skip_home(const char *home, const char *path)
 }
 
 /* The WAL's older files can be hard links to the backup's, so they are not written into. */
-void restore_advise_on_wal(const char *home, const char *replaced_folder)
+static void print_copy_command(const char *home, const char *replaced, const char *live)
 {
-    char live[PLACE_MAX], replaced[PLACE_MAX], folder[PATH_MAX], words[4][SHELL_TEXT_MAX];
-    place_find_wal_file(home, live);
-    char *slash = strrchr(live, '/');
-    bool has_stayed = place_find_wal(home, folder) && strcmp(folder, replaced_folder) == 0;
-    bool may_need_wal = place_signs_remotely(home) || has_signed_later_round(home);
-    if (!may_need_wal || !*replaced_folder || has_stayed ||
-        !find_replaced_file(replaced_folder, slash + 1, replaced))
-        return;
-    choose_wal_of_last_vote(home, replaced);
-    /* A repeated restore can replace the backup's own WAL, which has no further vote. */
-    if (file_paths_have_same_bytes(replaced, live))
-        return;
-    *slash = '\0';
-    (void)fflush(stdout);
-    print_line(
-        stderr,
-        "if the chain is halted, the validator needs its WAL to vote: put it back before the node "
-        "starts, unless the validators have agreed to reset their signing states:");
+    char folder[PLACE_MAX], words[4][SHELL_TEXT_MAX];
+    text_fit(folder, sizeof folder, "%.*s", (int)(strrchr(live, '/') - live), live);
     (void)fprintf(
         stderr,
         "    env -C %s %ssh -c 'mkdir -p \"$1\" && cp -a --remove-destination \"$0\"* \"$1\"' "
         "%s %s\n",
         shell_quote_word(home, words[0]), format_change_of_user(home, words[1]),
         shell_quote_word(skip_home(home, replaced), words[2]),
-        shell_quote_word(skip_home(home, live), words[3]));
+        shell_quote_word(skip_home(home, folder), words[3]));
+}
+
+/* Prints a command for each WAL that can have the last vote. Only a remote signer knows when it
+ * has signed, so there that can be any. A repeated restore can replace the backup's own WAL, which
+ * has no further vote. */
+static void offer_wals(const char *home, const glob_t *found, const char *latest, const char *live)
+{
+    bool is_remote = place_signs_remotely(home);
+    const char *chosen = find_wal_of_last_vote(home, found, latest);
+    size_t count = 0;
+    (void)fflush(stdout);
+    for (size_t i = 0; i < found->gl_pathc; i++) {
+        const char *replaced = found->gl_pathv[i];
+        bool can_have_vote = is_remote || strcmp(replaced, chosen) == 0;
+        if (!can_have_vote || file_paths_have_same_bytes(replaced, live))
+            continue;
+        if (count++ == 0)
+            print_line(stderr, "if the chain is halted, the validator needs its WAL to vote: put "
+                               "it back before the node starts, unless the validators have agreed "
+                               "to reset their signing states:");
+        print_copy_command(home, replaced, live);
+    }
+    if (count > 1)
+        print_line(stderr, "run only the command with the time of the first restore in this halt, "
+                           "since that WAL has the votes");
+}
+
+void restore_advise_on_wal(const char *home, const char *replaced_folder)
+{
+    char live[PLACE_MAX], latest[PLACE_MAX], folder[PATH_MAX];
+    glob_t found = {0};
+    place_find_wal_file(home, live);
+    bool has_stayed = place_find_wal(home, folder) && strcmp(folder, replaced_folder) == 0;
+    bool may_need_wal = place_signs_remotely(home) || has_signed_later_round(home);
+    if (!may_need_wal || !*replaced_folder || has_stayed ||
+        !find_replaced_file(replaced_folder, strrchr(live, '/') + 1, latest))
+        return;
+    list_replaced_files(latest, &found);
+    offer_wals(home, &found, latest, live);
+    globfree(&found);
 }

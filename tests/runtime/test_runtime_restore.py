@@ -848,6 +848,7 @@ class Wal(Case):
         """Restores the backup, runs the command that it prints, and returns that command."""
         said = self.succeed("restore", "latest")
         (command,) = re.findall(r"unless the validators have agreed to reset.*\n(.*)", said)
+        self.assertEqual(said.count("env -C"), 1, said)
         subprocess.run(["sh", "-c", command], check=True)
         self.assertEqual((self.host.data / "cs.wal/wal").read_text(), "new wal")
         return command
@@ -868,8 +869,22 @@ class Wal(Case):
     def test_no_command_offers_the_wal_of_the_backup(self):
         host = self.fail_upgrade()
         (host.config / "config.toml").write_text('priv_validator_laddr = "tcp://127.0.0.1:26659"\n')
-        self.assertIn("env -C", self.succeed("restore", "latest"))
-        self.assertNotIn("WAL", self.succeed("restore", "latest"))
+        self.succeed("restore", "latest")
+        self.put_wal_back()
+
+    def test_a_remote_signer_gets_a_command_for_each_wal_that_can_have_its_votes(self):
+        host = self.fail_upgrade()
+        (host.config / "config.toml").write_text('priv_validator_laddr = "tcp://127.0.0.1:26659"\n')
+        wal = host.data / "cs.wal/wal"
+        self.assertNotIn("run only", self.succeed("restore", "latest"))
+        wal.write_text("it hangs")
+        said = self.succeed("restore", "latest")
+        self.assertIn("run only the command with the time of the first restore", said)
+        offered = []
+        for command in re.findall(r"env -C .*", said):
+            subprocess.run(["sh", "-c", command], check=True)
+            offered.append(wal.read_text())
+        self.assertCountEqual(offered, ["new wal", "it hangs"])
 
     def test_it_can_be_put_back_into_a_backup_that_has_none(self):
         host = self.fail_upgrade()
