@@ -167,6 +167,11 @@ bool once_has_words(const struct once *once, const char *text, size_t length)
     return is_said(once, (struct span){text, length});
 }
 
+bool once_has_cause(const struct once *once, const char *text)
+{
+    return is_said(once, take_until(text, ":;"));
+}
+
 bool once_has_command(const struct once *once, const char *command)
 {
     char quoted[ONCE_LINE_MAX];
@@ -429,11 +434,11 @@ void once_print_named_cause(struct once *once, const char *label, const char *na
                             const char *cause)
 {
     char text[ONCE_LINE_MAX];
-    struct span known = {cause, strcspn(cause, ":;")};
-    text_fit(text, sizeof text, "%s: %.*s", name, (int)known.length, cause);
+    text_fit(text, sizeof text, "%s: %.*s", name, (int)take_until(cause, ":;").length, cause);
     /* As a clause of its own, a new name does not make a known cause look new. */
-    bool is_only_name_new = is_said(once, known) && !once_has_words(once, text, strlen(text));
-    text_fit(text, sizeof text, "%s%s %s", name, is_only_name_new ? ", for the reason above;" : ":",
+    bool is_only_name_new =
+        once_has_cause(once, cause) && !once_has_words(once, text, strlen(text));
+    text_fit(text, sizeof text, "%s%s %s", name, is_only_name_new ? ", as said above;" : ":",
              cause);
     once_print_clauses(once, label, text);
 }

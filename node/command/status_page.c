@@ -293,9 +293,10 @@ static void print_checklist(struct once *out, const json_t *checklist)
         print_task(out, task);
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
         const json_t *row = checklist_find_row(checklist, names[i]);
-        bool is_ok = strcmp(in_text(row, "level"), "ok") == 0;
-        text_fit(text, sizeof text, "%s%s%s", is_ok ? "" : in_text(row, "state"), is_ok ? "" : ": ",
-                 in_text(row, "reason"));
+        const char *reason = in_text(row, "reason");
+        bool needs_state = strcmp(in_text(row, "level"), "ok") != 0 && !once_has_cause(out, reason);
+        text_fit(text, sizeof text, "%s%s%s", needs_state ? in_text(row, "state") : "",
+                 needs_state ? ": " : "", reason);
         if (row && row != task)
             (void)once_print_news(out, names[i], text);
     }

@@ -56,6 +56,24 @@ static const json_t *find_same_task(const json_t *status_json, const json_t *con
     return is_same ? task : NULL;
 }
 
+/* Returns whether the text has the reason or a detail of a row other than `task`. */
+static bool has_further_lack(const char *text, const json_t *status_json, const json_t *task)
+{
+    const json_t *rows = json_object_get(json_object_get(status_json, CHECKLIST_KEY), "rows");
+    bool has = false;
+    for (size_t i = 0; i < json_array_size(rows) && !has; i++) {
+        const json_t *row = json_array_get(rows, i), *details = json_object_get(row, "details");
+        if (row == task || strcmp(in_text(row, "level"), "ok") == 0)
+            continue;
+        has = has_headline(text, in_text(row, "reason"));
+        for (size_t j = 0; j < json_array_size(details) && !has; j++) {
+            const char *detail = json_string_value(json_array_get(details, j));
+            has = detail && has_headline(text, detail);
+        }
+    }
+    return has;
+}
+
 /* Returns whether the text ends with its only command, so that it gives no other way. */
 static bool has_one_way(const char *text)
 {
@@ -65,19 +83,24 @@ static bool has_one_way(const char *text)
 
 /* Prints the cause of the worst problem, whose headline is the verdict, and what to do. If the
  * checklist has that problem too, its shorter words serve, unless the advice is more than its
- * command, the node lacks more, or the chain has halted. Either way the lack is told once. */
+ * command, the text names a further lack, or the chain has halted. A text that names only further
+ * lacks follows those words, since the command is not for them. Either way a lack is told once. */
 static void print_worst_problem(struct once *out, const json_t *status_json, const json_t *concern,
                                 bool wants_details)
 {
     const json_t *task = wants_details ? NULL : find_same_task(status_json, concern);
     const char *rest = skip_headline(in_text(concern, "text"));
-    char since[MOMENT_MAX], text[ONCE_LINE_MAX];
+    const char *command = in_text(task, "command");
+    char since[MOMENT_MAX], text[ONCE_LINE_MAX], both[ONCE_LINE_MAX];
     text_fit(text, sizeof text, "%s %s: %s", in_text(task, "name"), in_text(task, "state"),
              in_text(task, "reason"));
     bool is_halted = in_bool(json_object_get(status_json, "upgrade"), "stands");
-    bool lacks_more = checklist_has_further_lack(json_object_get(status_json, CHECKLIST_KEY), task);
-    bool does_task_suffice = task && !lacks_more && !is_halted && has_one_way(rest);
-    once_print_problem(out, does_task_suffice ? text : rest);
+    bool lacks_more = task && has_further_lack(rest, status_json, task);
+    if (lacks_more && !strstr(rest, command))
+        rest = text_fit(both, sizeof both, "%s; `%s`; %s", text, command, rest);
+    else if (task && !lacks_more && !is_halted && has_one_way(rest))
+        rest = text;
+    once_print_problem(out, rest);
     if (task)
         once_count_as_said(out, text);
     if (*in_text(concern, "since"))

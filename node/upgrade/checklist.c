@@ -69,23 +69,6 @@ const json_t *checklist_find_row(const json_t *checklist, const char *name)
     return find_row_with(json_object_get(checklist, "rows"), "name", name);
 }
 
-/* The vote and the network get alerts of their own, so the one on an unready node omits them. */
-static bool is_lack_of_node(const json_t *row)
-{
-    const char *name = in_text(row, "name");
-    return strcmp(in_text(row, "level"), level_names[ROW_TASK]) == 0 && strcmp(name, "vote") != 0 &&
-           strcmp(name, "network") != 0;
-}
-
-bool checklist_has_further_lack(const json_t *checklist, const json_t *task)
-{
-    const json_t *rows = json_object_get(checklist, "rows");
-    for (size_t i = 0; i < json_array_size(rows); i++)
-        if (json_array_get(rows, i) != task && is_lack_of_node(json_array_get(rows, i)))
-            return true;
-    return false;
-}
-
 /* How a value of the report is shown. One without a state has no row. */
 struct wording {
     enum row_level level;

@@ -101,9 +101,6 @@ json_t *checklist_build(const struct checklist_facts *facts);
 const json_t *checklist_find_task(const json_t *checklist);
 const json_t *checklist_find_row(const json_t *checklist, const char *name);
 
-/* Returns whether a row other than `task` also keeps this node from being ready. */
-bool checklist_has_further_lack(const json_t *checklist, const json_t *task);
-
 /* --- checklist_facts.c --- */
 
 /* Returns the facts that follow from the report, which they borrow. `head` is the latest block, or

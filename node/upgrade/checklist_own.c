@@ -20,7 +20,7 @@ static void describe_tracked_binary(const struct agent *agent, struct checklist_
     facts->binary_state = ready_get_state(program->ready);
     if (ready_get_change(program->ready) == FETCH_REPLACED_DESPITE_CHECKSUM) {
         facts->binary_state = READY_UNFIT;
-        TEXT_SET(facts->binary.reason, "it was replaced after it had been prepared");
+        TEXT_SET(facts->binary.reason, "the binary was replaced after it had been prepared");
     } else if (facts->binary_state == READY_ABSENT && *program->trouble) {
         TEXT_SET(facts->binary.reason, "%s%s",
                  resource_explain_lack(&program->source, agent->settings),

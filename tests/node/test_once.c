@@ -154,7 +154,7 @@ static void a_new_name_points_to_its_known_cause(void **state)
     once_print_named_cause(&once, "to do", "binary missing", "the plan has no download");
     once_print_named_cause(&once, "to do", "binary missing", "the plan has no download");
     expect("why        the disk has no room\n"
-           "to do      host not ready, for the reason above\n"
+           "to do      host not ready, as said above\n"
            "           free 2 GB\n"
            "to do      binary missing: the plan has no download\n");
 }
@@ -214,6 +214,29 @@ static void the_checklist_hides_no_further_lack(void **state)
                 "'reason': 'the plan has no download', 'command': 'a b'}, {'name': 'vote', "
                 "'state': 'missing', 'level': 'task', 'reason': 'it has not voted'}]}}",
                 "binary missing: the plan has no download", "no such file");
+}
+
+#define NO_BINARY_ROW                                                                              \
+    "{'name': 'binary', 'state': 'missing', 'level': 'task', 'reason': 'the plan has no "          \
+    "download', 'command': 'a b'}"
+#define NO_ROOM_ROW                                                                                \
+    "{'name': 'host', 'state': 'not ready', 'level': 'task', 'reason': 'the disk is nearly "       \
+    "full: make room'}"
+
+static void two_lacks_stand_once_each(void **state)
+{
+    (void)state;
+    expect_page("{'concerns': [{'level': 'critical', 'kind': 'unready', 'remedy': 'a b', 'text': "
+                "'it is not ready: the disk is nearly full: make room'}], "
+                "'checklist': {'rows': [" NO_BINARY_ROW ", " NO_ROOM_ROW "]}}",
+                "why        binary missing: the plan has no download\n"
+                "to type    a b\n"
+                "also       the disk is nearly full: make room\n",
+                "not ready: the disk");
+    expect_page("{'concerns': [{'level': 'critical', 'kind': 'unready', 'remedy': 'a b', 'text': "
+                "'it is not ready: there is no such file; put it there: `a b`'}], "
+                "'checklist': {'rows': [" NO_BINARY_ROW ", " NO_ROOM_ROW "]}}",
+                "not ready: the disk is nearly full: make room", "no such file");
 }
 
 static void no_row_contradicts_a_different_one(void **state)
@@ -440,6 +463,7 @@ int main(void)
         cmocka_unit_test(a_persons_words_are_neither_changed_nor_remembered),
         cmocka_unit_test(the_checklist_replaces_no_condition),
         cmocka_unit_test(the_checklist_hides_no_further_lack),
+        cmocka_unit_test(two_lacks_stand_once_each),
         cmocka_unit_test(no_row_contradicts_a_different_one),
         cmocka_unit_test(what_is_over_is_named),
         cmocka_unit_test(explain_tells_the_last_request),
