@@ -254,7 +254,8 @@ static void on_refused(struct step *s)
     flight->refused = true;
     s->dirty = true;
     s->c->retry = instant_after(s->event->now, s->c->policy->retry_ms);
-    step_say(s, SAY_TX_REFUSED, flight->kind, s->event->refused.code);
+    step_say(s, s->event->refused.code ? SAY_TX_REFUSED : SAY_TX_UNSENT, flight->kind,
+             s->event->refused.code);
 }
 
 static void on_time(struct step *s)

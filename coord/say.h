@@ -76,7 +76,8 @@
     X(SAY_REPLACED_BEHIND, INFO, "starting the new request at once: this node is not in sync")     \
     X(SAY_FILLER, INFO,                                                                            \
       "block $h: the chain makes blocks only for transactions; sending one that changes nothing "  \
-      "($1 of at most $2)")
+      "($1 of at most $2)")                                                                        \
+    X(SAY_TX_UNSENT, UNUSUAL, "the $t has not reached the chain; sending it again")
 
 enum coord_line {
 #define LINE(name, level, text) name,
