@@ -536,8 +536,10 @@ class Commands(SupervisedCase):
             self.await_signing()
             self.agent.until(lambda status: status["runtime"]["health"] == "up", "it has started")
             broken.touch()
+        # The agent answers a failed check with a start at once, so "down" can be brief.
         self.agent.until(
-            lambda status: status["runtime"]["health"] == "down", "the health check fails"
+            lambda status: status["runtime"]["health"] in ("down", "starting"),
+            "the health check fails",
         )
         self.net.next_blocks(20, 1)
         self.assertNotIn("a different host signs", self.agent.log())
