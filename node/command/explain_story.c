@@ -309,6 +309,7 @@ void explain_print_story(FILE *out, const json_t *answer)
     const char *why = in_text(json_object_get(answer, "why"), "sentence");
     const struct story story = find_last_story(said);
     const char *day = in_text(story.opening, "time"), *result = describe_result(said, story);
+    once_count_as_said(&once, "`stagger explain` shows why"); /* an alert's words, which led here */
     print_request(&once, story);
     if (story.upgrade || !has_failed_step(said, story.first))
         failure = ""; /* it is that of an earlier turn */

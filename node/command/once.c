@@ -232,6 +232,11 @@ static bool is_rest_said(const struct once *once, const char *at, const char *en
     return true;
 }
 
+bool once_has_clauses(const struct once *once, const char *text)
+{
+    return once_has_cause(once, text) && is_rest_said(once, text, text + strlen(text));
+}
+
 /* Returns whether a neighbour that is printed needs the clause: one before it that it restricts, or
  * one after it that refers to it. */
 static bool is_needed(const struct once *once, struct span clause)
@@ -490,7 +495,7 @@ static const char *find_advice(const char *text)
         part = take_until(at, ":;.");
         bool is_bare_command =
             *at == '`' && at[part.length - 1] == '`' && at > text && at[-2] == ':';
-        if (at < quoted_end || !is_advice(part))
+        if (at < quoted_end || *at == '"' || !is_advice(part))
             continue;
         if (!is_bare_command)
             return at;

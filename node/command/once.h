@@ -62,6 +62,9 @@ bool once_has_words(const struct once *once, const char *text, size_t length);
 /* Returns whether the text's first part has been printed, which says what is wrong. */
 bool once_has_cause(const struct once *once, const char *text);
 
+/* Returns whether all of the text has been printed. */
+bool once_has_clauses(const struct once *once, const char *text);
+
 /* Returns whether this command has been printed. */
 bool once_has_command(const struct once *once, const char *command);
 

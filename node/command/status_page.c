@@ -266,39 +266,64 @@ static void print_draw(struct once *out, const json_t *d, bool wanted)
                              wanted ? format_permit_holder : format_unneeded_permit);
 }
 
-/* Prints the checklist's first row that needs the operator, without what a problem has said. */
-static void print_task(struct once *out, const json_t *task)
+/* Returns whether a problem has told what this row of the checklist is about. */
+static bool is_row_told(const struct once *out, const json_t *status_json, const json_t *row)
+{
+    const char *name = in_text(row, "name");
+    if (strcmp(in_text(row, "level"), "ok") == 0)
+        return false;
+    return (strcmp(name, "vote") == 0 && status_has_problem(status_json, MESSAGE_VOTE)) ||
+           (strcmp(name, "network") == 0 && checklist_is_task(row) &&
+            status_has_problem(status_json, MESSAGE_FEW_READY)) ||
+           once_has_clauses(out, in_text(row, "reason"));
+}
+
+/* Prints a row that needs the operator, without what a problem has said. */
+static void print_task(struct once *out, const json_t *status_json, const json_t *task)
 {
     const char *command = in_text(task, "command");
+    bool is_command_new = *command && !once_has_command(out, command);
     char name[LINE_MAX_BYTES];
+    if (!is_command_new && is_row_told(out, status_json, task))
+        return;
     text_fit(name, sizeof name, "%s %s", in_text(task, "name"), in_text(task, "state"));
     once_print_named_cause(out, "to do", name, in_text(task, "reason"));
     if (*command && !once_has_command(out, command))
         once_print_fact(out, "", "`%s`", command);
 }
 
-/* Prints the upgrade's title, the first row that needs the operator, and the few rows that tell
- * what happens without one. */
-static void print_checklist(struct once *out, const json_t *checklist)
+/* Prints a row that needs nothing from the operator now. */
+static void print_row(struct once *out, const json_t *status_json, const json_t *row)
+{
+    const char *reason = in_text(row, "reason");
+    char text[LINE_MAX_BYTES];
+    bool needs_state = strcmp(in_text(row, "level"), "ok") != 0 && !once_has_cause(out, reason);
+    text_fit(text, sizeof text, "%s%s%s", needs_state ? in_text(row, "state") : "",
+             needs_state ? ": " : "", reason);
+    if (!is_row_told(out, status_json, row))
+        (void)once_print_news(out, in_text(row, "name"), text);
+}
+
+/* Prints the upgrade's title, each row that needs the operator, and the few rows that tell what
+ * happens without one. */
+static void print_checklist(struct once *out, const json_t *status_json)
 {
     static const char *const names[] = {"host", "arming", "vote", "install", "network"};
-    const json_t *task = checklist_find_task(checklist);
+    const json_t *checklist = json_object_get(status_json, CHECKLIST_KEY),
+                 *rows = json_object_get(checklist, "rows");
     const char *install = in_text(checklist_find_row(checklist, "install"), "state");
     bool is_ready = in_bool(checklist, "ready") && strcmp(install, "failed") != 0 &&
                     strcmp(in_text(checklist, "phase"), "over") != 0;
-    char title[CHECKLIST_TITLE_MAX], text[LINE_MAX_BYTES];
+    char title[CHECKLIST_TITLE_MAX];
     once_print_fact(out, "upgrade", "%s%s", checklist_format_title(checklist, title),
                     is_ready ? ": the node is ready for it" : "");
-    if (task)
-        print_task(out, task);
+    for (size_t i = 0; i < json_array_size(rows); i++)
+        if (checklist_is_task(json_array_get(rows, i)))
+            print_task(out, status_json, json_array_get(rows, i));
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
         const json_t *row = checklist_find_row(checklist, names[i]);
-        const char *reason = in_text(row, "reason");
-        bool needs_state = strcmp(in_text(row, "level"), "ok") != 0 && !once_has_cause(out, reason);
-        text_fit(text, sizeof text, "%s%s%s", needs_state ? in_text(row, "state") : "",
-                 needs_state ? ": " : "", reason);
-        if (row && row != task)
-            (void)once_print_news(out, names[i], text);
+        if (row && !checklist_is_task(row))
+            print_row(out, status_json, row);
     }
 }
 
@@ -320,7 +345,7 @@ static void print_upgrade(struct once *out, const json_t *status_json)
     if (*time)
         due = strcmp(time, in_text(status_json, "head_time")) > 0 ? ", at " : ", due since ";
     if (has_rows)
-        print_checklist(out, checklist);
+        print_checklist(out, status_json);
     else if (json_is_object(upgrade))
         once_print_clauses(out, "upgrade", in_text(upgrade, "text"));
     else if (json_is_object(plan) && !*time && *proposed)

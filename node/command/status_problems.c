@@ -9,6 +9,7 @@
 #include "node/notify/message.h"
 #include "node/upgrade/checklist.h"
 #include "proto/base/shown.h"
+#include "proto/base/text.h"
 
 #define DAY_CHARS 10 /* "2026-11-21" */
 
@@ -46,20 +47,31 @@ static bool has_headline(const char *line, const char *text)
     return *headline && strstr(line, headline);
 }
 
-/* Returns the checklist's first row that needs the operator, if the problem is that same lack. */
+static const json_t *get_rows(const json_t *status_json)
+{
+    return json_object_get(json_object_get(status_json, CHECKLIST_KEY), "rows");
+}
+
+/* Returns the checklist's row that needs the operator for the same lack as the problem, or NULL. */
 static const json_t *find_same_task(const json_t *status_json, const json_t *concern)
 {
-    const json_t *task = checklist_find_task(json_object_get(status_json, CHECKLIST_KEY));
-    bool is_same = strcmp(in_text(concern, "kind"), message_kind_name(MESSAGE_UNREADY)) == 0 &&
-                   strcmp(in_text(task, "name"), "progress") != 0 && *in_text(task, "command") &&
-                   strcmp(in_text(task, "command"), in_text(concern, "remedy")) == 0;
-    return is_same ? task : NULL;
+    const json_t *rows = get_rows(status_json);
+    const char *remedy = in_text(concern, "remedy");
+    if (!*remedy || strcmp(in_text(concern, "kind"), message_kind_name(MESSAGE_UNREADY)) != 0)
+        return NULL;
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        const json_t *row = json_array_get(rows, i);
+        if (checklist_is_task(row) && strcmp(in_text(row, "name"), "progress") != 0 &&
+            strcmp(in_text(row, "command"), remedy) == 0)
+            return row;
+    }
+    return NULL;
 }
 
 /* Returns whether the text has the reason or a detail of a row other than `task`. */
 static bool has_further_lack(const char *text, const json_t *status_json, const json_t *task)
 {
-    const json_t *rows = json_object_get(json_object_get(status_json, CHECKLIST_KEY), "rows");
+    const json_t *rows = get_rows(status_json);
     bool has = false;
     for (size_t i = 0; i < json_array_size(rows) && !has; i++) {
         const json_t *row = json_array_get(rows, i), *details = json_object_get(row, "details");
@@ -74,49 +86,80 @@ static bool has_further_lack(const char *text, const json_t *status_json, const 
     return has;
 }
 
-/* Returns whether the text ends with its only command, so that it gives no other way. */
-static bool has_one_way(const char *text)
+/* Splits a problem's text behind its first command, if that is the task's and ends a clause.
+ * Returns the clauses that follow, or NULL. */
+static const char *split_at_command(const char *text, const json_t *task, char front[ONCE_LINE_MAX])
 {
-    const char *open = strchr(text, '`'), *close = open ? strchr(open + 1, '`') : NULL;
-    return close && !close[1];
+    const char *command = in_text(task, "command"), *open = strchr(text, '`');
+    if (!open || !text_starts_with(open + 1, command) || open[1 + strlen(command)] != '`')
+        return NULL;
+    const char *rest = open + strlen(command) + strlen("``");
+    text_fit(front, ONCE_LINE_MAX, "%.*s", (int)(rest - text), text);
+    return !*rest || *rest == ';' ? rest : NULL;
 }
 
-/* Prints the cause of the worst problem, whose headline is the verdict, and what to do. If the
- * checklist has that problem too, its shorter words serve, unless the advice is more than its
- * command, the text names a further lack, or the chain has halted. A text that names only further
- * lacks follows those words, since the command is not for them. Either way a lack is told once. */
+static const char *describe_task(const json_t *task, char text[ONCE_LINE_MAX])
+{
+    return text_fit(text, ONCE_LINE_MAX, "%s %s: %s", in_text(task, "name"), in_text(task, "state"),
+                    in_text(task, "reason"));
+}
+
+/* Returns what follows a problem's headline. Its lack gets the shorter words of `task`, unless
+ * there is other advice than the command, or the chain has halted. Further lacks keep their words.
+ * If the text has only those, the task comes first, since the command is not for them. */
+static const char *choose_words(const json_t *status_json, const json_t *concern,
+                                const json_t *task, char words[ONCE_LINE_MAX])
+{
+    const char *text = skip_headline(in_text(concern, "text")), *command = in_text(task, "command");
+    char lack[ONCE_LINE_MAX], front[ONCE_LINE_MAX];
+    if (!task)
+        return text;
+    describe_task(task, lack);
+    if (!strstr(text, command) && has_further_lack(text, status_json, task))
+        return text_fit(words, ONCE_LINE_MAX, "%s; `%s`; %s", lack, command, text);
+    const char *rest = split_at_command(text, task, front);
+    if (!rest || in_bool(json_object_get(status_json, "upgrade"), "stands") ||
+        has_further_lack(front, status_json, task) ||
+        (*rest && !has_further_lack(rest, status_json, task)))
+        return text;
+    return text_fit(words, ONCE_LINE_MAX, "%s; `%s`%s", lack, command, rest);
+}
+
+/* Prints what follows a problem's headline, which for the worst problem is the verdict. If the
+ * checklist has the same lack, that is not told again. */
+static void print_cause_and_advice(struct once *out, const json_t *status_json,
+                                   const json_t *concern, bool wants_details)
+{
+    const json_t *task = wants_details ? NULL : find_same_task(status_json, concern);
+    char words[ONCE_LINE_MAX];
+    const char *text = choose_words(status_json, concern, task, words);
+    if (concern == get_worst_concern(status_json))
+        once_print_problem(out, text);
+    else
+        once_print_clauses(out, "", text);
+    if (task)
+        once_count_as_said(out, describe_task(task, words));
+}
+
 static void print_worst_problem(struct once *out, const json_t *status_json, const json_t *concern,
                                 bool wants_details)
 {
-    const json_t *task = wants_details ? NULL : find_same_task(status_json, concern);
-    const char *rest = skip_headline(in_text(concern, "text"));
-    const char *command = in_text(task, "command");
-    char since[MOMENT_MAX], text[ONCE_LINE_MAX], both[ONCE_LINE_MAX];
-    text_fit(text, sizeof text, "%s %s: %s", in_text(task, "name"), in_text(task, "state"),
-             in_text(task, "reason"));
-    bool is_halted = in_bool(json_object_get(status_json, "upgrade"), "stands");
-    bool lacks_more = task && has_further_lack(rest, status_json, task);
-    if (lacks_more && !strstr(rest, command))
-        rest = text_fit(both, sizeof both, "%s; `%s`; %s", text, command, rest);
-    else if (task && !lacks_more && !is_halted && has_one_way(rest))
-        rest = text;
-    once_print_problem(out, rest);
-    if (task)
-        once_count_as_said(out, text);
+    char since[MOMENT_MAX];
+    print_cause_and_advice(out, status_json, concern, wants_details);
     if (*in_text(concern, "since"))
         once_print_fact(out, "since", "%s",
                         status_format_moment(status_json, in_text(concern, "since"), since));
 }
 
 static void print_further_problem(struct once *out, const json_t *status_json,
-                                  const json_t *concern)
+                                  const json_t *concern, bool wants_details)
 {
     const char *text = in_text(concern, "text");
     char since[MOMENT_MAX];
     once_print_fact(out, in_text(concern, "level"), "since %s: %.*s",
                     status_format_moment(status_json, in_text(concern, "since"), since),
                     (int)message_measure_first_clause(text), text);
-    once_print_clauses(out, "", skip_headline(text));
+    print_cause_and_advice(out, status_json, concern, wants_details);
 }
 
 void status_print_problems(struct once *out, const json_t *status_json, bool wants_details)
@@ -135,7 +178,7 @@ void status_print_problems(struct once *out, const json_t *status_json, bool wan
     else if (has_headline(verdict, why))
         once_print_clauses(out, "why", skip_headline(why));
     for (size_t i = 1; is_problem(json_array_get(list, i)); i++)
-        print_further_problem(out, status_json, json_array_get(list, i));
+        print_further_problem(out, status_json, json_array_get(list, i), wants_details);
 }
 
 void status_print_notes(struct once *out, const json_t *status_json)
@@ -185,4 +228,13 @@ void status_print_state(struct once *out, const json_t *status_json, const char 
     const char *said = strstr(verdict, state);
     if (*purpose || !said || strcmp(said, state) != 0 || is_problem(get_worst_concern(status_json)))
         once_print_fact(out, "state", "%s%s", state, purpose);
+}
+
+bool status_has_problem(const json_t *status_json, enum message_kind kind)
+{
+    const json_t *list = json_object_get(status_json, "concerns");
+    for (size_t i = 0; is_problem(json_array_get(list, i)); i++)
+        if (strcmp(in_text(json_array_get(list, i), "kind"), message_kind_name(kind)) == 0)
+            return true;
+    return false;
 }

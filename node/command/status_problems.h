@@ -6,6 +6,7 @@
 #include <jansson.h>
 
 #include "node/command/once.h"
+#include "node/notify/message.h"
 
 #define MOMENT_MAX 32
 
@@ -26,5 +27,8 @@ void status_print_past(struct once *out, const json_t *status_json, bool wants_d
 
 /* Prints the state, unless a verdict without a problem ends with it. */
 void status_print_state(struct once *out, const json_t *status_json, const char *purpose);
+
+/* Returns whether status_print_problems() prints a problem of this kind. */
+bool status_has_problem(const json_t *status_json, enum message_kind kind);
 
 #endif

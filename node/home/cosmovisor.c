@@ -23,6 +23,7 @@
 #include "node/base/disk.h"
 #include "node/base/durable.h"
 #include "node/base/file.h"
+#include "node/base/shell.h"
 #include "node/home/root_command.h"
 #include "proto/base/encoding.h"
 #include "proto/base/input.h"
@@ -374,13 +375,15 @@ static bool binary_at(const struct cosmovisor *tree, const char *folder,
     return true;
 }
 
-/* The line that puts it there, unless a shell would read the name otherwise. */
+/* Appends the line that puts it there. */
 static void say_bring(const char *version, struct fault *fault)
 {
     size_t used = strlen(fault->text);
-    if (strcmp(version, COSMOVISOR_GENESIS) != 0 && text_is_word(version) &&
-        used + strlen(version) + sizeof BRING < sizeof fault->text)
-        snprintf(fault->text + used, sizeof fault->text - used, BRING, version);
+    char quoted[SHELL_TEXT_MAX];
+    const char *name = shell_quote_word(version, quoted);
+    if (strcmp(version, COSMOVISOR_GENESIS) != 0 && !strchr(version, '`') &&
+        used + strlen(name) + sizeof BRING < sizeof fault->text)
+        snprintf(fault->text + used, sizeof fault->text - used, BRING, name);
 }
 
 bool cosmovisor_binary(const struct cosmovisor *tree, const char *version,

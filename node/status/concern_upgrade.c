@@ -284,8 +284,9 @@ static void report_upgrade_trial(const struct halt_summary *summary,
         return;
     const char *transactions = plan->ladder.transactions;
     snprintf(text, sizeof text,
-             "upgrade %s can be rolled back until block %" PRIu64 ": if it fails, everything since "
-             "the halt is lost%s%s",
+             "upgrade %s can be rolled back until block %" PRIu64
+             ": that would lose everything since "
+             "the halt%s%s",
              summary->name, plan->ladder.proof, *transactions ? "; transactions are " : "",
              transactions);
     add_event_concern(all, MESSAGE_TRIAL, MESSAGE_INFO, summary->name, text);

@@ -59,6 +59,11 @@ static const json_t *find_row_with(const json_t *rows, const char *key, const ch
     return NULL;
 }
 
+bool checklist_is_task(const json_t *row)
+{
+    return strcmp(in_text(row, "level"), level_names[ROW_TASK]) == 0;
+}
+
 const json_t *checklist_find_task(const json_t *checklist)
 {
     return find_row_with(json_object_get(checklist, "rows"), "level", level_names[ROW_TASK]);

@@ -97,6 +97,9 @@ struct checklist_facts {
 /* Returns the key checklist as a new value (JSON.md), which is null in CHECKLIST_NONE. */
 json_t *checklist_build(const struct checklist_facts *facts);
 
+/* Returns whether the row needs the operator. */
+bool checklist_is_task(const json_t *row);
+
 /* Returns the first row that needs the operator, or the row with this name; or else NULL. */
 const json_t *checklist_find_task(const json_t *checklist);
 const json_t *checklist_find_row(const json_t *checklist, const char *name);

@@ -232,8 +232,9 @@ void checklist_add_own_facts(const struct agent *agent, struct checklist_facts *
 
     /* A binary that is untried for lack of a confirmation, or of a plan, needs nothing else. */
     bool is_unaccepted = facts->binary_state == READY_UNTRIED && !agent->upgrade->timed;
-    bool is_lacking = (facts->binary_state == READY_ABSENT || facts->binary_state == READY_UNFIT) &&
-                      (agent->upgrade->timed || at_height_lacks_version(agent));
+    bool is_lacking =
+        (facts->binary_state == READY_ABSENT || facts->binary_state == READY_UNFIT) &&
+        (agent->upgrade->timed || upgrade->lacks_binary || at_height_lacks_version(agent));
     if (runtime_driver(agent->settings)->starts)
         facts->replacement = versions_advise(agent, name);
     if (upgrade->turn == REPORT_TURN_FAILED && agent->runtime)

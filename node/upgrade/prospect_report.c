@@ -22,7 +22,7 @@ static const struct cause {
     {OUTLOOK_BLOCKING, "blocks", "paused or jailed without a YES vote",
      "; the plan is safe only with each back in the set: `stagger unpause` there, or `stagger tx "
      "unpause` without an agent"},
-    {OUTLOOK_FAILED, "rehearsal", "failed rehearsal", "; each needs a fixed binary"},
+    {OUTLOOK_FAILED, "rehearsal", "failed rehearsal", "; those hosts need a fixed binary"},
     {OUTLOOK_OTHER_RELEASE, "release", "different release", ""}, /* write_releases() has it */
     {OUTLOOK_UNCONFIRMED, "unconfirmed", "not confirmed", "; each runs `stagger upgrade go`"},
     {OUTLOOK_UNPREPARED, "unprepared", "binary or host not ready",

@@ -239,6 +239,39 @@ static void two_lacks_stand_once_each(void **state)
                 "not ready: the disk is nearly full: make room", "no such file");
 }
 
+static void each_task_stands_once(void **state)
+{
+    (void)state;
+    expect_page("{'concerns': [{'level': 'critical', 'text': 'it is down'}, {'level': 'warning', "
+                "'kind': 'unready', 'remedy': 'a b', 'text': 'it is not ready: there is no such "
+                "file; put it there: `a b`; the disk is nearly full: make room'}], "
+                "'checklist': {'name': 'v2', 'rows': [" NO_BINARY_ROW ", " NO_ROOM_ROW
+                ", {'name': 'confirmation', 'state': 'missing', 'level': 'task', 'reason': "
+                "'it does not start without it', 'command': 'c d'}]}}",
+                "           binary missing: the plan has no download\n"
+                "           `a b`\n"
+                "           the disk is nearly full: make room\n"
+                "state      \n"
+                "upgrade    v2\n"
+                "to do      confirmation missing: it does not start without it\n"
+                "           `c d`\n",
+                "no such file");
+    expect_page("{'concerns': [{'level': 'warning', 'kind': 'few-ready', 'text': 'the network will "
+                "not continue after v2'}], 'checklist': {'rows': [{'name': 'network', 'state': "
+                "'not ready', 'level': 'task', 'reason': 'the network will not continue'}]}}",
+                "will not continue after v2", "not ready");
+}
+
+static void a_line_of_the_node_is_no_advice(void **state)
+{
+    (void)state;
+    begin("tail log");
+    once_print_problem(&once, "\"ERR wrong hash\" (`tail log`); keep this node running");
+    expect("why        \"ERR wrong hash\"\n"
+           "to do      keep this node running\n"
+           "to type    tail log\n");
+}
+
 static void no_row_contradicts_a_different_one(void **state)
 {
     (void)state;
@@ -464,6 +497,8 @@ int main(void)
         cmocka_unit_test(the_checklist_replaces_no_condition),
         cmocka_unit_test(the_checklist_hides_no_further_lack),
         cmocka_unit_test(two_lacks_stand_once_each),
+        cmocka_unit_test(each_task_stands_once),
+        cmocka_unit_test(a_line_of_the_node_is_no_advice),
         cmocka_unit_test(no_row_contradicts_a_different_one),
         cmocka_unit_test(what_is_over_is_named),
         cmocka_unit_test(explain_tells_the_last_request),

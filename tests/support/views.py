@@ -44,9 +44,19 @@ class Views:
     page: dict[str, Any]
     fleet: dict[str, Any]
     fleet_text: str
+    concerns: list[dict[str, Any]]
 
     def get_row(self, name: str) -> Row:
         return next(row for row in self.checklist["rows"] if row["name"] == name)
+
+    def is_task_told(self, row: str, state: str, command: str) -> bool:
+        """Returns whether `status` has the task's name or cause, or else a problem about it."""
+        cause = re.split(r"[:;] ", self.get_row(row)["reason"])[0]
+        kind = {"vote": "vote", "network": "few-ready"}.get(row)
+        return any(words in self.status for words in (f"{row} {state}", cause)) or any(
+            concern["kind"] == kind or (command and concern.get("remedy") == command)
+            for concern in self.concerns
+        )
 
     def check(self) -> None:
         """Asserts that all views show the checklist of the JSON status."""
@@ -64,12 +74,10 @@ class Views:
             for row, state, _, command in verdicts:
                 assert re.search(rf"(?m)^ +{row} +{state}  +\S", text), (row, text)
                 assert command in text, (command, text)
-        tasks = [verdict for verdict in verdicts if verdict[2] == "task"]
-        # Status can leave out the name of a task whose command is that of its worst problem.
-        to_type = re.findall(r"(?m)^to type +(\S.*)$", self.status)
-        if tasks and tasks[0][0] != "progress" and tasks[0][3] not in to_type:
-            assert f"{tasks[0][0]} {tasks[0][1]}" in self.status, self.status
-        assert not tasks or tasks[0][3] in self.status, self.status
+        for row, state, level, command in verdicts:
+            if level == "task":
+                assert command in self.status, (command, self.status)
+                assert row == "progress" or self.is_task_told(row, state, command), self.status
         if self.checklist["ready"] is False:
             assert any(verdict[2] != "ok" for verdict in verdicts), verdicts
 
@@ -94,6 +102,7 @@ def expect_rows(agent: Agent, phase: str, **states: str | None) -> Views:
             read_page_state(url),
             json.loads(run_fleet(url, "--json"))["agents"][0],
             run_fleet(url, "--text"),
+            agent.status()["concerns"],
         )
         return (
             views if list_verdicts(agent.status()["checklist"]) == list_verdicts(before) else None
