@@ -416,6 +416,12 @@ class SlowReaders(Case):
     """More hostile members than an agent has connections for, with records of all to ask for."""
     COUNT = 120
 
+    def wait_until_read(self):
+        """Requests that pile up unread take memory too, and this test is about the answers."""
+        read = None
+        while read != (read := self.victim.show()["bytes_in"]):
+            time.sleep(0.01)
+
     def test_readers(self):
         feeder, last = self.member(self.COUNT - 1), self.COUNT - 2
         plan = "of-sixty-four-bytes".ljust(64, "-")
@@ -428,7 +434,7 @@ class SlowReaders(Case):
         for i in range(200):
             for attacker in slow:
                 attacker.send(frame(WANT, wanted))
-            self.victim.show()  # it has read them, or would end the connections
+            self.wait_until_read()  # or it would end the connections
             if i % 50 == 0:
                 self.spread(1)
         self.assertTrue(self.wait_shown("bytes_out", before + SLOW * 100_000))
