@@ -22,6 +22,8 @@ SCRIPTS = {
     "fleet_height": "tests.fleet.height --validators 4 --kills 0",
     "fleet_height_all": "tests.fleet.height",
     "fleet_host_faults": "tests.fleet.host_faults",
+    # With this seed, the others launch before the host with a different genesis has alerted.
+    "fleet_lone_genesis": "tests.fleet.host_faults --seed 848256 --upgrades 1",
     "fleet_judge_test": "tests.fleet.judge_test",
     "fleet_kills": "tests.fleet.kills --validators 10 --kills 50 --faults 15",
     "fleet_kills_all": "tests.fleet.kills",
