@@ -147,22 +147,24 @@ static void offer_wals(const char *home, const glob_t *found, const char *latest
 {
     bool is_remote = place_signs_remotely(home);
     const char *chosen = find_wal_of_last_vote(home, found, latest);
-    size_t count = 0;
+    bool has_offer = false, has_earlier = false;
     (void)fflush(stdout);
     for (size_t i = 0; i < found->gl_pathc; i++) {
         const char *replaced = found->gl_pathv[i];
         bool can_have_vote = is_remote || strcmp(replaced, chosen) == 0;
         if (!can_have_vote || file_paths_have_same_bytes(replaced, live))
             continue;
-        if (count++ == 0)
+        if (!has_offer)
             print_line(stderr, "if the chain is halted, the validator needs its WAL to vote: put "
                                "it back before the node starts, unless the validators have agreed "
                                "to reset their signing states:");
         print_copy_command(home, replaced, live);
+        has_offer = true;
+        has_earlier |= strcmp(replaced, latest) != 0;
     }
-    if (count > 1)
+    if (is_remote && has_earlier)
         print_line(stderr, "run only the command with the time of the first restore in this halt, "
-                           "since that WAL has the votes");
+                           "since that WAL has the votes; if there is no such command, run none");
 }
 
 void restore_advise_on_wal(const char *home, const char *replaced_folder)

@@ -870,6 +870,7 @@ class Wal(Case):
         host = self.fail_upgrade()
         (host.config / "config.toml").write_text('priv_validator_laddr = "tcp://127.0.0.1:26659"\n')
         self.succeed("restore", "latest")
+        self.assertIn("if there is no such command, run none", self.succeed("restore", "latest"))
         self.put_wal_back()
 
     def test_a_remote_signer_gets_a_command_for_each_wal_that_can_have_its_votes(self):
