@@ -20,10 +20,10 @@ static struct alert_case choose_case(const struct upgrade_report *upgrade)
     const struct diagnosis_facts *facts = &upgrade->facts;
     bool is_critical = diagnosis->level == DIAGNOSIS_CRITICAL;
     bool is_hindered = facts->need != NEEDS_NOTHING || facts->defect != DEFECT_NONE;
-    /* A different genesis stays one case when the others go on without this node. */
-    if (facts->dispute == DISPUTE_GENESIS && (diagnosis->situation == SITUATION_DISAGREEMENT ||
-                                              diagnosis->situation == SITUATION_BEHIND))
+    if (diagnosis->situation == SITUATION_DISAGREEMENT && facts->dispute == DISPUTE_GENESIS)
         return (struct alert_case){MESSAGE_DIGEST, ""};
+    if (diagnosis->situation == SITUATION_BEHIND && facts->dispute == DISPUTE_GENESIS)
+        return (struct alert_case){MESSAGE_DIGEST, "!"}; /* the same case, which has got worse */
     if (diagnosis->situation == SITUATION_DISAGREEMENT ||
         diagnosis->situation == SITUATION_CANNOT_VOTE || diagnosis->advice == ADVISE_FIX_OR_LOSE)
         return (struct alert_case){MESSAGE_HALTED, "!"};
