@@ -272,9 +272,9 @@ static bool is_row_told(const struct once *out, const json_t *status_json, const
     const char *name = in_text(row, "name");
     if (strcmp(in_text(row, "level"), "ok") == 0)
         return false;
-    return (strcmp(name, "vote") == 0 && status_has_problem(status_json, MESSAGE_VOTE)) ||
+    return (strcmp(name, "vote") == 0 && status_has_upgrade_problem(status_json, MESSAGE_VOTE)) ||
            (strcmp(name, "network") == 0 && checklist_is_task(row) &&
-            status_has_problem(status_json, MESSAGE_FEW_READY)) ||
+            status_has_upgrade_problem(status_json, MESSAGE_FEW_READY)) ||
            once_has_clauses(out, in_text(row, "reason"));
 }
 

@@ -39,12 +39,12 @@ static const char *skip_headline(const char *text)
     return rest + (*rest ? strlen(": ") : 0);
 }
 
-/* Returns whether the line has the first clause of the text. */
-static bool has_headline(const char *line, const char *text)
+/* Returns where the line has the first clause of the text, or NULL. */
+static const char *find_headline(const char *line, const char *text)
 {
     char headline[ONCE_LINE_MAX];
     text_fit(headline, sizeof headline, "%.*s", (int)message_measure_first_clause(text), text);
-    return *headline && strstr(line, headline);
+    return *headline ? strstr(line, headline) : NULL;
 }
 
 static const json_t *get_rows(const json_t *status_json)
@@ -68,33 +68,38 @@ static const json_t *find_same_task(const json_t *status_json, const json_t *con
     return NULL;
 }
 
-/* Returns whether the text has the reason or a detail of a row other than `task`. */
-static bool has_further_lack(const char *text, const json_t *status_json, const json_t *task)
+static const char *choose_earlier(const char *one, const char *other)
+{
+    return one && (!other || one < other) ? one : other;
+}
+
+/* Returns where the text first has the reason or a detail of a row other than `task`, or NULL. */
+static const char *find_further_lack(const char *text, const json_t *status_json,
+                                     const json_t *task)
 {
     const json_t *rows = get_rows(status_json);
-    bool has = false;
-    for (size_t i = 0; i < json_array_size(rows) && !has; i++) {
+    const char *found = NULL;
+    for (size_t i = 0; i < json_array_size(rows); i++) {
         const json_t *row = json_array_get(rows, i), *details = json_object_get(row, "details");
         if (row == task || strcmp(in_text(row, "level"), "ok") == 0)
             continue;
-        has = has_headline(text, in_text(row, "reason"));
-        for (size_t j = 0; j < json_array_size(details) && !has; j++) {
+        found = choose_earlier(found, find_headline(text, in_text(row, "reason")));
+        for (size_t j = 0; j < json_array_size(details); j++) {
             const char *detail = json_string_value(json_array_get(details, j));
-            has = detail && has_headline(text, detail);
+            found = choose_earlier(found, find_headline(text, detail ? detail : ""));
         }
     }
-    return has;
+    return found;
 }
 
-/* Splits a problem's text behind its first command, if that is the task's and ends a clause.
- * Returns the clauses that follow, or NULL. */
-static const char *split_at_command(const char *text, const json_t *task, char front[ONCE_LINE_MAX])
+/* Returns the clauses after the text's first command, if that is `command` and ends a clause; or
+ * else NULL. */
+static const char *skip_command(const char *text, const char *command)
 {
-    const char *command = in_text(task, "command"), *open = strchr(text, '`');
+    const char *open = strchr(text, '`');
     if (!open || !text_starts_with(open + 1, command) || open[1 + strlen(command)] != '`')
         return NULL;
     const char *rest = open + strlen(command) + strlen("``");
-    text_fit(front, ONCE_LINE_MAX, "%.*s", (int)(rest - text), text);
     return !*rest || *rest == ';' ? rest : NULL;
 }
 
@@ -104,41 +109,72 @@ static const char *describe_task(const json_t *task, char text[ONCE_LINE_MAX])
                     in_text(task, "reason"));
 }
 
-/* Returns what follows a problem's headline. Its lack gets the shorter words of `task`, unless
- * there is other advice than the command, or the chain has halted. Further lacks keep their words.
- * If the text has only those, the task comes first, since the command is not for them. */
-static const char *choose_words(const json_t *status_json, const json_t *concern,
-                                const json_t *task, char words[ONCE_LINE_MAX])
+/* Returns whether the text has the last part of the row's reason, which is the cause itself. */
+static bool has_cause(const char *text, const json_t *row)
 {
-    const char *text = skip_headline(in_text(concern, "text")), *command = in_text(task, "command");
-    char lack[ONCE_LINE_MAX], front[ONCE_LINE_MAX];
-    if (!task)
+    const char *part = in_text(row, "reason");
+    while (strstr(part, ": "))
+        part = strstr(part, ": ") + strlen(": ");
+    return *part && strstr(text, part);
+}
+
+/* Returns the text with the task's command before the further lacks, since it is not for them. */
+static const char *add_command(const char *text, const char *further, const json_t *task,
+                               char words[ONCE_LINE_MAX])
+{
+    const char *command = in_text(task, "command");
+    char lack[ONCE_LINE_MAX];
+    if (!has_cause(text, task))
+        return text_fit(words, ONCE_LINE_MAX, "%s; `%s`; %s", describe_task(task, lack), command,
+                        text);
+    if (further - text < 2 || further[-2] != ';')
         return text;
-    describe_task(task, lack);
-    if (!strstr(text, command) && has_further_lack(text, status_json, task))
-        return text_fit(words, ONCE_LINE_MAX, "%s; `%s`; %s", lack, command, text);
-    const char *rest = split_at_command(text, task, front);
-    if (!rest || in_bool(json_object_get(status_json, "upgrade"), "stands") ||
-        has_further_lack(front, status_json, task) ||
-        (*rest && !has_further_lack(rest, status_json, task)))
+    return text_fit(words, ONCE_LINE_MAX, "%.*s`%s`; %s", (int)(further - text), text, command,
+                    further);
+}
+
+/* Returns what follows a problem's headline. What is simply missing gets the shorter words of
+ * `task`, unless there is other advice than the command, or the chain has halted. Further lacks
+ * keep their words. */
+static const char *choose_words(const json_t *status_json, const char *text, const json_t *task,
+                                char words[ONCE_LINE_MAX])
+{
+    const char *command = in_text(task, "command");
+    const char *further = find_further_lack(text, status_json, task);
+    char lack[ONCE_LINE_MAX];
+    if (further && !strstr(text, command))
+        return add_command(text, further, task, words);
+    const char *rest = skip_command(text, command);
+    if (!rest || (further ? further < rest : *rest != '\0') ||
+        strcmp(in_text(task, "state"), "missing") != 0 ||
+        in_bool(json_object_get(status_json, "upgrade"), "stands"))
         return text;
-    return text_fit(words, ONCE_LINE_MAX, "%s; `%s`%s", lack, command, rest);
+    return text_fit(words, ONCE_LINE_MAX, "%s; `%s`%s", describe_task(task, lack), command, rest);
 }
 
 /* Prints what follows a problem's headline, which for the worst problem is the verdict. If the
- * checklist has the same lack, that is not told again. */
+ * checklist has the same lacks, they are not told again. */
 static void print_cause_and_advice(struct once *out, const json_t *status_json,
                                    const json_t *concern, bool wants_details)
 {
     const json_t *task = wants_details ? NULL : find_same_task(status_json, concern);
-    char words[ONCE_LINE_MAX];
-    const char *text = choose_words(status_json, concern, task, words);
+    const char *text = skip_headline(in_text(concern, "text"));
+    char words[ONCE_LINE_MAX], lack[ONCE_LINE_MAX];
+    if (task)
+        text = choose_words(status_json, text, task, words);
     if (concern == get_worst_concern(status_json))
         once_print_problem(out, text);
     else
         once_print_clauses(out, "", text);
-    if (task)
-        once_count_as_said(out, describe_task(task, words));
+    if (!task)
+        return;
+    if (!once_has_command(out, in_text(task, "command")))
+        once_print_fact(out, "", "`%s`", in_text(task, "command"));
+    for (size_t i = 0; i < json_array_size(get_rows(status_json)); i++) {
+        const json_t *row = json_array_get(get_rows(status_json), i);
+        if (row == task || (checklist_is_task(row) && has_cause(text, row)))
+            once_count_as_said(out, describe_task(row, lack));
+    }
 }
 
 static void print_worst_problem(struct once *out, const json_t *status_json, const json_t *concern,
@@ -173,9 +209,9 @@ void status_print_problems(struct once *out, const json_t *status_json, bool wan
     once_print_fact(out, "verdict", "%s", verdict);
     if (is_problem(worst))
         print_worst_problem(out, status_json, worst, wants_details);
-    else if (has_headline(verdict, in_text(worst, "text")))
+    else if (find_headline(verdict, in_text(worst, "text")))
         once_print_problem(out, skip_headline(in_text(worst, "text")));
-    else if (has_headline(verdict, why))
+    else if (find_headline(verdict, why))
         once_print_clauses(out, "why", skip_headline(why));
     for (size_t i = 1; is_problem(json_array_get(list, i)); i++)
         print_further_problem(out, status_json, json_array_get(list, i), wants_details);
@@ -188,7 +224,7 @@ void status_print_notes(struct once *out, const json_t *status_json)
     status_verdict_write(status_json, verdict, sizeof verdict);
     for (size_t i = 0; i < json_array_size(list); i++) {
         const json_t *concern = json_array_get(list, i);
-        if (!is_problem(concern) && (i > 0 || !has_headline(verdict, in_text(concern, "text"))))
+        if (!is_problem(concern) && (i > 0 || !find_headline(verdict, in_text(concern, "text"))))
             once_print_clauses(out, "note", in_text(concern, "text"));
     }
 }
@@ -230,11 +266,13 @@ void status_print_state(struct once *out, const json_t *status_json, const char 
         once_print_fact(out, "state", "%s%s", state, purpose);
 }
 
-bool status_has_problem(const json_t *status_json, enum message_kind kind)
+bool status_has_upgrade_problem(const json_t *status_json, enum message_kind kind)
 {
-    const json_t *list = json_object_get(status_json, "concerns");
-    for (size_t i = 0; is_problem(json_array_get(list, i)); i++)
-        if (strcmp(in_text(json_array_get(list, i), "kind"), message_kind_name(kind)) == 0)
+    const json_t *list = json_object_get(status_json, "concerns"), *concern;
+    const char *name = in_text(json_object_get(status_json, CHECKLIST_KEY), "name");
+    for (size_t i = 0; is_problem(concern = json_array_get(list, i)); i++)
+        if (strcmp(in_text(concern, "kind"), message_kind_name(kind)) == 0 &&
+            strstr(in_text(concern, "text"), name))
             return true;
     return false;
 }

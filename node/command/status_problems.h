@@ -28,7 +28,8 @@ void status_print_past(struct once *out, const json_t *status_json, bool wants_d
 /* Prints the state, unless a verdict without a problem ends with it. */
 void status_print_state(struct once *out, const json_t *status_json, const char *purpose);
 
-/* Returns whether status_print_problems() prints a problem of this kind. */
-bool status_has_problem(const json_t *status_json, enum message_kind kind);
+/* Returns whether status_print_problems() prints a problem of this kind that names the checklist's
+ * upgrade. */
+bool status_has_upgrade_problem(const json_t *status_json, enum message_kind kind);
 
 #endif

@@ -76,13 +76,12 @@ bool advise_vote(const struct agent *agent, struct advice *advice)
     const struct query_plan *plan = &ballot->plan;
     turns_time(chain_upgrade_time(plan), time);
     bool is_over = ballot->scheduled || plan->vote_over;
-    bool is_ahead = agent_now().ms < chain_upgrade_time(plan).ms;
     advice->remedy = is_over ? (struct shell_line){.count = 0} : advice_build_vote_command(plan);
     if (is_over)
         snprintf(text, size,
                  "upgrade %s comes at %s, and voting has ended without this validator's YES: %s",
                  name_shorten(plan->name).text, time,
-                 agent->core.own.status == COORD_IS_PAUSED && is_ahead
+                 agent->core.own.status == COORD_IS_PAUSED && !agent->follow.halted
                      ? "it is paused, and the agent has to return it before: start its node"
                      : "it takes no turn before the upgrade, and the chain pauses it then until "
                        "the upgrade is installed");

@@ -262,6 +262,26 @@ static void each_task_stands_once(void **state)
                 "will not continue after v2", "not ready");
 }
 
+static void an_unfit_binary_keeps_its_causes_and_its_command(void **state)
+{
+    (void)state;
+    expect_page("{'concerns': [{'level': 'warning', 'kind': 'unready', 'remedy': 'a b', 'text': "
+                "'it is not ready: a library is missing; it was replaced: bring it with `a b`'}], "
+                "'checklist': {'rows': [{'name': 'binary', 'state': 'unfit', 'level': 'task', "
+                "'reason': 'it was replaced', 'command': 'a b'}]}}",
+                "a library is missing", "binary unfit");
+    expect_page("{'concerns': [{'level': 'critical', 'text': 'it is down'}, {'level': 'warning', "
+                "'kind': 'unready', 'remedy': 'a b', 'text': 'it is not ready: a library is "
+                "missing'}], 'checklist': {'rows': [{'name': 'binary', 'state': 'unfit', 'level': "
+                "'task', 'reason': 'a library is missing', 'command': 'a b'}]}}",
+                "a library is missing\n           `a b`\nstate", "binary unfit");
+    expect_page("{'concerns': [{'level': 'warning', 'kind': 'unready', 'remedy': 'a b', 'text': "
+                "'it is not ready: a library is missing; the disk is nearly full: make room'}], "
+                "'checklist': {'rows': [{'name': 'binary', 'state': 'unfit', 'level': 'task', "
+                "'reason': 'a library is missing', 'command': 'a b'}, " NO_ROOM_ROW "]}}",
+                "a library is missing\nto type    a b\nalso       the disk", "binary unfit");
+}
+
 static void a_line_of_the_node_is_no_advice(void **state)
 {
     (void)state;
@@ -498,6 +518,7 @@ int main(void)
         cmocka_unit_test(the_checklist_hides_no_further_lack),
         cmocka_unit_test(two_lacks_stand_once_each),
         cmocka_unit_test(each_task_stands_once),
+        cmocka_unit_test(an_unfit_binary_keeps_its_causes_and_its_command),
         cmocka_unit_test(a_line_of_the_node_is_no_advice),
         cmocka_unit_test(no_row_contradicts_a_different_one),
         cmocka_unit_test(what_is_over_is_named),

@@ -36,6 +36,13 @@ def list_verdicts(checklist: dict[str, Any] | None) -> list[tuple[str, ...]]:
     return [(row["name"], row["state"], row["level"], row.get("command") or "") for row in rows]
 
 
+def has_last_words(status: str, problem: str) -> bool:
+    """Returns whether `status` has the end of the problem's headline. It rewords the beginning, and
+    a time in the headline moves."""
+    headline = re.split(r"[:;] |, which ", problem)[0]
+    return " ".join(headline.split()[-3:]) in status
+
+
 @dataclass
 class Views:
     checklist: dict[str, Any]
@@ -51,11 +58,12 @@ class Views:
 
     def is_task_told(self, row: str, state: str, command: str) -> bool:
         """Returns whether `status` has the task's name or cause, or else a problem about it."""
-        cause = re.split(r"[:;] ", self.get_row(row)["reason"])[0]
+        cause = re.split(r"[:;] ", self.get_row(row)["reason"])[-1]
         kind = {"vote": "vote", "network": "few-ready"}.get(row)
         return any(words in self.status for words in (f"{row} {state}", cause)) or any(
             concern["kind"] == kind or (command and concern.get("remedy") == command)
             for concern in self.concerns
+            if concern["level"] != "info" and has_last_words(self.status, concern["text"])
         )
 
     def check(self) -> None:
@@ -74,6 +82,7 @@ class Views:
             for row, state, _, command in verdicts:
                 assert re.search(rf"(?m)^ +{row} +{state}  +\S", text), (row, text)
                 assert command in text, (command, text)
+        assert not re.search(r"(?m)^upgrade .*\n +`", self.status), self.status
         for row, state, level, command in verdicts:
             if level == "task":
                 assert command in self.status, (command, self.status)
