@@ -285,8 +285,7 @@ static void report_upgrade_trial(const struct halt_summary *summary,
     const char *transactions = plan->ladder.transactions;
     snprintf(text, sizeof text,
              "upgrade %s can be rolled back until block %" PRIu64
-             ": that would lose everything since "
-             "the halt%s%s",
+             ": that would lose everything since the halt%s%s",
              summary->name, plan->ladder.proof, *transactions ? "; transactions are " : "",
              transactions);
     add_event_concern(all, MESSAGE_TRIAL, MESSAGE_INFO, summary->name, text);
