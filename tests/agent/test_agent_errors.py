@@ -633,7 +633,7 @@ class Vote(Case):
         agent.talk("pause", reason="a test")
         self.explains(agent, "no-yes-vote", "has not voted YES", "stagger tx vote --proposal 1 --option yes")
         self.assertIn("has not voted YES", agent.command("ok-to-stop")[1])
-        self.assertIn("NOT voted YES", agent.command("status")[1])
+        self.assertEqual(agent.command("status")[1].lower().count("not voted yes"), 1)
         accounts[0].send(vote(accounts[0], 1))
         agent.until(lambda s: s["plan"]["voted_yes"], "the vote is seen")
 

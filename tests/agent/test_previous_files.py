@@ -81,8 +81,9 @@ class ReplacedByHand(Case):
         self.type("stagger pause --reason patch --force --wait")
         self.make_binary("v1.5.9").rename(binary)
         self.type("stagger unpause --wait")
-        # The agent asks its node once a second, so the first signature can come before that news.
-        world.agents[0].until(lambda status: not status["node"]["catching_up"], "it is in sync")
+        # The agent judges once a second whether the files work, and status does not show that.
+        since = time.monotonic()
+        poll(lambda: time.monotonic() - since > 2, "the agent has judged")
         self.assert_patch_is_undone("hotfix", binary)
 
     def test_a_patch_does_not_return_to_what_has_signed_nothing(self):
