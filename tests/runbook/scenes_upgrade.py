@@ -200,7 +200,8 @@ def proposal_in_its_vote(world: World) -> None:
     world.ready()
 
 
-@scene("check_early_version", says="already runs the version", limit_s=400, chains=("cosmos",))
+# One of four may go in each epoch, and several draws in a row can pass this validator over.
+@scene("check_early_version", says="already runs the version", limit_s=1200, chains=("cosmos",))
 def version_runs_before_its_vote(world: World) -> None:
     """The operator has installed the release as a patch, and then someone proposes it."""
     net = world.devnet()
