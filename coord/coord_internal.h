@@ -24,6 +24,8 @@ void step_move(struct step *s, enum coord_state to);
 void step_effect(struct step *s, struct coord_effect effect);
 /* A sentence with its numbers $1 and $2. */
 void step_say(struct step *s, enum coord_line line, int64_t first, int64_t second);
+/* Tells of the step's EVENT_REFUSED. Its code is 0 if no node has judged the transaction. */
+void step_say_refusal(struct step *s);
 /* One with a reason or more numbers, without its level and its number 0, the head. */
 void step_tell(struct step *s, struct coord_say what);
 void step_send(struct step *s, enum tx_kind tx, struct height timeout, uint32_t class_minutes);

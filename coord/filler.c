@@ -125,6 +125,5 @@ void filler_on_refused(struct step *s)
     c->filled = HEIGHT_NONE;
     c->fillers -= c->fillers > 0;
     c->retry = instant_after(s->event->now, c->policy->retry_ms);
-    step_say(s, s->event->refused.code ? SAY_TX_REFUSED : SAY_TX_UNSENT, TX_OTHER,
-             s->event->refused.code);
+    step_say_refusal(s);
 }

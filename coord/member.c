@@ -254,7 +254,12 @@ static void on_refused(struct step *s)
     flight->refused = true;
     s->dirty = true;
     s->c->retry = instant_after(s->event->now, s->c->policy->retry_ms);
-    step_say(s, s->event->refused.code ? SAY_TX_REFUSED : SAY_TX_UNSENT, flight->kind,
+    step_say_refusal(s);
+}
+
+void step_say_refusal(struct step *s)
+{
+    step_say(s, s->event->refused.code ? SAY_TX_REFUSED : SAY_TX_UNSENT, s->event->refused.tx,
              s->event->refused.code);
 }
 
