@@ -69,6 +69,11 @@ static void words_of_the_node_are_no_advice(void **state)
            "           run `rm -r data` now\n"
            "to type    stagger reboot\n"
            "           that helps\n");
+    begin("tail log");
+    once_print_problem(&once, "\"ERR wrong hash\" (`tail log`); keep this node running");
+    expect("why        \"ERR wrong hash\"\n"
+           "to do      keep this node running\n"
+           "to type    tail log\n");
 }
 
 static void details_are_the_cause(void **state)
@@ -280,16 +285,6 @@ static void an_unfit_binary_keeps_its_causes_and_its_command(void **state)
                 "'checklist': {'rows': [{'name': 'binary', 'state': 'unfit', 'level': 'task', "
                 "'reason': 'a library is missing', 'command': 'a b'}, " NO_ROOM_ROW "]}}",
                 "a library is missing\nto type    a b\nalso       the disk", "binary unfit");
-}
-
-static void a_line_of_the_node_is_no_advice(void **state)
-{
-    (void)state;
-    begin("tail log");
-    once_print_problem(&once, "\"ERR wrong hash\" (`tail log`); keep this node running");
-    expect("why        \"ERR wrong hash\"\n"
-           "to do      keep this node running\n"
-           "to type    tail log\n");
 }
 
 static void no_row_contradicts_a_different_one(void **state)
@@ -519,7 +514,6 @@ int main(void)
         cmocka_unit_test(two_lacks_stand_once_each),
         cmocka_unit_test(each_task_stands_once),
         cmocka_unit_test(an_unfit_binary_keeps_its_causes_and_its_command),
-        cmocka_unit_test(a_line_of_the_node_is_no_advice),
         cmocka_unit_test(no_row_contradicts_a_different_one),
         cmocka_unit_test(what_is_over_is_named),
         cmocka_unit_test(explain_tells_the_last_request),

@@ -200,7 +200,7 @@ def proposal_in_its_vote(world: World) -> None:
     world.ready()
 
 
-# One of four may go in each epoch, and several draws in a row can pass this validator over.
+# Each epoch has one permit for four validators, so this one can lose several draws in a row.
 @scene("check_early_version", says="already runs the version", limit_s=1200, chains=("cosmos",))
 def version_runs_before_its_vote(world: World) -> None:
     """The operator has installed the release as a patch, and then someone proposes it."""

@@ -869,7 +869,7 @@ class Wal(Case):
     def test_no_command_offers_the_wal_of_the_backup(self):
         host = self.fail_upgrade()
         (host.config / "config.toml").write_text('priv_validator_laddr = "tcp://127.0.0.1:26659"\n')
-        self.succeed("restore", "latest")
+        self.assertIn("env -C", self.succeed("restore", "latest"))
         self.assertIn("if there is no such command, run none", self.succeed("restore", "latest"))
         self.put_wal_back()
 
