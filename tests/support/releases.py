@@ -9,7 +9,7 @@ from pathlib import Path
 from tests import SOURCE
 from tests.support.net import skip
 
-LAST_RELEASE = "1847fea"
+LAST_RELEASE = "abc33c5"
 OLDER_RELEASES = (
     "5add8b7",
     "3651e96",
@@ -19,6 +19,7 @@ OLDER_RELEASES = (
     "6ac7082",
     "b18bf1b",
     "df68e01",
+    "1847fea",
 )
 # As the preset `package` has them. The first packages needed neither.
 PACKAGE_OPTIONS = ("-DSTAGGER_PORTABLE=ON", "-DCMAKE_INSTALL_PREFIX=/usr")
