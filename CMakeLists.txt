@@ -100,7 +100,7 @@ endif()
 find_package(PkgConfig REQUIRED)
 set(THREADS_PREFER_PTHREAD_FLAG ON)
 find_package(Threads REQUIRED)
-pkg_check_modules(LIBCRYPTO REQUIRED IMPORTED_TARGET libcrypto>=3.0)
+pkg_check_modules(LIBCRYPTO REQUIRED IMPORTED_TARGET libcrypto>=3.0.7) # for RIPEMD-160
 pkg_check_modules(SODIUM REQUIRED IMPORTED_TARGET libsodium>=1.0.18)
 pkg_check_modules(ZLIB REQUIRED IMPORTED_TARGET zlib)
 pkg_check_modules(YAJL REQUIRED IMPORTED_TARGET yajl>=2.1)
@@ -119,12 +119,16 @@ foreach(name CZMQ ZMQ)
     set_target_properties(PkgConfig::${name} PROPERTIES
         INTERFACE_COMPILE_OPTIONS "" INTERFACE_INCLUDE_DIRECTORIES "${${name}_INCLUDEDIR}")
 endforeach()
-# jq has no file for pkg-config in Debian 12.
-find_library(JQ_LIBRARY jq REQUIRED)
-find_path(JQ_INCLUDE jq.h REQUIRED)
-add_library(JQ::JQ UNKNOWN IMPORTED GLOBAL)
-set_target_properties(JQ::JQ PROPERTIES
-    IMPORTED_LOCATION "${JQ_LIBRARY}" INTERFACE_INCLUDE_DIRECTORIES "${JQ_INCLUDE}")
+# Makes the target NAME::NAME for a library that has no file for pkg-config in Debian 12.
+function(import_library name library header)
+    find_library(${name}_LIBRARY ${library} REQUIRED)
+    find_path(${name}_INCLUDE ${header} REQUIRED)
+    add_library(${name}::${name} UNKNOWN IMPORTED GLOBAL)
+    set_target_properties(${name}::${name} PROPERTIES
+        IMPORTED_LOCATION "${${name}_LIBRARY}" INTERFACE_INCLUDE_DIRECTORIES "${${name}_INCLUDE}")
+endfunction()
+import_library(JQ jq jq.h)
+import_library(UNISTRING unistring unistr.h)
 pkg_check_modules(LIBSYSTEMD REQUIRED IMPORTED_TARGET libsystemd>=247)
 set(STAGGER_MPI_FOUND OFF)
 if(STAGGER_MPI STREQUAL "AUTO")

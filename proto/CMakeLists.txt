@@ -106,4 +106,5 @@ target_include_directories(stagger_proto
 target_link_libraries(stagger_proto
     PUBLIC stagger_coord
     PRIVATE PkgConfig::PROTOBUF_C PkgConfig::SECP256K1 PkgConfig::LIBCRYPTO PkgConfig::SODIUM PkgConfig::JANSSON PkgConfig::ZLIB
+            UNISTRING::UNISTRING
 )

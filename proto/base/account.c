@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include <openssl/evp.h>
-#include <openssl/provider.h>
 #include <secp256k1.h>
 
 static void sha256(const void *data, size_t size, uint8_t hash[HASH_SIZE])
@@ -14,34 +13,12 @@ static void sha256(const void *data, size_t size, uint8_t hash[HASH_SIZE])
     assert(done);
 }
 
-static bool ripemd160(OSSL_LIB_CTX *library, const uint8_t *data, size_t size,
-                      uint8_t hash[ACCOUNT_ADDRESS_SIZE])
-{
-    EVP_MD *ripemd = EVP_MD_fetch(library, "RIPEMD160", NULL);
-    bool done = ripemd && EVP_Digest(data, size, hash, NULL, ripemd, NULL) == 1;
-    EVP_MD_free(ripemd);
-    return done;
-}
-
-/* OpenSSL 3.0 before 3.0.7 keeps RIPEMD-160 in its legacy provider, which is loaded nowhere else. */
-static bool ripemd160_legacy(const uint8_t *data, size_t size, uint8_t hash[ACCOUNT_ADDRESS_SIZE])
-{
-    OSSL_LIB_CTX *library = OSSL_LIB_CTX_new();
-    OSSL_PROVIDER *legacy = library ? OSSL_PROVIDER_load(library, "legacy") : NULL;
-    bool done = legacy && ripemd160(library, data, size, hash);
-    if (legacy)
-        OSSL_PROVIDER_unload(legacy);
-    OSSL_LIB_CTX_free(library);
-    return done;
-}
-
 void account_address(const uint8_t public_key[ACCOUNT_PUBLIC_SIZE],
                      uint8_t address[ACCOUNT_ADDRESS_SIZE])
 {
     uint8_t hash[HASH_SIZE];
     sha256(public_key, ACCOUNT_PUBLIC_SIZE, hash);
-    bool done =
-        ripemd160(NULL, hash, sizeof hash, address) || ripemd160_legacy(hash, sizeof hash, address);
+    bool done = EVP_Digest(hash, sizeof hash, address, NULL, EVP_ripemd160(), NULL) == 1;
     assert(done);
 }
 

@@ -1,14 +1,17 @@
 /* Detects text encodings, converts to UTF-8, and normalizes whitespace and line ends. */
 #include "proto/base/text.h"
 
+#include <assert.h>
+#include <endian.h>
 #include <stdio.h>
 #include <string.h>
 
+#include <unictype.h>
+#include <unistr.h>
+
 #define SAVE_AS_UTF8 "save the file as UTF-8"
-#define HIGH_FIRST 0xd800u /* UTF-16 surrogates; a pair encodes a character above U+FFFF */
-#define LOW_FIRST 0xdc00u
-#define LOW_LAST 0xdfffu
-#define REPLACEMENT 0xfffdu
+#define UTF8_CHARACTER_MAX 4 /* bytes */
+#define INCOMPLETE (-2)      /* libunistring's result if a text ends within a character */
 
 /* --- detecting the file type and encoding --- */
 
@@ -70,74 +73,41 @@ enum text_encoding text_mark(const char *text, size_t size, size_t *mark)
 
 size_t text_character(const char *text, size_t size, uint32_t *number)
 {
-    static const uint32_t least[] = {0, 0, 0x80, 0x800, 0x10000};
-    const uint8_t *bytes = (const uint8_t *)text;
-    uint8_t lead = size > 0 ? bytes[0] : 0xff;
-    size_t length = 2;
-    if (lead < 0x80)
-        length = 1;
-    else if (lead >= 0xf0)
-        length = 4;
-    else if (lead >= 0xe0)
-        length = 3;
-    if ((lead >= 0x80 && lead < 0xc2) || lead > 0xf4 || length > size)
+    ucs4_t decoded;
+    int length = size > 0 ? u8_mbtoucr(&decoded, (const uint8_t *)text, size) : INCOMPLETE;
+    if (length < 0)
         return 0;
-    uint32_t value = length == 1 ? lead : lead & (0x7fu >> length);
-    for (size_t i = 1; i < length; i++) {
-        if ((bytes[i] & 0xc0) != 0x80)
-            return 0;
-        value = value << 6 | (bytes[i] & 0x3fu);
-    }
-    if (value < least[length] || value > 0x10ffff || (value >= HIGH_FIRST && value <= LOW_LAST))
-        return 0;
-    *number = value;
-    return length;
+    *number = decoded;
+    return (size_t)length;
 }
 
 size_t text_character_write(uint32_t number, char *out)
 {
-    if (number < 0x80) {
-        out[0] = (char)number;
-        return 1;
-    }
-    size_t length = 4;
-    if (number < 0x800)
-        length = 2;
-    else if (number < 0x10000)
-        length = 3;
-    for (size_t i = length - 1; i > 0; i--) {
-        out[i] = (char)(0x80 | (number & 0x3f));
-        number >>= 6;
-    }
-    out[0] = (char)(0xf00u >> length | number);
-    return length;
+    int length = u8_uctomb((uint8_t *)out, number, UTF8_CHARACTER_MAX);
+    assert(length > 0);
+    return (size_t)length;
 }
 
-static uint32_t read_utf16_unit(enum text_encoding encoding, const char *text)
+size_t text_count_characters(const char *text)
 {
-    uint8_t first = (uint8_t)text[0], second = (uint8_t)text[1];
-    return encoding == TEXT_UTF16_BIG ? (uint32_t)first << 8 | second
-                                      : (uint32_t)second << 8 | first;
+    return u8_mbsnlen((const uint8_t *)text, strlen(text));
 }
 
 size_t text_from_utf16(enum text_encoding encoding, const char *text, size_t size, char *out,
                        size_t *left)
 {
     size_t used = 0, at = 0;
-    while (size - at >= 2) {
-        uint32_t number = read_utf16_unit(encoding, text + at);
-        if (number >= HIGH_FIRST && number < LOW_FIRST) {
-            if (size - at < 4)
-                break;
-            uint32_t low = read_utf16_unit(encoding, text + at + 2);
-            bool pair = low >= LOW_FIRST && low <= LOW_LAST;
-            number =
-                pair ? 0x10000 + ((number - HIGH_FIRST) << 10) + (low - LOW_FIRST) : REPLACEMENT;
-            at += pair ? 2 : 0;
-        } else if (number >= LOW_FIRST && number <= LOW_LAST) {
-            number = REPLACEMENT;
-        }
-        at += 2;
+    while (size - at >= sizeof(uint16_t)) {
+        uint16_t units[2];
+        size_t count = size - at >= sizeof units ? 2 : 1;
+        memcpy(units, text + at, count * sizeof *units);
+        for (size_t i = 0; i < count; i++)
+            units[i] = encoding == TEXT_UTF16_BIG ? be16toh(units[i]) : le16toh(units[i]);
+        ucs4_t number; /* It is U+FFFD for an unpaired surrogate. */
+        int taken = u16_mbtoucr(&number, units, count);
+        if (taken == INCOMPLETE)
+            break;
+        at += (taken > 0 ? (size_t)taken : 1) * sizeof *units;
         used += text_character_write(number, out + used);
     }
     *left = size - at;
@@ -168,11 +138,7 @@ static bool looks_like_utf16(const char *text, size_t size)
 
 bool text_is_utf8(const char *text, size_t size)
 {
-    uint32_t number;
-    size_t at = 0;
-    for (size_t length = 1; at < size && length > 0; at += length)
-        length = text_character(text + at, size - at, &number);
-    return at == size;
+    return u8_check((const uint8_t *)text, size) == NULL;
 }
 
 uint32_t text_odd_line(const char *text, size_t size)
@@ -191,10 +157,12 @@ uint32_t text_odd_line(const char *text, size_t size)
 
 static bool is_unicode_space(uint32_t c)
 {
-    return c == ' ' || c == '\t' || c == '\n' || c == '\r' || c == 0xa0 || c == 0x1680 ||
-           (c >= 0x2000 && c <= 0x200a) || c == 0x202f || c == 0x205f || c == 0x3000;
+    return c == '\t' || c == '\n' || c == '\r' ||
+           uc_is_general_category_withtable(c, UC_CATEGORY_MASK_Zs);
 }
 
+/* Returns whether a web page or a chat can leave this code point unseen in copied text. The list
+ * is fixed, since it decides which passphrase opens a stored key. */
 static bool is_invisible(uint32_t c)
 {
     return c == 0xad || (c >= 0x200b && c <= 0x200f) || (c >= 0x202a && c <= 0x202e) ||

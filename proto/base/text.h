@@ -77,8 +77,11 @@ size_t text_from_utf16(enum text_encoding encoding, const char *text, size_t siz
 /* Decodes the first UTF-8 character into *number. Returns its length, or 0 if it is not valid. */
 size_t text_character(const char *text, size_t size, uint32_t *number);
 
-/* Encodes a code point as UTF-8. Returns the number of bytes, at most 4. */
+/* Encodes a code point, which must not be a surrogate, as UTF-8. Returns the number of bytes, at
+ * most 4. */
 size_t text_character_write(uint32_t number, char *out);
+
+size_t text_count_characters(const char *text);
 
 /* Hashes a message without its numbers, so that messages that differ only in heights or times
  * match. */

@@ -70,24 +70,17 @@ static bool number_take(struct reader *reader, int digits, int min, int max, int
     return *number >= min && *number <= max;
 }
 
-/* Days since 1970-01-01. Years are counted from March, so that the leap day is their last one. */
-static int64_t days_of(int64_t year, int64_t month, int64_t day)
+/* Reads a date, and sets the seconds from 1970 to its midnight. */
+static bool day_take(struct reader *reader, int64_t *seconds)
 {
-    int64_t shifted = (month + 9) % 12, y = year - (month <= 2);
-    return 365 * y + y / 4 - y / 100 + y / 400 + (153 * shifted + 2) / 5 + day - 1 - 719468;
-}
-
-static bool day_take(struct reader *reader, int64_t *days)
-{
-    static const int lengths[] = {31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
     int year, month, day;
     if (!number_take(reader, 4, 1, 9999, &year) || !take(reader, "-") ||
         !number_take(reader, 2, 1, 12, &month) || !take(reader, "-") ||
         !number_take(reader, 2, 1, 31, &day))
         return false;
-    bool leap = year % 4 == 0 && (year % 100 != 0 || year % 400 == 0);
-    *days = days_of(year, month, day);
-    return day <= lengths[month - 1] + (month == 2 && leap);
+    struct tm date = {.tm_year = year - 1900, .tm_mon = month - 1, .tm_mday = day};
+    *seconds = timegm(&date);
+    return date.tm_mday == day; /* timegm() moves a day that the month lacks into the next one. */
 }
 
 static bool decimals_take(struct reader *reader, int32_t *nanos)
@@ -127,16 +120,16 @@ static bool zone_take(struct reader *reader, struct utc_time *time)
 bool utc_read(const char *text, size_t length, struct utc_time *time)
 {
     struct reader reader = {text, text + length};
-    int64_t days;
+    int64_t midnight;
     int hour, minute, second = 0;
     *time = (struct utc_time){0};
-    if (!day_take(&reader, &days) || !take(&reader, "Tt ") ||
+    if (!day_take(&reader, &midnight) || !take(&reader, "Tt ") ||
         !number_take(&reader, 2, 0, 23, &hour) || !take(&reader, ":") ||
         !number_take(&reader, 2, 0, 59, &minute) ||
         (take(&reader, ":") && (!number_take(&reader, 2, 0, 59, &second) ||
                                 (take(&reader, ".") && !decimals_take(&reader, &time->nanos)))))
         return false;
-    time->seconds = days * 86400 + (hour * 60 + minute) * 60 + second;
+    time->seconds = midnight + (hour * 60 + minute) * 60 + second;
     return zone_take(&reader, time);
 }
 

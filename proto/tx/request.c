@@ -112,9 +112,7 @@ static bool resource_check(const struct tx_resource *resource, struct fault *fau
 /* Checks the memo of a plan, which is limited in characters and not in bytes. */
 static bool check_plan_memo(const char *memo, struct fault *fault)
 {
-    size_t count = 0;
-    for (const char *at = memo; at && *at; at++)
-        count += ((unsigned char)*at & 0xc0) != 0x80;
+    size_t count = memo ? text_count_characters(memo) : 0;
     if (count > PLAN_MEMO_CHARACTERS)
         return fault_set(fault, "plan's memo: %zu characters; expected 0 to %d", count,
                          PLAN_MEMO_CHARACTERS);

@@ -102,34 +102,6 @@ static bool looks_like_validator_list(const char *text)
 
 /* --- parsing the text --- */
 
-/* Returns the text if it is UTF-8. Otherwise frees it and returns a conversion from Windows-1252,
- * which spreadsheets still save. Updates *size. */
-static char *convert_to_utf8(char *text, size_t *size)
-{
-    static const uint16_t unlike_latin[32] = {
-        0x20AC, 0x81,   0x201A, 0x192,  0x201E, 0x2026, 0x2020, 0x2021, 0x2C6,  0x2030, 0x160,
-        0x2039, 0x152,  0x8D,   0x17D,  0x8F,   0x90,   0x2018, 0x2019, 0x201C, 0x201D, 0x2022,
-        0x2013, 0x2014, 0x2DC,  0x2122, 0x161,  0x203A, 0x153,  0x9D,   0x17E,  0x178};
-    if (text_is_utf8(text, *size))
-        return text;
-    char *wide = array_new(3, *size + 1), *to = wide;
-    for (size_t i = 0; i < *size; i++) {
-        unsigned c = (unsigned char)text[i];
-        c = c >= 0x80 && c < 0xA0 ? unlike_latin[c - 0x80] : c;
-        if (c >= 0x800) {
-            *to++ = (char)(0xE0 | c >> 12);
-            *to++ = (char)(0x80 | (c >> 6 & 0x3F));
-        } else if (c >= 0x80) {
-            *to++ = (char)(0xC0 | c >> 6);
-        }
-        *to++ = (char)(c < 0x80 ? c : 0x80 | (c & 0x3F));
-    }
-    *to = '\0';
-    *size = (size_t)(to - wide);
-    free(text);
-    return wide;
-}
-
 /* Returns an upper estimate of the memory that the values of a JSON text take. */
 static size_t estimate_json_memory(const char *text)
 {
@@ -297,8 +269,11 @@ static bool read_validator_list(const struct file_job *job, int descriptor, stru
     size_t size;
     snprintf(path, sizeof path, "/dev/fd/%d", descriptor);
     bool good = input_text(path, ROWS_FILE_MAX, false, &text, &size, why);
-    if (good) {
-        text = convert_to_utf8(text, &size);
+    uint32_t odd_line = good ? text_odd_line(text, size) : 0;
+    if (odd_line) {
+        good = input_fail(why, "line %" PRIu32 ": " TEXT_NOT_UTF8, odd_line);
+        free(text);
+    } else if (good) {
         uint32_t gap = remove_zero_bytes(text, &size, job->reading);
         if (gap)
             reading_add_doubt(

@@ -31,6 +31,7 @@ LIBRARIES = {
     "libonig": ("onig", "Kosako", "BSD-2-Clause"),
     "libsecp256k1": ("secp256k1", "Pieter Wuille", "MIT"),
     "libsodium": ("sodium", "Frank Denis", "ISC"),
+    "libunistring": ("unistring", "Bruno Haible", "LGPL-3.0-or-later"),
     "libyaml": ("yaml", "Kirill Simonov", "MIT"),
     "lz4": ("lz4", "Yann Collet", "BSD-2-Clause"),
     "nettle": ("nettle hogweed", "Niels M", "LGPL-3.0-or-later"),

@@ -16,6 +16,8 @@
 
 #include "proto/base/text.h"
 #include "proto/base/input.h"
+#include "proto/base/shown.h"
+#include "proto/base/utc.h"
 
 #define ROOM 256
 
@@ -109,6 +111,55 @@ static void utf16_in_parts(void **state)
     }
 }
 
+/* An unpaired surrogate becomes U+FFFD, and takes no character with it. */
+static void replace_unpaired_surrogates(void **state)
+{
+    static const char text[] = "\xd8\x3d\0a\xde\x00\0b";
+    static const char expected[] = "\xef\xbf\xbd"
+                                   "a\xef\xbf\xbd"
+                                   "b";
+    char out[ROOM];
+    size_t left;
+    (void)state;
+    assert_int_equal(text_from_utf16(TEXT_UTF16_BIG, text, sizeof text - 1, out, &left), 8);
+    assert_memory_equal(out, expected, 8);
+    assert_int_equal(left, 0);
+}
+
+/* A name takes the columns that a terminal gives it, so that tables stay aligned. */
+static void measure_columns(void **state)
+{
+    static const struct {
+        const char *text;
+        uint32_t columns;
+    } cases[] = {
+        {"node", 4}, {"節点", 4}, {"⚡✅⭐", 6}, {"🪐🟢", 4}, {"e\xcc\x81", 1}, {"ที่", 1},
+    };
+    char out[ROOM];
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        assert_int_equal(text_columns(cases[i].text, 80, out, sizeof out), cases[i].columns);
+        assert_string_equal(out, cases[i].text);
+    }
+    /* an escape, a line separator, a filler, a selector, a private character and a tag */
+    assert_int_equal(text_columns("\x1b\u2028\u3164\ufe0f\ue000\U000e0041", 80, out, sizeof out),
+                     6);
+    assert_string_equal(out, "??????");
+}
+
+/* Only days of the calendar are read. */
+static void read_dates(void **state)
+{
+    int64_t seconds;
+    (void)state;
+    assert_true(utc_seconds("2000-02-29T00:00:01Z", &seconds));
+    assert_int_equal(seconds, 951782401);
+    assert_true(utc_seconds("0001-01-01T00:00:00Z", &seconds));
+    assert_true(seconds == INT64_C(-62135596800));
+    assert_false(utc_seconds("2100-02-29T00:00:00Z", &seconds));
+    assert_false(utc_seconds("2027-04-31T00:00:00Z", &seconds));
+}
+
 /* text_odd_line() finds the first line that is not UTF-8. */
 static void odd_lines(void **state)
 {
@@ -191,7 +242,8 @@ int main(void)
         cmocka_unit_test(spellings_of_one_text), cmocka_unit_test(what_it_is_instead),
         cmocka_unit_test(utf16_in_parts),        cmocka_unit_test(odd_lines),
         cmocka_unit_test(quotation_marks),       cmocka_unit_test(pipes_that_wait),
-        cmocka_unit_test(what_a_program_wrote),
+        cmocka_unit_test(what_a_program_wrote),  cmocka_unit_test(replace_unpaired_surrogates),
+        cmocka_unit_test(measure_columns),       cmocka_unit_test(read_dates),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

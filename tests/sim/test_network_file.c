@@ -94,13 +94,9 @@ static const struct {
     {"name,power\na,.3\nb,.25\n", "2: a=300000 b=250000"},
     {"{\"validators\":[" ONE("AA", "10") "],\"pagination\":{\"next_key\":null,\"total\":\"2\"}}",
      "first 1 of 2"},
-    {"name,power\nK\xf6ln,3\nb,4\n", "2: K\xc3\xb6ln=3 b=4"},
-    {"name;power\n\x93x\x94;1\x92"
-     "400\nb;300\n",
-     "2: “x”=1400 b=300"},
-    {"name;power\na;1\xca"
-     "400\nb;300\n",
-     "the power of a is not a number"},
+    {"name,power\nK\xc3\xb6ln,3\nb,4\n", "2: K\xc3\xb6ln=3 b=4"},
+    {"name;power\n“x”;1’400\nb;300\n", "2: “x”=1400 b=300"},
+    {"name,power\nb,4\nK\xf6ln,3\n", "line 3: it is not in UTF-8"},
     {"name,power\na,4O0\nb,300\n", "the power of a is not a number"},
     {"name,power\na,４００\nb,300\n", "2: a=400 b=300"},
     {"name,power\na,1.2bn\nb,9 million\nc,8万\nd,700\n", "2: a=1200000000 b=9000000 c=80000 d=700"},
