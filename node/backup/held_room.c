@@ -1,4 +1,5 @@
-/* Adds up the room of backups and unused versions, and says how to free it (held_room.h). */
+/* Adds up the room of past halts, backups and unused versions, and says how to free it
+ * (held_room.h). */
 #include "node/backup/held_room.h"
 
 #include <inttypes.h>
@@ -10,11 +11,13 @@
 #include "node/backup/swap.h"
 #include "node/backup/tree_compare.h"
 #include "node/base/disk.h"
+#include "node/base/marked.h"
 #include "node/base/shell.h"
 #include "node/home/root_command.h"
 #include "proto/base/shown.h"
 
 #define MB UINT64_C(1000000)
+#define TEXT_MAX (2 * FAULT_MAX) /* a warning has room for no more */
 
 struct room {
     dev_t disk;
@@ -77,6 +80,46 @@ static void add_versions(struct room *room, const char *home)
     }
 }
 
+/* Returns whether the folder `name` is one in which an upgrade of this node has put data aside. */
+static bool is_folder_of_upgrade(int above, const char *name, const char *data)
+{
+    struct mark mark;
+    return marked_read(above, name, &mark) && strcmp(mark.label, "upgrade") == 0 &&
+           marked_is_ours(above, name, &(struct mark_owner){.data = data});
+}
+
+/* The data of a halt are named whatever their size, since nothing else ever removes those of an
+ * earlier chain. */
+static void describe_halts(const char *data, dev_t disk, char *text, size_t size)
+{
+    struct room room = {.disk = disk};
+    char above[PATH_MAX], path[PATH_MAX], names[FAULT_MAX / 2] = "", word[SHELL_TEXT_MAX];
+    struct stat about;
+    text_fit(above, sizeof above, "%.*s", (int)(strrchr(data, '/') - data), data);
+    int OPENED folder = disk_folder(*above ? above : "/", NULL);
+    DIR *LISTED list = disk_list(folder);
+    for (const char *name; (name = disk_next(list)) != NULL;) {
+        text_fit(path, sizeof path, "%s/%s/halt", above, name);
+        if (!is_folder_of_upgrade(folder, name, data) || lstat(path, &about) != 0 ||
+            about.st_dev != disk)
+            continue;
+        add_folder(&room, path, data, false);
+        size_t used = strlen(names);
+        text_fit(names + used, sizeof names - used, "%s%s", used > 0 ? ", " : "", name);
+        if (!*room.oldest || about.st_mtime < room.oldest_s) {
+            text_fit(room.oldest, sizeof room.oldest, "%s", path);
+            room.oldest_s = about.st_mtime;
+        }
+    }
+    if (!*room.oldest)
+        return;
+    const struct shell_line remove = root_command_make(SHELL_LINE("rm", "-r"), room.oldest);
+    text_fit(text, size,
+             ". The data of past halts hold %" PRIu64 " MB (%s), and can be the only copy of "
+             "earlier blocks: if no one needs the oldest, `%s` removes them",
+             room.bytes / MB, names, shell_write_line(&remove, word));
+}
+
 static void describe_backups(const struct backup *backup, dev_t disk, char *text, size_t size)
 {
     struct room room = {.disk = disk};
@@ -118,10 +161,16 @@ static void describe_versions(const char *home, dev_t disk, char *text, size_t s
 
 void held_room_describe(const struct backup *backup, dev_t disk, char *text, size_t size)
 {
+    char sentences[3][PATH_MAX] = {""};
     *text = '\0';
     if (swap_has_record(backup->tree.home))
         return; /* an unfinished restore can need any of them */
+    if (strchr(backup->data, '/'))
+        describe_halts(backup->data, disk, sentences[0], PATH_MAX);
     if (*backup->data)
-        describe_backups(backup, disk, text, size);
-    describe_versions(backup->tree.home, disk, text + strlen(text), size - strlen(text));
+        describe_backups(backup, disk, sentences[1], PATH_MAX);
+    describe_versions(backup->tree.home, disk, sentences[2], PATH_MAX);
+    for (size_t i = 0, used = 0; i < sizeof sentences / sizeof *sentences; i++, used = strlen(text))
+        if (used + strlen(sentences[i]) < TEXT_MAX) /* half a path would remove something else */
+            text_fit(text + used, size - used, "%s", sentences[i]);
 }

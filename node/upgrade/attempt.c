@@ -115,15 +115,27 @@ static bool remove_from_upgrade_folder(const struct attempt_work *work, const ch
                          work->fault);
 }
 
+/* Returns whether the upgrade of the store has ended in a genesis. Releases up to 0.7.0 have marked
+ * only some of those, so an attempt's genesis counts as a mark too. */
+static bool has_ended_in_genesis(const struct attempt_work *work)
+{
+    char path[COSMOVISOR_PATH_MAX];
+    bool is_marked = access(text_fit(path, sizeof path, "%s/" KEEP, work->store), F_OK) == 0;
+    for (int i = 0; !is_marked && i < ROLL_ATTEMPTS_MAX; i++)
+        is_marked =
+            access(text_fit(path, sizeof path, "%s/%d/" GENESIS, work->store, i), F_OK) == 0;
+    return is_marked;
+}
+
 /* Removes the folder of an earlier upgrade, or renames it if its data of the halt are kept (A1). */
 static bool clear_earlier_upgrade(const struct attempt_work *work)
 {
-    char keep[COSMOVISOR_PATH_MAX], path[COSMOVISOR_PATH_MAX], plan[SMALL];
-    snprintf(keep, sizeof keep, "%s/" KEEP, work->store);
+    char path[COSMOVISOR_PATH_MAX], plan[SMALL];
     snprintf(path, sizeof path, "%s/halt", work->store);
-    if (access(keep, F_OK) != 0 || access(path, F_OK) != 0)
+    if (access(path, F_OK) != 0 || !has_ended_in_genesis(work))
         return remove_from_upgrade_folder(work, NULL);
-    disk_read_first_line(keep, plan, sizeof plan);
+    snprintf(path, sizeof path, "%s/" PLAN, work->store);
+    disk_read_first_line(path, plan, sizeof plan);
     plan[strspn(plan, "0123456789abcdefABCDEF")] = '\0';
     const char *name = strrchr(work->store, '/') + 1;
     snprintf(path, sizeof path, "%.*s", (int)(name - work->store), work->store);
@@ -206,12 +218,6 @@ bool attempt_has_export_failed(const char *home, const char *plan)
     char note[SMALL];
     return locate_upgrade_folder(home, &work) &&
            read_plan_note(work.store, ATTEMPT_EXPORT_FAILED, plan, note);
-}
-
-bool attempt_keep_halt_data(const char *home, const char *plan, struct fault *fault)
-{
-    struct attempt_work work = {.fault = fault};
-    return locate_upgrade_folder(home, &work) && write_text_file(&work, work.store, KEEP, plan);
 }
 
 const char *attempt_find_halt_data(const char *home, const char *plan,
@@ -672,7 +678,9 @@ static bool swap_attempt_in(const struct attempt_work *work)
     char folder[COSMOVISOR_PATH_MAX];
     bool needs_data = attempt->is_fresh || !is_attempt_installed(work);
     snprintf(folder, sizeof folder, "%s/%" PRIu32, work->store, attempt->rung.attempt);
-    if (!adapt_genesis_to_fix(work, folder))
+    if (!adapt_genesis_to_fix(work, folder) ||
+        (attempt->rung.form != FORM_DATA &&
+         !write_text_file(work, work->store, KEEP, attempt->plan)))
         return false;
     if ((!needs_data || plan_data(work, folder, &swap)) &&
         (attempt->rung.form == FORM_DATA || plan_genesis(work, folder, &swap)))

@@ -14,7 +14,7 @@
  *         0/fixed                its SHA-256 with that version
  *         0/exported             the modules of chain/unexported.h whose records the export has
  *         export-failed          the old version's latest export has failed
- *         keep                   the upgrade has lost records, which only halt/ still has
+ *         keep                   an attempt has a genesis, so only halt/ has the earlier blocks
  *
  *     attempt_make()      copies the data of the halt --> N/data
  *                         or converts the old binary's export into the next genesis or the
@@ -29,7 +29,8 @@
  * the owner of the data.
  *
  *   A1 the data of the halt stay as they are until the next upgrade takes this folder. With `keep`,
- *      that upgrade renames the folder to data-upgrade-ID, and only the operator removes it.
+ *      that upgrade renames the folder to data-upgrade-ID, and only the operator removes it. That
+ *      mark is there before the node has a genesis in their place.
  *   A2 data never come without a signing state, and never with one below `own`. Those that are put
  *      aside have none, so that no node signs with them again.
  *   A3 nothing is touched while the node runs.
@@ -125,9 +126,7 @@ struct attempt_genesis attempt_read_genesis(const char *home, uint32_t attempt,
 uint32_t attempt_read_exported(const char *home, const char *plan, uint32_t attempt);
 /* Returns whether the old version's latest export for this plan has failed. */
 bool attempt_has_export_failed(const char *home, const char *plan);
-/* Keeps later upgrades from removing the data of this plan's halt (A1). */
-MUST_CHECK bool attempt_keep_halt_data(const char *home, const char *plan, struct fault *fault);
-/* Writes where those data are, or "" if they are gone. Returns `path`. */
+/* Writes where the data of this plan's halt are, or "" if they are gone. Returns `path`. */
 const char *attempt_find_halt_data(const char *home, const char *plan,
                                    char path[COSMOVISOR_PATH_MAX]);
 

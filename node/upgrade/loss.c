@@ -246,7 +246,6 @@ void loss_record_if_final(struct halt *halt)
     struct plan_notes *notes = &halt->agent->upgrade->notes;
     const struct ladder_memory *m = &halt->core.memory;
     char plan[HEX_TEXT(HASH_SIZE)], time[UTC_TEXT_MAX], data[COSMOVISOR_PATH_MAX];
-    struct fault fault;
     if (m->state != LADDER_PROVEN || halt_get_attempt(halt).form == FORM_DATA)
         return;
     hex_encode(m->plan.id, HASH_SIZE, plan);
@@ -254,8 +253,6 @@ void loss_record_if_final(struct halt *halt)
     stake.found &= ~attempt_read_exported(halt->home, plan, m->attempt);
     if (stake.found == 0 && stake.is_complete)
         return;
-    if (!attempt_keep_halt_data(halt->home, plan, &fault))
-        agent_say(halt->agent, LEVEL_UNUSUAL, "the data of the halt: %s", fault.text);
     json_t *loss = json_pack("{s:o, s:s, s:o}", "name", json_text(halt->kept.name), "time",
                              utc_text_whole(m->plan.time.ms, time), "modules",
                              unexported_to_json(stake.found));

@@ -171,9 +171,13 @@ class Backups(HostCase):
             table.unlink()
             time.sleep(2)
         write_file(host.home / "cosmovisor/upgrades/v0/upgrade-info.json", " " * 3_000_000)
+        write_file(host.home / "data-upgrade-ab12/halt/000001.ldb", "x" * 4_000_000)
+        write_file(host.home / "data-upgrade-ab12/.stagger", f"upgrade\n{host.home}/data\n")
+        write_file(host.home / "data-upgrade-mine/halt/000001.ldb", "x" * 1_000_000)
         host.start_validator()
         (host.home / "filler").write_bytes(bytes(shutil.disk_usage(host.home).free - 1_000_000))
-        for words in "backups hold 2 MB", "backups hold 1 MB", "do not run hold 3 MB":
+        halts = "halts hold 4 MB (data-upgrade-ab12)"
+        for words in "backups hold 2 MB", "backups hold 1 MB", halts, "do not run hold 3 MB":
             advice = self.await_concern(host, words).partition(words)[2]
             program, *arguments = shlex.split(re.findall("`(.*?)`", advice)[0])
             free = shutil.disk_usage(host.home).free

@@ -95,6 +95,8 @@ class Node:
 class Step(unittest.TestCase):
     """Each test starts with the home of a halted chain, whose node has signed the last block."""
 
+    plan = "ab12"
+
     def setUp(self) -> None:
         self.folder = tempfile.TemporaryDirectory(prefix="stagger-step-")
         self.addCleanup(self.folder.cleanup)
@@ -134,7 +136,7 @@ class Step(unittest.TestCase):
             *what.split(),
             f"--process-home={self.home}",
             "--before=genesis",
-            "--plan=ab12",
+            f"--plan={self.plan}",
             f"--program='{self.binary('genesis')}'",
             f"--next='{self.binary('upgrades/v2')}'",
             f"--kind={kind}",
@@ -216,6 +218,32 @@ class Step(unittest.TestCase):
         genesis = self.genesis()
         self.assertEqual(genesis["initial_height"], str(LAST + TRIAL + 2))
         self.assertEqual(genesis["app_state"]["bank"], {"coins": "17"})
+
+    def find_halts_after_next_upgrade(self) -> list[str]:
+        """Takes the node through a further switch, and returns the state in each kept halt."""
+        (self.home / "data/state").write_text("18")
+        self.plan = "cd34"
+        self.done("make", SWITCH, 0, f"{LAST}/0/3")
+        self.done("install", SWITCH, 0, f"{LAST}/0/3")
+        return sorted(path.read_text() for path in self.home.glob("data-upgrade*/halt/state"))
+
+    def test_the_old_chain_outlasts_the_halt_after_a_fork(self) -> None:
+        self.done("make", FORK, 0, f"{LAST}/0/3")
+        self.done("install", FORK, 0, f"{LAST}/0/3")
+        (self.home / "data-upgrade/0/genesis.json").unlink()  # to make room
+        self.assertEqual(self.find_halts_after_next_upgrade(), ["17", "18"])
+
+    def test_the_old_chain_outlasts_the_halt_after_a_return_without_a_mark(self) -> None:
+        for attempt in 0, 1:
+            self.done("make", SWITCH, attempt, f"{LAST}/0/3")
+            self.done("install", SWITCH, attempt, f"{LAST}/0/3")
+        (self.home / "data-upgrade/keep").unlink()  # as 0.7.0 has left it
+        self.assertEqual(self.find_halts_after_next_upgrade(), ["17", "18"])
+
+    def test_the_next_halt_removes_the_data_of_a_good_switch(self) -> None:
+        self.done("make", SWITCH, 0, f"{LAST}/0/3")
+        self.done("install", SWITCH, 0, f"{LAST}/0/3")
+        self.assertEqual(self.find_halts_after_next_upgrade(), ["18"])
 
     def test_ruined_data_are_made_again(self) -> None:
         self.done("make", SWITCH, 0, f"{LAST}/0/3")
