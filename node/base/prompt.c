@@ -112,11 +112,16 @@ bool prompt_line(const char *question, bool echo, struct secret *answer, struct 
     return true;
 }
 
+bool prompt_has_terminal(void)
+{
+    return isatty(STDIN_FILENO) && isatty(STDOUT_FILENO);
+}
+
 bool prompt_ask_to_continue(void)
 {
     struct secret SECRET_WIPED typed = SECRET_NONE;
     struct fault unused;
-    if (!isatty(STDIN_FILENO) || !isatty(STDOUT_FILENO))
+    if (!prompt_has_terminal())
         return true;
     return prompt_line("Continue? [y/N] ", true, &typed, &unused) &&
            tolower((unsigned char)*typed.bytes) == 'y';

@@ -13,6 +13,9 @@
 MUST_CHECK bool prompt_line(const char *question, bool echo, struct secret *answer,
                             struct fault *fault);
 
+/* Returns whether standard input and output are a terminal, so that someone can be asked. */
+bool prompt_has_terminal(void);
+
 /* Asks "Continue?" if standard input and output are a terminal. Returns true for a yes, and if no
  * one is there to ask. */
 bool prompt_ask_to_continue(void);

@@ -38,11 +38,13 @@ static enum command_status offline(struct tx_wish *wish, struct signer *signer, 
         .chain = wish->chain, .chain_id = wish->request.chain_id, .now_s = (int64_t)time(NULL)};
     bool good = offline_check(wish, fault) &&
                 tx_make(&wish->request, wish->dry_run ? NULL : signer, &made, fault);
-    if (good) {
-        tx_plan_notes(wish, &scene);
+    bool is_refused =
+        good && tx_plan_notes(wish, &scene) && tx_ask_about_loss(wish) == TX_CONSENT_REFUSED;
+    if (good && !is_refused)
         (wish->dry_run ? tx_show_draft : tx_show_made)(wish, &made);
-    }
     tx_made_destroy(&made);
+    if (is_refused)
+        return COMMAND_REFUSED;
     return good ? COMMAND_DONE : COMMAND_USAGE;
 }
 

@@ -35,7 +35,7 @@ struct tx_wish {
     const struct chain_driver *chain; /* known to the request */
     const char
         *command; /* "tx pause"; two words can stand for one action: pause and disable-node */
-    bool dry_run, wait, offline, force, json, back;
+    bool dry_run, wait, offline, force, json, back, accepts_loss;
     struct tx_number account_number, sequence, timeout_height, proposal, upgrade_time;
     const char *charter; /* 8 hex digits; NULL: not given */
     uint64_t class_minutes;
@@ -72,10 +72,18 @@ MUST_CHECK bool tx_plan_read(struct command_call *call);
 json_t *tx_plan_back(const struct tx_wish *wish, const struct settings *settings,
                      struct fault *fault);
 
-/* Notes on what looks wrong about an upgrade; and about the one that is to be proposed, if one is. */
-void tx_doubts(const struct tx_wish *wish, const struct query_plan *plan,
+/* These print notes on what looks wrong about an upgrade, and about the one that is to be proposed,
+ * if one is. They return whether it is a fork that loses records, or is not known to lose none. */
+bool tx_doubts(const struct tx_wish *wish, const struct query_plan *plan,
                const struct plan_view_context *scene);
-void tx_plan_notes(const struct tx_wish *wish, const struct plan_view_context *scene);
+bool tx_plan_notes(const struct tx_wish *wish, const struct plan_view_context *scene);
+
+enum tx_consent { TX_CONSENT_UNASKED, TX_CONSENT_TYPED, TX_CONSENT_REFUSED };
+
+/* Has the loss of such a fork accepted before its proposal or a YES is signed: by --accept-loss, or
+ * else by a question in a terminal. Without either, it refuses a proposal that would be sent. A
+ * YES goes ahead, since a validator without one can stop the chain. It prints a refusal. */
+enum tx_consent tx_ask_about_loss(const struct tx_wish *wish);
 
 /* --- command/tx_request.c --- */
 

@@ -295,7 +295,7 @@ static void plan_complete(struct online *online)
             sum(p->min_proposal_end_blocks, p->min_proposal_enactment_blocks));
     if (!online->wish->upgrade_time.given)
         plan->upgrade_time = online->enacted_s + BACK_S;
-    if (!plan->rollback_checksum &&
+    if ((!plan->rollback_checksum || plan->rollback_checksum == online->rollback) &&
         plan_view_compute_rollback_checksum(place_home(online->settings), plan->upgrade_time,
                                             online->rollback))
         plan->rollback_checksum = online->rollback;
@@ -375,7 +375,7 @@ static struct plan_view_context scene_of(const struct online *online, int64_t en
                                                                            : NULL};
 }
 
-static void upgrade_notes(struct online *online, const struct chain_ballot *ballot)
+static bool upgrade_notes(struct online *online, const struct chain_ballot *ballot)
 {
     const struct query_plan plan = plan_view_add_info_binaries(online->wish->chain, &ballot->plan);
     struct plan_view_context scene =
@@ -387,18 +387,18 @@ static void upgrade_notes(struct online *online, const struct chain_ballot *ball
     for (uint32_t i = 0; i < PLAN_VIEW_LINES; i++)
         note(online, lines[i]);
     plan_view_list_texts(&plan, word_note, online);
-    tx_doubts(online->wish, &plan, &scene);
+    return tx_doubts(online->wish, &plan, &scene);
 }
 
-/* The last chance to see it. */
-static void vote_notes(struct online *online)
+/* Prints what is voted on, and returns whether it is a fork that can lose records. */
+static bool vote_notes(struct online *online)
 {
     const struct chain_facts *facts = online->facts;
     const struct chain_ballot *ballot = ballot_find(online);
     struct query_plan other;
-    if (ballot && ballot < facts->ballots + facts->ballot_count) {
-        upgrade_notes(online, ballot);
-    } else if (ballot) {
+    if (ballot && ballot < facts->ballots + facts->ballot_count)
+        return upgrade_notes(online, ballot);
+    if (ballot) {
         stderr_say(online->wish->command, "note: YES cancels the upgrade \"%s\"",
                    ballot->plan.name);
         plan_view_list_texts(&ballot->plan, word_note, online);
@@ -412,18 +412,20 @@ static void vote_notes(struct online *online)
     } else {
         plan_view_list_texts(&other, word_note, online);
     }
+    return false;
 }
 
-static void notes_tell(struct online *online)
+/* Prints the notes, and returns whether the transaction is about a fork that can lose records. */
+static bool notes_tell(struct online *online)
 {
     if (online->request->action == TX_DO_PAUSE && !online->wish->dry_run)
         stderr_say(online->wish->command,
                    "note: this bypasses the draw; it can take effect until block %" PRIu64,
                    online->request->timeout_height);
     if (is_vote(online->request->action))
-        vote_notes(online);
+        return vote_notes(online);
     const struct plan_view_context scene = scene_of(online, online->enacted_s);
-    tx_plan_notes(online->wish, &scene);
+    return tx_plan_notes(online->wish, &scene);
 }
 
 /* --- sending --- */
@@ -504,7 +506,8 @@ static enum command_status tx_send(struct online *online)
     return status;
 }
 
-static enum command_status session_use(struct online *online)
+/* Reads the chain's facts, applies the guards, and completes the request from those facts. */
+static enum command_status prepare_request(struct online *online)
 {
     uint32_t topics = FACTS_FOR_ALL | (needs_validator(online) ? FACTS_OF_VALIDATOR : 0) |
                       (is_vote(online->request->action) ? CHAIN_PLAN | CHAIN_VOTES : 0) |
@@ -516,9 +519,22 @@ static enum command_status session_use(struct online *online)
     enum command_status status = needs_validator(online) ? guards_run(online) : COMMAND_DONE;
     if (status != COMMAND_DONE)
         return status;
-    if (!request_complete(online))
-        return COMMAND_USAGE;
-    notes_tell(online);
+    return request_complete(online) ? COMMAND_DONE : COMMAND_USAGE;
+}
+
+static enum command_status session_use(struct online *online)
+{
+    enum command_status status = prepare_request(online);
+    if (status != COMMAND_DONE)
+        return status;
+    enum tx_consent consent =
+        notes_tell(online) ? tx_ask_about_loss(online->wish) : TX_CONSENT_UNASKED;
+    if (consent == TX_CONSENT_REFUSED)
+        return COMMAND_REFUSED;
+    if (consent == TX_CONSENT_TYPED) /* the answer can have taken longer than the timeout height */
+        status = prepare_request(online);
+    if (status != COMMAND_DONE)
+        return status;
     return online->wish->dry_run ? draft_show(online) : tx_send(online);
 }
 

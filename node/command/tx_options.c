@@ -100,6 +100,10 @@ static const struct command_option options[] = {
      .at = offsetof(struct tx_wish, offline)},
     {"force", NULL, "send it although a guard refuses, if that guard allows it",
      offsetof(struct tx_wish, force), .only = GUARDED},
+    {"accept-loss", NULL,
+     "KIRA: accept that a fork loses the records which sekaid does not export. Otherwise a "
+     "terminal asks, and without one the proposal is refused",
+     offsetof(struct tx_wish, accepts_loss), .only = SUBMIT | VOTE},
     {"json", NULL, "print one JSON object", .at = offsetof(struct tx_wish, json)},
     {"account-number", "N", "the signer's account number; by default the node is asked",
      offsetof(struct tx_wish, account_number), .take = take_number},

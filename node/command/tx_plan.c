@@ -2,6 +2,7 @@
 #include <time.h>
 
 #include "node/base/json_value.h"
+#include "node/base/prompt.h"
 #include "node/command/plan_risks.h"
 #include "node/command/tx.h"
 #include "proto/base/json_file.h"
@@ -11,6 +12,7 @@
 #include "node/base/rights.h"
 
 #define PLAN_FILE_MAX ((size_t)256 << 10)
+#define VOTE_YES 1
 
 /* --- resources --- */
 
@@ -233,7 +235,7 @@ bool tx_plan_read(struct command_call *call)
 
 /* --- what looks wrong --- */
 
-void tx_doubts(const struct tx_wish *wish, const struct query_plan *plan,
+bool tx_doubts(const struct tx_wish *wish, const struct query_plan *plan,
                const struct plan_view_context *scene)
 {
     json_t *doubts = plan_view_list_warnings(plan, scene);
@@ -241,15 +243,41 @@ void tx_doubts(const struct tx_wish *wish, const struct query_plan *plan,
         stderr_say(wish->command, "note: %s", json_string_value(json_array_get(doubts, i)));
     json_decref(doubts);
     json_t *loss = plan_risks_describe_loss(scene->session, scene->settings, plan);
-    if (json_is_object(loss))
+    bool can_lose = json_is_object(loss);
+    if (can_lose)
         stderr_say(wish->command, "note: %s", in_text(loss, "text"));
     json_decref(loss);
+    return can_lose && !plan->instate;
 }
 
-void tx_plan_notes(const struct tx_wish *wish, const struct plan_view_context *scene)
+bool tx_plan_notes(const struct tx_wish *wish, const struct plan_view_context *scene)
 {
     if (wish->request.action != TX_DO_SUBMIT_UPGRADE)
-        return;
+        return false;
     const struct query_plan plan = plan_view_from_request(wish->chain, wish->request.plan);
-    tx_doubts(wish, &plan, scene);
+    return tx_doubts(wish, &plan, scene);
+}
+
+enum tx_consent tx_ask_about_loss(const struct tx_wish *wish)
+{
+    bool is_proposal = wish->request.action == TX_DO_SUBMIT_UPGRADE;
+    if (wish->accepts_loss || !(is_proposal || wish->request.option == VOTE_YES))
+        return TX_CONSENT_UNASKED;
+    if (!prompt_has_terminal()) {
+        if (!is_proposal || wish->offline)
+            return TX_CONSENT_UNASKED;
+        stderr_say(wish->command, "refused: this fork can lose records for good, and no one has "
+                                  "accepted that; --accept-loss proposes it anyway");
+        return TX_CONSENT_REFUSED;
+    }
+    if (wish->dry_run)
+        return TX_CONSENT_UNASKED;
+    stderr_say(wish->command, "%s accepts that loss", is_proposal ? "this proposal" : "a YES");
+    if (prompt_ask_to_continue())
+        return TX_CONSENT_TYPED;
+    stderr_say(wish->command, "nothing was sent%s",
+               is_proposal ? ""
+                           : "; without a YES, this validator must be in the set at the upgrade, "
+                             "or the chain stops for good");
+    return TX_CONSENT_REFUSED;
 }

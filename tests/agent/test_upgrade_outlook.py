@@ -385,7 +385,7 @@ class Loss(Network):
             f"exec {command}\n"
         )
         self.start_agents()
-        self.schedule("--name", GOOD, "--new-chain-id", "alone-2", ahead_s=900)
+        self.schedule("--name", GOOD, "--new-chain-id", "alone-2", "--accept-loss", ahead_s=900)
         texts = [self.wait_for_concern("can lose state")["text"]]
         self.wait_for(lambda status: "makes blocks" in str(status["upgrade"].get("rehearsal")))
         texts += [

@@ -46,6 +46,7 @@ stagger_pytest(test_upgrade_status command 60 test_upgrade_status.py)
 stagger_pytest(test_upgrade_step command 300 test_upgrade_step.py)
 stagger_pytest(test_rehearsal command 600 test_rehearsal.py)
 stagger_pytest(test_upgrade_without_agent devnet 300 test_upgrade_without_agent.py ON_CLOCK)
+stagger_pytest(test_lossy_fork devnet 120 test_lossy_fork.py)
 stagger_pytest(test_untrusted run 120 test_untrusted.py EXCEPT Plans)
 stagger_pytest(test_untrusted_plan devnet 300 test_untrusted.py ONLY Plans ON_CLOCK)
 

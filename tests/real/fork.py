@@ -160,7 +160,7 @@ def switch(fleet: RealForkFleet, kills: int) -> None:
 def play_public_fork(fleet: RealForkFleet, kills: int) -> None:
     """Forks a network that was started from the exported state of testnet-9."""
     governance = json.loads((fleet.net.dir / "genesis.json").read_text())["app_state"]["customgov"]
-    fleet.plan(NEXT, int(governance["starting_proposal_id"]), "fork-2")
+    fleet.plan(NEXT, int(governance["starting_proposal_id"]), "fork-2", "--accept-loss")
     kill_at_random(fleet, kills)
     fleet.goes_on("fork-2", 1, NEXT)
 

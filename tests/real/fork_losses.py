@@ -231,7 +231,7 @@ def play_fork(fleet: AskingFleet) -> None:
     (host,) = fleet.hosts
     use_modules(fleet)
     host.type(
-        f"tx submit-upgrade --name {NEXT} --new-chain-id {NEW_CHAIN} "
+        f"tx submit-upgrade --name {NEXT} --new-chain-id {NEW_CHAIN} --accept-loss "
         f"--upgrade-time {int(time.time()) + AHEAD_S} --wait"
     )
     said = host.type("chain plan")

@@ -145,7 +145,7 @@ def add_unexported_records(world: World) -> None:
 def fork_loses_dapp(world: World) -> None:
     start_single_validator(world, GOOD)
     add_unexported_records(world)
-    propose_upgrade(world, GOOD, "--new-chain-id", "next-1", ahead_s=900)
+    propose_upgrade(world, GOOD, "--new-chain-id", "next-1", "--accept-loss", ahead_s=900)
 
 
 @scene("check_fallback", says="has no fallback", informs=True, limit_s=150)
