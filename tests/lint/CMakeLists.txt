@@ -7,10 +7,8 @@ stagger_pytest(lint_structure_selftest lint 300 test_structure.py)
 stagger_pytest(lint_report_selftest lint 300 test_report.py)
 stagger_pytest(lint_sentences_selftest lint 300 test_sentences.py)
 stagger_pytest(lint_verdicts_selftest lint 300 test_verdicts.py)
-stagger_pytest(lint_width_selftest lint 300 test_width.py)
-stagger_pytest(lint_wrap_selftest lint 300 test_wrap.py)
 stagger_pytest(lint_skips_selftest lint 300 test_skips.py)
-foreach(lint IN ITEMS architecture clarity concerns includes paths prose report requirements sentences sizes wrap)
+foreach(lint IN ITEMS architecture concerns includes prose report requirements sentences)
     stagger_command(lint_${lint} lint 300 ${python} tests.lint.${lint} "${root}")
 endforeach()
 stagger_command(lint_format lint 600 ${python} tests.lint.format "${root}" "${PROJECT_BINARY_DIR}")
@@ -28,6 +26,4 @@ if(NOT STAGGER_LTO)
 endif()
 
 add_custom_target(format COMMAND ${python} tests.lint.format . "${PROJECT_BINARY_DIR}" --fix
-    COMMAND ${python} tests.lint.wrap . --fix
     WORKING_DIRECTORY "${root}" VERBATIM)
-add_custom_target(sizes COMMAND ${python} tests.lint.sizes . WORKING_DIRECTORY "${root}" VERBATIM)

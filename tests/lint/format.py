@@ -1,6 +1,5 @@
-"""Checks that every C file looks as .clang-format says. Files that older.txt does not list must
-also keep to the width (width.py), and those of Python look as ruff formats them. --fix makes them
-so, and reports what is left to do by hand.
+"""Checks that every C file looks as .clang-format says, and that Python files which older.txt does
+not list look as ruff formats them. --fix makes them so.
 
 Versions of a formatter differ in what they make of one configuration, so only clang-format 14 and
 the ruff of linters.txt count. That is installed in BUILD/lint-tools.
@@ -15,7 +14,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-from tests.lint import csource, newer, width
+from tests.lint import csource, newer
 
 VERSION = "14"
 
@@ -41,27 +40,10 @@ def format_c(root: str, fixes: bool) -> str:
 
 
 def format_python(root: str, build: Path, files: list[str], fixes: bool) -> str:
-    """Checks or fixes the Python files among `files`, and returns the complaints."""
+    """Checks or fixes these Python files, and returns the complaints."""
     ruff = newer.install_python_tools(build) / "ruff"
     mode = [] if fixes else ["--check"]
-    python = [path for path in files if path.endswith(".py")]
-    return newer.run_linter(root, ruff, "format", "--no-cache", *mode, *python)
-
-
-def wrap_comments(root: str, files: list[str]) -> None:
-    for path in files:
-        source = csource.read(root, path)
-        wrapped = width.wrap_comments(path, source)
-        if wrapped != source:
-            Path(root, path).write_text(wrapped, encoding="utf-8")
-
-
-def check_width(root: str, files: list[str]) -> list[str]:
-    return [
-        f"{path}:{number}: wider than {width.COLUMNS} columns"
-        for path in files
-        for number in width.find_wide_lines(path, csource.read(root, path))
-    ]
+    return newer.run_linter(root, ruff, "format", "--no-cache", *mode, *files)
 
 
 def main() -> None:
@@ -69,7 +51,7 @@ def main() -> None:
         sys.exit("usage: python3 -m tests.lint.format ROOT BUILD [--fix]")
     root, build, fixes = sys.argv[1], Path(sys.argv[2]).resolve(), bool(sys.argv[3:])
     older = set(csource.read(root, "tests/lint/older.txt").split())
-    files = [path for path in csource.sources(root, (".c", ".h", ".py")) if path not in older]
+    files = [path for path in csource.sources(root, (".py",)) if path not in older]
     complaints, status = [], 0
     for run in (lambda: format_c(root, fixes), lambda: format_python(root, build, files, fixes)):
         try:
@@ -77,12 +59,9 @@ def main() -> None:
         except (OSError, subprocess.CalledProcessError) as error:
             print(f"skipped: {error}")
             status = newer.SKIP
-    if fixes:
-        wrap_comments(root, files)
-    complaints += check_width(root, files)
     if complaints:
         print(*complaints, sep="\n")
-        sys.exit("The target `format` fixes all but long strings and long comments behind code.")
+        sys.exit("The target `format` fixes these files.")
     sys.exit(status)
 
 

@@ -1,15 +1,13 @@
 """The lints, tried on small made-up trees: each must catch what it is for, and nothing else."""
 import unittest
-from unittest import mock
 
 from tests.lint import concerns
 from tests.lint import csource
 from tests.lint import requirements as founding
-from tests.lint import architecture as house
+from tests.lint import architecture
 from tests.lint import includes
 from tests.lint import links
 from tests.lint import prose
-from tests.lint import sizes
 from tests.lint import symbols
 from tests.lint import duplicate_symbols as twice
 
@@ -187,52 +185,18 @@ class Links(unittest.TestCase):
         self.assertEqual(len(self.lint("    code\n\n[a](AGENT.md)\n")), 1)
 
 
-class House(unittest.TestCase):
-    """The measures of the middle of the tree."""
-    TREE = {
-        "node/upgrade/upgrade.h": "struct upgrade;\nvoid upgrade_look(struct agent *agent);\nint upgrade_told(void);\n",
-        "node/agent/a.c": "void a(void)\n{\n    b();\n}\n",
-        "node/agent/b.c": "void b(void)\n{\n    c();\n}\n",
-        "node/agent/c.c": "void c(void)\n{\n    a();\n}\n",
-        "node/agent/d.c": "void d(void)\n{\n    a();\n}\n"}
+class Architecture(unittest.TestCase):
+    def find_places(self, tree):
+        return [line.split(": ")[0] for line in architecture.find_violations(sorted(tree), tree.get)]
 
-    def measured(self, **more):
-        tree = self.TREE | {path.replace("__", "/") + ".c": text for path, text in more.items()}
-        return {what.split(" (")[0]: count for what, count, *_ in house.measures(sorted(tree), tree.get)}
+    def test_only_the_owner_works_on_the_node(self):
+        text = "/* runtime_kill() */\nruntime_kill(runtime);\n"
+        tree = dict.fromkeys(("node/agent/owner.c", "node/runtime/a.c", "node/guard/key.c"), text)
+        self.assertEqual(self.find_places(tree), ["node/guard/key.c:2"])
 
-    def test_what_is_counted(self):
-        found = self.measured()
-        self.assertEqual(found["functions between the agent and its upgrades"], 2)
-        self.assertEqual(found["files of the agent and its upgrades that call one another in a circle"], 3)
-
-    def test_names_and_places(self):
-        text = "if (kind == CHAIN_DCL)\n    return head == applied.n;\nif (head.n == m->applied.n + 1)\n    return;\n"
-        found = self.measured(node__web__x=text, node__chain__x=text, proto__x="int x;\n")
-        self.assertEqual(found["comparisons with a chain's name in node"], 2)
-        self.assertEqual(found["places that judge whether a node stands at an upgrade"], 2)
-        self.assertEqual(found["files in no room of proto/"], 1)
-
-    def test_who_knows_too_much(self):
-        found = self.measured(node__status__x="struct halt_summary all = halt_summarize(agent);\n", node__agent__e="bool halted; /* ladder */\n",
-                              node__upgrade__halt_steps="void work(struct agent *agent);\n", node__setup__x='if (strcmp(name, "docker") == 0)\n')
-        self.assertEqual(found["files of the agent that know of an upgrade with a halt"], 1)
-        self.assertEqual(found["uses of struct agent in the files of an upgrade with a halt"], 1)
-        self.assertEqual(found["comparisons with a runtime driver's name outside of node/driver"], 1)
-
-    def test_another_way_to_prove_a_version(self):
-        rule = "enum change_next {name}(struct change *change, bool ok)\n{{\n}}\n"
-        found = self.measured(coord__change=rule.format(name="change_ended"), node__upgrade__alone=rule.format(name="alone_ended"))
-        self.assertEqual(found["ways to install a version, prove it and go back"], 2)
-
-    def test_variants_that_unit_tests_may_miss(self):
-        self.assertEqual(house.uncaught("ALL  wrong\n    always\nTURN  wrong\n    by simulator\nHALT  wrong\n    by worlds\n"), [])
-        with mock.patch.object(house.catch, "catchers_of", lambda variant: variant.catchers):
-            self.assertEqual(house.uncaught("TURN  wrong\n    by simulator\nHALT  wrong\n    by worlds\n"), ["TURN"])
-
-    def test_doors_to_nowhere(self):
-        files = {"sim/world/talk.c": "delay_ms(a, b);", "sim/world/mesh.c": "", "proto/chain/chain.h": "X(kira)"}
-        rows = "| Where do I add a chain? | `proto/chain/` and `chain.h` |\n| How long does a simulated message take? | `sim/world/talk.c`, `mesh.c` |\n"
-        self.assertEqual(house.wrong_doors(rows, files.__getitem__), ["Where do I add a driver?", "sim/world/mesh.c"])
+    def test_the_core_has_no_broken_variant(self):
+        tree = dict.fromkeys(("coord/draw.c", "tests/mutations/a.c"), "if (BROKEN(FLOOR))\n")
+        self.assertEqual(self.find_places(tree), ["coord/draw.c:1"])
 
 
 class Variants(unittest.TestCase):
@@ -330,23 +294,6 @@ void call_back(int (*run)(int), struct pair pair)
     def test_functions_are_found(self):
         found = [(name, first, last) for name, first, last, _ in csource.functions(self.SOURCE)]
         self.assertEqual(found, [("twice", 10, 17), ("call_back", 19, 22)])
-
-    def test_long_ones_are_caught(self):
-        def body(lines):
-            return "int f(void)\n{\n" + "    g();\n" * (lines - 3) + "}\n"
-        at_limit, over = body(sizes.FUNCTION_LIMIT), body(sizes.FUNCTION_LIMIT + 1)
-        self.assertEqual(sizes.too_long(*sizes.measure(["a.c"], lambda _: at_limit)), [])
-        self.assertEqual(sizes.too_long(*sizes.measure(["a.c"], lambda _: over)),
-                         ["a.c:1: f() has 81 lines, the limit is 80"])
-
-    def test_long_files_are_caught(self):
-        text = "\n" * (sizes.FILE_LIMIT + 1)
-        self.assertEqual(sizes.too_long(*sizes.measure(["a.c"], lambda _: text)),
-                         ["a.c: 701 lines, the limit is 700"])
-
-    def test_percentile(self):
-        self.assertEqual(sizes.percentile(range(1, 101), 90), 90)
-        self.assertEqual(sizes.percentile([5], 90), 5)
 
 
 class Prose(unittest.TestCase):

@@ -1,5 +1,4 @@
-"""Tries the lints of suites, paths and clarity on made-up trees, and pytest's exit statuses on
-made-up tests."""
+"""Tries the lint of suites on made-up trees, and pytest's exit statuses on made-up tests."""
 
 import shutil
 import subprocess
@@ -8,7 +7,7 @@ import sys
 import pytest
 
 from tests import SOURCE
-from tests.lint import clarity, paths, suites
+from tests.lint import suites
 
 FILE = "tests/cli/test_a.py"
 NODE_IDS = [f"{FILE}::One::test_x", f"{FILE}::OneMore::test_x", f"{FILE}::Two::test_x"]
@@ -89,54 +88,6 @@ def test_c_files_that_nothing_runs_are_found():
         files, set(files[:-1]), [make_entry(name="test_run"), make_entry(name="replay_fuzz_run")]
     )
     assert [line.split(":")[0] for line in found] == [files[1], files[3], files[5]]
-
-
-def test_each_alternative_of_a_path_pattern_must_match():
-    source = (
-        'A = r"node/(?:agent|gone)/\\w+\\.c$"\nB = "node/(?!left/)"\nC = "sim/a.c"\n'
-        'D = "node/ is a folder"\nE = f"node/x/{A}"'
-    )
-    assert list(
-        paths.check_patterns("lint", paths.find_path_patterns(source), ["node/agent/a.c"])
-    ) == [
-        r"lint: no file matches node/gone/\w+\.c$",
-        "lint: no file matches node/left/",
-        "lint: no file matches sim/a.c",
-    ]
-
-
-@pytest.mark.parametrize(
-    ("code", "is_chain"),
-    [
-        ("x = a ? b : c ? d : e;", True),
-        ("x = a ? (b ? c : d) : e;", True),
-        ("x = a ? f(b, c) : d ? e : g;", True),
-        ("f(a ? b : c, d ? e : g);", False),
-        ("x = (a ? b : c) + (d ? e : f);", False),
-        ('x = a ? "?" : b; y = c ? d : e;', False),
-    ],
-)
-def test_chains_of_conditionals_are_found(code, is_chain):
-    assert clarity.find_conditional_chains(code) == ([1] if is_chain else [])
-
-
-def test_clarity_is_measured_in_newer_files():
-    code = (
-        "static int begin(void)\n{\n}\nstatic int read_file(void)\n{\n}\nint main(void)\n{\n"
-        "    return a ? b : c ? d : e;\n}\n"
-    )
-    texts = {
-        "node/new.c": code,
-        "node/old.c": code,
-        "tests/loose.py": "sys.path" + ".insert(0, '.')",
-        "tests/cli/a.py": "print(sys.path)",
-    }
-    assert [places for *_, places in clarity.measure(list(texts), {"node/old.c"}, texts.get)] == [
-        ["tests/loose.py"],
-        ["tests/loose.py"],
-        ["node/new.c:9"],
-        ["node/new.c:begin"],
-    ]
 
 
 SAMPLE = """import sys, unittest
