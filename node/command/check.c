@@ -168,8 +168,8 @@ static void describe_key(struct host_check *check, const struct settings *settin
                     name);
     else if (*address && !check->running.answer)
         add_finding(check, TOPIC_KEY, RESULT_UNKNOWN,
-                    "not checked whether the key of %s signs elsewhere: if the agent "
-                    "is of an earlier release, restart it, then `stagger check`",
+                    "not checked whether the key of %s signs elsewhere, as the agent "
+                    "has not said so: repeat `stagger check`",
                     name);
     else if (*address &&
              (!json_object_get(status, "head") || !in_bool(check->running.answer, "key_watched")))
@@ -437,8 +437,8 @@ static struct settings *choose_settings(struct host_check *check, struct setting
     if (!running_adopt_settings(&check->running)) {
         if (status)
             add_finding(check, TOPIC_SETTINGS, RESULT_UNKNOWN,
-                        "not checked whether the agent runs with these settings: if it is of an "
-                        "earlier release, restart it; otherwise run `stagger check` as its user");
+                        "not checked whether the agent runs with these settings: "
+                        "run `stagger check` as its user");
         return of_file;
     }
     check->has_file_changed =

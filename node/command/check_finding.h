@@ -20,7 +20,7 @@ struct running_agent {
     pid_t pid;
 };
 
-/* Asks the agent of these settings. An agent of an earlier release tells nothing. */
+/* Asks the agent of these settings. */
 void running_ask_agent(struct running_agent *running, const struct settings *settings);
 void running_clear(struct running_agent *running);
 

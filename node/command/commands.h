@@ -37,7 +37,6 @@ struct command_option {
     uint32_t only; /* for commands with one of these bits; 0: for all that share the list */
     bool many;
     struct value_rule rule;
-    bool is_in_full; /* it cannot be shortened, since its prefix already means an earlier option */
 };
 
 /* As whom a command works when root has typed it. Whatever is chosen, a configuration that another user can write is obeyed as that user,

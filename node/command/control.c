@@ -155,13 +155,19 @@ static bool is_ours(const struct control_talk *talk, const char *path, const jso
     return false;
 }
 
-/* Asks for the status. If no agent can be reached, the fault says what to type for `command`. */
+/* Asks for the status. If no agent can be reached, or it is too old, the fault says what to type for `command`. */
 static enum control_heard ask_status(struct control_wait *wait, const char *command,
                                      json_t **status, struct fault *fault)
 {
     enum control_heard heard =
         control_wait_ask(wait, json_pack("{s:s}", "command", "status"), status, fault);
     int why = errno;
+    if (heard == CONTROL_HEARD && in_bool(*status, "ok") && no_agent_is_too_old(*status)) {
+        json_decref(*status);
+        *status = NULL;
+        no_agent_explain_age(wait->settings, fault);
+        return CONTROL_TOO_OLD;
+    }
     if (heard != CONTROL_UNREAD)
         return heard;
     no_agent_explain_error(wait->settings, command, why, fault);

@@ -118,18 +118,6 @@ static json_t *greet_member(struct host_member *member)
 
 /* --- ending pauses --- */
 
-/* Asks for an unpause that does not release the key. An agent of 0.3.0 does not know that request,
- * and gets a plain one. */
-static json_t *ask_to_unpause(const struct host_member *member)
-{
-    json_t *answer = host_agent_ask(
-        member->config, json_pack("{s:s, s:b}", "command", "unpause", "keeps_key", 1), 0);
-    if (strcmp(in_text(answer, "code"), "bad-request") != 0)
-        return answer;
-    json_decref(answer);
-    return ask_member(member, "unpause");
-}
-
 /* Tries once to end the member's maintenance; with `only_ours`, only this command's (H3). Returns
  * NULL if there is none any more, and else the refusal. */
 static json_t *try_to_unpause(const struct host_pause *pause, struct host_member *member,
@@ -146,7 +134,8 @@ static json_t *try_to_unpause(const struct host_pause *pause, struct host_member
         return json_refusal(COMMAND_NO_NETWORK, "not-ready", "its agent has not reached the chain");
     if (!is_meant)
         return NULL;
-    json_t *answer = ask_to_unpause(member);
+    json_t *answer = host_agent_ask(
+        member->config, json_pack("{s:s, s:b}", "command", "unpause", "keeps_key", 1), 0);
     if (!in_bool(answer, "ok"))
         return answer;
     json_decref(answer);

@@ -91,7 +91,7 @@ static const struct command_option options[] = {
     {"now", NULL,
      "restart the present version at once, without a turn and whatever its group says, even during a migration; the validator misses blocks. "
      "With --to: patch it without a turn, unless `pause --force` would be refused",
-     offsetof(struct wishes, now), .only = REBOOT, .is_in_full = true},
+     offsetof(struct wishes, now), .only = REBOOT},
     {"restore", NULL,
      "bring back the previous version and its data, even if the one on trial signs",
      offsetof(struct wishes, restore), .only = CANCEL},
@@ -107,7 +107,7 @@ static const struct command_option options[] = {
     {"dry-run", NULL,
      "make the same checks and change nothing; print what would be lost, the versions, the "
      "steps, the disk space and time that they need, and how to undo them",
-     offsetof(struct wishes, dry_run), .only = PAUSE | REBOOT | ROLLBACK, .is_in_full = true},
+     offsetof(struct wishes, dry_run), .only = PAUSE | REBOOT | ROLLBACK},
     {"until-boot", NULL,
      "end the maintenance by itself after this host has rebooted: `stagger pause "
      "--until-boot --reason TEXT --wait && reboot`",
@@ -236,13 +236,11 @@ static void tell_why(struct teller *teller, const json_t *object)
         print_estimate(stdout, "  ", object);
 }
 
-/* Prints the step if it is new or the turn's time has moved, and each new obstacle. An agent of an earlier
- * release names no steps, so its state and all of its reasons serve. */
+/* Prints the step if it is new or the turn's time has moved, and each new obstacle. */
 static void tell_step(struct teller *teller, const json_t *object)
 {
     const json_t *estimate = json_object_get(object, "estimate");
-    bool has_steps = json_object_get(object, "step") != NULL;
-    const char *step = in_text(object, has_steps ? "step" : "state_sentence");
+    const char *step = in_text(object, "step");
     const char *why = in_text(json_object_get(object, "why"), "sentence"),
                *at = in_text(estimate, "at");
     char about[ABOUT_MAX];
@@ -256,7 +254,7 @@ static void tell_step(struct teller *teller, const json_t *object)
                    about_ms(in_number(estimate, "in_ms"), about), at + CLOCK_AT);
     else if (is_new)
         print_line(stdout, "%s", step);
-    if ((!has_steps || in_bool(object, "hindered")) && note_obstacle(teller, why))
+    if (in_bool(object, "hindered") && note_obstacle(teller, why))
         tell_event(teller, "not yet: ", why);
 }
 
@@ -292,7 +290,7 @@ static void on_interrupt(int number)
     (void)raise(number);
 }
 
-/* An agent of an earlier release refuses a key that it does not know, so a switch is sent only if it is given. */
+/* The agent refuses a key that the command does not take, so a switch is sent only if it is given. */
 static json_t *json_if(bool is_given)
 {
     return is_given ? json_true() : NULL;

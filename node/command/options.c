@@ -112,10 +112,7 @@ static bool words_read(struct reading *reading, bool *help)
                                    .list = reading->list,
                                    .count = reading->help + 1,
                                    .argc = call->argc,
-                                   .argv = call->argv,
-                                   .shortened = true};
-    for (uint32_t i = 0; i < reading->own_count; i++)
-        reader.is_in_full[i] = reading->own[i]->is_in_full;
+                                   .argv = call->argv};
     for (int found; (found = option_next(&reader, &value, error)) != OPTION_END;) {
         char *word = call->argv[reader.at];
         const char *flag = found == OPTION_WRONG ? flag_of(reading, word) : NULL;

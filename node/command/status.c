@@ -183,7 +183,7 @@ static const struct command_option options[] = {
     {"details", NULL,
      "also show the draw that decides about turns, the connections to other agents, and all "
      "problems that are over",
-     .at = offsetof(struct wishes, details), .is_in_full = true},
+     .at = offsetof(struct wishes, details)},
     {0}};
 static const struct command_input input = {.options = options,
                                            .settings = control_settings,

@@ -9,7 +9,6 @@
 
 #define LINE_MAX_BYTES 600
 #define SHOWN_MAX 3
-#define SPARE_MS 60000
 
 enum check_level status_check_convert_level(enum message_level level)
 {
@@ -55,80 +54,6 @@ static void print_performance_data(FILE *out, const json_t *status)
     fputc('\n', out);
 }
 
-/* --- older agents, which send no list of concerns and run until they are restarted --- */
-
-/* Appends a problem with this level and text to the list if `wrong` is true. */
-static void add_concern_if(json_t *list, bool wrong, const char *level, const char *text)
-{
-    if (wrong)
-        json_array_append_new(list, json_pack("{s:s, s:s}", "level", level, "text", text));
-}
-
-/* Returns whether this validator has been down for more than twice the expected time plus a minute.
- * Downtime for the operator's own maintenance is never overdue. */
-static bool is_turn_overdue(const json_t *status)
-{
-    int64_t most_ms = 2 * in_number(status, "expected_ms") + SPARE_MS;
-    const json_t *one;
-    size_t i;
-    json_array_foreach(json_object_get(status, "down"), i, one)
-    {
-        int64_t blocks = in_number(status, "head") - in_number(one, "since");
-        if (in_bool(one, "me") && in_number(one, "since") > 0)
-            return strcmp(in_text(status, "errand"), "maintenance") != 0 &&
-                   blocks * in_number(status, "block_ms") > most_ms;
-    }
-    return false;
-}
-
-/* Returns a new array of problems, the worst first, for an older agent whose status lists none.
- * They are derived from its other keys. */
-static json_t *derive_concerns(const json_t *status)
-{
-    const json_t *draw = json_object_get(status, "draw"),
-                 *upgrade = json_object_get(status, "upgrade"),
-                 *waits = json_object_get(status, "waiting_for"), *warning;
-    const char *state = in_text(status, "state"), *critical = "critical", *other = "warning";
-    bool stands = in_bool(upgrade, "stands"), still = in_bool(status, "still");
-    bool known = json_object_get(status, "in_set"), in_set = in_bool(status, "in_set");
-    bool away = *state && !strstr("IDLE JOINING WAITING DONE", state);
-    json_t *list = json_array();
-    size_t i;
-    add_concern_if(list, !stands && still, critical, "the chain makes no new blocks");
-    add_concern_if(list,
-                   json_is_integer(json_object_get(status, "live")) && json_is_object(draw) &&
-                       !in_bool(draw, "by_power") &&
-                       in_number(status, "live") < in_number(draw, "floor"),
-                   critical, "fewer validators are live than the floor allows");
-    add_concern_if(list, known && !in_set && !away, critical,
-                   "out of the set, and no turn is in progress");
-    add_concern_if(list, in_set && !in_bool(status, "signing") && !away && !still, critical,
-                   "in the set, but not signing");
-    add_concern_if(list, is_turn_overdue(status), critical,
-                   "out of the set for much longer than the work should take");
-    add_concern_if(list,
-                   json_is_string(json_object_get(json_object_get(status, "journal"), "trouble")),
-                   critical, "the journal cannot be written");
-    add_concern_if(list, json_is_string(waits), away ? critical : other,
-                   in_text(status, "waiting_for"));
-    add_concern_if(list, stands, other, "the chain has halted for an upgrade");
-    add_concern_if(list, json_is_string(json_object_get(upgrade, "needs")), other,
-                   in_text(upgrade, "text"));
-    add_concern_if(list, in_bool(upgrade, "asks"), other,
-                   "an upgrade needs your confirmation: `stagger upgrade go`");
-    add_concern_if(list, in_bool(status, "gave_up"), other, "the last work was abandoned");
-    add_concern_if(list, in_bool(status, "frozen"), other,
-                   "too many validators are overdue: no turn starts");
-    add_concern_if(list, json_is_false(json_object_get(status, "funded")), other,
-                   "the account cannot pay for a turn");
-    add_concern_if(list,
-                   json_is_false(json_object_get(json_object_get(status, "plan"), "voted_yes")),
-                   other, "an upgrade comes, and this validator has not voted YES");
-    json_array_foreach(json_object_get(status, "warnings"), i, warning)
-        add_concern_if(list, json_is_string(warning), other, json_string_value(warning));
-    return list;
-}
-
 /* Prints the check's line, with the first few problems of the worst level in `list`. Returns that
  * level. */
 static enum check_level print_check_line(FILE *out, const json_t *status, const json_t *list)
@@ -166,18 +91,12 @@ static void warn_of_start(json_t *list, const json_t *status)
         return;
     text_fit(text, sizeof text, "its agent is not ready: %s", in_text(status, "state_sentence"));
     json_array_clear(list);
-    add_concern_if(list, true, "warning", text);
-}
-
-json_t *status_check_list_concerns(const json_t *status)
-{
-    const json_t *told = json_object_get(status, "concerns");
-    return json_is_array(told) ? json_deep_copy(told) : derive_concerns(status);
+    json_array_append_new(list, json_pack("{s:s, s:s}", "level", "warning", "text", text));
 }
 
 enum check_level status_check(FILE *out, const json_t *status)
 {
-    json_t *list = status_check_list_concerns(status);
+    json_t *list = json_deep_copy(json_object_get(status, "concerns"));
     warn_of_start(list, status);
     enum check_level worst = print_check_line(out, status, list);
     json_decref(list);

@@ -27,7 +27,4 @@ enum check_level status_check(FILE *out, const json_t *status);
 /* Prints the UNKNOWN line with the reason why no status is available, and returns CHECK_UNKNOWN. */
 enum check_level status_check_unknown(FILE *out, const char *why);
 
-/* Returns the problems by which the status is judged, worst first, as a new array. */
-json_t *status_check_list_concerns(const json_t *status);
-
 #endif

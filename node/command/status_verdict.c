@@ -98,10 +98,9 @@ static void write_calm_state(const json_t *status, char *text, size_t size)
 
 void status_verdict_write(const json_t *status, char *text, size_t size)
 {
-    json_t *concerns = status_check_list_concerns(status);
+    const json_t *concerns = json_object_get(status, "concerns");
     if (get_level_at(concerns, 0) > CHECK_OK)
         write_problem(concerns, text, size);
     else
         write_calm_state(status, text, size);
-    json_decref(concerns);
 }

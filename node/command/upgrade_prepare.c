@@ -372,10 +372,14 @@ static int compare_with_pending_upgrade(struct command_call *call)
 {
     struct prepare_wishes *args = call->wishes;
     char word[SHELL_TEXT_MAX];
-    struct fault unused;
+    struct fault fault;
     json_t *status = NULL;
-    if (call->command == &patch_placing || (args->name && !args->file && !args->image) ||
-        control_status(call->settings, COMMAND, &status, &unused) != CONTROL_HEARD)
+    if (call->command == &patch_placing || (args->name && !args->file && !args->image))
+        return COMMAND_DONE;
+    enum control_heard heard = control_status(call->settings, COMMAND, &status, &fault);
+    if (heard == CONTROL_TOO_OLD)
+        return command_fail(call, COMMAND_NO_NETWORK, "%s", fault.text);
+    if (heard != CONTROL_HEARD)
         return COMMAND_DONE;
     const char *other = args->name ? find_other_pending_name(status, args->name) : "";
     args->is_rescue = !*other && in_bool(json_object_get(status, "upgrade"), "stands");
@@ -434,7 +438,7 @@ static const struct command_option options[] = {
      "and the agent's steps at the upgrade",
      .at = offsetof(struct prepare_wishes, dry_run)},
     {"force", NULL, "put the binary in place even if it fails its try",
-     .at = offsetof(struct prepare_wishes, force), .is_in_full = true},
+     .at = offsetof(struct prepare_wishes, force)},
     {"stays-down", NULL, "with --height: you have made sure that nothing restarts the node",
      .at = offsetof(struct prepare_wishes, stays_down)},
     {"checksum", "SUM",

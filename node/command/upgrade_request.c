@@ -202,39 +202,6 @@ static void print_status_body(FILE *out, const json_t *status, const json_t *che
     print_trial_and_node_problems(out, status);
 }
 
-/* Builds the checklist from the status of an agent of an earlier release, which has none. */
-static json_t *build_checklist_from_status(const json_t *status)
-{
-    const json_t *plan = json_object_get(status, "plan");
-    const json_t *outlook = json_object_get(status, "outlook");
-    struct upgrade_report upgrade;
-    report_from_json(json_object_get(status, "upgrade"), &upgrade);
-    struct checklist_facts facts =
-        checklist_derive_facts(&upgrade, (uint64_t)in_number(status, "head"),
-                               json_is_false(json_object_get(status, "validator")));
-    if (*in_text(plan, "upgrade_time") && !facts.is_follower && facts.phase == CHECKLIST_AHEAD)
-        facts.vote = in_bool(plan, "voted_yes") ? CHECKLIST_VOTED_YES : CHECKLIST_VOTE_MISSED;
-    facts.has_outlook = json_is_object(outlook);
-    if (strcmp(in_text(outlook, "answer"), prospect_name_answer(OUTLOOK_WILL_CONTINUE)) == 0)
-        facts.outlook = OUTLOOK_WILL_CONTINUE;
-    else if (strcmp(in_text(outlook, "answer"), prospect_name_answer(OUTLOOK_WILL_NOT)) == 0)
-        facts.outlook = OUTLOOK_WILL_NOT;
-    text_fit(facts.network.reason, sizeof facts.network.reason, "%s", in_text(outlook, "text"));
-    checklist_add_loss(json_object_get(status, "loss"), &facts);
-    json_t *checklist = checklist_build(&facts);
-    report_release(&upgrade);
-    return checklist;
-}
-
-/* Returns a new reference to the agent's checklist. For an agent of an earlier release, it is built
- * from the status. A node gives none. */
-static json_t *get_checklist(const json_t *status)
-{
-    if (json_object_get(status, CHECKLIST_KEY) || json_object_get(status, "nodes"))
-        return json_incref(json_object_get(status, CHECKLIST_KEY));
-    return build_checklist_from_status(status);
-}
-
 /* Prints the heading: the upgrade's name and when it is due. */
 static void print_upgrade_heading(const json_t *upgrade)
 {
@@ -276,7 +243,7 @@ static void on_status_received(void *owner, const json_t *object)
     FILE *out = open_memstream(&text, &size);
     if (!out)
         return;
-    json_t *checklist = get_checklist(object);
+    const json_t *checklist = json_object_get(object, CHECKLIST_KEY);
     print_status_body(out, object, checklist);
     if (fclose(out) == 0 && remember_if_changed(owner, text)) {
         if (json_is_object(checklist))
@@ -287,7 +254,6 @@ static void on_status_received(void *owner, const json_t *object)
         print_status_footer(object);
         (void)fflush(stdout);
     }
-    json_decref(checklist);
 }
 
 /* Prints the text of the agent's answer to `go`, `cancel`, `give-up`, `retry` or `trust`. */

@@ -248,8 +248,7 @@ void code_later(struct code *code, struct coord_policy *p, struct coord *c)
     p->heeds_node = there && code_flag(code, p->heeds_node);
     there = !code->reading || code->at < code->size;
     p->ends_return = there && code_flag(code, p->ends_return);
-    /* Left out on chains with empty blocks, so that 0.5.0 can still replay their journals. */
-    there = code->reading ? code->at < code->size : p->sends_fillers;
+    there = !code->reading || code->at < code->size;
     p->sends_fillers = there && code_flag(code, p->sends_fillers);
     c->filled = there ? code_height(code, c->filled) : HEIGHT_NONE;
     c->fillers = there ? code_small(code, c->fillers) : 0;

@@ -35,7 +35,7 @@
  *      3 sent        written twice. Empty: no transaction is on its way. Otherwise kind; hash (32 bytes); signed: the latest block
  *                    when it was signed; timeout height; account number; sequence; fee; attempt; size; bytes
  *      4 core        the policy, then the core, each in the order of its struct in coord/coord.h, then what both have gained since:
- *                    see code_later(). Only a replay reads core and event, so an agent of an earlier release can continue
+ *                    see code_later(). Only a replay reads core and event, so an agent of a different release can continue
  *                    a journal whose decisions it cannot repeat
  *      5 event       kind; time; what struct coord_event holds for that kind; number of effects; their digest, with the memory after
  *                    the step

@@ -11,7 +11,6 @@
 #define SAVE_COLUMN 44
 #define SAVE_COLUMNS 110
 #define URL_SHOWN_MAX 512
-#define LINE_READ_MAX 198 /* what earlier releases read of a line too */
 
 /* `whole`: with what nobody else should read. */
 static int list_write(const struct setting_row *row, const struct setting_value *value, bool whole,
@@ -84,12 +83,13 @@ static int pair_write(const struct setting_row *row, const struct setting_value 
     return used;
 }
 
+/* The source gets a line of its own if the output could not be read as a file otherwise. */
 static void value_write(const struct setting_row *row, const struct setting_value *value, FILE *out)
 {
     int used = pair_write(row, value, false, out);
     int pad = used < VALUE_COLUMN ? VALUE_COLUMN - used : 0;
-    bool fits = (size_t)(used + pad) + strlen(value->where) + 3 <= LINE_READ_MAX;
-    fprintf(out, "%*s%c; %.*s\n", pad, "", fits ? ' ' : '\n', LINE_READ_MAX - 2, value->where);
+    bool fits = (size_t)(used + pad) + strlen(value->where) + 3 <= SETTINGS_LINE_MAX;
+    fprintf(out, "%*s%c; %.*s\n", pad, "", fits ? ' ' : '\n', SETTINGS_LINE_MAX - 2, value->where);
 }
 
 void settings_print(const struct settings *settings, FILE *out)

@@ -1,6 +1,5 @@
-/* Derives the checklist's first facts from the report (checklist.h). That is all that a command
- * learns from an agent of an earlier release, so reasons are the report's sentences here, which
- * hold their commands. */
+/* Derives the checklist's first facts from the report (checklist.h). Its reasons are the report's
+ * sentences, which hold their commands. */
 #include "node/base/json_value.h"
 #include "node/upgrade/checklist.h"
 #include "proto/base/shown.h"

@@ -219,8 +219,5 @@ static inline const char *report_get_deadline(const struct upgrade_report *repor
 
 /* Returns the key `upgrade` of the status (JSON.md) as a new value. */
 json_t *report_to_json(const struct upgrade_report *report);
-/* Fills the report from that key, as a command gets it from an agent of an earlier release. The
- * caller releases it. */
-void report_from_json(const json_t *object, struct upgrade_report *report);
 
 #endif

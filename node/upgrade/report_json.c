@@ -1,12 +1,6 @@
-/* Writes an upgrade's report as JSON, and reads what an agent of an earlier release has written
- * (report.h). */
-#include <string.h>
-
+/* Writes an upgrade's report as JSON (report.h). */
 #include "node/base/json_value.h"
 #include "node/upgrade/report.h"
-#include "proto/base/shown.h"
-
-#define READ_TEXT(to, object, key) text_fit(to, sizeof(to), "%s", in_text(object, key))
 
 static const char *const turn_names[REPORT_TURN_COUNT] = {
     [REPORT_TURN_ABSENT] = "",       [REPORT_TURN_WAITS] = "waits",
@@ -23,8 +17,6 @@ static const char *const arming_names[ARMING_COUNT] = {[ARMING_ABSENT] = "",
                                                        [ARMING_INSTALLED] = "installed",
                                                        [ARMING_MISSED] = "missed",
                                                        [ARMING_CANCELLED] = "cancelled"};
-
-/* --- writing --- */
 
 static json_t *write_height(uint64_t height)
 {
@@ -178,140 +170,4 @@ json_t *report_to_json(const struct upgrade_report *report)
         json_set(object, "programs", write_list(report->binaries));
     }
     return object;
-}
-
-/* --- reading: only what a checklist shows --- */
-
-/* Returns the index of the name, or 0 if the list does not have it. */
-static unsigned find_name(const char *const *names, unsigned count, const char *name)
-{
-    for (unsigned i = 0; i < count; i++)
-        if (strcmp(names[i], name) == 0)
-            return i;
-    return 0;
-}
-
-static json_t *read_list(const json_t *object, const char *key)
-{
-    return json_incref(json_object_get(object, key));
-}
-
-static uint64_t read_height(const json_t *object, const char *key)
-{
-    return in_number(object, key) > 0 ? (uint64_t)in_number(object, key) : 0;
-}
-
-static enum report_subject read_subject(const json_t *object)
-{
-    if (!json_object_get(object, "program"))
-        return REPORT_NOTHING;
-    if (json_object_get(object, "state"))
-        return json_object_get(object, "power") ? REPORT_LADDER : REPORT_JOURNAL;
-    if (json_object_get(object, "turn"))
-        return json_object_get(object, "left_ms") ? REPORT_ROLLING : REPORT_SETTLED;
-    if (read_height(object, "height") > 0)
-        return REPORT_HEIGHT;
-    return *in_text(object, "time") ? REPORT_PROPOSAL : REPORT_MEMPOOL;
-}
-
-static enum ready_state read_binary_state(const json_t *object)
-{
-    for (enum ready_state state = READY_ABSENT; state <= READY_OK; state++)
-        if (strcmp(in_text(object, "program"), ready_state_name(state)) == 0)
-            return state;
-    return READY_NOTHING;
-}
-
-/* An agent that does not report the power that can return has counted only remote signers. */
-static struct report_power read_power(const json_t *power)
-{
-    return (struct report_power){.total = in_number(power, "total"),
-                                 .needed = in_number(power, "needed"),
-                                 .heard = in_number(power, "agents"),
-                                 .ready = in_number(power, "ready"),
-                                 .halted = in_number(power, "halted"),
-                                 .genesis = in_number(power, "genesis"),
-                                 .launched = in_number(power, "launched"),
-                                 .enrolled = in_number(power, "enrolled"),
-                                 .remote_signers = in_number(power, "remote_signers"),
-                                 .failed_returns = in_number(power, "failed_returns"),
-                                 .returning = json_object_get(power, "returning")
-                                                  ? in_number(power, "returning")
-                                                  : in_number(power, "agents") -
-                                                        in_number(power, "remote_signers")};
-}
-
-static void read_ladder(const json_t *object, struct report_ladder *ladder)
-{
-    const json_t *rehearsed = json_object_get(object, "rehearsed");
-    const json_t *checksums = json_object_get(object, "rollback");
-    for (enum ladder_state state = LADDER_NONE; state < LADDER_STATE_COUNT; state++)
-        if (strcmp(in_text(object, "state"), ladder_state_name(state)) == 0)
-            ladder->state = state;
-    ladder->power = read_power(json_object_get(object, "power"));
-    ladder->missing = read_list(object, "missing");
-    READ_TEXT(ladder->genesis_file, object, "genesis_sha256");
-    READ_TEXT(ladder->transactions, object, "transactions");
-    READ_TEXT(ladder->sha256, object, "sha256");
-    READ_TEXT(ladder->rehearsal_summary.text, object, "rehearsal");
-    READ_TEXT(ladder->checksums.named, checksums, "named");
-    READ_TEXT(ladder->checksums.text, checksums, "text");
-    ladder->checksums.agrees = in_bool(checksums, "agrees");
-    ladder->has_remote_signer = in_bool(object, "remote_signer");
-    ladder->has_checksum = in_bool(object, "verified");
-    ladder->has_rehearsal = json_is_object(rehearsed);
-    ladder->rehearsal = rehearsal_from_json(rehearsed);
-}
-
-static void read_readiness(const json_t *sums, struct report_readiness *readiness)
-{
-    *readiness = (struct report_readiness){
-        .is_known = json_is_object(sums),
-        .total = in_number(sums, "total"),
-        .needed = in_number(sums, "needed"),
-        .ready = in_number(sums, "ready"),
-        .not_ready = {in_number(sums, "not_ready"), in_number(sums, "not_ready_count"),
-                      read_list(sums, "not_ready_validators")},
-        .unknown = {in_number(sums, "unknown"), in_number(sums, "unknown_count"),
-                    read_list(sums, "unknown_validators")}};
-    READ_TEXT(readiness->text, sums, "text");
-}
-
-void report_from_json(const json_t *object, struct upgrade_report *report)
-{
-    const json_t *agreed = json_object_get(object, "agreed");
-    const json_t *name_check = json_object_get(object, "name_check");
-    const json_t *hindrances = json_object_get(object, "hindrances");
-    const char *kind = in_text(object, "kind");
-    *report = (struct upgrade_report){
-        .subject = read_subject(object),
-        .is_proposed = strcmp(kind, "proposed") == 0,
-        .height = read_height(object, "height"),
-        .has_halted = in_bool(object, "stands"),
-        .binary = read_binary_state(object),
-        .asks = in_bool(object, "asks"),
-        .services = read_list(object, "beside"),
-        .binaries = read_list(object, "programs"),
-        .turn = find_name(turn_names, REPORT_TURN_COUNT, in_text(object, "turn")),
-        .has_name_check = json_is_object(name_check),
-        .name_check = rehearsal_result_from_json(name_check),
-        .announced = {.arming = find_name(arming_names, ARMING_COUNT, in_text(agreed, "state")),
-                      .is_shown = strcmp(kind, "agreed") == 0}};
-    if (report->announced.is_shown)
-        report->kind = "agreed";
-    else if (strcmp(kind, "rolling") == 0)
-        report->kind = "rolling";
-    READ_TEXT(report->name, object, "name");
-    READ_TEXT(report->time, object, "time");
-    READ_TEXT(report->text, object, "text");
-    READ_TEXT(report->needs, object, "needs");
-    READ_TEXT(report->warning, object, "warning");
-    READ_TEXT(report->doubt, object, "doubt");
-    READ_TEXT(report->own_services, object, "services");
-    READ_TEXT(report->announced.text, agreed, "text");
-    for (size_t i = 0; i < json_array_size(hindrances) && i < REPORT_HINDRANCES_MAX; i++)
-        text_fit(report->hindrances[report->hindrance_count++], sizeof *report->hindrances, "%s",
-                 in_list(hindrances, i));
-    read_ladder(object, &report->ladder);
-    read_readiness(json_object_get(object, "readiness"), &report->readiness);
 }

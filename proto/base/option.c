@@ -25,25 +25,18 @@ static int refuse_unknown_option(const struct option_reader *reader, const char 
     return OPTION_WRONG;
 }
 
-/* Returns the index of the option that the argument names, or OPTION_WRONG. Accepts a unique
- * prefix if the reader allows that. */
+/* Returns the index of the option that the argument names in full, or OPTION_WRONG. */
 static int find_option(const struct option_reader *reader, const char *word)
 {
     const char *name = strcmp(word, "-h") == 0 ? "--help" : word;
     size_t length = strcspn(name, "=");
-    int begins = OPTION_WRONG;
-    bool several = false;
-    for (uint32_t i = 0; length > 2 && i < reader->count; i++) {
-        if (strncmp(name, "--", 2) != 0 || strncmp(name + 2, reader->list[i].name, length - 2) != 0)
-            continue;
-        if (strlen(reader->list[i].name) == length - 2)
+    if (strncmp(name, "--", 2) != 0)
+        return OPTION_WRONG;
+    for (uint32_t i = 0; i < reader->count; i++)
+        if (strlen(reader->list[i].name) == length - 2 &&
+            strncmp(name + 2, reader->list[i].name, length - 2) == 0)
             return (int)i;
-        if (reader->is_in_full[i])
-            continue;
-        several |= begins >= 0;
-        begins = (int)i;
-    }
-    return reader->shortened && !several ? begins : OPTION_WRONG;
+    return OPTION_WRONG;
 }
 
 static bool parse_bool(const char *text, bool *yes)

@@ -8,11 +8,11 @@
  *     while ((found = option_next(&reader, &value, error)) != OPTION_END)
  *
  * Names must be given in full, because a prefix could mean something else in a later version.
- * Commands that have always accepted prefixes still do (`shortened`). A value that starts with two
- * dashes must be given as --NAME=VALUE, so that an option is never mistaken for a value.
+ * A value that starts with two dashes must be given as --NAME=VALUE, so that an option is never
+ * mistaken for a value.
  *
- * A long help leaves out options, and `--help --all` shows them. That --all is in no list, so it
- * takes no prefix away from another option. The parser skips it after --help or directly before.
+ * A long help leaves out options, and `--help --all` shows them. That --all is in no list. The
+ * parser skips it after --help or directly before.
  */
 #ifndef STAGGER_PROTO_BASE_OPTION_H
 #define STAGGER_PROTO_BASE_OPTION_H
@@ -42,8 +42,6 @@ struct option_reader {
     bool words_only;
     uint32_t lacks; /* 1 + the index of a final option that lacks its value; 0: none */
     bool given[OPTION_LIST_MAX];
-    bool shortened;                   /* a unique prefix of a name is accepted */
-    bool is_in_full[OPTION_LIST_MAX]; /* but not of these names */
 };
 
 enum { OPTION_END = -1, OPTION_WORD = -2, OPTION_WRONG = -3 };

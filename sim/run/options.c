@@ -135,8 +135,7 @@ static bool words_read(struct sim_config *config, const struct options *options,
                                    .list = options->list,
                                    .count = options->count + ACTION_COUNT,
                                    .argc = argc,
-                                   .argv = argv,
-                                   .shortened = true};
+                                   .argv = argv};
     const char *value;
     bool good = true;
     for (int found; good && (found = option_next(&reader, &value, error)) != OPTION_END;) {

@@ -175,11 +175,3 @@ def test_the_key_of_a_remote_signer_is_not_said_to_be_watched():
             + re.sub(r"(?m)^priv_validator_laddr.*", "", config.read_text())
         )
         assert "a remote signer holds it" in " ".join(world.run(0, "stagger check").stdout.split())
-
-
-@pytest.mark.parametrize("words", [["reboot", "--no"], ["pause", "--reason", "x"], ["status"]])
-def test_a_new_option_takes_no_prefix_from_an_earlier_one(tmp_path, words):
-    done = subprocess.run(
-        [STAGGER, *words, "--d", tmp_path], capture_output=True, text=True, check=False
-    )
-    assert f"no agent is running at {tmp_path}" in done.stderr

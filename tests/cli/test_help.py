@@ -101,17 +101,17 @@ class Help(unittest.TestCase):
             self.assertEqual(done.returncode, 1)
             self.assertIn("unknown option '--all'", done.stderr)
 
-    def test_prefixes_of_all_keep_their_meaning(self) -> None:
+    def test_an_option_that_is_cut_short_is_refused(self) -> None:
         for words, option in (
-            ("sim --a 5", "--agents"),
-            ("watch --a x", "--agent"),
-            ("turns --al", "--all"),
+            ("pause --forc", "--force"),
+            ("pause --reas=disk", "--reason"),
+            ("sim --agen 5", "--agents"),
+            ("devnet --valid 1", "--validators"),
+            ("watch --age x", "--agent"),
         ):
-            self.assertEqual(
-                read_output(*words.split(), "--help"),
-                read_output(words.split()[0], "--help"),
-                option,
-            )
+            done = run_stagger(*words.split(), "--help")
+            self.assertEqual(done.returncode, 1, words)
+            self.assertIn(f"'{option}'", done.stderr)
 
 
 if __name__ == "__main__":

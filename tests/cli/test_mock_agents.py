@@ -20,6 +20,7 @@ RUNNING = {
     "errand": "none",
     "validator": False,
     "concerns": [],
+    "situation": None,
 }
 
 
@@ -31,6 +32,7 @@ def make_starting_status(waiting_for: str, validator: bool | None = False) -> Ob
         "state_sentence": "starting",
         "validator": validator,
         "concerns": [],
+        "situation": None,
     }
 
 
@@ -49,6 +51,30 @@ class MockCase(Case):
         threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
         self.addCleanup(server.shutdown)
         return str(self.write(control.with_suffix(".conf"), f"[agent]\ncontrol = {control}\n"))
+
+
+class Age(MockCase):
+    def test_an_agent_before_0_7_0_is_refused_and_gets_no_request(self) -> None:
+        heard = set()
+
+        def answer(request: Object) -> Object:
+            heard.add(request["command"])
+            return {key: value for key, value in RUNNING.items() if key != "situation"}
+
+        config = self.start_agent(answer)
+        for words in (
+            "status --json --config",
+            "status --check --config",
+            "pause --reason disk --config",
+            "upgrade status --config",
+            "upgrade prepare --name v2 --file /bin/true --process-home . --config",
+            "check --config",
+            "host pause --reason disk",
+        ):
+            done = self.run_command(f"{words} {config}")
+            self.assertNotEqual(done.status, 0, done)
+            self.assertIn("0.7.0", done.out + done.err, done)
+        self.assertEqual(heard, {"status"})
 
 
 class Start(MockCase):

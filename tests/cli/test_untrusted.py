@@ -112,7 +112,7 @@ def as_user(user, work):
             ].count(theirs):
                 with contextlib.suppress(OSError), kept.accept()[0] as asking:
                     asking.recv(4096)
-                    asking.sendall(b'{"ok":true,"text":"marker"}\n')
+                    asking.sendall(b'{"ok":true,"situation":null,"text":"marker"}\n')
         finally:
             os._exit(0)
     theirs.close()

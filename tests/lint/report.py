@@ -19,8 +19,7 @@ SENDERS = ("node/agent/page.c", "node/agent/status.c")
 OWN_FILES = ("node/guard/trial_file.c", "node/upgrade/agreed.c")
 WRITES = re.compile(r"\breport_to_json\(")
 READS = re.compile(
-    r"\breport_from_json\("
-    r'|\b(?:json_object_get|in_text|in_number|in_bool)\((?:upgrade,|[^;()]*, "upgrade"\))'
+    r'\b(?:json_object_get|in_text|in_number|in_bool)\((?:upgrade,|[^;()]*, "upgrade"\))'
 )
 
 

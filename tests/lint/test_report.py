@@ -8,13 +8,12 @@ READERS = (
     ("status", "json_t *plan = report_to_json(&report);"),
     ("status", 'return in_bool(upgrade, "stands");'),
     ("agent", 'json_t *plan = json_object_get(status, "upgrade");'),
-    ("upgrade", "report_from_json(plan, &report);"),
     ("command", "json_t *plan = report_to_json(&report);"),
 )
 HARMLESS = (
     ("status", "return upgrade->has_halted;"),
     ("status", '/* in_bool(upgrade, "stands") */'),
-    ("command", 'report_from_json(json_object_get(status, "upgrade"), &report);'),
+    ("command", 'json_t *plan = json_object_get(status, "upgrade");'),
 )
 
 
