@@ -545,7 +545,7 @@ static bool run_setup_steps(struct setup *setup, struct fault *fault)
     if (write || setup->dry_run)
         setup_check_config(setup);
     if (!write)
-        setup_preview_service(setup);
+        setup_preview_files(setup);
     finish_setup(setup, fault);
     return true;
 }
@@ -655,6 +655,9 @@ static const struct command_option options[] = {
     {"tighten", NULL,
      "give a host that was set up earlier the confinement and file rights of a new installation",
      .at = offsetof(struct setup, tighten)},
+    {"allow-all-units", NULL,
+     "with polkit before 0.106, let the agent's user control all units, which amounts to root",
+     .at = offsetof(struct setup, allows_all_units)},
     {"protect-config", NULL,
      "do nothing but make the configuration root's; whoever could read it still can",
      .at = offsetof(struct setup, protects_config)},

@@ -25,7 +25,7 @@
 
 struct setup {
     /* options; NULL: not given */
-    bool yes, dry_run, json, tighten, protects_config, starts, gives_back;
+    bool yes, dry_run, json, tighten, protects_config, starts, gives_back, allows_all_units;
     const char *root, *node_home, *user_name, *import;
     const char *config; /* its path on the host, without --root */
     bool config_is_named;
@@ -58,7 +58,7 @@ struct setup {
     bool key_missing;
     uint32_t faults;
     struct fault obstacle; /* why --start is refused; "": it is not */
-    bool is_key_in_use;    /* by a different node of this host */
+    bool is_start_harmful; /* and so would be the single commands that do the same */
     json_t *changes;       /* lines: what was written, made, or would be */
     json_t *differences, *notes, *next;
     json_t *steps;              /* of --start or --give-back */
@@ -75,6 +75,9 @@ MUST_CHECK bool setup_ask_unit(struct setup *setup, struct fault *fault);
 /* Asks for the settings that are not set yet: whether the agent replaces cosmovisor, other nodes'
  * RPC, and the hours in which the node can go down. With --yes it asks nothing. */
 MUST_CHECK bool setup_ask_settings(struct setup *setup, struct fault *fault);
+/* Asks whether the agent's user is to control all units, and sets `setup->allows_all_units`. With
+ * --yes, --dry-run or no terminal it asks nothing. */
+void setup_ask_all_units(struct setup *setup);
 /* Asks where to import the account's key from, if it is missing, and sets `setup->import` unless
  * the answer is "later". With --yes, --dry-run or --import it asks nothing. */
 MUST_CHECK bool setup_ask_key(struct setup *setup, struct fault *fault);
@@ -101,8 +104,9 @@ MUST_CHECK bool setup_follow_move(struct setup *setup, struct fault *fault);
 
 /* Checks that an agent that takes the node over starts the same binary. */
 MUST_CHECK bool setup_check_binary(struct setup *setup, struct fault *fault);
-/* Checks that the driver could start the node again. Then sets `setup->obstacle`, which fails the
- * check with --start, and is a warning without it. */
+/* Checks that the driver could start the node again, that no second agent gets a validator's key,
+ * and that the service's files take nothing from the operator. Then sets `setup->obstacle`, which
+ * fails the check with --start, and is a warning without it. */
 MUST_CHECK bool setup_check_obstacles(struct setup *setup, struct fault *fault);
 
 /* --- setup_role.c --- */
@@ -154,9 +158,9 @@ MUST_CHECK bool setup_write_files(struct setup *setup, struct fault *fault);
 MUST_CHECK bool setup_rehearse_writing(struct setup *setup, struct fault *fault);
 /* Returns the inputs from which the files of the agent's systemd service are generated. */
 struct service_plan setup_plan_service(const struct setup *setup);
-/* Adds the notes that writing the systemd service's files would add, without writing them. It is
- * for a dry run. */
-void setup_preview_service(struct setup *setup);
+/* Adds the notes that writing the files would add, and names each file that would be written or
+ * removed next to the configuration. It is for a dry run. */
+void setup_preview_files(struct setup *setup);
 /* Checks the written configuration in a child process with the rights of the agent's user, and adds
  * its faults and notes to `setup`. */
 void setup_check_config(struct setup *setup);

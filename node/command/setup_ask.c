@@ -133,6 +133,19 @@ bool setup_ask_settings(struct setup *setup, struct fault *fault)
                        fault);
 }
 
+void setup_ask_all_units(struct setup *setup)
+{
+    char answer[SETUP_ANSWER_MAX];
+    struct fault no_terminal;
+    setup->allows_all_units =
+        !setup->yes && !setup->dry_run &&
+        prompt_with_default("polkit on this host cannot tell units apart. To stop and start the "
+                            "node's unit, the agent's user\nneeds control of all units, which "
+                            "amounts to root. `--runtime process` needs no such right.",
+                            "Grant it?", "no", answer, &no_terminal) &&
+        (*answer == 'y' || *answer == 'Y');
+}
+
 /* Turns a typed path into an absolute one in place if that file is readable. Otherwise prints an
  * error and returns false. The error never shows the answer, which might be a pasted secret. */
 static bool resolve_key_file(char answer[SETUP_ANSWER_MAX])

@@ -11,6 +11,7 @@
 #include "node/setup/old_unit.h"
 #include "node/setup/environment.h"
 #include "node/setup/handover.h"
+#include "node/setup/node_unit.h"
 #include "node/setup/shell_words.h"
 #include "node/control/control.h"
 #include "node/driver/bus_unit.h"
@@ -198,7 +199,7 @@ static void add_handover_commands(struct setup *setup, const char *unit)
     char bar[HANDOVER_LINE_MAX], word[SHELL_TEXT_MAX];
     if (!unit_is_transient(&setup->host, unit))
         setup_add_line(setup->next, "%s    # keeps the old unit from starting",
-                       handover_format_bar(unit, TAKEOVER_START_BARRED, bar));
+                       handover_format_bar(&setup->host, unit, TAKEOVER_START_BARRED, bar));
     setup_add_line(setup->next,
                    "systemctl disable --now %s    # the agent starts the node from now on",
                    shell_quote_word(unit, word));
@@ -243,7 +244,7 @@ static void note_unbarred_units(struct setup *setup, const char *handed_over)
                 setup->notes,
                 "%s can still start the node, even in a maintenance. To prevent that, run "
                 "`%s`, and then `systemctl disable --now %s`",
-                name, handover_format_bar(name, TAKEOVER_START_BARRED, bar),
+                name, handover_format_bar(&setup->host, name, TAKEOVER_START_BARRED, bar),
                 shell_quote_word(name, word));
     }
     json_decref(units);
@@ -258,7 +259,7 @@ static void add_unbar_commands(struct setup *setup)
         !bus_unit_name(given, unit) || handover_read_bar(&setup->host, unit) == TAKEOVER_UNBARRED)
         return;
     setup_add_line(setup->next, "%s    # lets the unit start again",
-                   handover_format_bar(unit, TAKEOVER_UNBARRED, line));
+                   handover_format_bar(&setup->host, unit, TAKEOVER_UNBARRED, line));
     setup_add_line(setup->next, "systemctl daemon-reload");
 }
 
@@ -296,10 +297,10 @@ static void add_service_commands(struct setup *setup)
     if (agent_takes_over(setup) && *node->unit)
         add_handover_commands(setup, node->unit);
     else if (agent_takes_over(setup) && node->pid) {
-        pid_t script = host_find_parent_script(&setup->host, node->pid);
+        long script = node_unit_find_script(&setup->host, node->pid).pid;
         char first[24] = "";
         if (script)
-            snprintf(first, sizeof first, "%ld ", (long)script);
+            snprintf(first, sizeof first, "%ld ", script);
         setup_add_line(
             setup->next,
             "kill %s%ld    # the agent starts the node from now on, and nothing else must%s", first,
@@ -323,7 +324,7 @@ static void list_next_steps(struct setup *setup)
     if (setup->starts && setup_is_ready(setup))
         return;
     add_preparing_commands(setup);
-    if (setup->is_key_in_use)
+    if (setup->is_start_harmful)
         return;
     size_t count = json_array_size(setup->next);
     add_service_commands(setup);

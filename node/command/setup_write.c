@@ -366,29 +366,45 @@ struct service_plan setup_plan_service(const struct setup *setup)
     return plan;
 }
 
-/* Writes one file of the service if it has changed, and keeps a file of the operator's as a backup.
- * A file that is not needed any more is removed if setup has written it. */
+enum file_change { FILE_STAYS, FILE_IS_WRITTEN, FILE_IS_REMOVED };
+
+/* Decides what happens to a file of the service. One that is not needed any more is removed only if
+ * setup has written it. */
+static enum file_change choose_file_change(const struct setup *setup,
+                                           const struct service_file *file, bool *is_ours)
+{
+    enum file_change change = FILE_STAYS;
+    char *there = host_read_text(&setup->host, file->path);
+    *is_ours = there && strstr(there, SERVICE_MARK);
+    if (!file->text && *is_ours)
+        change = FILE_IS_REMOVED;
+    else if (file->text && (!there || !words_have_same_lines(there, file->text)))
+        change = FILE_IS_WRITTEN;
+    free(there);
+    return change;
+}
+
+/* Writes or removes one file of the service. A file of the operator's, to which lines are added, is
+ * kept as a backup. */
 static bool update_service_file(struct setup *setup, const struct service_file *file,
                                 struct fault *fault)
 {
     char path[HOST_PATH_MAX], backup[HOST_PATH_MAX], folder[HOST_PATH_MAX];
     const struct conf_owner owner = {.mode = file->mode}, above = {.mode = 0755};
-    char *there = host_read_text(&setup->host, file->path);
-    bool ours = there && strstr(there, SERVICE_MARK), good = true;
+    bool is_ours;
+    const enum file_change change = choose_file_change(setup, file, &is_ours);
     host_resolve_path(&setup->host, file->path, path);
-    if (!file->text) {
-        if (ours && unlink(path) == 0)
-            setup_add_line(setup->changes, "%s: removed", file->path);
-    } else if (!there || !words_have_same_lines(there, file->text)) {
-        host_split_path(file->path, folder);
-        good = install_folder(&setup->host, folder, &above, fault) &&
-               conf_replace_file(&setup->host, file->path, file->text, &owner, ours ? NULL : backup,
-                                 fault);
-        if (good)
-            setup_add_line(setup->changes, "%s: written", file->path);
-    }
-    free(there);
-    return good;
+    if (change == FILE_IS_REMOVED && unlink(path) == 0)
+        setup_add_line(setup->changes, "%s: removed", file->path);
+    if (change != FILE_IS_WRITTEN)
+        return true;
+    host_split_path(file->path, folder);
+    if (!install_folder(&setup->host, folder, &above, fault) ||
+        !conf_replace_file(&setup->host, file->path, file->text, &owner, is_ours ? NULL : backup,
+                           fault))
+        return false;
+    setup_add_line(setup->changes, "%s: written", file->path);
+    return true;
 }
 
 /* Removes the bar that the advice of release 0.5.0 has put on the agent's own service. */
@@ -421,15 +437,20 @@ static bool write_service_files(struct setup *setup, struct fault *fault)
     return good && lift_own_bar(setup, fault);
 }
 
-void setup_preview_service(struct setup *setup)
+static void preview_service_files(struct setup *setup)
 {
     struct service_file files[SERVICE_FILES];
-    if (!setup->service)
-        return;
+    bool is_ours;
     const struct service_plan plan = setup_plan_service(setup);
     service_build_files(&plan, files);
-    for (int i = 0; i < SERVICE_FILES; i++)
+    for (int i = 0; i < SERVICE_FILES; i++) {
+        files[i].text = move_update_service_text(&setup->host, &setup->move, files[i].text);
+        const enum file_change change = choose_file_change(setup, &files[i], &is_ours);
+        if (change != FILE_STAYS)
+            setup_add_line(setup->notes, "%s: would be %s", files[i].path,
+                           change == FILE_IS_WRITTEN ? "written" : "removed");
         free(files[i].text);
+    }
 }
 
 /* Creates cosmovisor's folders in the node's home, if the driver uses them. */
@@ -482,6 +503,20 @@ static bool settle_in_home(struct setup *setup, struct fault *fault)
     return !home ||
            move_repair_current_link(&host, &setup->move, home, name, choose_link_repair(setup),
                                     setup->changes, setup->notes, fault);
+}
+
+void setup_preview_files(struct setup *setup)
+{
+    const char *home = settings_text(setup->after, SETTING_PROCESS_HOME);
+    const struct host host =
+        get_host_with_path_rights(setup, home ? home : "", setup->node ? setup->node->home : "");
+    struct fault unused;
+    if (setup->service)
+        preview_service_files(setup);
+    if (home)
+        (void)!move_repair_current_link(&host, &setup->move, home,
+                                        settings_text(setup->after, SETTING_PROCESS_NAME),
+                                        choose_link_repair(setup), NULL, setup->notes, &unused);
 }
 
 /* Creates the agent's folder and gives it to the agent's user. Without a service that happens only

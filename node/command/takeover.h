@@ -14,6 +14,7 @@
 #include "node/agent/records.h"
 #include "node/chain/session.h"
 #include "node/setup/handover.h"
+#include "node/setup/node_unit.h"
 
 struct takeover {
     const struct host *host;
@@ -35,6 +36,7 @@ struct takeover {
     bool is_restart_on_trial; /* a trial without a new version, which no status shows */
     enum start_answer answer;
     pid_t other_pid;            /* of a node that no agent has started; 0: none runs */
+    struct node_script script;  /* that has started that node, and ends with it */
     char binary[HOST_PATH_MAX]; /* the unit's, if it is to be replaced */
 
     bool signs_elsewhere; /* by the blocks of other nodes */
@@ -52,7 +54,7 @@ struct takeover {
 /* Fills in the facts. Fails if systemd cannot be asked, or the unit would lose the version. */
 MUST_CHECK bool takeover_look(struct takeover *takeover, enum takeover_goal goal,
                               struct fault *fault);
-/* Looks for a node that no agent has started, and sets `other_pid`. */
+/* Looks for a node that no agent has started, and sets `other_pid` and `script`. */
 void takeover_find_other_node(struct takeover *takeover);
 /* Writes the path of the file that the agent's node keeps locked, and returns it. */
 const char *takeover_name_pid_file(const struct takeover *takeover, char path[HOST_PATH_MAX]);

@@ -39,6 +39,7 @@ bool takeover_runs_agents_node(const struct takeover *takeover)
 void takeover_find_other_node(struct takeover *takeover)
 {
     takeover->other_pid = 0;
+    takeover->script.pid = 0;
     if (!*takeover->node.home || takeover_runs_agents_node(takeover))
         return;
     struct host_nodes *nodes = calloc(1, sizeof *nodes);
@@ -48,6 +49,8 @@ void takeover_find_other_node(struct takeover *takeover)
         if (!nodes->list[i].by_agent &&
             host_is_same_folder(takeover->host, nodes->list[i].home, takeover->node.home))
             takeover->other_pid = nodes->list[i].pid;
+    if (takeover->other_pid != 0)
+        takeover->script = node_unit_find_script(takeover->host, takeover->other_pid);
     host_nodes_clear(nodes);
     free(nodes);
 }

@@ -72,6 +72,9 @@ const char *takeover_describe_step(const struct takeover *takeover, struct takeo
                                    char text[TAKEOVER_TEXT_MAX])
 {
     const char *after = sentences[step.kind].after;
+    if (step.kind == TAKEOVER_STOP_OTHER_NODE && takeover->script.pid != 0)
+        return text_fit(text, TAKEOVER_TEXT_MAX, "stopping the node, and its script %s (pid %ld)",
+                        takeover->script.name, takeover->script.pid);
     return text_fit(text, TAKEOVER_TEXT_MAX, "%s%s%s", sentences[step.kind].before,
                     after ? name_service(takeover, step) : "", after ? after : "");
 }
@@ -212,7 +215,10 @@ const char *takeover_format_step(const struct takeover *takeover, struct takeove
     const struct shell_line command = make_command(takeover, step);
     enum takeover_bar bar;
     if (find_bar_of_step(step, &bar))
-        return handover_format_bar(name_service(takeover, step), bar, line);
+        return handover_format_bar(takeover->host, name_service(takeover, step), bar, line);
+    if (step.kind == TAKEOVER_STOP_OTHER_NODE && takeover->script.pid != 0)
+        return text_fit(line, TAKEOVER_TEXT_MAX, "kill %ld %ld", takeover->script.pid,
+                        (long)takeover->other_pid);
     if (step.kind == TAKEOVER_STOP_OTHER_NODE)
         return text_fit(line, TAKEOVER_TEXT_MAX, "kill %ld", (long)takeover->other_pid);
     if (step.kind == TAKEOVER_LINK_VERSION && !can_link_version(takeover))
@@ -296,12 +302,10 @@ static void signal_and_wait(int process, int number, int64_t patience_ms)
         (void)poll(&end, 1, (int)patience_ms);
 }
 
-/* Stops a node that was started by hand, after the script that would start it again. That script is
- * left alone if it has started this command too. */
+/* Stops a node that was started by hand, after the script that would start it again. */
 static void stop_other_node(const struct takeover *takeover)
 {
-    pid_t parent = host_find_parent_script(takeover->host, takeover->other_pid);
-    int OPENED script = parent == getppid() ? -1 : open_process(parent);
+    int OPENED script = open_process((pid_t)takeover->script.pid);
     int OPENED node = open_process(takeover->other_pid);
     signal_and_wait(script, SIGTERM, 0);
     signal_and_wait(node, SIGTERM, choose_grace_ms(takeover));

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "node/base/disk.h"
@@ -21,23 +22,12 @@
 #define START_LINE "RefuseManualStart=yes"
 #define CONDITION_LINE "ConditionPathExists=!/"
 #define STOP_LINE "RefuseManualStop=yes"
-#define FORMAT_BAR(end) "[Unit]" end START_LINE end CONDITION_LINE end
+#define SECTION "[Unit]"
+#define DELETE_BAR_LINES "sed -i -E '\\,^(" START_LINE "|" CONDITION_LINE "|" STOP_LINE ")$,d'"
 
 const char *handover_name_bar(const char *unit, char path[HOST_PATH_MAX])
 {
     return text_fit(path, HOST_PATH_MAX, FOLDER "/" BAR_NAME, unit);
-}
-
-enum takeover_bar handover_read_bar(const struct host *host, const char *unit)
-{
-    char path[HOST_PATH_MAX];
-    char *text = host_read_text(host, handover_name_bar(unit, path));
-    enum takeover_bar bar = TAKEOVER_UNBARRED;
-    /* One that root's umask has hidden from this user counts. An empty one is a failed write. */
-    if (text ? strstr(text, START_LINE) != NULL : host_has_path(host, path))
-        bar = text && strstr(text, STOP_LINE) ? TAKEOVER_WHOLLY_BARRED : TAKEOVER_START_BARRED;
-    free(text);
-    return bar;
 }
 
 bool handover_is_bar_line(const char *line)
@@ -46,19 +36,76 @@ bool handover_is_bar_line(const char *line)
     return words_match_pattern(line, lines);
 }
 
+/* What the file of a unit's bar holds. */
+struct bar_file {
+    enum takeover_bar bar;
+    json_t *others; /* owned; the operator's lines, with their comments and sections */
+};
+
+static bool has_line(const json_t *lines, const char *line)
+{
+    return words_find_word(lines, line) < json_array_size(lines);
+}
+
+static struct bar_file read_bar_file(const struct host *host, const char *unit)
+{
+    char path[HOST_PATH_MAX];
+    struct bar_file file = {TAKEOVER_UNBARRED, json_array()};
+    json_auto_t *own = json_array();
+    char *text = host_read_text(host, handover_name_bar(unit, path)), *rest = text;
+    for (const char *line; (line = strsep(&rest, "\n")) != NULL;)
+        words_add(handover_is_bar_line(line) ? own : file.others, line);
+    for (size_t i = json_array_size(file.others); i-- > 0;) {
+        if (*in_list(file.others, i) && strcmp(in_list(file.others, i), SECTION) != 0)
+            break;
+        (void)json_array_remove(file.others, i);
+    }
+    /* Among other lines, a refusal without the condition is the operator's. A file that root's
+     * umask has hidden from this user counts as a bar. An empty one is a failed write. */
+    bool is_bar = has_line(own, START_LINE) &&
+                  (has_line(own, CONDITION_LINE) || json_array_size(file.others) == 0);
+    if (text ? is_bar : host_has_path(host, path))
+        file.bar = has_line(own, STOP_LINE) ? TAKEOVER_WHOLLY_BARRED : TAKEOVER_START_BARRED;
+    free(text);
+    return file;
+}
+
+enum takeover_bar handover_read_bar(const struct host *host, const char *unit)
+{
+    const struct bar_file file = read_bar_file(host, unit);
+    json_decref(file.others);
+    return file.bar;
+}
+
+bool handover_has_operators_lines(const struct host *host, const char *unit)
+{
+    json_auto_t *others = read_bar_file(host, unit).others;
+    return json_array_size(others) > 0;
+}
+
 bool handover_write_bar(const struct host *host, const char *unit, enum takeover_bar bar,
                         struct fault *fault)
 {
-    const struct conf_owner of_file = {.mode = 0644}, of_folder = {.mode = 0755};
+    struct conf_owner of_file = {.mode = 0644};
+    const struct conf_owner of_folder = {.mode = 0755};
     char path[HOST_PATH_MAX], folder[HOST_PATH_MAX], seen[HOST_PATH_MAX];
+    struct stat about;
+    json_auto_t *lines = read_bar_file(host, unit).others;
     host_split_path(handover_name_bar(unit, path), folder);
-    if (bar != TAKEOVER_UNBARRED)
-        return install_folder(host, folder, &of_folder, fault) &&
-               conf_replace_file(host, path,
-                                 bar == TAKEOVER_START_BARRED ? FORMAT_BAR("\n")
-                                                              : FORMAT_BAR("\n") STOP_LINE "\n",
-                                 &of_file, NULL, fault);
     host_resolve_path(host, path, seen);
+    if (json_array_size(lines) > 0 && stat(seen, &about) == 0) /* they can hold a secret */
+        of_file = (struct conf_owner){about.st_uid, about.st_gid, about.st_mode & 0777, 0};
+    if (bar != TAKEOVER_UNBARRED)
+        words_add(lines, SECTION "\n" START_LINE "\n" CONDITION_LINE);
+    if (bar == TAKEOVER_WHOLLY_BARRED)
+        words_add(lines, STOP_LINE);
+    if (json_array_size(lines) > 0) {
+        char *text = words_join_lines(lines);
+        bool is_written = install_folder(host, folder, &of_folder, fault) &&
+                          conf_replace_file(host, path, text, &of_file, NULL, fault);
+        free(text);
+        return is_written;
+    }
     if (unlink(seen) != 0 && errno != ENOENT)
         return disk_fault(path, fault);
     host_resolve_path(host, folder, seen);
@@ -66,17 +113,20 @@ bool handover_write_bar(const struct host *host, const char *unit, enum takeover
     return true;
 }
 
-const char *handover_format_bar(const char *unit, enum takeover_bar bar,
+const char *handover_format_bar(const struct host *host, const char *unit, enum takeover_bar bar,
                                 char line[HANDOVER_LINE_MAX])
 {
     char path[HOST_PATH_MAX], folder[HOST_PATH_MAX], word[SHELL_TEXT_MAX];
+    bool is_shared = handover_has_operators_lines(host, unit);
     host_split_path(handover_name_bar(unit, path), folder);
     if (bar == TAKEOVER_UNBARRED)
-        return text_fit(line, HANDOVER_LINE_MAX, "rm -f %s", shell_quote_word(path, word));
+        return text_fit(line, HANDOVER_LINE_MAX, "%s %s", is_shared ? DELETE_BAR_LINES : "rm -f",
+                        shell_quote_word(path, word));
     /* It is one command, so that it also works after `sudo`. */
     return text_fit(line, HANDOVER_LINE_MAX,
-                    "sh -c 'mkdir -p \"$0\" && printf \"%s%s\" >\"$0/" BAR_NAME "\"' %s",
-                    FORMAT_BAR("\\n"), bar == TAKEOVER_WHOLLY_BARRED ? STOP_LINE "\\n" : "",
+                    "sh -c 'mkdir -p \"$0\" && printf \"%s%s%s\" %s\"$0/" BAR_NAME "\"' %s",
+                    is_shared ? "\\n" : "", SECTION "\\n" START_LINE "\\n" CONDITION_LINE "\\n",
+                    bar == TAKEOVER_WHOLLY_BARRED ? STOP_LINE "\\n" : "", is_shared ? ">>" : ">",
                     shell_quote_word(folder, word));
 }
 

@@ -21,12 +21,15 @@ enum takeover_bar handover_read_bar(const struct host *host, const char *unit);
 /* Returns whether a line of a unit is one of a bar's. The agent's service must get none. */
 bool handover_is_bar_line(const char *line);
 
-/* Gives the unit this bar in one step, or removes its bar. */
+/* Returns whether the file of the unit's bar has lines that are no part of a bar. */
+bool handover_has_operators_lines(const struct host *host, const char *unit);
+
+/* Gives the unit this bar in one step, or removes its bar. Other lines of that file stay. */
 MUST_CHECK bool handover_write_bar(const struct host *host, const char *unit, enum takeover_bar bar,
                                    struct fault *fault);
 
 /* Writes the shell command that does the same, and returns it. */
-const char *handover_format_bar(const char *unit, enum takeover_bar bar,
+const char *handover_format_bar(const struct host *host, const char *unit, enum takeover_bar bar,
                                 char line[HANDOVER_LINE_MAX]);
 
 /* Returns a new list of the units that would start the node which an agent with these settings runs

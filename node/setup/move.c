@@ -241,6 +241,14 @@ enum move_shared_key move_find_shared_key(const struct host *host, const char *h
                                                            : MOVE_SHARES_NO_KEY;
 }
 
+bool move_have_same_signer(const struct host *host, const char *home, const char *other_home)
+{
+    const struct node_marks one = read_marks_of_home(host, home);
+    const struct node_marks other = read_marks_of_home(host, other_home);
+    return !do_marks_differ(one.chain_id, other.chain_id) &&
+           is_same_address(one.validator, other.validator);
+}
+
 enum move_old_key move_compare_old_key(const struct host *host, const struct home_move *move,
                                        char path[HOST_PATH_MAX])
 {
@@ -479,6 +487,10 @@ bool move_repair_current_link(const struct host *host, const struct home_move *m
                        "warning: %s still points to %s, since %s has a different binary: copy the "
                        "node's version there, and point the link to it",
                        link, target, own);
+        return true;
+    }
+    if (!changes) {
+        words_add_once(notes, "%s: would point to %s", link, own);
         return true;
     }
     if (writer.uid == 0) /* the link is the user's, like the folder */

@@ -43,6 +43,10 @@ enum move_shared_key {
 enum move_shared_key move_find_shared_key(const struct host *host, const char *home,
                                           const char *other_home);
 
+/* Returns whether the nodes of two homes would sign with the same key, on chains that are not known
+ * to differ. */
+bool move_have_same_signer(const struct host *host, const char *home, const char *other_home);
+
 /* Keeps the hash of the node key in agent.dir, if both exist. */
 MUST_CHECK bool move_record_node_key(const struct host *host, const struct settings *settings,
                                      const struct conf_owner *owner, struct fault *fault);
@@ -84,7 +88,8 @@ enum move_link_repair {
 
 /* Points the home's link cosmovisor/current to the version of the same name in its own folders, if
  * it is such a link. Adds a line to `changes` then. If the binaries `name` of the two versions
- * differ, the link stays, and `notes` gets a warning. */
+ * differ, the link stays, and `notes` gets a warning. If `changes` is NULL, it only notes what it
+ * would do. */
 MUST_CHECK bool move_repair_current_link(const struct host *host, const struct home_move *move,
                                          const char *home, const char *name,
                                          enum move_link_repair repair, json_t *changes,

@@ -164,16 +164,71 @@ static long find_other_process(const struct host *host, const char *service,
     return 0;
 }
 
+/* Writes the name of the process's program, or that of its script. Arguments can be secrets. */
+static void name_program(const struct host *host, long pid, char program[HOST_WORD_MAX])
+{
+    json_auto_t *words = pid > 0 ? read_command(host, pid) : NULL;
+    const char *first = in_list(words, 0), *second = in_list(words, 1);
+    bool is_script = launch_is_shell(first) && *second && *second != '-';
+    text_shown(is_script ? second : first, program, HOST_WORD_MAX);
+}
+
 long node_unit_find_sidecar(const struct host *host, const struct host_node *node,
                             char program[HOST_WORD_MAX])
 {
     const struct lineage lineage = trace_lineage(host, node);
     long pid = find_other_process(host, node->unit, &lineage);
-    json_t *words = pid > 0 ? read_command(host, pid) : NULL;
-    const char *first = in_list(words, 0), *second = in_list(words, 1);
-    text_shown(launch_is_shell(first) && *second == '/' ? second : first, program, HOST_WORD_MAX);
-    json_decref(words);
+    name_program(host, pid, program);
     return pid;
+}
+
+/* --- a script that has started the node --- */
+
+static bool has_started_this_command(const struct host *host, long script)
+{
+    struct process_stat about = {.parent = host->root_fd < 0 ? getppid() : 0};
+    for (int i = 0; i < GENERATIONS_MAX && about.parent > 1; i++)
+        if (about.parent == script || !read_status(host, about.parent, &about))
+            break;
+    return about.parent == script;
+}
+
+/* Returns whether the process reads a pipe that the script itself does not, as `tee` does after the
+ * node. Such a process ends with its writer anyway. */
+static bool is_in_pipeline(const struct host *host, long pid, long script)
+{
+    char path[HOST_PATH_MAX], input[HOST_WORD_MAX], inherited[HOST_WORD_MAX] = "";
+    (void)disk_link(AT_FDCWD, name_process_file(host, script, "fd/0", path), inherited,
+                    sizeof inherited);
+    return disk_link(AT_FDCWD, name_process_file(host, pid, "fd/0", path), input, sizeof input) &&
+           strncmp(input, "pipe:", strlen("pipe:")) == 0 && strcmp(input, inherited) != 0;
+}
+
+/* Returns a child of the script that does work of its own, or 0. */
+static long find_other_child(const struct host *host, long script, long node)
+{
+    char path[HOST_PATH_MAX];
+    struct process_stat about;
+    host_resolve_path(host, "/proc", path);
+    DIR *LISTED list = opendir(path);
+    for (const char *name; (name = disk_next(list)) != NULL;) {
+        long pid = strtol(name, NULL, 10);
+        if (pid > 0 && pid != node && read_status(host, pid, &about) && about.parent == script &&
+            about.state != 'Z' && !is_in_pipeline(host, pid, script))
+            return pid;
+    }
+    return 0;
+}
+
+struct node_script node_unit_find_script(const struct host *host, pid_t node)
+{
+    struct node_script script = {.pid = host_find_parent_script(host, node)};
+    if (script.pid == 0 || has_started_this_command(host, script.pid))
+        return (struct node_script){.pid = 0};
+    script.sidecar_pid = find_other_child(host, script.pid, node);
+    name_program(host, script.pid, script.name);
+    name_program(host, script.sidecar_pid, script.sidecar);
+    return script;
 }
 
 /* --- the service --- */

@@ -30,4 +30,13 @@ void node_unit_confirm(const struct host *host, struct host_node *node);
 long node_unit_find_sidecar(const struct host *host, const struct host_node *node,
                             char program[HOST_WORD_MAX]);
 
+/* The shell script that has started a node, and might do so again. */
+struct node_script {
+    long pid; /* 0: there is none, or it has started this command too and must be left alone */
+    long sidecar_pid; /* of a further program that it runs, which might end with it; 0: none */
+    char name[HOST_WORD_MAX], sidecar[HOST_WORD_MAX];
+};
+
+struct node_script node_unit_find_script(const struct host *host, pid_t node);
+
 #endif

@@ -12,6 +12,8 @@
 #include "node/setup/environment.h"
 #include "node/setup/shell_words.h"
 
+#define MANAGE_UNITS "org.freedesktop.systemd1.manage-units"
+
 void service_add_variable(const struct service_plan *plan, const char *name, const char *value,
                           json_t *lines, json_t *secrets)
 {
@@ -115,8 +117,7 @@ static void print_pkla_rule(const struct settings *settings, bool manages, const
             "%s\n"
             "Action=%s%s\n"
             "ResultAny=yes\n",
-            user, manages ? "org.freedesktop.systemd1.manage-units;" : "",
-            boots ? "org.freedesktop.login1.reboot*" : "");
+            user, manages ? MANAGE_UNITS ";" : "", boots ? "org.freedesktop.login1.reboot*" : "");
 }
 
 void service_set_pkla_path(const char *service, struct service_file *file)
@@ -125,6 +126,47 @@ void service_set_pkla_path(const char *service, struct service_file *file)
     snprintf(file->path, sizeof file->path,
              "/etc/polkit-1/localauthority/50-local.d/50-stagger%s%s.pkla", at ? "-" : "",
              at ? at + 1 : "");
+}
+
+/* Returns a new list of a file's lines, without comments and blank ones. `text` can be NULL. */
+static json_t *list_lines(const char *text)
+{
+    json_t *lines = json_array();
+    char *line = text ? strdup(text) : NULL;
+    while (line && words_read_line(&text, line))
+        words_add(lines, line);
+    free(line);
+    return lines;
+}
+
+bool service_replaces_operators_file(const struct service_plan *plan,
+                                     const struct service_file *file)
+{
+    char *there = file->text ? host_read_text(plan->host, file->path) : NULL;
+    /* --tighten is asked to move secrets out of the lines that stay. */
+    bool is_exempt = (there && strstr(there, SERVICE_MARK)) || (plan->tightens && plan->continues);
+    json_auto_t *before = list_lines(is_exempt ? NULL : there);
+    json_auto_t *after = list_lines(file->text);
+    free(there);
+    for (size_t i = 0; i < json_array_size(before); i++) {
+        const char *line = in_list(before, i);
+        bool is_overruled = plan->names_user && strncmp(line, "User=", strlen("User=")) == 0;
+        if (!is_overruled && words_find_word(after, line) == json_array_size(after))
+            return true;
+    }
+    return false;
+}
+
+bool service_newly_grants_all_units(const struct host *host, const struct service_file *file)
+{
+    if (!file->text || !strstr(file->text, MANAGE_UNITS))
+        return false;
+    char *there = host_read_text(host, file->path);
+    json_auto_t *before = list_lines(there && strstr(there, MANAGE_UNITS) ? there : NULL);
+    json_auto_t *after = list_lines(file->text);
+    free(there);
+    const char *user = words_find_key(after, "Identity=");
+    return user && words_find_word(before, user) == json_array_size(before);
 }
 
 /* Replaces the planned text of a file by the existing one if the node and driver stay the same and
@@ -201,8 +243,8 @@ static void build_proxy_files(const struct service_plan *plan, struct service_fi
 {
     json_t *proxies = find_proxies(plan->host), *secrets = json_object(), *value;
     char *there = host_read_text(plan->host, dropin->path);
-    bool keeps = there && plan->continues && !plan->names_user &&
-                 (json_object_size(proxies) > 0 || !strstr(there, SERVICE_MARK));
+    bool keeps = there && (!strstr(there, SERVICE_MARK) ||
+                           (plan->continues && !plan->names_user && json_object_size(proxies) > 0));
     char *hidden = keeps ? host_read_text(plan->host, variables->path) : NULL;
     json_t *lines = dropin_list_first_part(keeps ? there : NULL);
     const char *name;

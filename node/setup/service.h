@@ -3,7 +3,7 @@
  *     the node is           the agent runs as    and gets
  *     a unit                stagger              right to stop and start that unit      50-stagger.rules, where the installed
  *                                                                                       rules cannot read it from agent.conf
- *       with polkit of before 0.106                      right to stop and start all    50-stagger.pkla
+ *       with polkit of before 0.106                      that for all units, if confirmed 50-stagger.pkla
  *     a container           stagger              the group of the Engine's socket       stagger.service.d/setup.conf
  *     the agent's process   the node's user      limits and variables of the old unit   stagger.service.d/setup.conf
  *     any of them           --user NAME          User=                                  stagger.service.d/setup.conf
@@ -66,6 +66,14 @@ struct service_plan {
 
 /* Computes the path, mode and text of each of the service's files. Writes nothing. */
 void service_build_files(const struct service_plan *plan, struct service_file files[SERVICE_FILES]);
+
+/* Returns whether writing the file would drop a line from one that `setup` has not written. */
+bool service_replaces_operators_file(const struct service_plan *plan,
+                                     const struct service_file *file);
+
+/* Returns whether this .pkla file gives its user control of all units, and the one that is there
+ * does not. */
+bool service_newly_grants_all_units(const struct host *host, const struct service_file *file);
 
 /* Sets `file->path` to this service's .pkla file, the kind of rule that polkit before 0.106
  * reads. */

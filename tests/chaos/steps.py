@@ -609,6 +609,7 @@ STEPS = {
     "start a copy of the home": StepKind(
         copies.start_copy_of_running_node, 0, {"kind": copies.RUNNING_COPIES, "is_set_up": SELDOM}
     ),
+    "start a copy of a stopped node": StepKind(copies.start_copy_of_stopped_node, 0),
     "set up a copy of the home": StepKind(
         copies.set_up_copy_in_maintenance, 0, {"kind": copies.MOVES + copies.OTHER_NODES}
     ),

@@ -239,7 +239,15 @@ class Found(Host):
         self.unit("sekai.service", "[Service]\nUser=kira\nExecStart=/usr/local/bin/sekaid start\n")
         (self.root / "etc/polkit-1/localauthority").mkdir(parents=True)
         self.put("usr/bin/systemctl", "#!/bin/sh\n", 0o755)
-        said = self.setup_host("--reboot-required", "/run/reboot-required")
+        for words in ([], ["--yes"], ["--dry-run"], ["--user", "kira"]):
+            refusal = self.setup_host(*words, status=1).err
+            self.assertRegex(refusal, "`--runtime process`.*`--allow-all-units`")
+        self.assertFalse((self.root / CONF).exists())
+        self.assertEqual(list((self.root / "etc/polkit-1/localauthority").iterdir()), [])
+        self.setup_host("--user", "root", "--dry-run")
+        said = self.setup_host("--reboot-required", "/run/reboot-required", "--allow-all-units")
+        self.assertFalse(self.setup_host()["changed"])
+        self.assertIn("--allow-all-units", self.setup_host("--user", "kira", status=1).err)
         leave = configparser.ConfigParser()
         leave.read(self.root / "etc/polkit-1/localauthority/50-local.d/50-stagger.pkla")
         self.assertEqual(
@@ -252,6 +260,15 @@ class Found(Host):
         )
         self.assertFalse((self.root / RULES).exists())
         self.assertTrue([note for note in said["notes"] if "all of them" in note], said["notes"])
+
+    def test_the_driver_process_needs_nothing_of_such_a_polkit(self):
+        self.make_home("/var/lib/kira/.sekaid", chain="kira-1", tree="sekaid")
+        self.unit("sekai.service", "[Service]\nUser=kira\nExecStart=/usr/local/bin/sekaid start\n")
+        (self.root / "etc/polkit-1/localauthority").mkdir(parents=True)
+        self.own("/var/lib/kira/.sekaid", "kira")
+        self.setup_host("--runtime", "process")
+        self.assertEqual(list((self.root / "etc/polkit-1/localauthority").iterdir()), [])
+        self.assertIn("--allow-all-units", self.setup_host("--runtime", "systemd", status=1).err)
 
     def test_cosmovisor(self):
         self.make_home("/var/lib/dcl/.dcl", chain="testnet-2.0", tree="dcld")

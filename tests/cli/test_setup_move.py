@@ -326,6 +326,54 @@ class OldNodeStillRuns(Moving):
             self.assertTrue(self.start("--node-home", NEW, status=0)["steps"])
 
 
+class StoppedNodeHasKey(Moving):
+    """The new home has a node key of its own, so it is not taken for the old one."""
+
+    SECOND = ("--chain", "cosmos", "--runtime", "process", "--node-home", NEW)
+
+    def setUp(self):
+        super().setUp()
+        self.put_key(OLD, "A")
+        self.copy()
+        self.put_node_key(NEW, "second")
+
+    def enable(self, unit):
+        link = self.path(f"etc/systemd/system/multi-user.target.wants/{unit}")
+        link.parent.mkdir()
+        link.symlink_to(f"../{unit}")
+
+    def test_no_second_agent_gets_it_and_the_advice_moves_the_first(self):
+        self.setup_host(*self.SECOND, "--start", "--dry-run", status=2)
+        refusal = self.setup_host(*self.SECOND, status=1).err
+        self.assertEqual(self.list_agents(), ["agent.conf"])
+        self.assertNotIn("obstacle", self.setup_host(*refusal.split("`")[1].split()[2:]))
+        self.assertEqual((self.list_agents(), self.conf()["process.home"]), (["agent.conf"], NEW))
+
+    def test_a_key_that_was_moved(self):
+        self.path(f"{OLD}/{KEY}").unlink()
+        self.assertNotIn("obstacle", self.setup_host(*self.SECOND))
+
+    def test_a_different_chain(self):
+        self.put_chain(NEW, "other-1")
+        self.assertNotIn("obstacle", self.setup_host(*self.SECOND))
+
+    def test_of_two_agents_one_starts_only_while_the_other_is_off(self):
+        self.put_key(NEW, "B")
+        self.setup_host(*self.SECOND)
+        self.put_key(NEW, "A")
+        self.setup_host(*self.SECOND, "--start", "--dry-run")
+        self.enable("stagger.service")
+        self.setup_host(*self.SECOND, "--start", "--dry-run", status=2)
+        self.assertEqual(self.setup_host(*self.SECOND)["next"], [])
+
+    def test_an_enabled_unit_without_an_agent(self):
+        self.path(CONF).unlink()
+        self.setup_host(*self.SECOND, "--start", "--dry-run")
+        self.enable("noded.service")
+        refusal = self.setup_host(*self.SECOND, "--start", "--dry-run", status=2).err
+        self.assertIn("`systemctl disable noded.service`", refusal)
+
+
 class UnitRunsNode(Moving):
     RUNTIME = "systemd"
 

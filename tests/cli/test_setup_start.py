@@ -7,8 +7,9 @@ pytest tests/cli/test_setup_start.py
 
 import os
 import shutil
+import subprocess
 
-from tests.cli.test_setup import CONF, DROPIN, Host
+from tests.cli.test_setup import CONF, DROPIN, RULES, Host
 
 HOME = "/var/lib/dcl/.node"
 NODE = f"/usr/bin/noded start --home {HOME}"
@@ -146,6 +147,95 @@ class TransientUnit(NodeHost):
         back = ("--give-back", "--dry-run")
         self.assertIn("no unit starts the node", self.setup_host(*back, status=2).err)
         self.assertIn("transient", self.setup_host(*back, "--systemd-unit", "run-u7", status=2).err)
+
+
+class OperatorsScript(NodeHost):
+    def setUp(self):
+        super().setUp()
+        self.add_process(70, "/bin/bash /opt/run.sh --token secret", "session-1.scope")
+        self.add_process(77, NODE, "session-1.scope", parent=70)
+        self.start = ("--start", "--dry-run", "--chain", "cosmos", "--runtime", "process")
+
+    def test_the_dry_run_names_the_script_that_ends(self):
+        self.assertIn("kill 70 77", self.list_commands(self.start[0], *self.start[2:]))
+        steps = " ".join(self.setup_host(*self.start)["steps"])
+        self.assertIn("/opt/run.sh", steps)
+        self.assertNotIn("secret", steps)
+
+    def test_a_script_with_a_further_program_is_left_alone(self):
+        self.add_process(71, "/usr/bin/signer", "session-1.scope", parent=70)
+        self.assertRegex(self.setup_host(*self.start, status=2).err, "/opt/run.sh.*/usr/bin/signer")
+        said = self.configure("--runtime", "process")
+        self.assertIn("obstacle", said)
+        self.assertNotIn("kill", " ".join(said["next"]))
+
+    def test_only_a_reader_in_the_nodes_pipeline_is_no_further_program(self):
+        self.add_process(71, "tee log", "session-1.scope", parent=70)
+        for pid, status in ((71, 0), (70, 2)):
+            (self.root / f"proc/{pid}/fd").mkdir()
+            (self.root / f"proc/{pid}/fd/0").symlink_to("pipe:[5]")
+            self.setup_host(*self.start, status=status)
+
+
+class OperatorsFiles(NodeHost):
+    OWN = "# for the database\n[Service]\nLimitNOFILE=65535\n"
+
+    def setUp(self):
+        super().setUp()
+        self.unit("noded.service", f"[Service]\nExecStart={NODE}\n{INSTALL}")
+
+    def type_in_tree(self, command):
+        subprocess.run(command.replace(" /etc/", f" {self.root}/etc/"), shell=True, check=True)
+
+    def test_a_dropin_with_the_name_of_the_bar_is_not_replaced(self):
+        start = ("--start", "--dry-run", "--runtime", "process")
+        for text in (
+            self.OWN,
+            "# RefuseManualStart=yes\n",
+            f"[Unit]\nRefuseManualStart=yes\n{self.OWN}",
+        ):
+            file = self.put(f"{UNITS}/noded.service.d/stagger.conf", text)
+            refusal = self.configure(*start, status=2).err
+        self.assertEqual(self.configure("--runtime", "process")["next"], [])
+        self.type_in_tree(refusal.split("`")[1])
+        self.assertEqual([one.read_text() for one in file.parent.glob("*.conf")], [text])
+        self.configure(*start)
+
+    def test_lines_that_were_added_to_a_bar_stay(self):
+        self.configure("--runtime", "process")
+        file = self.put(f"{UNITS}/noded.service.d/stagger.conf", START_BAR + self.OWN)
+        for words, count in ((["--start"], 1), (["--give-back"], 0)):
+            self.type_in_tree(next(line for line in self.list_commands(*words) if "Refuse" in line))
+            self.assertIn(self.OWN, file.read_text())
+            self.assertEqual(file.read_text().count("RefuseManualStop"), count)
+        self.assertEqual(file.read_text().split("[Unit]")[1], f"\n{self.OWN}\n")
+        file = self.put(f"{UNITS}/stagger.service.d/stagger.conf", self.OWN + START_BAR, 0o600)
+        self.configure()
+        self.assertEqual((file.read_text(), file.stat().st_mode & 0o777), (self.OWN, 0o600))
+
+    def test_a_file_with_the_name_of_one_of_the_services_is_not_replaced(self):
+        for path in (DROPIN, RULES):
+            file = self.put(path, self.OWN)
+            self.assertIn(path, self.configure("--user", "dcl", status=1).err)
+            self.assertEqual(file.read_text(), self.OWN)
+            self.assertFalse((self.root / CONF).exists())
+            file.unlink()
+
+    def test_the_operators_proxy_stays(self):
+        self.put("etc/environment", "https_proxy=http://127.0.0.1:1\n")
+        file = self.put(f"{UNITS}/stagger.service.d/proxy.conf", self.OWN)
+        self.configure()
+        self.assertEqual(file.read_text(), self.OWN)
+
+    def test_the_dry_run_names_each_file_that_changes(self):
+        for words in ([], ["--runtime", "process"]):
+            notes = self.configure("--dry-run", *words)["notes"]
+            changes = self.configure(*words)["changes"]
+            self.assertEqual(
+                [note.replace("would be ", "") for note in notes if ": would be " in note],
+                [line for line in changes if line.startswith(("/etc/systemd", "/etc/polkit"))],
+            )
+        self.assertIn(f"/{RULES}: removed", changes)
 
 
 class Steps(NodeHost):

@@ -6,7 +6,7 @@ import re
 import shutil
 from pathlib import Path
 
-from ..history import HomeCopy
+from ..history import Event, HomeCopy
 from ..host.agent import CONFIG
 from ..host.disks import HOME, MAIN_DISK
 from ..host.host import Host
@@ -47,6 +47,16 @@ async def start_copy_of_running_node(host: Host, kind: str, is_set_up: bool) -> 
     if is_set_up:
         await host.type(f"stagger setup {options}")
     await type_option(host, f"--start {options}", "refused")
+
+
+async def start_copy_of_stopped_node(host: Host) -> None:
+    """Types `setup --start` for a copy that has only the validator's key in common with the home.
+    The first agent is stopped with its node, and still enabled."""
+    assert isinstance(host, HandOverHost)
+    await host.agent_unit.service.stop()
+    host.recorder.note(Event.NODE_STOPPED_BY_HAND)
+    await host.driver.stop_by_hand()
+    await start_copy_of_running_node(host, "with a new node key", is_set_up=False)
 
 
 async def set_up_copy_in_maintenance(host: Host, kind: str) -> None:

@@ -71,7 +71,7 @@ async def type_option(host: HandOverHost, option: str, expects: str) -> int | No
     """Types the command, and records which services are left after it."""
     was_signing = any(block.signed for block in host.history.blocks[-3:])
     command = await host.type(f"stagger setup {option}")
-    units = [unit for unit in (host.agent_unit, host.old_unit) if unit]
+    units = list(host.systemd.units.values())
     host.history.handovers.append(
         HandOver(
             command,

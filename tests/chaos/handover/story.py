@@ -73,7 +73,7 @@ def draw_hand_over_story(seed: int) -> Story:
 
 
 def draw_copy_story(seed: int) -> Story:
-    """The subjects take turns. The last one has no copy: its node runs and never answers."""
+    """The subjects take turns. One has no copy: its node runs and never answers."""
     chance, start = random.Random(f"{seed} copy"), make_hand_over("--start")
     subjects = [
         *(
@@ -86,6 +86,7 @@ def draw_copy_story(seed: int) -> Story:
             for kind in OTHER_NODES + MOVES
         ),
         [make_hand_over("--start", "the node hangs")],
+        [start, make_step("start a copy of a stopped node")],
     ]
     host = {
         "driver": "process",
