@@ -144,7 +144,8 @@ static void on_plan(struct attempt_step *c)
         attempt_move(c, LADDER_PREPARING);
     *m = (struct ladder_memory){.state = LADDER_PREPARING, .plan = *plan};
     c->l->still = c->l->missed = INSTANT_NEVER;
-    c->l->behind = HEIGHT_NONE;
+    c->l->behind = c->l->passed = HEIGHT_NONE;
+    c->l->has_last = false;
     c->l->beyond = 0;
     c->dirty = c->tell = c->work = true;
     attempt_say(c, LINE_PLAN, 0, 0, 0);
@@ -182,7 +183,13 @@ static void on_node_progress(struct attempt_step *c)
     struct ladder *l = c->l;
     struct height stored = c->event->node.stored, applied = c->event->node.applied;
     bool stands = ladder_stands(&c->m->plan, stored, applied, c->event->node.time);
-    if (c->m->state == LADDER_HALTED && !c->m->borrow && applied.n >= c->m->last.n) {
+    l->has_last = c->event->node.is_last;
+    bool has_passed = l->has_last && applied.n == stored.n && c->m->plan.kind == LADDER_SWITCH;
+    l->passed = has_passed ? stored : HEIGHT_NONE;
+    if (has_passed)
+        memcpy(l->node_hash, c->event->node.hash, HASH_SIZE);
+    if (c->m->state == LADDER_HALTED && !c->m->borrow && applied.n >= c->m->last.n &&
+        !rules_joins_halt(c)) {
         attempt_say(c, LINE_MOVED_ON, (int64_t)c->m->last.n, 0, 0);
         attempt_move(c, LADDER_READY);
     }
@@ -192,7 +199,7 @@ static void on_node_progress(struct attempt_step *c)
     } else if (l->behind.n != stored.n) {
         l->behind = stored;
         l->still = c->event->now;
-        memcpy(l->behind_hash, c->event->node.hash, HASH_SIZE);
+        memcpy(l->node_hash, c->event->node.hash, HASH_SIZE);
     }
 }
 
@@ -232,7 +239,7 @@ static void on_build_ended(struct attempt_step *c)
         return;
     }
     if (ladder_here(c->l).form == FORM_DATA) {
-        attempt_launch(c);
+        attempt_launch(c, m->attempt == 0 && c->event->built.has_votes);
         return;
     }
     memcpy(m->genesis, c->event->built.genesis, HASH_SIZE);

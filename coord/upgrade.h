@@ -141,6 +141,7 @@ struct ladder_policy {
     bool asks;             /* waits in READY for the operator's confirmation */
     bool vouches;          /* the operator must confirm a genesis if agents hold too little power */
     bool is_follower;      /* the node is not a validator, and hears no agents */
+    bool has_version;      /* the new version is here, and has passed its test */
     struct height reached; /* by the old version here, which can still catch up; or HEIGHT_NONE */
     /* The chain was seen to have records that a genesis would lose. */
     bool has_unexported_records;
@@ -218,6 +219,7 @@ struct ladder_event {
             struct height stored, applied; /* latest in the store, and in the application's state */
             struct instant time;     /* of the applied block or, if unknown, of the stored one */
             uint8_t hash[HASH_SIZE]; /* the stored one's */
+            bool is_last;            /* the stored one is known to be block s of the chain */
         } node;
         struct {
             bool known;                  /* false: a remote signer has it */
@@ -227,6 +229,7 @@ struct ladder_event {
             uint32_t attempt;
             bool ok, trusted; /* trusted: it is the one that the operator has configured */
             uint8_t genesis[HASH_SIZE]; /* its SHA-256; FORM_DATA has none */
+            bool has_votes; /* FORM_DATA: the validator has signed on no other data since s */
         } built;
         struct {
             uint32_t attempt;
@@ -290,8 +293,12 @@ struct ladder {
     /* The fields below are not stored, but learned again after a restart. */
     struct instant now, again; /* the latest event's time; when a failed step is retried */
     struct height behind;      /* the block that the node has stored but not executed */
-    uint8_t behind_hash[HASH_SIZE];
-    struct instant still;  /* since when it has been one block behind */
+    /* Block s of a switch, while the node has executed it and has no later one. Its version has
+     * been installed early, or by hand. */
+    struct height passed;
+    uint8_t node_hash[HASH_SIZE]; /* of whichever of those two is set */
+    bool has_last;                /* the node's latest block is known to be block s */
+    struct instant still;         /* since when it has been one block behind */
     struct instant missed; /* since when the others report a last block that this node lacks */
     bool stopped;          /* the node has stopped, its signing state is awaited */
     uint32_t beyond; /* 1 + the attempt whose blocks the node makes without a journal; 0: none */

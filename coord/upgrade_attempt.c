@@ -35,13 +35,13 @@ static void begin_attempt(struct attempt_step *c, uint32_t attempt)
     attempt_build(c);
 }
 
-void attempt_launch(struct attempt_step *c)
+void attempt_launch(struct attempt_step *c, bool has_votes)
 {
     struct ladder_memory *m = c->m;
     struct ladder_rung rung = ladder_here(c->l);
     struct height last = own_signed(c->l)->height;
     bool past = m->over || rules_exists(c, last); /* proven agents report no later blocks */
-    bool barred = last.n >= rung.first.n && !past;
+    bool barred = last.n >= rung.first.n && !past && !has_votes;
     if (barred && m->state == LADDER_BARRED)
         return;
     if (barred) {
@@ -233,15 +233,22 @@ static bool adopt_last_block_of_others(struct attempt_step *c)
 }
 
 /* In PREPARING and READY: moves to HALTED once the node has been halted for still_ms, or has
- * missed the halt. */
+ * missed the halt. A node that has passed it keeps running, unless it joins the others in their
+ * halt, or they have abandoned its version. */
 static bool check_for_halt(struct attempt_step *c)
 {
     if (c->l->policy->asks)
         return false;
+    if (rules_joins_halt(c)) {
+        record_halt(c, c->l->passed, c->l->node_hash, false);
+        return true;
+    }
+    if (c->l->passed.n > 0 && !rules_certificate(c, 0))
+        return false;
     if (c->l->still.ms == INSTANT_NEVER.ms ||
         instant_since(c->event->now, c->l->still) < c->l->policy->still_ms)
         return adopt_last_block_of_others(c);
-    record_halt(c, c->l->behind, c->l->behind_hash, false);
+    record_halt(c, c->l->behind, c->l->node_hash, false);
     return true;
 }
 
@@ -266,7 +273,7 @@ static bool check_genesis_agreed(struct attempt_step *c)
 {
     enum rules_accord accord = rules_accord(c, ROLL_GENESIS);
     if (accord == ACCORD_OURS)
-        attempt_launch(c);
+        attempt_launch(c, false);
     else if (accord != ACCORD_WAIT)
         attempt_say_once(c, accord == ACCORD_TIE ? LINE_TIE : LINE_OTHER_GENESIS, 0, 0);
     return accord == ACCORD_OURS;
@@ -276,7 +283,7 @@ static bool check_genesis_agreed(struct attempt_step *c)
  * last. */
 static bool check_bar_lifted(struct attempt_step *c)
 {
-    attempt_launch(c);
+    attempt_launch(c, false);
     return c->m->state != LADDER_BARRED;
 }
 
@@ -327,14 +334,21 @@ static bool (*const state_checks[LADDER_STATE_COUNT])(struct attempt_step *) = {
     [LADDER_ENROLLED] = check_proof_reached,   [LADDER_FAILED] = check_others_have_left,
 };
 
+/* Returns whether the node's exits are a reason to report STALLED. Those of a return are not: the
+ * next attempt would give the same version the same state. */
+static bool has_version_failed(const struct ladder *l)
+{
+    return is_started(&l->memory) && l->memory.ends >= STARTS_MAX &&
+           ladder_here(l).form != FORM_RETURNED && !ladder_awaits_fix(l);
+}
+
 /* Starts or stops reporting STALLED for the current attempt. */
 static void update_stalled_claim(struct attempt_step *c)
 {
     struct ladder_memory *m = c->m;
     bool may = rules_may_stall(c->l) && m->state != LADDER_STOPPING && m->state != LADDER_FAILED;
     bool due = m->given_up || m->state == LADDER_BARRED || rules_hindered(c) ||
-               (is_started(m) && m->ends >= STARTS_MAX && !ladder_awaits_fix(c->l)) ||
-               c->event->now.ms >= rules_patience(c->l).ms;
+               has_version_failed(c->l) || c->event->now.ms >= rules_patience(c->l).ms;
     if (!m->stalled && may && due) {
         m->stalled = c->dirty = c->tell = true;
         attempt_say(c, LINE_STALLED, m->attempt, (int64_t)m->seen.n, 0);

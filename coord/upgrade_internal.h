@@ -58,8 +58,9 @@ void attempt_again(struct attempt_step *c);
 bool attempt_look(struct attempt_step *c);
 /* Moves to BUILDING, and requests the data of the current attempt. */
 void attempt_build(struct attempt_step *c);
-/* Moves to LAUNCHED, or to BARRED if this validator has signed at the attempt's heights before. */
-void attempt_launch(struct attempt_step *c);
+/* Moves to LAUNCHED, or to BARRED if this validator has signed at the attempt's heights before.
+ * `has_votes` says that it has done so on the data that are launched, which bars nothing. */
+void attempt_launch(struct attempt_step *c, bool has_votes);
 /* Decides from the stopped node's signing state whether to begin an attempt, resume this one or
  * leave it. */
 void attempt_judge(struct attempt_step *c);
@@ -83,8 +84,11 @@ bool rules_over(const struct attempt_step *c, uint32_t attempt, struct height la
 /* Returns whether more than a third are barred from the current attempt, so that it can never
  * start. */
 bool rules_hindered(const struct attempt_step *c);
-/* Returns whether STALLED can be reported: only in the first half of the trial, and only by a
- * validator that could leave. */
+/* Returns whether a node that has passed the halt of a switch takes part in the ladder: this host
+ * can start it again, and the chain cannot continue without those that have halted at its block. */
+bool rules_joins_halt(const struct attempt_step *c);
+/* Returns whether STALLED can be reported: only in the first half of the trial, only by a
+ * validator that could leave, and not in the last attempt, which has to stay open for a fix. */
 bool rules_may_stall(const struct ladder *l);
 /* Returns when STALLED is due if no block comes until then. */
 struct instant rules_patience(const struct ladder *l);

@@ -123,6 +123,14 @@ bool rules_hindered(const struct attempt_step *c)
     return m->seen.n == 0 && roll_third(c->roll, power_of_others(c, ROLL_HINDERED) + own);
 }
 
+bool rules_joins_halt(const struct attempt_step *c)
+{
+    struct roll_question same = question_to_others(c, ROLL_LAST);
+    same.hash = c->l->node_hash;
+    return c->l->passed.n > 0 && c->l->policy->has_version &&
+           !roll_two_thirds(c->roll, c->roll->total - roll_power(c->roll, same));
+}
+
 bool ladder_awaits_fix(const struct ladder *l)
 {
     const struct ladder_memory *m = &l->memory;
@@ -133,7 +141,7 @@ bool ladder_awaits_fix(const struct ladder *l)
 bool rules_may_stall(const struct ladder *l)
 {
     const struct ladder_memory *m = &l->memory;
-    if (!m->begun || m->over || m->voted || m->blind)
+    if (!m->begun || m->over || m->voted || m->blind || m->attempt + 1 == ROLL_ATTEMPTS_MAX)
         return false;
     return m->seen.n < ladder_here(l).first.n + l->policy->trial / 2;
 }
@@ -166,6 +174,15 @@ void rules_count_agents(struct attempt_step *c)
     c->dirty = true;
 }
 
+/* Returns whether the wait for others to report the last block of a switch is over. The missing
+ * ones might run the new version already, and then wait for this node's vote. A block that is
+ * committed needs no agreement, and the new version serves it as well as the old one. */
+static bool is_switch_overdue(const struct attempt_step *c)
+{
+    return c->m->state == LADDER_HALTED && c->m->plan.kind == LADDER_SWITCH && c->l->has_last &&
+           instant_since(c->event->now, c->m->since) >= c->l->policy->agree_ms;
+}
+
 enum rules_accord rules_accord(const struct attempt_step *c, enum roll_ask ask)
 {
     assert(ask == ROLL_LAST || ask == ROLL_GENESIS);
@@ -177,7 +194,8 @@ enum rules_accord rules_accord(const struct attempt_step *c, enum roll_ask ask)
     if (m->trusted || roll_two_thirds(c->roll, with) ||
         (m->over && is_seen_by_third(c, m->attempt, ladder_proof(c->l), m->genesis)))
         return ACCORD_OURS;
-    if (roll_two_thirds(c->roll, m->agents)) /* wait while ours can still reach two thirds */
+    /* The wait lasts while ours can still reach two thirds. */
+    if (roll_two_thirds(c->roll, m->agents) && !is_switch_overdue(c))
         return 3 * (all - with) >= c->roll->total ? ACCORD_OTHERS : ACCORD_WAIT;
     if (c->l->policy->vouches && ask == ROLL_GENESIS)
         return ACCORD_WAIT;

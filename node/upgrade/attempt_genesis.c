@@ -67,18 +67,51 @@ static void note_export(const struct attempt_work *work, bool has_worked)
         (void)!file_put(store, ATTEMPT_EXPORT_FAILED, line, strlen(line), true, &ignored);
 }
 
+/* Returns the block after the last one that the export's state has executed, or 0 with a fault. */
+static uint64_t read_export_height(const struct attempt_work *work, struct state *export)
+{
+    const struct update_options wishes = {.chain_id = work->attempt->chain_id};
+    struct update_chain chain;
+    return update_choose_chain(export, &wishes, &chain, work->fault) ? chain.old_height : 0;
+}
+
+/* Runs the old binary's export with these arguments into the file `out`, which it replaces. Returns
+ * the state, or NULL with a fault. */
+static struct state *run_export(const struct attempt_work *work, const char *const *words,
+                                const char *home, const char *out)
+{
+    (void)unlink(out);
+    return program_run_with_arguments(work->attempt->program, words, home, out, EXPORT_MS,
+                                      work->fault)
+               ? state_open(out, work->fault)
+               : NULL;
+}
+
+/* Exports the state of the halt, or returns NULL with a fault. A node whose version has come early
+ * has executed further blocks, so it exports the earlier state that the others have. */
+static struct state *export_state_of_halt(const struct attempt_work *work, const char *home,
+                                          const char *out)
+{
+    char height[24];
+    snprintf(height, sizeof height, "%" PRIu64, work->attempt->last.n - 1);
+    const char *const latest[] = {"export", "--home", home, NULL};
+    const char *const earlier[] = {"export", "--home", home, "--height", height, NULL};
+    struct state *export = run_export(work, latest, home, out);
+    if (!export || read_export_height(work, export) <= work->attempt->last.n)
+        return export;
+    state_close(&export);
+    return run_export(work, earlier, home, out);
+}
+
 /* Checks that the export is of the chain's last block, which its node has stored and not
  * executed. Data that end earlier would give a different genesis. */
 static bool check_export_height(const struct attempt_work *work, struct state *export)
 {
-    const struct attempt *attempt = work->attempt;
-    const struct update_options wishes = {.chain_id = attempt->chain_id};
-    struct update_chain chain;
-    return update_choose_chain(export, &wishes, &chain, work->fault) &&
-           (chain.old_height == attempt->last.n ||
-            fault_set(work->fault,
-                      "this node's data ends at block %" PRIu64 ", the chain's at %" PRIu64,
-                      chain.old_height, attempt->last.n));
+    uint64_t height = read_export_height(work, export), last = work->attempt->last.n;
+    return height > 0 && (height == last || fault_set(work->fault,
+                                                      "this node's data ends at block %" PRIu64
+                                                      ", the chain's at %" PRIu64,
+                                                      height, last));
 }
 
 /* --- the genesis --- */
@@ -362,8 +395,6 @@ bool attempt_write_genesis(const struct attempt_work *work, const char *folder,
 {
     const struct attempt *attempt = work->attempt;
     char home[COSMOVISOR_PATH_MAX], out[COSMOVISOR_PATH_MAX], path[COSMOVISOR_PATH_MAX];
-    const char *const words[] = {"export", "--home", home, NULL};
-    struct state *export = NULL;
     if (!attempt->program || (attempt->rung.new_program && !attempt->next))
         return fault_set(work->fault, "a genesis needs the programs");
     snprintf(home, sizeof home, "%.3000s/home", work->scratch);
@@ -371,8 +402,7 @@ bool attempt_write_genesis(const struct attempt_work *work, const char *folder,
     snprintf(path, sizeof path, "%.3000s/genesis.json", folder);
     if (!create_export_home(work, home))
         return false;
-    if (program_run_with_arguments(attempt->program, words, home, out, EXPORT_MS, work->fault))
-        export = state_open(out, work->fault);
+    struct state *export = export_state_of_halt(work, home, out);
     note_export(work, export != NULL);
     bool whole = export && check_export_height(work, export);
     bool good = (whole ? convert_export(work, export, path, genesis)

@@ -153,6 +153,7 @@ static void adapt_policy(struct halt *halt)
     const int64_t waited_ms = since.ms > 0 && since.ms < now.ms ? now.ms - since.ms : 0;
     const int64_t began_ms = zclock_mono() - waited_ms;
     halt->policy.is_follower = agent_is_follower(halt->agent);
+    halt->policy.has_version = ready_get_state(halt->program->ready) == READY_OK;
     halt->policy.agree_ms =
         halt->policy.is_follower ? FOLLOWER_AGREE_MS : ladder_policy_default().agree_ms;
     if (stall_has_come_since(began_ms))
@@ -346,6 +347,19 @@ static struct ladder_plan make_ladder_plan(const struct halt *halt, const struct
     return told;
 }
 
+/* Returns whether this node has carried out the switch that is followed here, and the chain has not
+ * got past it. The node's version has come early, and the others might have halted. */
+static bool has_only_node_passed_plan(const struct halt *halt)
+{
+    const struct query_plan *current = &agent_facts(halt->agent)->current;
+    uint8_t id[HASH_SIZE];
+    if (!halt_is_planned(halt) || !current->present || !current->instate)
+        return false;
+    plan_compute_id(current, id);
+    return memcmp(id, halt->core.memory.plan.id, HASH_SIZE) == 0 &&
+           plan_get_method(current) == METHOD_HALT && !plan_is_past(halt->agent, current);
+}
+
 /* Tells the state machine when the chain schedules, replaces or cancels a plan with a halt. */
 static void follow_scheduled_plan(struct halt *halt)
 {
@@ -355,7 +369,7 @@ static void follow_scheduled_plan(struct halt *halt)
     const struct ladder_memory *m = &halt->core.memory;
     bool past = plan && m->state < LADDER_HALTED && plan_is_past(agent, plan);
     struct ladder_event event = {.kind = LADDER_PLAN, .plan.pending = plan && !past};
-    if (!facts->plan_at.known)
+    if (!facts->plan_at.known || (!plan && has_only_node_passed_plan(halt)))
         return;
     plan = past ? NULL : plan;
     if (plan)

@@ -394,6 +394,7 @@ static void report_build_result(struct halt *halt, bool ok)
     event.built.attempt = work->wish.node.rung.attempt;
     event.built.ok = ok && strncmp(work->line, mark, sizeof mark - 1) == 0 &&
                      hex_decode(digits, strlen(digits), event.built.genesis, HASH_SIZE);
+    event.built.has_votes = !attempt_was_installed(halt->home, format_plan_id(halt).text);
     /* A fork's genesis is built with the new version, whose image can be gone. */
     if (!event.built.ok && halt->core.memory.ends == 0 && halt_get_attempt(halt).new_program &&
         ready_get_state(halt->program->ready) == READY_OK)

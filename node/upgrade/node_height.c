@@ -60,31 +60,6 @@ static void schedule_next_poll(struct agent *agent)
     node_height_schedule_poll(agent);
 }
 
-/* Passes the node's stored and executed heights to the state machine, which detects the halt: KIRA
- * executes the first block at or after the plan's time, and never the next, so a node that has
- * stored that next one has halted for good, however slow it is. The validator set after it decides
- * the upgrade, so unless it is the latest block read, this only asks the feed to read on. */
-static void report_node_heights(struct halt *halt, const struct reply_status *status)
-{
-    struct agent *agent = halt->agent;
-    const struct view *view = agent_view(agent);
-    uint64_t stored = (uint64_t)status->latest_height;
-    struct ladder_event event = {.kind = LADDER_NODE};
-    if (!view || !agent->follow.ready || strcmp(status->chain_id, agent->self.chain_id) != 0)
-        return;
-    if (view_head(view).n != stored) {
-        feed_look(agent->feed);
-        return;
-    }
-    const struct view_pulse *pulse = view_pulse(view, height_at(agent->sight.applied));
-    event.node.stored = height_at(stored);
-    event.node.applied = height_at(agent->sight.applied);
-    event.node.time = pulse ? pulse->time : (struct instant){0};
-    memcpy(event.node.hash, status->latest_hash, HASH_SIZE);
-    voters_follow_set(halt);
-    halt->event(halt, event);
-}
-
 /* Returns the first block with a time at or after `due`, which is the last that the old binary
  * executes, and sets `executed` to its height. It might be old if the others have continued.
  * Returns NULL unless the view has that block and both of its neighbours. */
@@ -104,6 +79,34 @@ static const struct view_pulse *find_first_due_block(const struct view *view, st
     return NULL;
 }
 
+/* Passes the node's stored and executed heights to the state machine, which detects the halt: KIRA
+ * executes the first block at or after the plan's time, and never the next, so a node that has
+ * stored that next one has halted for good, however slow it is. The validator set after it decides
+ * the upgrade, so unless it is the latest block read, this only asks the feed to read on. */
+static void report_node_heights(struct halt *halt, const struct reply_status *status)
+{
+    struct agent *agent = halt->agent;
+    const struct view *view = agent_view(agent);
+    uint64_t stored = (uint64_t)status->latest_height;
+    struct ladder_event event = {.kind = LADDER_NODE};
+    if (!view || !agent->follow.ready || strcmp(status->chain_id, agent->self.chain_id) != 0)
+        return;
+    if (view_head(view).n != stored) {
+        feed_look(agent->feed);
+        return;
+    }
+    const struct view_pulse *pulse = view_pulse(view, height_at(agent->sight.applied));
+    struct height executed;
+    event.node.is_last = find_first_due_block(view, halt->core.memory.plan.time, &executed) &&
+                         executed.n + 1 == stored;
+    event.node.stored = height_at(stored);
+    event.node.applied = height_at(agent->sight.applied);
+    event.node.time = pulse ? pulse->time : (struct instant){0};
+    memcpy(event.node.hash, status->latest_hash, HASH_SIZE);
+    voters_follow_set(halt);
+    halt->event(halt, event);
+}
+
 /* Fills event->node with the heights, time and hash at which the chain has halted, from blocks that
  * the agent has read earlier. Returns false if they do not show the halt. */
 static bool infer_halt_from_blocks(const struct halt *halt, struct ladder_event *event)
@@ -116,6 +119,7 @@ static bool infer_halt_from_blocks(const struct halt *halt, struct ladder_event 
     if (!pulse)
         return false;
     event->node.stored = height_after(executed, 1);
+    event->node.is_last = true;
     event->node.applied = executed;
     event->node.time = pulse->time;
     memcpy(event->node.hash, view_pulse(view, event->node.stored)->hash, HASH_SIZE);
