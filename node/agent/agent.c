@@ -159,7 +159,6 @@ static void update_withholding(struct agent *agent)
 static void judge_facts(struct agent *agent)
 {
     struct fault fault;
-    agent_poll_key_mark(agent);
     agent_resume_key_releases(agent);
     precheck_poll(agent);
     if (!agent->group) /* a group does this after each look at its members */

@@ -203,8 +203,6 @@ bool agent_waits_for_quiet_key(const struct agent *agent, bool is_forced, struct
 bool agent_is_release_enough(const struct agent *agent);
 /* Lets the node start again. */
 void agent_release_key(struct agent *agent);
-/* Takes the removal of the file `signs-elsewhere` as `unpause --force --wait`. Call it each second. */
-void agent_poll_key_mark(struct agent *agent);
 
 /* --- operator.c --- */
 

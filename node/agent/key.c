@@ -1,6 +1,5 @@
 /* Lets the operator release a node whose key has signed elsewhere (coord/key.h). The owner ends
- * such a node, and the start gate keeps it down. Only `unpause` releases it, or the removal of the
- * file `signs-elsewhere`. */
+ * such a node, and the start gate keeps it down. Only `unpause` releases it. */
 #include "node/agent/desk.h"
 #include "node/agent/internal.h"
 #include "node/agent/restart.h"
@@ -79,25 +78,4 @@ void agent_release_key(struct agent *agent)
               "the operator has confirmed that the key no longer signs elsewhere");
     if (can_start && agent_node_is_wanted(agent) && !runs)
         restart_node(agent);
-}
-
-void agent_poll_key_mark(struct agent *agent)
-{
-    struct instant *removed = &agent->guard.key.mark_removed;
-    if (!guard_is_key_mark_removed(agent)) {
-        removed->ms = 0;
-        return;
-    }
-    if (removed->ms == 0)
-        *removed = agent_now();
-    if (agent_waits_for_quiet_key(agent, true, *removed))
-        return;
-    enum key_release release = judge_release(agent, true);
-    if (release == KEY_RELEASED) {
-        agent_release_key(agent);
-        return;
-    }
-    guard_restore_key_mark(agent);
-    agent_say(agent, LEVEL_UNUSUAL, "signs-elsewhere was removed, and is written again: %s",
-              status_explain_key(agent, release).text);
 }

@@ -194,9 +194,6 @@ struct instant guard_get_down_since(const struct agent *agent);
 void guard_settle_signatures(struct agent *agent, struct instant until);
 /* Forgets that the key has signed elsewhere, on the operator's word. */
 void guard_release_key(struct agent *agent);
-/* Returns whether someone has removed the file `signs-elsewhere` that the agent has written. */
-bool guard_is_key_mark_removed(const struct agent *agent);
-void guard_restore_key_mark(struct agent *agent);
 
 /* --- maintenance.c --- */
 

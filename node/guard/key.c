@@ -388,6 +388,7 @@ void guard_poll_key(struct agent *agent)
     bool idles = agent_may_idle(agent) && key->history.latest.node == KEY_NODE_VOTING;
     if (key->is_unsaved)
         key_save_record(agent);
+    key_keep_mark(agent);
     key_keep_note(agent, false);
     if (!is_current || now_ms - key->identified_ms >= IDENTIFY_MS)
         key_identify(agent);

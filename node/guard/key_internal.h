@@ -48,6 +48,8 @@ void key_complete_reading(const struct agent *agent, struct key_reading *reading
 void key_load_record(struct agent *agent);
 /* Writes key.json. If that fails, guard_poll_key() tries again. */
 void key_save_record(struct agent *agent);
+/* Writes the file `signs-elsewhere` if there is evidence and the file is missing. */
+void key_keep_mark(struct agent *agent);
 
 /* --- key_note.c --- */
 

@@ -2,11 +2,11 @@
  * the operator acts.
  *
  *     {"version":1,"settled_ms":0,"state_unused":false,"in_doubt":false,"unused_accepted":false,
- *      "elsewhere":{"key":"<40 hex digits>","height":812,"time_ms":...,"member":"","marked":true}}
+ *      "elsewhere":{"key":"<40 hex digits>","height":812,"time_ms":...,"member":""}}
  *
- * While it has evidence, the empty file `signs-elsewhere` lies next to it. Release 0.2.0 had only
- * that file, and scripts remove it to release the key. Release 0.3.0 did not write it, so its
- * absence means that only after "marked". */
+ * While it has evidence, the empty file `signs-elsewhere` lies next to it. Either of the two bars
+ * the node, so the bar outlasts the loss of one, which is then written again. Release 0.2.0 had
+ * only the empty file. */
 #include "node/base/file.h"
 #include "node/base/json_value.h"
 #include "node/guard/key_internal.h"
@@ -23,8 +23,13 @@ static bool has_mark(const char *dir)
     return file_load(dir, MARK, text, sizeof text, &size, &is_missing, NULL) || !is_missing;
 }
 
-/* The mark is written and removed first. A kill in between then leaves the node held, or releases
- * it as the operator has asked. */
+void key_keep_mark(struct agent *agent)
+{
+    if (agent->guard.key.evidence.is_open && !has_mark(agent_dir(agent)))
+        (void)!file_save(agent_dir(agent), MARK, "", 0, NULL);
+}
+
+/* The mark is written and removed first. A kill in between then leaves the node held. */
 void key_save_record(struct agent *agent)
 {
     struct guard_key *key = &agent->guard.key;
@@ -32,13 +37,12 @@ void key_save_record(struct agent *agent)
     json_t *evidence = NULL;
     if (!seen->is_open)
         file_remove(agent_dir(agent), MARK);
-    else if (!seen->is_marked)
-        seen->is_marked = file_save(agent_dir(agent), MARK, "", 0, NULL);
+    key_keep_mark(agent);
     if (seen->is_open)
-        evidence = json_pack("{s:s, s:o, s:I, s:o, s:b}", "key", seen->key, "height",
-                             json_number(seen->signature.point.height), "time_ms",
-                             (json_int_t)seen->signature.time.ms, "member", json_text(seen->member),
-                             "marked", seen->is_marked);
+        evidence =
+            json_pack("{s:s, s:o, s:I, s:o}", "key", seen->key, "height",
+                      json_number(seen->signature.point.height), "time_ms",
+                      (json_int_t)seen->signature.time.ms, "member", json_text(seen->member));
     json_t *object =
         json_pack("{s:i, s:I, s:b, s:b, s:o?}", "version", 1, "settled_ms",
                   (json_int_t)key->history.settled_until.ms, "state_unused",
@@ -60,35 +64,20 @@ void key_load_record(struct agent *agent)
     key->is_in_doubt = in_bool(kept, "in_doubt");
     key->is_unused_file_accepted = in_bool(kept, "unused_accepted");
     seen->is_open = json_is_object(evidence) || has_mark(agent_dir(agent));
-    seen->is_marked = in_bool(evidence, "marked");
     snprintf(seen->key, sizeof seen->key, "%s", in_text(evidence, "key"));
     snprintf(seen->member, sizeof seen->member, "%s", in_text(evidence, "member"));
     seen->signature.point.height = (uint64_t)in_number(evidence, "height");
     seen->signature.time.ms = in_number(evidence, "time_ms");
+    key->is_unsaved = seen->is_open && !json_is_object(evidence);
     json_decref(kept);
-    if (seen->is_open && !seen->is_marked)
-        key_save_record(agent);
 }
 
 void stored_add_key_facts(const char *dir, struct start_facts *facts)
 {
     json_t *kept = json_load(dir, NAME), *evidence = json_object_get(kept, "elsewhere");
-    facts->signs_elsewhere |=
-        has_mark(dir) || (json_is_object(evidence) && !in_bool(evidence, "marked"));
+    facts->signs_elsewhere |= has_mark(dir) || json_is_object(evidence);
     facts->has_left_its_state |= in_bool(kept, "in_doubt");
     json_decref(kept);
-}
-
-bool guard_is_key_mark_removed(const struct agent *agent)
-{
-    return guard_signs_elsewhere(agent) && agent->guard.key.evidence.is_marked &&
-           !has_mark(agent_dir(agent));
-}
-
-void guard_restore_key_mark(struct agent *agent)
-{
-    agent->guard.key.evidence.is_marked = false;
-    key_save_record(agent);
 }
 
 void guard_settle_signatures(struct agent *agent, struct instant until)

@@ -153,7 +153,6 @@ struct key_evidence {
     char key[2 * ADDRESS_SIZE + 1]; /* "": whichever the node has */
     struct key_signature signature; /* the latest; height 0: there is none */
     char member[200];               /* of the group, which ran with the key; "": none */
-    bool is_marked;                 /* the file `signs-elsewhere` was written */
 };
 
 /* Whether the node's key signs elsewhere (coord/key_history.h). */
@@ -187,9 +186,8 @@ struct guard_key {
     /* These serve starts and releases. */
     bool has_seen_node_run;
     int64_t opened_ms;
-    int64_t gate_asked_ms;       /* when a start last asked, */
-    int64_t gate_since_ms;       /* and since when it has been asking */
-    struct instant mark_removed; /* when that was noticed; 0: it was not */
+    int64_t gate_asked_ms; /* when a start last asked, */
+    int64_t gate_since_ms; /* and since when it has been asking */
 };
 
 /* What is stored of a version's trial, next to its life (coord/life.h). It outlasts turns,

@@ -219,23 +219,23 @@ class Boot(Case):
         self.assertEqual(status, 0, said)
         self.await_signing()
 
-    def test_removing_the_mark_counts_as_a_forced_unpause(self):
+    def test_removing_the_mark_releases_nothing(self):
         self.boot_next_to_spare()
         mark = self.agent.dir / "signs-elsewhere"
-        self.world.until(
-            lambda: (
-                (record := self.agent.dir / "key.json").exists()
-                and '"marked"' in record.read_text()
-            ),
-            "the evidence is saved",
-        )
-        mark.unlink()
-        self.agent.says("is written again")
-        self.assert_stays_down(1)
+        self.world.until((self.agent.dir / "key.json").exists, "the evidence is saved")
         self.spare.stop()
         self.await_alarm("is silent now")
+        self.world.until(mark.exists, "the mark is written")
         mark.unlink()
-        self.await_signing()
+        self.world.until(mark.exists, "the mark is written again")
+        self.assert_stays_down(1)
+        self.agent.kill()
+        mark.unlink()
+        self.agent.start()
+        self.await_alarm()
+        self.assert_stays_down(1)
+        self.release()
+        self.assertFalse(mark.exists())
 
     def test_a_halt_needs_force(self):
         self.boot_next_to_spare()
