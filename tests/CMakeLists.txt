@@ -67,6 +67,11 @@ set(slow_tests
     test_released test_reply_changes test_rpc test_run_cli test_search test_setup test_setup_rights test_sim_answers test_sim_page
     test_sim_planning test_tx_cli test_tx_vectors test_upgrade_fetch test_upgrade_step test_view_oracle test_watch_agents)
 
+# `sh tests/run.sh release` runs these tests, which get the second label `gate`.
+set(gate_tests
+    gate_peers chaos_mended chaos_mended_networks real_scenario_gaiad_tmkms real_reboot real_fork_return real_dcl real_first_day
+    package_update_from_release)
+
 # The environment, label and time limit that all tests share. The limit is for what hangs: others may keep the machine busy.
 function(stagger_test_properties name label timeout)
     math(EXPR timeout "4 * ${timeout}")
@@ -78,6 +83,10 @@ function(stagger_test_properties name label timeout)
     if(name IN_LIST slow_tests)
         set_property(TEST ${name} APPEND PROPERTY LABELS slow)
         set_property(TEST ${name} PROPERTY COST 20) # It starts early, so that no processor is idle at the end.
+    endif()
+    if(name IN_LIST gate_tests)
+        set_property(TEST ${name} APPEND PROPERTY LABELS gate)
+        set_property(GLOBAL APPEND PROPERTY found_gate_tests ${name})
     endif()
     if(label STREQUAL "sweep" OR (label STREQUAL "unit" AND name IN_LIST slow_tests))
         stagger_sweep(${name})
@@ -250,6 +259,14 @@ if(STAGGER_LINTS)
     add_subdirectory(mutations)
     add_subdirectory(lint)
     add_subdirectory(manual)
+endif()
+
+# A test that is renamed must not drop out of the gate unseen. Builds without the chaos test or the lints leave tests out.
+get_property(found GLOBAL PROPERTY found_gate_tests)
+set(missing ${gate_tests})
+list(REMOVE_ITEM missing ${found})
+if(missing AND TARGET chaos_puppet AND STAGGER_LINTS)
+    message(FATAL_ERROR "gate_tests names tests that do not exist: ${missing}")
 endif()
 
 if(STAGGER_COVERAGE)

@@ -5,13 +5,16 @@
 #                               cores, once the packages are installed
 #     sh tests/run.sh more      what a commit must pass beyond that (.ci/run): all units under sanitizers, the slow commands and models,
 #                               lints, simulated networks, broken variants of the rules, agents in turns, forks and switches, and the package
+#     sh tests/run.sh release   the gate: is a release good? The chaos seeds that were ever mended, gaiad with tmkms, sekaid's turns, fork
+#                               and return, dcld if $STAGGER_DCLD is set, the first day under systemd, and the update from the last release.
+#                               It needs root, Go and cargo, fails if a test is skipped, continues where it was stopped, and ends with one table
 #     sh tests/run.sh long      networks of processes, most of them on a virtual clock: upgrades, kills, the runbook; before them,
 #                               the quick commands under sanitizers; also every seed of the chaos
 #                               test that was ever mended
 #     sh tests/run.sh seeds     all stories of the chaos test, then the other sweeps over seeds and moments, and all commands under
 #                               sanitizers; it takes hours, and continues where it was stopped
 #     sh tests/run.sh real      real nodes and programs: gaiad, wasmd, tmkms, sekaid, simd, CometBFT, cosmovisor, dockerd, systemd, serf,
-#                               earlier releases; those that are missing are built first, with Go and cargo (tests/real/README.md). It also
+#                               the last release; those that are missing are built first, with Go and cargo (tests/real/README.md). It also
 #                               builds the presets that no other suite does, continues where it was stopped, and ends with one table
 #
 # In the first two no result depends on how fast the machine is. Ends with ctest's closing lines; the exit status is 0 when
@@ -21,12 +24,13 @@ set -eu
 
 case "${1-}" in
 "") options="" target=first builds=dev runs=first ;;
-more) options=--lints target=all builds="dev san" runs="unit gate" ;;
+more) options=--lints target=all builds="dev san" runs="unit more" ;;
+release) options=--real target=all builds=dev runs=gate ;;
 long) options=--real target=all builds="dev san" runs="command long" ;;
 seeds) options="" target=chaos_tools builds=dev runs=san ;;
 real) options=--real target=all builds="dev release fuzz cov package-arm64" runs=real ;;
 *)
-    echo "usage: sh tests/run.sh [more|long|seeds|real]" >&2
+    echo "usage: sh tests/run.sh [more|release|long|seeds|real]" >&2
     exit 1
     ;;
 esac
@@ -59,9 +63,11 @@ if [ "${1-}" = seeds ]; then
     cmake --preset san
     cmake --build --preset san
 fi
-[ "${1-}" != real ] || exec python3 -B -m tests.tools.resume "$runs"
+case "${1-}" in
+real | release) exec python3 -B -m tests.tools.resume "$runs" ;;
+esac
 for preset in $runs; do
-    [ "$preset" != gate ] || wait "$packaging"
+    [ "$preset" != more ] || wait "$packaging"
     case "$preset" in
     long) jobs=$(($(nproc) + 4)) ;; # some networks wait for ten minutes in real time
     *) jobs=$(($(nproc) + 2)) ;;    # many tests mostly wait

@@ -1,5 +1,5 @@
-# Tests each change, runs the suite `long` each night, and makes a draft of the release for each
-# tag. This file was checked with actionlint, and has not run on GitHub.
+# Tests each change, runs the suites `long` and `real` each night, and makes a draft of the release
+# for each tag. This file was checked with actionlint, and has not run on GitHub.
 #
 # The secret SIGNING_KEY holds the maintainers' key, by `gpg --armor --export-secret-keys`, and
 # SIGNING_PASSPHRASE its passphrase if it has one. release.sh tries the key before it builds.
@@ -19,12 +19,16 @@ jobs:
   test:
     if: github.ref_type == 'branch'
     runs-on: ubuntu-latest
+    strategy:
+      fail-fast: false
+      matrix:
+        suite: ${{ fromJSON(github.event_name == 'schedule' && '["long", "real"]' || '["commit"]') }}
     container:
       image: debian:12
       # The chaos test needs namespaces and mounts, which Docker forbids otherwise. The first process
       # has to reap the nodes that tests kill.
       options: --privileged --init
-    timeout-minutes: ${{ github.event_name == 'schedule' && 240 || 90 }}
+    timeout-minutes: ${{ github.event_name == 'schedule' && 360 || 90 }}
     env:
       CCACHE_DIR: /var/cache/ccache
       CCACHE_MAXSIZE: 1G
@@ -38,12 +42,17 @@ jobs:
       - uses: actions/cache@v4
         with:
           path: ${{ env.CCACHE_DIR }}
-          key: ccache-${{ github.run_id }}
+          key: ccache-${{ github.run_id }}-${{ matrix.suite }}
           restore-keys: ccache-
-      - if: github.event_name != 'schedule'
+      - if: matrix.suite == 'real'
+        uses: actions/setup-go@v5
+        with:
+          go-version: stable
+          cache: false
+      - if: matrix.suite == 'commit'
         run: .ci/run
-      - if: github.event_name == 'schedule'
-        run: sh tests/run.sh long
+      - if: matrix.suite != 'commit'
+        run: sh tests/run.sh ${{ matrix.suite }}
 
   release:
     if: github.ref_type == 'tag'

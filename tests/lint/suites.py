@@ -53,7 +53,7 @@ def read_entries(listing: dict[str, Any], root: str) -> list[Entry]:
         entries.append(
             Entry(
                 test["name"],
-                labels[0],
+                next(label for label in labels if label != "gate"),  # That one is only added.
                 [word.removeprefix(root + "/") for word in test.get("command", [])],
             )
         )

@@ -19,6 +19,7 @@ if(STAGGER_FUZZ)
     return()
 endif()
 stagger_script(real_peers real 7200 PROPERTIES FIXTURES_SETUP peers)
+stagger_script(gate_peers real 7200 PROPERTIES FIXTURES_SETUP gate_peers) # The gate builds only what it needs.
 
 # tests/tools/resume.py runs as many of them at once as their weights allow. Those with the highest limit of time start first.
 # Much of a node's work is Go's many short sleeps. With one processor they wake no second thread, and with coarse timers they end together.

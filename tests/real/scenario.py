@@ -20,12 +20,12 @@ from tests.real.peers import peer
 from tests.real.scenario_chains import CHAINS, Chain
 from tests.real.scenario_net import (
     BLOCK_S,
-    FIRST_DRAW,
     HALTED,
     OTHERS,
     OURS,
     SLASHING,
     STAKES,
+    STEADY_FROM,
     ScenarioNet,
     Tmkms,
     wait_until,
@@ -102,7 +102,7 @@ class Scenario:
         )
         net.stop_node(OURS)
         operator.start_agent()
-        wait_until(lambda: net.head() > FIRST_DRAW, "the chain has its first draw")
+        wait_until(lambda: net.head() >= STEADY_FROM, "the chain has its draws and its pace")
         self.expect_working(self.first_version)
 
     def check(self) -> None:

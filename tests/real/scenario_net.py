@@ -2,9 +2,8 @@
 two can make blocks without it.
 
 The agent needs the 256 blocks before a multiple of 256 to measure the chain's pace. So the chain
-starts at block 256, and hurries to block
-512. Its genesis is dated so far back that these blocks look as slow as the Cosmos Hub's, which
-     gives a draw every four blocks.
+starts at block 256, and hurries to block 512. Its genesis is dated so far back that these blocks
+look as slow as the Cosmos Hub's, which gives a draw every four blocks.
 """
 
 import base64
@@ -31,6 +30,10 @@ STAKES = (40_000_000, 480_000_000, 480_000_000)
 KEYS = ("operator", "voter")  # the accounts of the first two validators
 FUNDS = 10**12
 FIRST_BLOCK, FIRST_DRAW, GENESIS_AGE = 256, 512, timedelta(seconds=1100)
+HURRIED_UNTIL = FIRST_DRAW - 12
+# The agent takes the median of its latest 48 blocks for the time to jail. From this height, most of
+# them have taken BLOCK_S, however quickly the machine has made the first ones.
+STEADY_FROM = HURRIED_UNTIL + 30
 ORDERS = range(6, 12)  # An order lasts for 64 blocks up to block 768, and then for 128.
 BLOCK_S, VOTE_S = 2, 6
 SIGNED, IN_A_ROW = 2, 3  # block_id_flag of a signature; so many of them show that a validator signs
@@ -261,7 +264,7 @@ class ScenarioNet(RealNet):
 
         All stop at the same block. With IAVL 1.1.2 and a first block other than 1, a node's first
         restart changes its app hashes."""
-        height = FIRST_DRAW - 12
+        height = HURRIED_UNTIL
         for number in range(self.count):
             self.set_halt_height(number, height)
             self.start_node(number, wait=False)

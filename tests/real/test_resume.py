@@ -6,7 +6,15 @@ from concurrent.futures import Future
 
 import pytest
 
-from tests.tools.resume import Suite, digest_sources, find_reason, wait_for_room
+from tests.tools import tested
+from tests.tools.resume import (
+    Result,
+    Suite,
+    digest_sources,
+    find_reason,
+    list_obstacles,
+    wait_for_room,
+)
 
 TESTS = """
 add_test(alone sh -c "echo alone >> ran")
@@ -120,3 +128,40 @@ def test_a_choice_of_no_test_is_explained(folder, words):
     suite = Suite(["ctest", "--test-dir", str(folder), *words], folder / "results.jsonl", "", 1)
     with pytest.raises(SystemExit, match="typo` finds no test"):
         suite.run()
+
+
+def test_a_test_that_leaves_out_a_case_counts_as_skipped(folder):
+    (folder / "CTestTestfile.cmake").write_text(
+        """add_test(part sh -c "echo part >> ran; echo 'skipped: there is no podman'")"""
+    )
+    assert run_suite(folder)[0].endswith("0 passed, 0 failed, 1 skipped")
+    assert run_suite(folder)[1] == ["part"]
+
+
+@pytest.mark.parametrize(
+    ("name", "outcome", "is_gate", "has_dcld", "fails"),
+    [
+        ("real_reboot", "passed", True, False, False),
+        ("real_reboot", "skipped", True, False, True),
+        ("real_reboot", "skipped", False, False, False),
+        ("real_reboot", "failed", False, False, True),
+        ("real_dcl", "skipped", True, False, False),
+        ("real_dcl", "skipped", True, True, True),
+        ("real_dcl", "failed", True, False, True),
+    ],
+)
+def test_the_gate_allows_only_the_skip_of_a_dcld_that_is_not_given(
+    name, outcome, is_gate, has_dcld, fails
+):
+    assert list_obstacles([Result("", name, outcome, 0, "")], is_gate, has_dcld) == [name] * fails
+
+
+def test_a_row_of_tested_gets_the_version_if_all_its_tests_have_passed():
+    rows = [
+        "|a|0.50.9|**run for real**|0.6.0|`real_a`, `real_open_0.50`. With `scaller`.|",
+        "|b|**run for real**|0.6.0|`real_a`, `real_b`.|",
+        "|c|tried once|0.4.0|As in `real_a`.|",
+        "|d|**run for real**|0.6.0|By hand.|",
+    ]
+    page = tested.write_versions("\n".join(rows), {"real_a", "real_open_0.50"}, "1.0.0")
+    assert page.split("\n") == [rows[0].replace("0.6.0", "1.0.0"), *rows[1:]]

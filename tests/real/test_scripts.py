@@ -6,6 +6,8 @@ from tests.support.scripts import run_script
 
 SCRIPTS = {
     "real_peers": "tests.real.peers",
+    "gate_peers": "tests.real.peers gaiad gaiad-variant tmkms sekaid sekaid-patch simd-0.50 "
+    "simd-0.50-variant cosmovisor",
     "real_cometbft": "tests.real.cometbft",
     "real_proposer": "tests.real.proposer",
     "real_reboot": "tests.real.reboot",

@@ -1,16 +1,19 @@
 """Runs the tests of a preset of ctest, continues where it was stopped, and prints one table.
 
-    python3 -m tests.tools.resume real
-    python3 -m tests.tools.resume real -R scenario      # further words go to ctest, and choose among the tests
+    python3 -m tests.tools.resume gate
+    python3 -m tests.tools.resume real -R scenario      # further words choose among the tests
 
 Most tests wait for blocks, but their nodes miss some on a busy machine. So they run side by side,
 the longest first, as long as their weights fit the processors. A test's weight is its property
 PROCESSORS, in quarters of a processor.
 
-Each result is kept in build/dev/results-PRESET.jsonl as soon as it is known. It counts for as long
-as only pages change. A test that has passed is not repeated, and one that has failed or was skipped
-is. If it passes then, the table still shows why it had failed. Exit status 0: no test's latest
-result is a failure.
+Each result is kept in build/dev/results.jsonl as soon as it is known. It counts in every preset,
+for as long as only pages change. A test that has passed is not repeated, and one that has failed or
+was skipped is. If it passes then, the table still shows why it had failed. A test that has left out
+one of its cases counts as skipped. The rows of TESTED.md whose tests have passed get this version.
+
+Exit status 0: no test's latest result is a failure. In the preset `gate`, no test was skipped
+either, other than dcld's while $STAGGER_DCLD is not set.
 """
 
 import contextlib
@@ -27,11 +30,14 @@ from dataclasses import asdict, dataclass
 from pathlib import Path
 
 from tests import SOURCE
+from tests.tools import tested
 from tests.tools.skips import find_skip_reasons
 
 PASSED, FAILED, SKIPPED = "passed", "failed", "skipped"
 PAGES = ("*.md", "*.png")
 REASON_WIDTH = 110
+GATE = "gate"
+NEED_DCLD = ("real_dcl",)
 AFTER_A_FAILURE = "after a failure: "
 # The fourth quarter of each processor stays free for nodes that start.
 CAPACITY = 3 * len(os.sched_getaffinity(0))
@@ -138,7 +144,8 @@ class Suite:
         if status < 0:
             raise KeyboardInterrupt
         output = re.sub(r"(?m)^\d+: ", "", log.read_text(errors="replace"))
-        outcome = FAILED if status else SKIPPED if "***Skipped" in output else PASSED
+        is_skipped = "***Skipped" in output or find_skip_reasons(output)
+        outcome = FAILED if status else SKIPPED if is_skipped else PASSED
         reason, last = find_reason(outcome, output), self.read_results().get(name)
         if outcome == PASSED and last and last.outcome == FAILED:
             reason = AFTER_A_FAILURE + last.reason
@@ -158,7 +165,7 @@ class Suite:
 
     def run(self) -> list[Result]:
         needed, parallel, serial = self.list_stages()
-        passed = {name for name, result in self.read_results().items() if result.outcome == PASSED}
+        passed = self.list_passed() & {*needed, *parallel, *serial}
         if passed:
             print(
                 f"{len(passed)} tests have passed earlier; to run them again, remove {self.ledger}",
@@ -169,6 +176,9 @@ class Suite:
             self.run_side_by_side(left, capacity)
         results = self.read_results()
         return [results[name] for name in needed | parallel | serial]
+
+    def list_passed(self) -> set[str]:
+        return {name for name, result in self.read_results().items() if result.outcome == PASSED}
 
     def format_table(self, results: list[Result]) -> str:
         width = max(len(result.name) for result in results)
@@ -191,11 +201,33 @@ class Suite:
         return "\n".join([*rows, ", ".join(counts)])
 
 
+def list_obstacles(results: list[Result], is_gate: bool, has_dcld: bool) -> list[str]:
+    """Returns the tests for which the run fails. What the gate has not tried has not passed, but
+    it cannot build dcld, and so asks for those tests only if it was given the binaries."""
+    return [
+        result.name
+        for result in results
+        if result.outcome == FAILED
+        or (result.outcome == SKIPPED and is_gate and (has_dcld or result.name not in NEED_DCLD))
+    ]
+
+
+def update_tested_page(passed: set[str], build: Path) -> None:
+    shown = subprocess.check_output([build / "stagger", "--version", "--json"], text=True)
+    page = SOURCE / tested.PAGE
+    before = page.read_text(encoding="utf-8")
+    after = tested.write_versions(before, passed, json.loads(shown)["version"])
+    if after != before:
+        page.write_text(after, encoding="utf-8")
+        print(f"{tested.PAGE} has new versions; commit it")
+
+
 def main(preset: str, *choice: str) -> int:
     os.chdir(SOURCE)
+    build = SOURCE / "build/dev"
     suite = Suite(
         ["ctest", "--preset", preset, *choice],
-        SOURCE / f"build/dev/results-{preset}.jsonl",
+        build / "results.jsonl",
         digest_sources(SOURCE),
         CAPACITY,
     )
@@ -204,8 +236,12 @@ def main(preset: str, *choice: str) -> int:
     except KeyboardInterrupt:
         print("\nstopped; the same command continues from here")
         return 130
+    update_tested_page(suite.list_passed(), build)
     print(f"\n{suite.format_table(results)}")
-    return int(any(result.outcome == FAILED for result in results))
+    obstacles = list_obstacles(results, preset == GATE, bool(os.environ.get("STAGGER_DCLD")))
+    if obstacles:
+        print(f"{preset} has failed, because these have not passed: {', '.join(obstacles)}")
+    return int(bool(obstacles))
 
 
 if __name__ == "__main__":
