@@ -7,7 +7,8 @@
  *      that hang have used up the open files, the oldest make way after a second, and are
  *      repeated when there is room.
  *   W2 an answer is read up to a fixed size and for a fixed time, so an endless one costs no more.
- *   W3 an agent that does not answer is critical, and not known to be ready for its upgrade. */
+ *   W3 an agent that does not answer, or is too old, is critical, and not known to be ready for
+ *      its upgrade. */
 #ifndef STAGGER_NODE_COMMAND_WATCH_AGENTS_H
 #define STAGGER_NODE_COMMAND_WATCH_AGENTS_H
 

@@ -16,39 +16,53 @@
 #define CELL_BREAK '\f' /* replaces a line break within a quoted cell */
 #define BLANKS " \t\f"
 #define SEPARATORS BLANKS ",;|\"'"
-
 #define CELL_SEPARATORS ",;|\t"
+#define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+#define DIGITS "0123456789"
 #define COLUMNS_MAX 256
 #define LINES_NAMED 8 /* in a note */
+#define NAME_BYTES 80 /* of a column */
 #define NOTE_MAX 512
 
+/* What a column's title says about its addresses. Of a title's words, the last in this order
+ * decides. */
+enum title {
+    TITLE_ADDRESS, /* those of the agents, unless a column is called Agent */
+    TITLE_AGENT,
+    TITLE_SPARE, /* those of a row's second agent */
+    TITLE_OTHER,
+    TITLE_NODE, /* those of nodes, which need no note */
+};
+
+/* Why a line gets a note. */
+enum doubt {
+    DOUBT_NO_AGENT,
+    DOUBT_UNREAD,
+    DOUBT_SCHEME,
+    DOUBT_COMMENT,
+    DOUBT_SEVERAL,
+    DOUBT_COUNT
+};
+
 struct column {
-    char separator; /* 0: the list is not a table */
-    uint32_t number;
+    char name[NAME_BYTES]; /* `column 2 ("Agent")` */
+    enum title title;
+    bool has_address, is_read;
+    struct noted_lines {
+        uint32_t count, numbers[LINES_NAMED];
+    } doubts[DOUBT_COUNT];
 };
 
-struct table {
-    struct column agents;
-    uint32_t column_count;
-    uint32_t path_parts;                 /* the most that an address in the agents' column has */
-    bool is_for_nodes[COLUMNS_MAX];      /* its title says that its addresses are not of agents */
-    bool is_for_spares[COLUMNS_MAX];     /* its title names a further host of the same row */
-    bool is_for_validators[COLUMNS_MAX]; /* it can have their agents, or an explorer's pages */
-};
-
-/* The lines that one note is about. */
-struct noted_lines {
-    uint32_t count, numbers[LINES_NAMED];
-};
-
-/* What is read of a file, and what is left out of it. */
 struct listing {
     struct watch_agents *agents;
-    struct watch_notes *notes;
-    struct table table;
+    char separator; /* of a table's cells; 0: it is a plain list */
+    struct column columns[COLUMNS_MAX];
+    uint32_t column_count;
+    uint32_t main; /* the first column of agents */
     uint32_t line; /* the number of the one that is being read */
-    struct noted_lines without_agent, with_more, shifted, commented;
 };
+
+/* --- lines, cells and fields --- */
 
 /* Replaces the no-break spaces and typographic quotation marks of word processors by blanks, and
  * also the zero bytes of exports, which would end the list early. */
@@ -89,86 +103,13 @@ static char *cut_next_field(char **rest)
     return field;
 }
 
-/* Returns whether a word is one that stands above a column of addresses, such as "URL" or
- * "agents:". */
-static bool is_heading_word(const char *word)
-{
-    static const char *const words[] = {"address", "addresses", "agent", "agents", "endpoint",
-                                        "host",    "hosts",     "url",   "urls"};
-    size_t length = strcspn(word, ":");
-    for (size_t i = 0; i < sizeof words / sizeof *words; i++)
-        if (length == strlen(words[i]) && strncasecmp(word, words[i], length) == 0)
-            return true;
-    return false;
-}
-
-/* Returns whether a field has a scheme, a token or a port. A colon at its end only ends a note, and
- * one after nothing but digits is in a time of day. */
-static bool is_address(const char *field)
-{
-    const char *colon = strchr(field, ':');
-    return colon && colon[1] != '\0' && field + strspn(field, "0123456789-T") != colon;
-}
-
-/* Returns whether a line begins with a number such as "#1", and has further cells and an
- * address. */
-static bool is_numbered_row(const char *line)
-{
-    size_t digits = strspn(line + 1, "0123456789"), length = strcspn(line, "\n");
-    return digits > 0 && strchr(SEPARATORS, line[digits + 1]) &&
-           strcspn(line, CELL_SEPARATORS) < length && strcspn(line, ":") < length;
-}
-
 /* Returns whether a line has no fields: it is a comment as in agent.conf, a spreadsheet's choice of
- * separator, or a fence of Markdown. */
+ * separator, or a fence of Markdown. A "#" that is a whole cell is the title of the rows' numbers. */
 static bool is_decoration(const char *line)
 {
     line += strspn(line, BLANKS);
-    return (*line == '#' && !is_numbered_row(line)) || strncmp(line, "; ", 2) == 0 ||
+    return (*line == '#' && line[1] != ',' && line[1] != ';') || strncmp(line, "; ", 2) == 0 ||
            strncmp(line, "sep=", 4) == 0 || strncmp(line, "```", 3) == 0;
-}
-
-/* Cuts the next line out of the text at *rest, which becomes NULL after the last one. Decoration is
- * returned as an empty line. */
-static char *cut_next_line(char **rest)
-{
-    char *line = *rest;
-    *rest = strchr(line, '\n');
-    if (*rest)
-        *(*rest)++ = '\0';
-    if (is_decoration(line))
-        *line = '\0';
-    return line;
-}
-
-/* Returns whether a field can be a host without a port, such as 10.0.0.5 or node.example.org. */
-static bool has_inner_point(const char *field)
-{
-    const char *point = strchr(field, '.');
-    return point && point > field && isalnum((unsigned char)point[1]);
-}
-
-/* Returns how many lines are a title and headings: those up to the last heading above the first
- * address. Below a heading, a line with a host is a row, whatever its other words are. */
-static uint32_t count_heading_lines(const char *text)
-{
-    char *copy = strdup(text), *next = copy;
-    uint32_t count = 0;
-    bool has_address = false;
-    assert(copy);
-    for (uint32_t number = 1; next && !has_address; number++) {
-        char *line = cut_next_line(&next);
-        bool is_heading = false, has_host = false;
-        for (const char *field; !has_address && (field = cut_next_field(&line)) != NULL;) {
-            has_address = is_address(field);
-            is_heading = is_heading || is_heading_word(field);
-            has_host = has_host || has_inner_point(field);
-        }
-        if (is_heading && !has_address && !(has_host && count > 0))
-            count = number;
-    }
-    free(copy);
-    return count;
 }
 
 /* Returns the length of the quotation with which a cell begins, or 0 if it has none or that is not
@@ -211,283 +152,313 @@ static size_t measure_cell(const char *text, char separator)
     return at;
 }
 
-/* Returns whether the first `length` characters of the text contain an address. */
-static bool contains_address(const char *text, size_t length)
+/* Cuts the next cell out of the row at *rest, which becomes NULL after the last one. */
+static char *cut_next_cell(char **rest, char separator)
 {
-    char *copy = strndup(text, length), *rest = copy;
+    char *cell = *rest, *end = cell + measure_cell(cell, separator);
+    *rest = *end ? end + 1 : NULL;
+    *end = '\0';
+    return cell;
+}
+
+/* Returns whether a text has more than separators and the dashes of a ruled line. */
+static bool has_words(const char *text)
+{
+    return text[strspn(text, SEPARATORS "-:=+")] != '\0';
+}
+
+/* --- addresses --- */
+
+/* Returns whether a field has a scheme, a token or a port. A colon at its end only ends a note, and
+ * one after nothing but digits is in a time of day. */
+static bool is_address(const char *field)
+{
+    const char *colon = strchr(field, ':');
+    return colon && colon[1] != '\0' && field + strspn(field, "0123456789-T") != colon;
+}
+
+/* Returns whether an address has a scheme other than http or https, as "s3://bucket" and
+ * "mailto:anna@example.org" do. Those of the form "host:26680" and "x:TOKEN@host" have none. */
+static bool has_other_scheme(const char *address)
+{
+    size_t length = strspn(address, LETTERS DIGITS "+-");
+    if (length < 2 || address[length] != ':' || strncasecmp(address, "http:", 5) == 0 ||
+        strncasecmp(address, "https:", 6) == 0)
+        return false;
+    return address[length + 1] == '/' || !isdigit((unsigned char)strrchr(address, ':')[1]);
+}
+
+/* Returns whether a text has an address that can be an agent's. */
+static bool contains_address(const char *text)
+{
+    char *copy = strdup(text), *rest = copy;
     bool has_address = false;
     assert(copy);
     for (const char *field; !has_address && (field = cut_next_field(&rest)) != NULL;)
-        has_address = is_address(field);
+        has_address = is_address(field) && !has_other_scheme(field);
     free(copy);
     return has_address;
 }
 
-/* Cuts the cell with this number out of a line; "" if it has fewer. */
-static char *cut_cell(char *line, char separator, uint32_t number)
+/* Returns whether a field can be a host without a port, such as 10.0.0.5 or node.example.org. */
+static bool has_inner_point(const char *field)
 {
-    for (; number > 0 && *line; number--) {
-        line += measure_cell(line, separator);
-        line += *line != '\0';
+    const char *point = strchr(field, '.');
+    return point && point > field && isalnum((unsigned char)point[1]);
+}
+
+/* --- the heading --- */
+
+static enum title read_title_word(const char *word, size_t length)
+{
+    static const struct {
+        const char *word;
+        enum title title;
+    } words[] = {
+        {"address", TITLE_ADDRESS}, {"addresses", TITLE_ADDRESS}, {"endpoint", TITLE_ADDRESS},
+        {"host", TITLE_ADDRESS},    {"hosts", TITLE_ADDRESS},     {"url", TITLE_ADDRESS},
+        {"urls", TITLE_ADDRESS},    {"agent", TITLE_AGENT},       {"agents", TITLE_AGENT},
+        {"stagger", TITLE_AGENT},   {"spare", TITLE_SPARE},       {"sentry", TITLE_SPARE},
+        {"sentries", TITLE_SPARE},  {"backup", TITLE_SPARE},      {"rpc", TITLE_NODE}};
+    for (size_t i = 0; i < sizeof words / sizeof *words; i++)
+        if (length == strlen(words[i].word) && strncasecmp(word, words[i].word, length) == 0)
+            return words[i].title;
+    return strncasecmp(word, "p2p", 3) == 0 ? TITLE_NODE : TITLE_OTHER;
+}
+
+/* Returns what a title says. One with any unknown word, such as "Agent's manual", says nothing. */
+static enum title read_title(const char *text)
+{
+    const char *word = strpbrk(text, LETTERS);
+    enum title title = word ? TITLE_ADDRESS : TITLE_OTHER;
+    for (size_t length; word; word = strpbrk(word + length, LETTERS)) {
+        length = strspn(word, LETTERS);
+        enum title said = read_title_word(word, length);
+        title = said > title ? said : title;
     }
-    line[measure_cell(line, separator)] = '\0';
-    return line;
+    return title;
 }
 
-static uint32_t count_addresses(const char *cell)
+/* Returns the separator of a line's cells, or 0 if it has only one. */
+static char find_separator(const char *line)
 {
-    return contains_address(cell, strlen(cell));
+    line += measure_quotation(line);
+    return line[strcspn(line, CELL_SEPARATORS)];
 }
 
-/* Returns how many parts the path of an address has: 2 for "http://host/validators/1". */
-static uint32_t count_path_parts(const char *address)
+/* Returns the number of the heading's line, or 0 if there is none. It is the last line above the
+ * first address with a word such as Agent or URL, or else the first with cells like those below. A
+ * line with a host is a row if a heading is above it. */
+static uint32_t find_heading(const char *text)
 {
-    const char *scheme_end = strstr(address, "://");
-    uint32_t count = 0;
-    for (const char *at = scheme_end ? scheme_end + strlen("://") : address; *at; at++)
-        count += *at == '/' && isalnum((unsigned char)at[1]);
-    return count;
-}
-
-/* Returns the highest number that `count` gives for a cell of the column. */
-static uint32_t find_most_in_column(const char *rows, struct column column,
-                                    uint32_t count(const char *cell))
-{
-    char *copy = strdup(rows);
-    uint32_t most = 0;
+    char *copy = strdup(text), *next = copy;
+    uint32_t heading = 0;
     assert(copy);
-    for (char *next = copy; next;) {
-        uint32_t found = count(cut_cell(cut_next_line(&next), column.separator, column.number));
-        most = found > most ? found : most;
+    for (uint32_t number = 1; next; number++) {
+        char *line = strsep(&next, "\n"), separator = find_separator(line);
+        if (is_decoration(line) || !has_words(line))
+            continue;
+        if (contains_address(line))
+            break;
+        bool has_host = false, is_titled = false;
+        line += strspn(line, "#");
+        for (const char *field; (field = cut_next_field(&line)) != NULL;) {
+            has_host |= has_inner_point(field);
+            /* Alone on its line, "agent1" is a host. */
+            is_titled |= read_title(field) <= TITLE_AGENT && !has_inner_point(field) &&
+                         (separator || !strpbrk(field, DIGITS));
+        }
+        bool has_cells = separator && next && strchr(next, separator);
+        if (heading == 0 ? is_titled || (has_cells && !has_host) : is_titled && !has_host)
+            heading = number;
     }
     free(copy);
-    return most;
+    return heading;
 }
 
-/* Rates how well a title fits the column of the agents' addresses; 0 if it does not. */
-static int rate_title(const char *title)
+/* Notes which columns of these rows have an address. */
+static void find_addresses(struct listing *listing, const char *rows)
 {
-    if (strcasestr(title, "agent") || strcasestr(title, "stagger"))
-        return 3;
-    if (strcasestr(title, "rpc") || strcasestr(title, "p2p"))
-        return 0;
-    return strcasestr(title, "address") || strcasestr(title, "url") ? 2 : 1;
-}
-
-static bool has_word_beginning(const char *title, const char *beginning)
-{
-    const char *found = strcasestr(title, beginning);
-    return found && (found == title || !isalpha((unsigned char)found[-1]));
-}
-
-static bool is_title_of_further_host(const char *title)
-{
-    static const char *const words[] = {"backup",  "failover", "fallback", "main",  "primary",
-                                        "reserve", "second",   "sentr",    "spare", "standby"};
-    for (size_t i = 0; i < sizeof words / sizeof *words; i++)
-        if (has_word_beginning(title, words[i]))
-            return true;
-    return false;
-}
-
-/* Reads the titles, and finds the one column with addresses whose title fits best. If no column
- * fits, addresses are taken from whole lines. */
-static void read_titles(char *heading, const char *rows, struct table *table)
-{
-    struct column column = {.separator = heading[strcspn(heading, CELL_SEPARATORS)]};
-    int best_rating = 0;
-    for (; column.separator && *heading && column.number < COLUMNS_MAX; column.number++) {
-        char *title = heading;
-        heading += measure_cell(heading, column.separator);
-        if (*heading)
-            *heading++ = '\0';
-        int rating = rate_title(title);
-        table->is_for_nodes[column.number] = rating == 0;
-        table->is_for_spares[column.number] = rating > 0 && is_title_of_further_host(title);
-        table->is_for_validators[column.number] =
-            rating > 0 && has_word_beginning(title, "validator");
-        if (rating < best_rating || find_most_in_column(rows, column, count_addresses) == 0)
+    char *copy = strdup(rows);
+    assert(copy);
+    for (char *next = copy; next;) {
+        char *row = strsep(&next, "\n");
+        if (is_decoration(row) || !strchr(row, listing->separator))
             continue;
-        table->agents = rating > best_rating ? column : (struct column){0};
-        best_rating = rating;
+        for (uint32_t i = 0; row && i < listing->column_count; i++)
+            listing->columns[i].has_address |=
+                contains_address(cut_next_cell(&row, listing->separator));
     }
-    table->column_count = column.number;
-    if (table->agents.separator)
-        table->path_parts = find_most_in_column(rows, table->agents, count_path_parts);
+    free(copy);
 }
 
-static void note_line(struct noted_lines *lines, uint32_t number)
+/* Returns the first column from `from` on that has this title and an address, or NULL. */
+static const struct column *find_column(const struct listing *listing, const struct column *from,
+                                        enum title title)
 {
+    for (; from < listing->columns + listing->column_count; from++)
+        if (from->title == title && from->has_address)
+            return from;
+    return NULL;
+}
+
+/* Marks the columns that are read. Returns false if their titles do not say which have agents. */
+static bool choose_columns(struct listing *listing, struct fault *fault)
+{
+    const struct column *first = listing->columns;
+    const struct column *main = find_column(listing, first, TITLE_AGENT), *rival = NULL;
+    if (!main && (main = find_column(listing, first, TITLE_ADDRESS)) != NULL)
+        rival = find_column(listing, main + 1, TITLE_ADDRESS);
+    if (rival)
+        return fault_set(fault,
+                         "it is ambiguous whether %s or %s has the agents: call theirs Agent",
+                         main->name, rival->name);
+    if (!main && (rival = find_column(listing, first, TITLE_OTHER)) != NULL)
+        return fault_set(fault, "it is ambiguous whether %s has the agents: call theirs Agent",
+                         rival->name);
+    if (!main && (main = find_column(listing, first, TITLE_SPARE)) == NULL)
+        return fault_set(fault, "expected a column Agent with addresses such as 10.0.0.5:26680");
+    listing->main = (uint32_t)(main - first);
+    for (struct column *one = listing->columns; one < first + listing->column_count; one++)
+        one->is_read = one == main || one->title == TITLE_AGENT || one->title == TITLE_SPARE;
+    return true;
+}
+
+/* Reads the titles of a table with these rows. A heading of one cell stands above a plain list. */
+static bool read_heading(struct listing *listing, char *heading, const char *rows,
+                         struct fault *fault)
+{
+    char separator = find_separator(heading);
+    if (!separator || !strchr(rows, separator))
+        return true;
+    listing->separator = separator;
+    while (heading && listing->column_count < COLUMNS_MAX) {
+        struct column *column = &listing->columns[listing->column_count++];
+        char *title = cut_next_cell(&heading, listing->separator);
+        title += strspn(title, " \"");
+        size_t length = strcspn(title, "\"\f"), used = strlen(column->name);
+        column->title = read_title(title);
+        while (length > 0 && title[length - 1] == ' ')
+            length--;
+        if (length > 0)
+            text_fit(column->name + used, NAME_BYTES - used, " (\"%.*s\")", (int)length, title);
+    }
+    find_addresses(listing, rows);
+    return choose_columns(listing, fault);
+}
+
+/* --- rows --- */
+
+static void note_doubt(struct listing *listing, uint32_t column, enum doubt doubt)
+{
+    struct noted_lines *lines = &listing->columns[column < COLUMNS_MAX ? column : 0].doubts[doubt];
     if (lines->count < LINES_NAMED)
-        lines->numbers[lines->count] = number;
+        lines->numbers[lines->count] = listing->line;
     lines->count++;
 }
 
-/* Returns how many more cells than titles a row has, apart from empty ones at its end. */
-static uint32_t count_extra_cells(const char *row, const struct table *table)
+/* Returns the column in which the character at `offset` of a line without titles stands. */
+static uint32_t count_cells_before(const char *line, size_t offset)
 {
-    uint32_t filled = 0;
-    for (uint32_t number = 1; *row; number++) {
-        size_t length = measure_cell(row, table->agents.separator);
-        if (strspn(row, " \"") < length)
-            filled = number;
-        row += length + (row[length] != '\0');
-    }
-    return filled > table->column_count ? filled - table->column_count : 0;
+    char separator = find_separator(line);
+    uint32_t count = 0;
+    for (size_t at = 0; (at += measure_cell(line + at, separator ? separator : ' ')) < offset; at++)
+        count += separator || line[at + 1] != ' ';
+    return count;
 }
 
-/* Returns whether a link leads to stored data: it has a scheme that no agent has, as a bucket does,
- * or names an archive. */
-static bool is_link_to_data(const char *link)
-{
-    static const char *const endings[] = {".gz", ".lz4", ".tar", ".tgz", ".xz", ".zip", ".zst"};
-    const char *name = strrchr(link, '/');
-    for (size_t i = 0; i < sizeof endings / sizeof *endings; i++)
-        if (count_path_parts(link) > 0 && strcasestr(name, endings[i]))
-            return true;
-    return strstr(link, "://") && !strcasestr(link, "http://") && !strcasestr(link, "https://") &&
-           !strcasestr(link, "tcp://");
-}
-
-/* Returns whether a link looks like an explorer's page, such as /validators/ADDRESS. An agent
- * behind a proxy has a token, or a path at most one part longer than those of the others. */
-static bool is_link_to_page(const struct table *table, const char *link)
-{
-    return count_path_parts(link) > table->path_parts + 1 && !strchr(link, '@') &&
-           !strcasestr(link, "stagger") && !strcasestr(link, "agent");
-}
-
-/* Returns whether a cell outside of the agents' column names an agent too. Its title says so, and
- * it has an address that is not that of a node's RPC or peers. A doubtful one is watched, since a
- * row too many is noticed, and a missing one is not. */
-static bool is_further_agent(const struct table *table, uint32_t number, const char *cell,
-                             size_t length)
-{
-    if (number >= COLUMNS_MAX || !contains_address(cell, length))
-        return false;
-    char *link = strndup(cell, length);
-    assert(link);
-    bool fits_title = table->is_for_spares[number] ||
-                      (table->is_for_validators[number] && !is_link_to_page(table, link));
-    bool is_agent = fits_title && !strstr(link, ":2665") && !is_link_to_data(link);
-    free(link);
-    return is_agent;
-}
-
-/* Cuts the part out of a row that names its agent: the cell in the agents' column, and `extra`
- * more, since unquoted separators can have moved it that far. Notes an address in any other
- * cell. */
-static char *cut_agents_part(struct listing *listing, char *row, uint32_t extra)
-{
-    const struct table *table = &listing->table;
-    char *part = row + strlen(row), *end = part;
-    bool has_more = false;
-    for (uint32_t number = 0; *row; number++) {
-        size_t length = measure_cell(row, table->agents.separator);
-        if (number == table->agents.number)
-            part = row;
-        if (number == table->agents.number + extra)
-            end = row + length;
-        if (number < table->agents.number || number > table->agents.number + extra)
-            has_more |= !(number < COLUMNS_MAX && table->is_for_nodes[number]) &&
-                        (extra > 0 || !is_further_agent(table, number, row, length)) &&
-                        contains_address(row, length);
-        row += length + (row[length] != '\0');
-    }
-    if (has_more)
-        note_line(&listing->with_more, listing->line);
-    *end = '\0';
-    return part;
-}
-
-/* Adds the agents of one line. A word alone is a host's name. Several words without an address are
+/* Adds the agents of a plain list's line, or of a table's cell in this column. Words next to an
+ * address are notes, and a word alone is a host's name. Several words without an address are
  * refused, so that no agent is left out in silence. */
-static bool add_line(struct watch_agents *agents, char *line, struct fault *fault)
+static bool add_fields(struct listing *listing, const char *text, uint32_t column,
+                       struct fault *fault)
 {
-    uint32_t before = watch_agents_count(agents), notes = 0;
-    const char *note = NULL;
-    for (const char *field; (field = cut_next_field(&line)) != NULL;) {
-        if (*field == '#' && watch_agents_count(agents) > before)
+    char *copy = strdup(text), *rest = copy;
+    uint32_t added = 0, skipped = 0, words = 0;
+    const char *word = NULL;
+    bool good = true;
+    assert(copy);
+    for (const char *field; good && (field = cut_next_field(&rest)) != NULL;) {
+        if (*field == '#' && added > 0)
             break;
         if (!is_address(field)) {
-            note = field;
-            notes++;
-        } else if (!watch_agents_add(agents, field, fault)) {
-            return false;
+            word = field;
+            words++;
+            continue;
         }
+        if (!listing->separator)
+            column = count_cells_before(text, (size_t)(field - copy));
+        if (has_other_scheme(field)) {
+            note_doubt(listing, column, DOUBT_SCHEME);
+            skipped++;
+            continue;
+        }
+        if (++added == 2 && !listing->separator)
+            note_doubt(listing, column, DOUBT_SEVERAL);
+        good = watch_agents_add(listing->agents, field, fault);
     }
-    if (watch_agents_count(agents) > before || notes == 0)
+    if (added + skipped == 0 && words == 1)
+        good = watch_agents_add(listing->agents, word, fault);
+    else if (added + skipped == 0 && words > 1)
+        good = fault_set(fault, "expected an address such as 10.0.0.5:26680, or a heading with a "
+                                "column Agent; a comment begins with #");
+    free(copy);
+    return good;
+}
+
+/* Adds the agents of a table's cell. Only in the first column of agents can a host lack its port,
+ * since others have notes such as "v1.2". */
+static bool add_cell(struct listing *listing, const char *cell, uint32_t number,
+                     struct fault *fault)
+{
+    const struct column *column = &listing->columns[number];
+    if (!column->is_read) {
+        if (column->title != TITLE_NODE && contains_address(cell))
+            note_doubt(listing, number, DOUBT_UNREAD);
         return true;
-    if (notes == 1)
-        return watch_agents_add(agents, note, fault);
-    return fault_set(fault, "expected an address such as 10.0.0.5:26680, in one column; a comment "
-                            "begins with #");
-}
-
-/* Adds the agents that a row has outside of the agents' column. */
-static bool add_further_agents(struct listing *listing, char *row, struct fault *fault)
-{
-    const struct table *table = &listing->table;
-    for (uint32_t number = 0; *row; number++) {
-        char *cell = row;
-        size_t length = measure_cell(cell, table->agents.separator);
-        row += length + (cell[length] != '\0');
-        cell[length] = '\0';
-        if (number != table->agents.number && is_further_agent(table, number, cell, length) &&
-            !add_line(listing->agents, cell, fault))
-            return false;
     }
-    return true;
+    bool is_meant = contains_address(cell) || strstr(cell, "://") ||
+                    (number == listing->main && has_inner_point(cell));
+    return !is_meant || add_fields(listing, cell, number, fault) ||
+           fault_within(fault, column->name);
 }
 
-/* Returns whether a row has more than separators and the dashes of a ruled line. */
-static bool has_words(const char *row)
-{
-    return row[strspn(row, SEPARATORS "-:=+")] != '\0';
-}
-
-/* Adds the agents of a line below the headings. A row of a table whose cell is empty or says "none
- * yet" is noted instead. */
+/* Adds the agents of a table's row. One without any, as with "none yet", gets a note. */
 static bool add_row(struct listing *listing, char *row, struct fault *fault)
 {
-    char separator = listing->table.agents.separator;
-    if (!has_words(row))
-        return true;
-    if (!separator || (!strchr(row, separator) && strchr(row, ':')))
-        return add_line(listing->agents, row, fault);
     uint32_t before = watch_agents_count(listing->agents);
-    uint32_t extra = count_extra_cells(row, &listing->table);
-    char *whole = strdup(row);
-    assert(whole);
-    char *part = cut_agents_part(listing, row, extra);
-    bool good =
-        (!strpbrk(part, extra > 0 ? ":" : ".:") || add_line(listing->agents, part, fault)) &&
-        (extra > 0 || add_further_agents(listing, whole, fault));
-    free(whole);
-    if (!good)
-        return false;
-    uint32_t added = watch_agents_count(listing->agents) - before;
-    if (added == 0)
-        note_line(&listing->without_agent, listing->line);
-    else if (added > 1 && extra > 0)
-        note_line(&listing->shifted, listing->line);
+    for (uint32_t number = 0; row && number < listing->column_count; number++)
+        if (!add_cell(listing, cut_next_cell(&row, listing->separator), number, fault))
+            return false;
+    if (row && has_words(row))
+        return fault_set(fault,
+                         "it has more cells than the heading, so it is ambiguous which is in %s: "
+                         "put quotes around a cell that has a '%c'",
+                         listing->columns[listing->main].name, listing->separator);
+    if (watch_agents_count(listing->agents) == before)
+        note_doubt(listing, listing->main, DOUBT_NO_AGENT);
     return true;
 }
 
-/* Returns whether the line at the start of `text` is a comment that can also be a row: its first
- * cell is a name such as "#paris" or is empty before a ";", and it has an address in the agents'
- * column. */
-static bool is_doubtful_comment(const char *text, struct column agents)
+/* Returns whether a comment can also be a row with an agent, whose first cell is "#1" or is empty
+ * before a ";". */
+static bool is_doubtful_comment(const struct listing *listing, const char *line)
 {
-    bool is_name = *text == '#' && agents.number > 0 && !isspace((unsigned char)text[1]);
-    if (!agents.separator || !is_decoration(text) || !(is_name || *text == agents.separator))
-        return false;
-    char *copy = strndup(text, strcspn(text, "\n"));
-    assert(copy);
-    const char *cell = cut_cell(copy, agents.separator, agents.number);
-    bool has_address = contains_address(cell, strlen(cell));
-    free(copy);
-    return has_address;
+    bool is_name = *line == '#' && !isspace((unsigned char)line[1]);
+    const char *cells = strpbrk(line, CELL_SEPARATORS);
+    return cells && (is_name || *line == listing->separator) && contains_address(cells);
+}
+
+/* Adds the agents of a line below the heading. */
+static bool add_line(struct listing *listing, char *line, struct fault *fault)
+{
+    if (is_doubtful_comment(listing, line) && is_decoration(line))
+        note_doubt(listing, 0, DOUBT_COMMENT);
+    if (is_decoration(line) || !has_words(line))
+        return true;
+    if (!listing->separator || (!strchr(line, listing->separator) && contains_address(line)))
+        return add_fields(listing, line, listing->main, fault);
+    return add_row(listing, line, fault);
 }
 
 static uint32_t count_cell_breaks(const char *line)
@@ -498,66 +469,44 @@ static uint32_t count_cell_breaks(const char *line)
     return count;
 }
 
-/* Returns whether a line such as "#2,b,ADDRESS" is a row that was commented out. It is if other
- * rows begin with a bare number or with their address; otherwise "#2" is the row's name. */
-static bool are_numbered_rows_comments(const char *text)
-{
-    char *copy = strdup(text);
-    bool are_comments = false;
-    assert(copy);
-    for (char *next = copy; next && !are_comments;) {
-        char *line = cut_next_line(&next);
-        const char *first = contains_address(line, strlen(line)) ? cut_next_field(&line) : NULL;
-        are_comments = first && (is_address(first) || !first[strspn(first, "0123456789")]);
-    }
-    free(copy);
-    return are_comments;
-}
-
-/* Overwrites the first digit of each such line, so that it is read as any other comment. */
-static void comment_out_numbered_rows(char *text)
-{
-    for (char *line = text; *line; line += strcspn(line, "\n")) {
-        line += strspn(line, BLANKS "\n");
-        if (*line == '#' && is_numbered_row(line))
-            line[1] = '#';
-    }
-}
-
 static bool add_lines(struct listing *listing, char *text, size_t size, struct fault *fault)
 {
     uint32_t before = watch_agents_count(listing->agents);
     char place[32];
+    for (uint32_t i = 0; i < COLUMNS_MAX; i++)
+        text_fit(listing->columns[i].name, NAME_BYTES, "column %u", i + 1);
     blank_out_typography(text, size);
-    if (are_numbered_rows_comments(text))
-        comment_out_numbered_rows(text);
     join_lines_of_cells(text);
-    uint32_t headings = count_heading_lines(text);
+    uint32_t heading = find_heading(text);
     for (uint32_t row = 1; text; row++) {
-        if (is_doubtful_comment(text, listing->table.agents))
-            note_line(&listing->commented, listing->line + 1);
-        char *line = cut_next_line(&text);
+        char *line = strsep(&text, "\n");
         uint32_t breaks = count_cell_breaks(line);
         listing->line++;
-        if (row == headings && text)
-            read_titles(line, text, &listing->table);
-        if (row > headings && !add_row(listing, line, fault)) {
-            (void)snprintf(place, sizeof place, "line %u", listing->line);
-            return fault_within(fault, place);
-        }
+        if ((row == heading && text && !read_heading(listing, line, text, fault)) ||
+            (row > heading && !add_line(listing, line, fault)))
+            return fault_within(fault, text_fit(place, sizeof place, "line %u", listing->line));
         listing->line += breaks;
     }
     return watch_agents_count(listing->agents) > before ||
            fault_set(fault, "it lists no agent; expected lines such as 10.0.0.5:26680");
 }
 
-/* Prints and keeps a note that names the lines, if there are any. It quotes nothing, since rows
- * have tokens. */
-static void print_note(const char *path, const struct noted_lines *lines, const char *what,
-                       const struct listing *listing)
+/* --- notes --- */
+
+/* Prints and keeps a note that names the column and the lines with this doubt, if there are any. It
+ * quotes no row, since rows have tokens. */
+static void print_note(const char *path, const struct column *column, enum doubt doubt,
+                       struct watch_notes *notes)
 {
+    static const char *const sentences[DOUBT_COUNT] = {
+        [DOUBT_NO_AGENT] = "left out, since there is no address in",
+        [DOUBT_UNREAD] = "an address is left out, since Agent is not the title of",
+        [DOUBT_SCHEME] = "an address is left out, since it is not http or https, in",
+        [DOUBT_COMMENT] = "left out as a comment, although an address follows",
+        [DOUBT_SEVERAL] = "no column is called Agent, so each address is watched, also that in"};
+    const struct noted_lines *lines = &column->doubts[doubt];
     char list[LINES_NAMED * 20 + 32] = "", note[NOTE_MAX], shown[NOTE_MAX];
-    size_t used = 0, kept = strlen(listing->notes->text);
+    size_t used = 0, kept = strlen(notes->text);
     if (lines->count == 0)
         return;
     for (uint32_t i = 0; i < lines->count && i < LINES_NAMED; i++)
@@ -565,23 +514,14 @@ static void print_note(const char *path, const struct noted_lines *lines, const 
                                  lines->numbers[i]);
     if (lines->count > LINES_NAMED)
         (void)snprintf(list + used, sizeof list - used, " and %u more", lines->count - LINES_NAMED);
-    text_fit(note, sizeof note, "note: %s: %s: %s column %u", text_brief(path).text, list, what,
-             listing->table.agents.number + 1);
+    text_fit(note, sizeof note, "note: %s: %s: %s %s", text_brief(path).text, list,
+             sentences[doubt], column->name);
     stderr_say("watch", "%s", note);
-    (void)snprintf(listing->notes->text + kept, sizeof listing->notes->text - kept, "%s\n",
+    (void)snprintf(notes->text + kept, sizeof notes->text - kept, "%s\n",
                    text_shown(note, shown, sizeof shown));
 }
 
-static void print_notes(const char *path, const struct listing *listing)
-{
-    print_note(path, &listing->without_agent, "left out, since there is no address in", listing);
-    print_note(path, &listing->with_more, "an address is left out, since agents are read only from",
-               listing);
-    print_note(path, &listing->commented, "left out as a comment, although there is an address in",
-               listing);
-    print_note(path, &listing->shifted,
-               "there are more cells than headings, so several addresses are taken for", listing);
-}
+/* --- the argument --- */
 
 bool watch_list_is_file_name(const char *argument)
 {
@@ -603,7 +543,7 @@ bool watch_list_add_argument(struct watch_agents *agents, const char *argument,
 {
     char error[INPUT_ERROR_MAX], *text = NULL;
     size_t size;
-    struct listing listing = {.agents = agents, .notes = notes};
+    struct listing listing = {.agents = agents};
     if (!watch_list_is_file_name(argument))
         return watch_agents_add(agents, argument, fault);
     const char *path = strcmp(argument, "-") == 0 ? "/dev/stdin" : argument;
@@ -611,7 +551,8 @@ bool watch_list_add_argument(struct watch_agents *agents, const char *argument,
                     ? add_lines(&listing, text, size, fault)
                     : fault_set(fault, "%s", error);
     free(text);
-    if (good)
-        print_notes(path, &listing);
+    for (uint32_t i = 0; i < COLUMNS_MAX; i++)
+        for (enum doubt doubt = 0; doubt < DOUBT_COUNT; doubt++)
+            print_note(path, &listing.columns[i], doubt, notes);
     return good || fault_within(fault, text_brief(path).text);
 }

@@ -1,10 +1,12 @@
 /* Reads the list of agents for `stagger watch --agent FILE`, as people and spreadsheets save it.
  *
- *     name;address                                     a heading
- *     # Frankfurt                                      a comment
- *     http://x:TOKEN@10.0.0.5:26680                    an address as on the command line
- *     sentry-1;10.0.0.6:26680                          words without a colon next to it are notes
- *     "10.0.0.7:26680", "10.0.0.8:26680"               several on a line
+ *     a plain list                          a table
+ *     # Frankfurt                           Name;Agent;Spare;Maintainer
+ *     http://x:TOKEN@10.0.0.5:26680         paris;10.0.0.5:26680;10.0.0.6:26680;https://t.me/anna
+ *     sentry-1 10.0.0.6:26680
+ *
+ * In a table only the titles decide which columns are read (WEB.md), and never how an address
+ * looks. Where they do not decide, the file is refused. Whatever is left out gets a note.
  */
 #ifndef STAGGER_NODE_COMMAND_WATCH_LIST_H
 #define STAGGER_NODE_COMMAND_WATCH_LIST_H

@@ -2,24 +2,20 @@
 #include "node/command/watch_row.h"
 
 #include <assert.h>
-#include <czmq.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "node/base/field.h"
 #include "node/base/json_value.h"
-#include "node/feed/turns.h"
 #include "node/notify/message.h"
-#include "proto/base/input.h"
 #include "proto/base/shown.h"
 #include "node/rollcall/rollcall.h"
 #include "node/upgrade/checklist.h"
 
 #define NAME_BYTES 256
 #define COMMAND_BYTES 400
-#define ROWS_MAX 16                                      /* of a checklist */
-#define DETAILS_MAX 4                                    /* of one of those */
-#define AHEAD_MAX_MS (INT64_C(100) * 365 * 86400 * 1000) /* no estimate reaches further */
+#define ROWS_MAX 16   /* of a checklist */
+#define DETAILS_MAX 4 /* of one of those */
 
 /* --- reading --- */
 
@@ -72,11 +68,13 @@ static void set_worst_concern(json_t *row, const json_t *worst, size_t count)
     json_array_append_new(list, concern);
 }
 
-/* Returns a row's upgrade, with the keys that all releases give it. */
-static json_t *copy_upgrade(const json_t *from, bool is_ready)
+/* Returns a row's upgrade, which lacks `ready` if the agent does not know that. */
+static json_t *copy_upgrade(const json_t *from)
 {
-    json_t *upgrade = json_pack("{s:b, s:b, s:b}", "ready", is_ready, "stands",
-                                in_bool(from, "stands"), "estimated", in_bool(from, "estimated"));
+    json_t *upgrade = json_pack("{s:b, s:b}", "stands", in_bool(from, "stands"), "estimated",
+                                in_bool(from, "estimated"));
+    if (!json_is_null(json_object_get(from, "ready")))
+        json_set(upgrade, "ready", json_boolean(in_bool(from, "ready")));
     copy_name(upgrade, from, "name");
     copy_name(upgrade, from, "kind");
     copy_name(upgrade, from, "time");
@@ -129,46 +127,11 @@ static void copy_checklist(json_t *row, const json_t *checklist)
                        json_is_boolean(ready) || json_is_null(ready) ? ready : NULL));
 }
 
-static void set_estimated_time(json_t *upgrade, int64_t in_ms)
-{
-    char text[TURNS_TIME_MAX];
-    if (in_ms > AHEAD_MAX_MS)
-        return;
-    json_set(upgrade, "time",
-             json_string(turns_time((struct instant){zclock_time() + in_ms}, text)));
-    json_set(upgrade, "estimated", json_true());
-}
-
-/* Returns the upgrade that an earlier release reports as not ready among its concerns, or NULL. It
- * serves if that agent's page cannot be read. The sentences of a release do not change. */
-static json_t *find_unready_upgrade(const json_t *concerns)
-{
-    for (size_t i = 0; i < json_array_size(concerns); i++) {
-        const json_t *concern = json_array_get(concerns, i);
-        const char *text = in_text(concern, "text");
-        const char *named = strstr(text, "upgrade "), *timed = strstr(text, "comes in ");
-        char word[64];
-        int64_t in_ms;
-        if (strcmp(in_text(concern, "kind"), "unready") != 0 || !named)
-            continue;
-        json_t *upgrade = copy_upgrade(NULL, false);
-        if (sscanf(named, "upgrade %63[^ ,:]", word) == 1)
-            set_text(upgrade, "name", word, NAME_BYTES);
-        if (timed && sscanf(timed, "comes in %63[0-9a-z]", word) == 1 &&
-            input_duration(word, &in_ms))
-            set_estimated_time(upgrade, in_ms);
-        return upgrade;
-    }
-    return NULL;
-}
-
 json_t *watch_row_read_concerns(const json_t *answer)
 {
     const json_t *concerns = json_object_get(answer, "concerns");
     const json_t *told = json_object_get(answer, "upgrade");
-    if (!json_is_array(concerns))
-        return NULL;
-    json_t *row = json_object(), *upgrade = told ? NULL : find_unready_upgrade(concerns);
+    json_t *row = json_object();
     copy_name(row, answer, "moniker");
     copy_name(row, answer, "chain_id");
     copy_name(row, answer, "version");
@@ -180,54 +143,10 @@ json_t *watch_row_read_concerns(const json_t *answer)
     if (json_is_object(json_object_get(answer, "trial")))
         json_set(row, "on_trial", json_true());
     if (json_is_object(told))
-        upgrade = copy_upgrade(told, in_bool(told, "ready"));
-    if (json_is_null(json_object_get(told, "ready")) &&
-        strcmp(in_text(told, "kind"), "proposed") != 0)
-        (void)json_object_del(upgrade, "ready");
-    if (upgrade)
-        json_set(row, "upgrade", upgrade);
+        json_set(row, "upgrade", copy_upgrade(told));
     else
         set_text(row, "proposed", in_text(json_object_get(answer, "proposed"), "name"), NAME_BYTES);
     copy_checklist(row, json_object_get(answer, CHECKLIST_KEY));
-    return row;
-}
-
-/* Returns the upgrade of an earlier release's page, with a time from the pace of its blocks if the
- * plan has only a height. */
-static json_t *read_page_upgrade(const json_t *told, const json_t *head)
-{
-    const char *program = in_text(told, "program");
-    bool needs_none =
-        strcmp(in_text(told, "kind"), "rolling") == 0 && strcmp(program, "unknown") == 0;
-    bool has_binary = needs_none || strcmp(program, "ready") == 0;
-    json_t *upgrade =
-        copy_upgrade(told, has_binary && !*in_text(told, "needs") && !in_bool(told, "asks"));
-    int64_t height = in_number(told, "height"), latest = in_number(head, "height");
-    int64_t pace_ms = in_number(head, "pace");
-    if (!*in_text(told, "time") && latest > 0 && height > latest && pace_ms > 0 &&
-        height - latest < AHEAD_MAX_MS / pace_ms)
-        set_estimated_time(upgrade, (height - latest) * pace_ms);
-    return upgrade;
-}
-
-json_t *watch_row_read_page(const json_t *state)
-{
-    const json_t *mine = json_object_get(state, "mine"), *told = json_object_get(state, "upgrade");
-    const json_t *warnings = json_object_get(state, "warnings");
-    if (!json_is_object(mine))
-        return NULL;
-    json_t *row = json_object(), *worst = NULL;
-    set_text(row, "moniker", in_text(mine, "name"), NAME_BYTES);
-    set_text(row, "chain_id", in_text(state, "chain"), NAME_BYTES);
-    copy_name(row, json_object_get(mine, "node"), "version");
-    copy_name(row, mine, "signs");
-    set_text(row, "headline", in_text(mine, "sentence"), MESSAGE_TEXT_MAX);
-    if (json_array_size(warnings) > 0) /* they had no levels yet */
-        worst = json_pack("{s:s, s:s}", "level", "warning", "text", in_list(warnings, 0));
-    set_worst_concern(row, worst, json_array_size(warnings));
-    json_decref(worst);
-    if (json_is_object(told))
-        json_set(row, "upgrade", read_page_upgrade(told, json_object_get(state, "head")));
     return row;
 }
 

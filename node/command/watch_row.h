@@ -1,10 +1,5 @@
 /* Turns what an agent answers into its row of `stagger watch --agent` (JSON.md), and orders rows.
  *
- *     an agent of              has                                   its row is read from
- *     this version             /concerns with version and upgrade    /concerns
- *     0.2.0 and the one before /concerns without them                /concerns, and the live page's state
- *     the first with a page    no /concerns                          the live page's state
- *
  * An answer is a stranger's: a row has only known keys, texts of limited length, and no null. */
 #ifndef STAGGER_NODE_COMMAND_WATCH_ROW_H
 #define STAGGER_NODE_COMMAND_WATCH_ROW_H
@@ -15,11 +10,8 @@
 
 #define WATCH_TIME_UNKNOWN INT64_MAX
 
-/* Returns a new row from an answer to /concerns, or NULL if it is not an agent's. */
+/* Returns a new row from an answer to /concerns. */
 json_t *watch_row_read_concerns(const json_t *answer);
-/* Returns a new row from the state of an earlier release's live page, or NULL if it is not an
- * agent's. */
-json_t *watch_row_read_page(const json_t *state);
 
 /* Returns whether a text is a call of stagger in which a shell would see nothing but words. */
 bool watch_row_is_plain_call(const char *text);

@@ -3,7 +3,7 @@
     STAGGER=build/release/stagger python3 -m tests.bench.watch [--seconds 12]
 
 The agents are stand-ins in this process. Their answers have three concerns and two that have ended,
-3 KB, which is more than most real ones; an earlier release's page has 52 KB. It exits with 1 if the
+3 KB, which is more than most real ones. It exits with 1 if the
 view takes more than 5 s or 100 MB.
 """
 
@@ -38,19 +38,11 @@ from tests.support.net import STAGGER, claim_ports, need_stagger
 
 AGENTS, FILES = 1000, 1024
 MOST_S, MOST_MB = 5, 100
-# How many agents hang, trickle or never end, and how many of the others are of an earlier release.
-FLEETS = {
-    "all answer": (0, 0),
-    "100 misbehave, 100 are earlier releases": (100, 100),
-    "990 misbehave": (990, 0),
-}
-PAGE = {
-    "mine": {"name": "earlier", "node": {"version": "v1.5.2"}},
-    "names": {str(n): [f"validator-{n}", "A" * 108] for n in range(380)},
-}
+# How many agents hang, trickle or never end.
+FLEETS = {"all answer": 0, "100 misbehave": 100, "990 misbehave": 990}
 
 
-def make_answer(number: int, earlier: bool) -> Json:
+def make_answer(number: int) -> Json:
     problem = concern(
         "warning",
         "our node is not ready for upgrade v2: " + "why " * 70,
@@ -63,7 +55,6 @@ def make_answer(number: int, earlier: bool) -> Json:
         problem,
         problem,
         coming=upgrade("v2", 3600 + number, False, 1000 + number),
-        earlier=earlier,
     )
     return {
         **told,
@@ -72,14 +63,11 @@ def make_answer(number: int, earlier: bool) -> Json:
     }
 
 
-def fill_fleet(mocks: MockAgents, bad: int, earlier: int) -> list[str]:
+def fill_fleet(mocks: MockAgents, bad: int) -> list[str]:
     """Returns the addresses, those that misbehave first, where they delay the others most."""
     faults = [HANGS, HANGS, HANGS, TRICKLES, ENDLESS] if bad < AGENTS / 2 else [HANGS]
     urls = [mocks.add(fault) for fault in itertools.islice(itertools.cycle(faults), bad)]
-    return urls + [
-        mocks.add(make_answer(n, n < earlier), PAGE if n < earlier else None)
-        for n in range(AGENTS - bad)
-    ]
+    return urls + [mocks.add(make_answer(n)) for n in range(AGENTS - bad)]
 
 
 def start_view(*words: str) -> subprocess.Popen[str]:
@@ -126,11 +114,7 @@ def measure_live(mocks: MockAgents, file: str, seconds: float) -> tuple[float, f
         finally:
             view.terminate()
     assert peak
-    good = [
-        path
-        for path, body in mocks.bodies.items()
-        if isinstance(body, bytes) and path.endswith("/concerns")
-    ]
+    good = [path for path, body in mocks.bodies.items() if isinstance(body, bytes)]
     gap = max(
         later - before
         for path in good
@@ -150,12 +134,12 @@ def main() -> None:
         "the stand-ins need more open files"
     )
     missed = False
-    for name, (bad, earlier) in FLEETS.items():
+    for name, bad in FLEETS.items():
         with (
             MockAgents() as mocks,
             tempfile.NamedTemporaryFile("w", prefix="stagger-agents-") as file,
         ):
-            print(*fill_fleet(mocks, bad, earlier), sep="\n", file=file, flush=True)
+            print(*fill_fleet(mocks, bad), sep="\n", file=file, flush=True)
             once = measure_once(file.name, bad)
             gap, megabytes, share = measure_live(mocks, file.name, options.seconds)
         print(

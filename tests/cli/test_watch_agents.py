@@ -1,5 +1,5 @@
 """Tests `stagger watch --agent` against stand-ins for agents: the list, the order, agents that
-misbehave, earlier releases, the terminal and the page. tests/bench/watch.py measures a thousand."""
+misbehave, old ones, the terminal and the page. tests/bench/watch.py measures a thousand."""
 
 from __future__ import annotations
 
@@ -86,9 +86,11 @@ class Lists(Case):
             f"{a}\r{b}\r".encode(),
             f"{a}\r\n{b}\r\n".encode("utf-16"),
             f'Name;URL\nM\xfcller;"{a}"\n;;\nb;{short};\n'.encode("cp1252"),
-            f"My agents\n\u201c{a}\u201d,\u00a0{b}\n".encode(),
+            f"My agents\n\u201c{a}\u201d,\n\u00a0{b}\n".encode(),
             f"agents:\n  - {token}\n  - '{b}'\n".encode(),
-            f"anna:\t{a}\t{b}\n".encode(),
+            f"anna:\t{a}\nbert:\t{b}\n".encode(),
+            f"#,Name,Agent URL,P2P\n1,a,{a},127.0.0.1:1\n2,b,{b},\n".encode(),
+            f"| Name | Agent |\n|---|---|\n| a | {a} |\n| b | {b} |\n".encode(),
             f"Name,Address\nsentry #1,{token}\nb,{b}\n".encode(),
             f"sentry #1 {a} #2 x:1\n{b}".encode(),
             f'Name;RPC;Agent\n"a; b";127.0.0.1:1;{token}\nb;127.0.0.1:2;{b}\n'.encode(),
@@ -108,8 +110,8 @@ class Lists(Case):
             '"a ""b"",\r\n# c"',
             'rack 19" paris',
             '"paris',
-            "paris, rack 2",
-            "#1",
+            '"paris, rack 2"',
+            '"#1"',
             "paris agent",
         ):
             for content in (
@@ -135,17 +137,10 @@ class Lists(Case):
                 [a],
             ),
             (f"Name;Agent\na;{a}\n; {token}\n", "line 3: left out as a comment", [a]),
-            (
-                f"Name,Agent,Explorer\na,{a},{token}\n",
-                "line 2: an address is left out, since agents are read only from column 2",
-                [a],
-            ),
+            (f"{a}\n#2;b;{token}\n", "line 2: left out as a comment", [a]),
+            (f"{a}\nftp://x:SECRET@127.0.0.1:1\n", "line 2: an address is left out", [a]),
             (f'Name,Agent\n"b,{token}\nrack 19",{a}\n', "line 2: an address is left out", [a]),
-            (
-                f"Name,RPC,Agent\nparis, rack 2,{a},{b}\nc,{a},\n" + f"d,{a},{b}\n",
-                "line 2: there are more cells than headings",
-                [a, b, b],
-            ),
+            (f"a b,{a},{token}\n", "line 1: no column is called Agent", [a, b]),
         ):
             self.file.write_text(content)
             with self.subTest(content=content):
@@ -156,48 +151,48 @@ class Lists(Case):
                     sorted(row["url"] for row in json.loads(done.stdout)["agents"]), sorted(urls)
                 )
 
-    def test_rows_that_are_commented_out_and_rows_with_two_agents(self):
-        a, b, c = (self.mocks.add(answer(name)) for name in "abc")
-        for content in (
-            f"No,Name,Agent\n1,a,{a}\n#2,c,{c}\n3,b,{b}\n",
-            f"{a}\n #2;c;{c}\n{b}",
-            f"#1,a,{a}\n#2,b,{b}\n",
-            f"Name,Agent,Spare,Spare RPC\na,{a},{b},{c}\n",
-            f"Agent,Validator,Backup\n{a},{c}/validators/1,s3://127.0.0.1\n{b},,\n",
-            f"Name,Agent\na,{a},{b}\n",
-            f"Name,Agent 1,Agent 2\na,{a},{b}\n",
-        ):
-            self.file.write_text(content)
-            with self.subTest(content=content):
-                told = json.loads(self.watch("--json", *PATIENT, "--agent", "agents").stdout)
-                self.assertEqual([row["url"] for row in told["agents"]], [a, b])
-
-    def test_a_second_agent_can_have_a_path_that_the_first_lacks(self):
-        first, proxy = "http://127.0.0.1:1", "http://127.0.0.1:2"
-        for title, cell, count in (
-            ("Spare", f"{proxy}/spare-1", 2),
-            ("Sentry", f"{proxy}/eu/paris/1", 2),
-            ("Backup", f"{proxy}/hosts/b.example.org/", 2),
-            ("Validator", f"{proxy}/one", 2),
-            ("Spare", "tcp://127.0.0.1:2", 2),
-            ("Backup", f"{proxy}/daily/data.tar.lz4", 1),
-            ("Validator", f"{proxy}/validators/1", 1),
-        ):
-            self.file.write_text(f"Name,Agent,{title}\na,{first},{cell}\n")
+    def test_only_the_title_and_the_scheme_decide_whether_a_cell_is_read(self):
+        a, b = self.mocks.add(answer("a")), self.mocks.add(answer("b"))
+        read = [(title, b) for title in ("Spare", "sentry 2", "Backup URL", "Agent 2")]
+        unread = [(title, b) for title in ("Maintainer", "Validator", "URL", "Agent's manual")]
+        unread += [("Backup", f"{scheme}://127.0.0.1:1") for scheme in ("s3", "tcp")]
+        for title, cell in read + unread:
+            self.file.write_text(f"Name,Agent,{title}\na,{a},{cell}\n")
             with self.subTest(title=title, cell=cell):
                 done = self.watch("--json", *PATIENT, "--agent", "agents")
-                self.assertEqual(len(json.loads(done.stdout)["agents"]), count)
-                self.assertEqual("an address is left out" in done.stderr, count == 1)
+                urls = [row["url"] for row in json.loads(done.stdout)["agents"]]
+                is_read = (title, cell) in read
+                self.assertEqual((done.returncode, urls), (0, [a, b] if is_read else [a]))
+                self.assertEqual(f'column 3 ("{title}")' in done.stderr, not is_read)
+
+    def test_notes_in_a_column_of_second_agents_are_no_hosts(self):
+        url = self.mocks.add(answer("a"))
+        for cell in ("v1.2", "daily at 03:00", "mailto:anna@localhost", "none"):
+            self.file.write_text(f"Agent,Backup\n{url},{cell}\n")
+            self.assertEqual([row["url"] for row in self.rows("agents")], [url])
+
+    def test_an_ambiguous_table_is_refused_and_its_column_is_named(self):
+        url = self.mocks.add(answer("a")).replace("//", "//x:SECRET@")
+        for content, column in (
+            (f"Name,Address,URL\na,{url},{url}\n", 'column 3 ("URL")'),
+            (f"Name,Validator,Sentry\na,{url},{url}\n", 'column 2 ("Validator")'),
+            (f"Host,Link\n127.0.0.1,{url}\n", 'column 2 ("Link")'),
+            (f"Name,Link\na,{url}\n", 'column 2 ("Link")'),
+            (f"Name,RPC,Agent\nparis, rack 2,{url},{url}\n", 'column 3 ("Agent")'),
+        ):
+            with self.subTest(content=content):
+                said = self.refusal(content)
+                self.assertIn(column, said)
+                self.assertNotIn("SECRET", said)
 
     def test_ready_is_false_during_a_vote_and_shown_as_not_known(self):
         coming = upgrade("v2", 600, False) | {"kind": "proposed"}
         checklist = {"ready": None, "rows": [{"name": "binary", "state": "not tried"}]}
-        for ready in (False, None):  # 0.6.0 answers with null
-            told = answer("a", coming=coming | {"ready": ready}) | {"checklist": checklist}
-            url = self.mocks.add(told)
-            self.assertIs(self.rows(url)[0]["upgrade"]["ready"], False)
-            text = self.watch("--text", *PATIENT, "--agent", url).stdout
-            self.assertIn("not known to be ready", text)
+        url = self.mocks.add(answer("a", coming=coming) | {"checklist": checklist})
+        self.assertIs(self.rows(url)[0]["upgrade"]["ready"], False)
+        self.assertIn(
+            "not known to be ready", self.watch("--text", *PATIENT, "--agent", url).stdout
+        )
 
     def test_addresses_files_and_standard_input_together(self):
         a, b, c = (self.mocks.add(answer(name)) for name in "abc")
@@ -214,7 +209,7 @@ class Lists(Case):
         )
 
     def test_a_fault_names_its_line_and_no_token(self):
-        said = self.refusal(f"{self.mocks.add(answer('a'))}\n\nftp://x:SECRET@127.0.0.1:1\n")
+        said = self.refusal(f"{self.mocks.add(answer('a'))}\n\nhttp://x:SECRET@127.0.0.1:99999\n")
         self.assertIn("line 3", said)
         self.assertNotIn("SECRET", said)
         for typo in (
@@ -223,7 +218,7 @@ class Lists(Case):
             "http://x:SECRET127.0.0.1:1",
         ):
             self.assertNotIn("SECRET", self.refusal(typo))
-        self.assertIn("line 2: expected an address", self.refusal("host,port\n127.0.0.1,26680\n"))
+        self.assertIn("line 1: expected a column", self.refusal("host,port\n127.0.0.1,26680\n"))
         self.assertIn("it lists no agent", self.refusal("# none yet\n"))
         self.assertIn("agents.txt: ", self.watch("--text", "--agent", "agents.txt").stderr)
 
@@ -270,49 +265,16 @@ class Rows(Case):
             "no upgrade known]",
         )
 
-    def test_earlier_releases(self):
-        unready = concern(
-            "warning",
-            "our node is not ready for upgrade v7, which comes in 3h: no binary",
-            "unready",
-        )
-        page = {
-            "chain": "test-1",
-            "head": {"height": 100, "pace": 6000},
-            "mine": {"name": "first", "sentence": "idle", "node": {"version": "v6"}},
-            "upgrade": {"name": "v7", "height": 200, "program": "absent", "stands": False},
-        }
-        rows = self.rows(
-            self.mocks.add(answer("no page", unready, earlier=True)),
-            self.mocks.add(None, {**page, "warnings": ["no binary"]}),
-            self.mocks.add(
-                answer("ready", earlier=True),
-                {**page, "upgrade": {**page["upgrade"], "program": "ready"}},
-            ),
-            self.mocks.add(None),
-        )
-        self.assertEqual(
-            [
-                (
-                    row.get("moniker"),
-                    row["level"],
-                    row.get("version"),
-                    row.get("upgrade", {}).get("name"),
-                    row.get("upgrade", {}).get("ready"),
-                )
-                for row in rows
-            ],
-            [
-                ("first", "warning", "v6", "v7", False),
-                ("no page", "warning", None, "v7", False),
-                (None, "critical", None, None, None),
-                ("ready", "info", "v6", "v7", True),
-            ],
-        )
+    def test_agents_before_0_7_0_are_critical_and_to_be_updated(self):
+        old = {key: value for key, value in answer("old").items() if key != "situation"}
+        for row in self.rows(self.mocks.add(old), self.mocks.add(None)):
+            self.assertEqual((row["level"], row["answers"]), ("critical", False))
+            self.assertIn("0.7.0", row["headline"])
 
     def test_wrong_answers(self):
         odd = {
             "concerns": [7],
+            "situation": 7,
             "moniker": ["x"],
             "version": "\033[2J" * 5000,
             "upgrade": {"time": "soon", "height": -1, "ready": "yes"},

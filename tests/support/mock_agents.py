@@ -4,7 +4,6 @@ its own.
     with MockAgents() as mocks:
         mocks.add(answer("anna"))           # returns its address
         mocks.add(HANGS)                    # or TRICKLES, ENDLESS
-        mocks.add(answer("old", earlier=True), page={...})      # an earlier release, with the state of its live page
 
 tests/agent/test_watch_real.py checks that answer() has the keys of a real agent's.
 """
@@ -55,12 +54,10 @@ def upgrade(name: str, in_s: float, ready: bool, height: int | None = None) -> J
     }
 
 
-def answer(
-    moniker: str, *concerns: Json, coming: Json | None = None, earlier: bool = False
-) -> Json:
-    """Returns an answer to /concerns; with `earlier` as version 0.2.0 gives it."""
+def answer(moniker: str, *concerns: Json, coming: Json | None = None) -> Json:
+    """Returns an answer to /concerns."""
     text = concerns[0]["text"] if concerns else "in the set and signing"
-    told = {
+    return {
         "headline": re.split("[:;.] ", text)[0],  # an agent takes the first clause
         "concerns": list(concerns),
         "past": [],
@@ -68,8 +65,10 @@ def answer(
         "moniker": moniker,
         "chain_id": "test-1",
         "signs": "1" * 100,
+        "situation": None,
+        "version": "v1.5.2",
+        "upgrade": coming,
     }
-    return told if earlier else {**told, "version": "v1.5.2", "upgrade": coming}
 
 
 BRING = "stagger upgrade prepare --name v2 --file FILE"
@@ -134,18 +133,12 @@ class MockAgents:
             task.cancel()
         await asyncio.gather(*tasks, return_exceptions=True)
 
-    def add(
-        self, told: Json | str | None, page: Json | None = None, host: str = "127.0.0.1"
-    ) -> str:
+    def add(self, told: Json | str | None, host: str = "127.0.0.1") -> str:
         """Adds an agent, which with `told` None has no /concerns. Returns its address."""
         self.count += 1
         url = f"http://{host}:{self.port}/{self.count}"
         if told is not None:
             self.change(url, told)
-        if page:
-            self.bodies[f"/{self.count}/events"] = (
-                f"event: whole\ndata: {json.dumps(page)}\n\n".encode()
-            )
         return url
 
     def change(self, url: str, told: Json | str) -> None:
@@ -173,13 +166,11 @@ class MockAgents:
         if body is None:
             writer.write(b"HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n")
             return True
-        if isinstance(body, bytes) and path.endswith("/concerns"):
+        if isinstance(body, bytes):
             writer.write(b"HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n%s" % (len(body), body))
             return True
         if body != HANGS:
-            writer.write(
-                b"HTTP/1.1 200 OK\r\n\r\n" + (body if isinstance(body, bytes) else b'{"concerns":[')
-            )
+            writer.write(b"HTTP/1.1 200 OK\r\n\r\n" + b'{"concerns":[')
         while body in (TRICKLES, ENDLESS):
             writer.write(b"[]," * (1 if body == TRICKLES else 5000))
             await writer.drain()
