@@ -15,6 +15,7 @@ add_library(stagger_coord STATIC
     filler.c
     follower.c
     group.c
+    jail_clock.c
     key.c
     key_history.c
     life.c

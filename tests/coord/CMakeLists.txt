@@ -22,6 +22,7 @@ foreach(name IN ITEMS alone crash follower idle limits operator force properties
 endforeach()
 stagger_test(test_member_table SOURCES test_member_table.c LIBS stagger_coord)
 stagger_test(test_alarm SOURCES test_alarm.c LIBS stagger_coord)
+stagger_test(test_jail_clock SOURCES test_jail_clock.c LIBS stagger_coord)
 stagger_test(test_misses SOURCES test_misses.c LIBS stagger_coord)
 stagger_test(test_signing_pace SOURCES test_signing_pace.c LIBS stagger_coord)
 stagger_test(test_takeover SOURCES test_takeover.c LIBS stagger_coord)
