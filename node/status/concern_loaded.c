@@ -6,8 +6,11 @@
 #include "node/home/places.h"
 #include "node/state/pace.h"
 #include "node/status/concern_memory.h"
+#include "node/status/concern_standing.h"
 #include "node/status/status.h"
 #include "node/upgrade/agreed.h"
+#include "node/upgrade/report.h"
+#include "node/upgrade/versions.h"
 
 #define SOON_MS 3600000
 #define NAMES_MAX 120
@@ -101,6 +104,63 @@ static struct advice advise_on_withdrawn_halt(const char *name, uint64_t value,
     return advice;
 }
 
+/* Says how the agent gets the version that the node needs after a halt which it has loaded. */
+static struct advice advise_on_unprepared_halt(const struct agent *agent, enum loaded_halt halt,
+                                               uint64_t value)
+{
+    bool takes_image = runtime_driver(agent->settings)->takes_image;
+    char height[24], line[SHELL_TEXT_MAX];
+    struct fault unused;
+    struct advice advice = {.text = "install that yourself once the node has halted"};
+    if (halt != LOADED_HALT_HEIGHT || !versions_are_switched(agent->settings, &unused))
+        return advice;
+    text_fit(height, sizeof height, "%" PRIu64, value);
+    advice.remedy =
+        SHELL_LINE("stagger", "upgrade", "prepare", "--name", "NAME", "--height", height,
+                   takes_image ? "--image" : "--file", takes_image ? "IMAGE" : "FILE");
+    text_fit(advice.text, sizeof advice.text, "`%s` lets the agent install it",
+             shell_write_line(&advice.remedy, line));
+    return advice;
+}
+
+/* Returns whether the agent knows of an upgrade at this height, which has concerns of its own. */
+static bool is_upgrade_known_at(const struct agent *agent, uint64_t height)
+{
+    struct upgrade_report upgrade;
+    report_collect(agent, &upgrade);
+    bool is_known = upgrade.height == height;
+    report_release(&upgrade);
+    return is_known;
+}
+
+/* Reports a halt that the node has loaded, and after which the agent has no version to start. Once
+ * the node has halted, its own concern says so, and this alert only stays open. */
+static void check_loaded_halt(const struct agent *agent, enum loaded_halt halt, uint64_t value,
+                              struct concerns *all)
+{
+    const char *name = loaded_name_halt(halt);
+    int64_t left_ms = measure_time_to_halt_ms(agent, halt, value);
+    char left[INPUT_DURATION_MAX], when[INPUT_DURATION_MAX + 20] = "";
+    if (halt == LOADED_HALT_HEIGHT && is_upgrade_known_at(agent, value))
+        return;
+    if (left_ms == 0 || agent->node.halted) {
+        if (!guard_is_node_rising(agent))
+            concern_keep_open(agent, all, MESSAGE_UNREADY, name);
+        return;
+    }
+    if (left_ms != NEVER_MS)
+        text_fit(when, sizeof when, " in about %s", concern_format_duration(left_ms, left));
+    const struct advice advice = advise_on_unprepared_halt(agent, halt, value);
+    concern_set_remedy(agent,
+                       concern_add(all, MESSAGE_UNREADY,
+                                   left_ms < SOON_MS ? MESSAGE_CRITICAL : MESSAGE_WARNING, name, 0,
+                                   "its node halts at %s %" PRIu64
+                                   "%s, and no new version is prepared: %s; if no "
+                                   "upgrade comes there, take that out of its settings",
+                                   name, value, when, advice.text),
+                       advice.remedy);
+}
+
 /* Reports that the node will not halt where its settings say. The earlier of the two halts decides
  * how urgent that is. The concern stays when it is too late, since its end would be good news. */
 static void check_halt_setting(const struct agent *agent, enum loaded_halt halt,
@@ -111,6 +171,10 @@ static void check_halt_setting(const struct agent *agent, enum loaded_halt halt,
     uint64_t running = loaded->running.halts[halt], wanted = loaded->on_disk.halts[halt];
     bool is_certain = running != LOADED_UNKNOWN;
     bool halts_early = is_certain && running != 0 && (wanted == 0 || running < wanted);
+    if (loaded->process.pid == 0) /* a node that restarts shows nothing */
+        concern_keep_open(agent, all, MESSAGE_UNREADY, name);
+    if (running == wanted && wanted != 0)
+        check_loaded_halt(agent, halt, wanted, all);
     if (running == wanted || (wanted == 0 && !halts_early))
         return;
     int64_t left_ms = measure_time_to_halt_ms(agent, halt, halts_early ? running : wanted);

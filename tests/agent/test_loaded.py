@@ -74,15 +74,30 @@ class Process(Edits):
         self.set_value("app.toml", "halt-height", self.world.head() + 500)
         self.assertEqual(self.await_alarm("too late")["remedy"], "stagger reboot --now")
         self.assertEqual(self.agent.command("reboot", "--now", "--wait")[0], 0)
-        self.agent.until(
-            lambda status: "halt-height" not in str(status["concerns"]), "it is loaded"
-        )
+        self.agent.until(lambda status: "--now" not in str(status["concerns"]), "it is loaded")
 
-    def test_a_loaded_halt_height_is_no_concern_until_it_is_taken_out(self) -> None:
+    def find_halt_concern(self) -> Any:
+        return next((one for one in self.list_concerns() if one["about"] == "halt-height"), None)
+
+    def test_a_halt_height_without_a_version_pages_until_one_is_prepared(self) -> None:
+        height = self.world.head() + 500
+        self.set_value("app.toml", "halt-height", height)
+        self.assertEqual(self.agent.command("reboot", "--now", "--wait")[0], 0)
+        self.await_signing()
+        concern = self.find_halt_concern()
+        self.assertEqual((concern["kind"], concern["level"]), ("unready", "critical"))
+        self.assertIn(str(height), concern["remedy_words"])
+        filled = {"NAME": "v2", "FILE": str(self.world.program_of(0))}
+        words = [filled.get(word, word) for word in concern["remedy_words"][1:]]
+        status, output = self.agent.command(*words)[:2]
+        self.assertEqual(status, 0, output)
+        self.assertIsNone(self.find_halt_concern())
+
+    def test_a_loaded_halt_height_warns_also_when_it_is_taken_out(self) -> None:
         self.set_value("app.toml", "halt-height", 900000)
         self.assertEqual(self.agent.command("reboot", "--now", "--wait")[0], 0)
         self.await_signing()
-        self.assertEqual(self.list_concerns(), [])
+        self.assertEqual(self.find_halt_concern()["level"], "warning")
         self.set_value("app.toml", "halt-height", 0)
         self.await_alarm("still halts at halt-height 900000", "warning")
 

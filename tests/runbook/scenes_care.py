@@ -70,6 +70,20 @@ def unloaded_halt_height(world: World) -> None:
     edit_settings(world, "app.toml", "halt-height = 90000")
 
 
+@scene("check_loaded_halt", says="halts at halt-height")
+def halt_height_without_version(world: World) -> Acts:
+    world.devnet()
+    hands = world.in_its_hands()
+    settings = world.net.home_of(0) / "config" / "app.toml"
+    settings.write_text("halt-height = 90000\n")
+    world.ready(0, hands)
+
+    def remove_halt_height() -> None:
+        settings.write_text("halt-height = 0\n")
+
+    return {"take that out of": remove_halt_height}
+
+
 def send_coins(source: Account, target: Account, amount: int) -> None:
     coin = field(1, "ukex") + field(2, str(amount))
     done = source.run(
