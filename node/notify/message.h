@@ -69,7 +69,8 @@ struct concern {
     bool is_outage;     /* the node or the validator does not do its job */
     /* A bit for each kind whose standing alert of an outage stands for this concern too. */
     uint32_t same_outage_as;
-    int64_t settle_ms;  /* it is not reported before it lasts this long; 0: the default */
+    uint32_t repeated_kinds; /* it is not sent to the receivers of these, which get its original */
+    int64_t settle_ms;       /* it is not reported before it lasts this long; 0: the default */
     int64_t relapse_ms; /* its end is not reported before it is gone this long; 0: the default */
     int64_t since_ms;   /* Unix time */
     int64_t listed_ms;  /* how long it has been in the list */

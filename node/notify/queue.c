@@ -46,9 +46,6 @@ struct message_queue {
     struct heartbeat *heartbeat; /* NULL: there is none */
     /* Since when a critical concern is meant only for misconfigured receivers; 0: none is. */
     int64_t stranded_ms;
-    /* The receivers that might lack a critical alert, which a restart has cut off. There it stands
-     * for no further symptom. */
-    uint32_t in_doubt;
     bool broken;  /* the file cannot be written, which is logged once */
     bool closing; /* nothing more is sent */
 };
@@ -100,15 +97,35 @@ static void mark_unsent(struct queue_file *file, const struct message *message, 
             file->reported[i].sent_to &= ~receivers;
 }
 
-/* Makes room in a full queue by dropping the oldest message that is not in flight. */
+/* Returns whether a message is a critical alert about a problem that is not over. */
+static bool is_open_page(const struct queue_file *file, const struct message *message)
+{
+    for (uint32_t i = 0; message->level == MESSAGE_CRITICAL && i < file->reported_count; i++)
+        if (strcmp(file->reported[i].id, message->began) == 0)
+            return true;
+    return false;
+}
+
+/* Returns the place of the oldest message that is not in flight, and if possible no open page. */
+static uint32_t choose_message_to_drop(const struct message_queue *queue)
+{
+    const struct queue_file *file = &queue->file;
+    uint32_t place = 0;
+    for (uint32_t i = 0; i < file->count; i++)
+        if (!is_in_flight(queue, file->queue[i]) && !is_open_page(file, &file->queue[i]->message))
+            return i;
+    while (is_in_flight(queue, file->queue[place])) /* at most RECEIVER_TYPE_COUNT of them */
+        place++;
+    return place;
+}
+
+/* Makes room in a full queue by dropping a message. */
 static void drop_oldest_if_full(struct message_queue *queue)
 {
     struct queue_file *file = &queue->file;
-    uint32_t place = 0;
     if (file->count < MESSAGE_QUEUE_MAX)
         return;
-    while (is_in_flight(queue, file->queue[place])) /* at most RECEIVER_TYPE_COUNT of them */
-        place++;
+    uint32_t place = choose_message_to_drop(queue);
     log_line(queue, LEVEL_UNUSUAL,
              "%d messages are waiting for their receivers; the oldest is dropped: %.200s",
              MESSAGE_QUEUE_MAX, file->queue[place]->message.text);
@@ -126,11 +143,10 @@ static int count_heading_words(const struct message_queue *queue, const struct m
     return brief_count_words(line, strlen(message_format_line(&heading, line, sizeof line)));
 }
 
-/* Gives a message its id, time and sender, and queues it for those receivers `among` these that get
- * its kind, if any. The id of the first message about a problem is kept in `reported`, and later
+/* Gives a message its id, time and sender, and queues it for the receivers `due`, if any. The id of the first message about a problem is kept in `reported`, and later
  * ones refer to it. Returns NULL if no receiver gets it. */
 static struct queued_message *enqueue_message(struct message_queue *queue, struct message *message,
-                                              struct reported_concern *reported, uint32_t among)
+                                              struct reported_concern *reported, uint32_t due)
 {
     struct queue_file *file = &queue->file;
     message->time_ms = zclock_time();
@@ -141,7 +157,6 @@ static struct queued_message *enqueue_message(struct message_queue *queue, struc
     snprintf(message->moniker, sizeof message->moniker, "%s", queue->moniker);
     snprintf(message->chain_id, sizeof message->chain_id, "%s", queue->chain_id);
     message_sanitize(message);
-    uint32_t due = receivers_select_for_message(&queue->receivers, message) & among;
     if (due == 0)
         return NULL;
     drop_oldest_if_full(queue);
@@ -188,8 +203,7 @@ static struct queued_message *find_next_message(const struct message_queue *queu
     return NULL;
 }
 
-/* Records durably that the receiver might have the message, so that a restart does not repeat
- * it. */
+/* Records durably that the receiver might have the message (N1). */
 static void on_sending_started(void *owner, enum receiver_type type)
 {
     struct message_queue *queue = owner;
@@ -352,9 +366,11 @@ static uint32_t select_receivers(const struct message_queue *queue, const struct
         if (!earlier->is_outage || !(concern->same_outage_as >> earlier->kind & 1))
             continue;
         uint32_t sleeping = is_urgent ? find_sleeping_receivers(queue, earlier) : 0;
-        due &= ~(earlier->sent_to & ~sleeping & ~queue->in_doubt &
-                 queue->receivers.routes[earlier->kind]);
+        due &= ~(earlier->sent_to & ~sleeping & queue->receivers.routes[earlier->kind]);
     }
+    for (enum message_kind kind = 0; kind < MESSAGE_KIND_COUNT; kind++)
+        if (concern->repeated_kinds >> kind & 1)
+            due &= ~queue->receivers.routes[kind];
     if (concern->kind != MESSAGE_CARE || strcmp(concern->about, MESSAGE_ABOUT_RECEIVER) != 0)
         return due;
     for (enum receiver_type type = 0; type < RECEIVER_TYPE_COUNT; type++)
@@ -376,16 +392,18 @@ static bool track_worsening(struct reported_concern *reported, const struct conc
 }
 
 /* Queues a message for a problem that is new and has lasted long enough, or has become more urgent,
- * and records it as reported. An outage also goes to each receiver that has no alert about it.
- * Returns whether it did, which needs a receiver that is to get it. */
+ * and records it as reported. An outage or a critical problem also goes to each receiver that has
+ * no alert about it. Returns whether it did, which needs a receiver that is to get it. */
 static bool report_begin_if_due(struct message_queue *queue, const struct concern *concern)
 {
     struct queue_file *file = &queue->file;
     struct reported_concern *reported = find_reported(file, concern);
     int64_t settle_ms = concern->settle_ms > 0 ? concern->settle_ms : MESSAGE_SETTLE_MS;
     uint32_t due = select_receivers(queue, concern);
+    bool is_page =
+        reported && reported->level == MESSAGE_CRITICAL && concern->level == MESSAGE_CRITICAL;
     if (reported && !concern->is_recovering && !track_worsening(reported, concern))
-        due &= concern->is_outage ? ~reported->sent_to : 0;
+        due &= concern->is_outage || is_page ? ~reported->sent_to : 0;
     if (concern->is_recovering || due == 0 || (!reported && file->reported_count == REPORTED_MAX) ||
         (!concern->once && concern->listed_ms < settle_ms))
         return false;
@@ -397,8 +415,6 @@ static bool report_begin_if_due(struct message_queue *queue, const struct concer
     reported->relapse_ms = concern->relapse_ms; /* the concern can be gone at the next look */
     reported->is_outage |= concern->is_outage;
     reported->worse_ms = 0;
-    if (concern->is_outage)
-        queue->in_doubt &= ~due;
     if (concern->level > reported->level)
         reported->level = concern->level;
     snprintf(reported->about, sizeof reported->about, "%s", concern->about);
@@ -411,6 +427,18 @@ static bool report_begin_if_due(struct message_queue *queue, const struct concer
     return true;
 }
 
+/* Returns the receivers that have got the alert about a problem, and still exist. They get its end
+ * even if the rules have changed since (N4). */
+static uint32_t select_receivers_of_end(const struct message_queue *queue,
+                                        const struct reported_concern *reported)
+{
+    uint32_t due = 0;
+    for (enum receiver_type type = 0; type < RECEIVER_HEARTBEAT; type++)
+        if (queue->receivers.list[type].url)
+            due |= 1u << type;
+    return due & reported->sent_to;
+}
+
 /* Queues the end of a reported problem. Only if the validator `is_well` does it show the
  * validator's status, which makes it an all-clear (N8). */
 static void enqueue_end(struct message_queue *queue, struct reported_concern *reported,
@@ -419,7 +447,8 @@ static void enqueue_end(struct message_queue *queue, struct reported_concern *re
     struct message message = {.kind = reported->kind, .level = MESSAGE_INFO, .over = true};
     (void)queue->config.ended(queue->config.owner, reported->kind, reported->about, is_well,
                               message.text);
-    struct queued_message *queued = enqueue_message(queue, &message, reported, reported->sent_to);
+    struct queued_message *queued =
+        enqueue_message(queue, &message, reported, select_receivers_of_end(queue, reported));
     if (queued)
         queued->is_all_clear = is_well;
 }
@@ -533,24 +562,26 @@ const struct receivers *message_queue_get_receivers(const struct message_queue *
 
 /* --- creation and destruction --- */
 
-/* Cleans the queue after a restart. A message is not sent again to a receiver that might have it
- * and cannot deduplicate it, nor to one that is no longer configured. */
+/* Cleans the queue after a restart. Nothing is sent to a receiver that is no longer configured. A
+ * message below the level of an error is not sent again to one that might have it, and cannot
+ * deduplicate it. */
 static void prune_loaded_queue(struct message_queue *queue)
 {
     struct queue_file *file = &queue->file;
     for (uint32_t i = file->count; i-- > 0;) {
         struct queued_message *queued = file->queue[i];
-        uint32_t doubtful = queued->begun & ~DEDUPLICATING;
+        uint32_t doubtful =
+            queued->message.level < MESSAGE_ERROR ? queued->begun & ~DEDUPLICATING : 0;
         for (enum receiver_type type = 0; type < RECEIVER_TYPE_COUNT; type++) {
-            if (!queue->receivers.list[type].url) /* it is no longer in the settings */
+            if (!queue->receivers.list[type].url) { /* it is no longer in the settings */
+                mark_unsent(file, &queued->message, queued->due & 1u << type);
                 queued->due &= ~(1u << type);
+            }
             if (doubtful >> type & 1)
                 log_line(queue, LEVEL_UNUSUAL,
                          "notify.%s: this one may have arrived, so it is not sent again: %.200s",
                          receiver_type_names[type], queued->message.text);
         }
-        if (queued->message.level == MESSAGE_CRITICAL)
-            queue->in_doubt |= doubtful;
         queued->due &= ~doubtful;
         queued->begun = 0;
         if (queued->due == 0)

@@ -8,18 +8,20 @@
  * one when it is over. Anything shorter than MESSAGE_SETTLE_MS is not reported. A concern that the
  * agent cannot judge now, such as just after its start, stays as it was reported.
  *
- *   N1 A restart repeats no message: the file marks a request as begun before it leaves. If no
- *      answer was seen, it is sent again only to PagerDuty and Matrix, which know it by its id.
+ *   N1 The file marks a request as begun before it leaves. If no answer was seen, a restart sends
+ *      an error or a critical alert again, since a duplicate is better than a loss. It sends any
+ *      other message again only to PagerDuty and Matrix, which know it by its id.
  *   N2 A receiver that fails gets its messages later, in order. The pauses grow from
  *      MESSAGE_RETRY_MS to MESSAGE_RETRY_MAX_MS, or are as long as it asks for. The queue holds
- *      MESSAGE_QUEUE_MAX, and the oldest makes room. A refused message is dropped only if the next
- *      one is accepted at once: until then the key or the URL might be wrong.
+ *      MESSAGE_QUEUE_MAX, and the oldest makes room, but a critical alert that is not over goes
+ *      last. A refused message is dropped only if the next one is accepted at once: until then
+ *      the key or the URL might be wrong.
  *   N3 A concern that becomes more urgent is reported again, as the same case. One that becomes
  *      less urgent is not. A further symptom of an outage goes only to the receivers that have no
  *      alert about that outage, and each receiver gets an end only for what it was sent. An alert
  *      that waits for the end of quiet hours stands for no urgent one.
- *   N4 Every incident that is opened at PagerDuty is resolved. That of a single event, which has no
- *      end, is resolved at once.
+ *   N4 Every incident that is opened at PagerDuty is resolved, whatever the rules are by then. That
+ *      of a single event, which has no end, is resolved at once.
  *   N5 Nothing here blocks, and nothing here decides anything for the agent.
  *   N6 The alert of an outage ends when no symptom is left. While many of the latest blocks are
  *      missed, that has to last for MESSAGE_RELAPSE_MS.

@@ -136,8 +136,8 @@ class Notify(unittest.TestCase):
         self.assertEqual(self.services.taken("slack"), [])
 
     def test_receivers_that_are_away(self) -> None:
-        """Receivers refuse or hang, and the agent is killed. All get the message in the end; one
-        that might already have it gets it again only if it removes duplicates by id."""
+        """Receivers refuse or hang, and the agent is killed. All get the page in the end, even one
+        that might already have it."""
         self.services.fail.update(
             slack=(503, "later", {}),
             discord=None,
@@ -157,18 +157,11 @@ class Notify(unittest.TestCase):
         self.agent.kill()
         self.services.fail.clear()
         self.agent.start()
-        self.agent.says("notify.discord", "this one may have arrived, so it is not sent again")
-        for name in ("slack", "telegram", "pagerduty"):
+        for name in ("slack", "telegram", "pagerduty", "discord"):
             self.told(name, 1, "that it is away, later")
         self.back()
-        for name, count in {
-            "webhook": 2,
-            "slack": 2,
-            "telegram": 2,
-            "pagerduty": 2,
-            "discord": 1,
-        }.items():
-            self.assertEqual(len(self.told(name, count, "that it is back")), count)
+        for name in ("webhook", "slack", "telegram", "pagerduty", "discord"):
+            self.assertEqual(len(self.told(name, 2, "that it is back")), 2)
 
     def test_refused_for_its_address(self) -> None:
         """A wrong key also causes status 400, so messages wait until that is fixed. A message
