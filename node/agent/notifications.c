@@ -1,6 +1,7 @@
 /* Reports the agent's concerns (concern.h) to the log and to the notifier (notify/queue.h),
  * which knows what has been sent before. */
 #include "node/agent/internal.h"
+#include "node/status/concern_halt.h"
 #include "node/status/concern_misses.h"
 #include "node/notify/queue.h"
 #include "proto/base/text.h"
@@ -52,6 +53,8 @@ void agent_notifications_poll(struct agent *agent)
     concerns_remember(agent, all);
     if (agent->messages) {
         concerns_add_pages_for_misses(agent, all);
+        concerns_add_page_before_jail(agent, all);
+        concerns_add_page_for_halt(agent, all);
         message_queue_report_changes(agent->messages, agent->self.moniker, agent->self.chain_id,
                                      all);
     }

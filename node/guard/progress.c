@@ -28,6 +28,7 @@
 #define ANSWER_MS 2000   /* until the first answer of the peers can be expected */
 #define IN_SYNC_MS 30000 /* since its latest block, a node counts as in sync */
 #define SOURCES_MS 10000 /* for the sources to answer, before the clock is believed */
+#define LOST_MS 30000    /* a longer silence is more than a lost answer */
 #define CONFIG_MS 60000
 #define NS_PER_MS 1000000
 
@@ -72,6 +73,16 @@ static bool is_report_ahead(const struct agent *agent, const struct height_repor
 {
     return guard_is_report_rising(agent, report) &&
            report->height >= agent->guard.progress.height + AHEAD_BLOCKS;
+}
+
+/* Returns whether the node's peers, the nodes of chain.others, the members of its group or their
+ * peers continue beyond the node's height. */
+static bool is_anyone_ahead(const struct agent *agent)
+{
+    const struct guard_progress *progress = &agent->guard.progress;
+    return is_report_ahead(agent, &progress->peers) || is_report_ahead(agent, &progress->others) ||
+           is_report_ahead(agent, &agent->witnesses.members) ||
+           is_report_ahead(agent, &agent->witnesses.outside);
 }
 
 static void on_peer_heights(void *owner, const struct rpc_answer *answer)
@@ -135,6 +146,16 @@ static void request_other_heights(struct agent *agent)
 
 /* --- the node itself --- */
 
+/* Returns whether the node, which answers again in a halt, has only lost an answer. That is no
+ * progress. After a start, or with blocks to fetch, its time at its height begins again. */
+static bool has_only_lost_answer(const struct agent *agent)
+{
+    int64_t shown_ms = agent->guard.progress.shown_ms;
+    return is_recent(shown_ms, LOST_MS) && agent->alarm.node_started_ms < shown_ms &&
+           agent->alarm.exits.latest_ms < shown_ms && !agent->guard.progress.was_closed &&
+           agent_node_or_chain_is_upgrading(agent) && !is_anyone_ahead(agent);
+}
+
 /* Records whether the node answers, its height, and when that last rose. It comes from the feed or,
  * while no blocks are followed, from the comparison of endpoints. Nothing renews that while blocks
  * are read or an upgrade has the node, so the alarm's requests serve then. */
@@ -156,13 +177,19 @@ static void record_own_height(struct agent *agent)
         progress->answers =
             is_by_alarm ? sight->answers : all->count > 0 && all->witnesses[0].answered;
     progress->catches_up = is_fed ? own->catching_up : status->catching_up;
-    if (!progress->answers)
+    if (!progress->answers) {
+        progress->was_closed |=
+            !(is_fed || is_by_alarm) ||
+            rpc_failure_shows_closed_port(is_fed ? own->failure : sight->failure);
         return;
+    }
+    bool is_back = !answered && !has_only_lost_answer(agent);
+    progress->was_closed = false;
     if (is_outdated && !is_by_alarm && progress->height > 0)
         height = progress->height; /* or the next true one would look like a rise */
     if (height > progress->height && progress->height > 0)
         progress->rose_ms = zclock_mono();
-    if (height != progress->height || !answered || (is_outdated && !is_by_alarm))
+    if (height != progress->height || is_back || (is_outdated && !is_by_alarm))
         progress->height_ms = zclock_mono();
     progress->height = height;
     progress->shown_ms = is_fed ? own->seen_ms : zclock_mono();
@@ -265,16 +292,6 @@ bool guard_is_node_in_sync(const struct agent *agent)
     int64_t idle_ms = progress->idle_ms < INT64_MAX ? progress->idle_ms : IN_SYNC_MS;
     return progress->answers && !progress->catches_up &&
            is_recent(progress->rose_ms, IN_SYNC_MS + idle_ms);
-}
-
-/* Returns whether the node's peers, the nodes of chain.others, the members of its group or their
- * peers continue beyond the node's height. */
-static bool is_anyone_ahead(const struct agent *agent)
-{
-    const struct guard_progress *progress = &agent->guard.progress;
-    return is_report_ahead(agent, &progress->peers) || is_report_ahead(agent, &progress->others) ||
-           is_report_ahead(agent, &agent->witnesses.members) ||
-           is_report_ahead(agent, &agent->witnesses.outside);
 }
 
 bool guard_is_left_behind(const struct agent *agent)

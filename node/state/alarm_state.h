@@ -4,8 +4,10 @@
 #define STAGGER_NODE_STATE_ALARM_STATE_H
 
 #include "coord/alarm.h"
+#include "coord/jail_clock.h"
 #include "coord/misses.h"
 #include "coord/work.h"
+#include "node/rpc/failure.h"
 #include "node/rpc/reply.h"
 #include "node/state/guard_state.h"
 
@@ -26,6 +28,7 @@ struct alarm_sight {
     uint64_t ticket;
     int64_t asked_ms;
     bool has_asked, answers;
+    enum rpc_failure failure;   /* of the latest request */
     struct reply_status status; /* the latest; all zero before the first */
     int64_t rose_ms;            /* 0: its height has not been seen to rise */
     struct dated_block block;   /* the latest in `status` */
@@ -84,6 +87,7 @@ struct agent_alarm {
     bool had_outage; /* and no evidence has come since */
     struct work work;
     struct jail_distance jail;
+    struct jail_clock jail_clock;
     struct node_exits exits;
     struct alarm_misses misses;
     struct { /* what alarm.json has */
@@ -91,6 +95,7 @@ struct agent_alarm {
         int64_t saved_ms;
         struct work work;
         struct jail_distance jail;
+        struct jail_clock jail_clock;
         struct instant planned_until;
         bool are_misses_recurring;
     } file;
@@ -99,6 +104,7 @@ struct agent_alarm {
     /* These are the conclusions of the latest poll. */
     enum alarm_answer answer;             /* for what is shown and sent */
     enum alarm_answer answer_for_restart; /* for what is done: here each request has its time */
+    enum jail_answer jail_answer;         /* only for what is shown and sent */
     bool is_silent;                       /* alarm_is_node_silent() */
     bool is_loading;           /* the node works, and has not opened its RPC since its start */
     bool is_migrating;         /* the same, with a new version */

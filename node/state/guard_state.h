@@ -32,6 +32,7 @@ struct height_report {
 /* Whether the node's height rises, compared with the heights that others report. */
 struct guard_progress {
     bool answers, catches_up;
+    bool was_closed;   /* its port can have been closed since its latest answer */
     uint64_t height;   /* the latest that the node has shown */
     int64_t height_ms; /* when it first showed that height */
     int64_t shown_ms;  /* when it last showed that height */

@@ -12,14 +12,16 @@
 #include "node/status/planned.h"
 #include "node/status/status.h"
 #include "node/upgrade/report.h"
+#include "node/upgrade/situation.h"
 
 #define STATE_SYNC_FILE "state-sync-began"
 #define AROUND_BLOCKS 12 /* that a turn takes in addition to its work */
 #define UNMEASURED_PACE_MS 6000
 #define MIGRATION_PAUSE_MS 30000 /* a migration can rest for so long */
-#define RERUN_MS 3000   /* after an exit, work shows within this time that it has begun again */
-#define FROZEN_MS 15000 /* without an answer, after which a sentry has gone down */
-#define PAST_BLOCKS 2   /* nodes can have stored so many blocks beyond an upgrade's height */
+#define RERUN_MS 3000      /* after an exit, work shows within this time that it has begun again */
+#define FROZEN_MS 15000    /* without an answer, after which a sentry has gone down */
+#define FIRST_LOOK_MS 5000 /* in which a node that works shows a new agent a signature */
+#define PAST_BLOCKS 2      /* nodes can have stored so many blocks beyond an upgrade's height */
 
 /* Returns how long ago `at_ms` was, or ALARM_NEVER for 0. */
 static int64_t measure_age_ms(int64_t at_ms)
@@ -288,6 +290,52 @@ static void decide_shown_answer(struct agent *agent, struct alarm_facts facts)
     alarm->answer = answer;
 }
 
+/* --- the time to jail --- */
+
+static enum jail_membership find_membership(const struct agent *agent,
+                                            const struct alarm_facts *facts)
+{
+    const struct alarm_sight *sight = &agent->alarm.sight;
+    if (facts->is_sentry || facts->is_out_of_set)
+        return MEMBERSHIP_OUT_OF_SET;
+    bool has_power = sight->answers && !sight->status.catching_up && sight->status.voting_power > 0;
+    return agent_is_ready(agent) || has_power ? MEMBERSHIP_IN_SET : MEMBERSHIP_UNKNOWN;
+}
+
+/* Returns whether the chain is known to make no blocks. It can rest, but not in an upgrade, where
+ * a node that is cut off would look the same. */
+static bool does_chain_stand(const struct agent *agent, const struct alarm_facts *facts)
+{
+    if (agent_node_or_chain_is_upgrading(agent) || at_height_is_stopped_before(agent))
+        return situation_does_chain_stand(agent);
+    return facts->is_halt_proven || (facts->idle_ms > 0 && !agent->alarm.is_silent);
+}
+
+/* KIRA counts missed blocks in a row, so each signature gives the whole limit back. A maintenance
+ * whose validator signs on elsewhere gives the agent nothing to count. */
+static void advance_jail_clock(struct agent *agent, const struct alarm_facts *of_alarm)
+{
+    struct agent_alarm *alarm = &agent->alarm;
+    const struct jail_facts facts = {
+        .now_ms = zclock_mono(),
+        .signed_ms = status_does_spare_sign(agent) ? zclock_mono() : alarm->evidence.made_ms,
+        .pace_ms = of_alarm->pace_ms,
+        .limit_ms = alarm->jail.limit_ms,
+        .left_ms =
+            settings_watches_only(agent->settings) ? alarm->jail.left_ms : alarm->jail.limit_ms,
+        .membership = find_membership(agent, of_alarm),
+        .does_chain_stand = does_chain_stand(agent, of_alarm),
+        .is_work_on_time = planned_is_on_time(agent)};
+    enum jail_answer answer = jail_clock_advance(&alarm->jail_clock, &facts);
+    if (of_alarm->watched_ms < FIRST_LOOK_MS ||
+        (answer == JAIL_NEAR_IN_WORK && settings_bool(agent->settings, SETTING_RUNTIME_SIGNS_ON)))
+        answer = JAIL_FAR;
+    agent->log.urgent += answer != JAIL_FAR && alarm->jail_answer == JAIL_FAR;
+    alarm->jail_answer = answer;
+}
+
+/* --- the whole --- */
+
 /* There are two answers, since a repair must be left to finish although it excuses nothing. If the
  * alarm that is shown let a further restart begin, a slow node might never get through its
  * start. */
@@ -306,13 +354,15 @@ void alarm_poll(struct agent *agent)
         alarm_count_misses(agent, agent_view(agent));
     decide_shown_answer(agent, facts);
     alarm->jail = status_find_jail_distance(agent);
+    advance_jail_clock(agent, &facts);
     alarm_save_file(agent);
 }
 
 json_t *alarm_build_json(const struct agent *agent)
 {
     int64_t age_ms = alarm_measure_evidence_ms(agent);
-    return json_pack("{s:s, s:o?, s:b}", "code", alarm_get_code(agent->alarm.answer), "age_ms",
+    enum alarm_answer answer = alarm_pages(&agent->alarm) ? ALARM_RINGS : agent->alarm.answer;
+    return json_pack("{s:s, s:o?, s:b}", "code", alarm_get_code(answer), "age_ms",
                      age_ms == ALARM_NEVER ? NULL : json_integer(age_ms), "silent",
                      agent->alarm.is_silent);
 }

@@ -4,6 +4,8 @@
  *     own requests to the node -----------+--> evidence --> alarm_poll() --> concern_alarm.c
  *     turn, upgrade, strangers --------------> excuses ---^
  *
+ * No excuse lasts beyond half of the time to jail, which coord/jail_clock.h counts.
+ *
  * Other parts can only give evidence or an excuse. If the feed, the journal or the core fails, the
  * alarm asks the node itself, and rings if that shows nothing either. Its state is agent->alarm. */
 #ifndef STAGGER_NODE_STATUS_ALARM_H
@@ -36,7 +38,7 @@ void alarm_count_misses(struct agent *agent, const struct view *view);
 
 #define ALARM_TURN_FILE "turn-began"
 
-/* Reads the work in progress, the distance to jail and the state of missed blocks, as the previous
+/* Reads the work in progress, the time to jail and the state of missed blocks, as the previous
  * agent has left them. */
 void alarm_load_file(struct agent *agent);
 
@@ -53,6 +55,13 @@ void alarm_end_excuse(const struct agent *agent, struct excuse_start *start, con
 
 /* Decides whether the alarm rings, and stores that in agent->alarm. Call it each second. */
 void alarm_poll(struct agent *agent);
+
+/* Returns whether the operator is paged for the lack of evidence: the alarm rings, or half of the
+ * time to jail is used. Only the former can lead to any work on the node. */
+static inline bool alarm_pages(const struct agent_alarm *alarm)
+{
+    return alarm->answer == ALARM_RINGS || alarm->jail_answer == JAIL_HALF_USED;
+}
 
 /* Returns the key `evidence` of the status (JSON.md). */
 json_t *alarm_build_json(const struct agent *agent);

@@ -110,6 +110,7 @@ static void on_status_answered(void *owner, const struct rpc_answer *answer)
     struct fault ignored;
     sight->ticket = 0;
     sight->has_asked = true;
+    sight->failure = answer->failure;
     if (answer->outcome != RPC_OK || !reply_status(answer->result, &status, &ignored) ||
         status.latest_height < 0 || !is_on_own_chain(agent, &status)) {
         sight->answers = false;

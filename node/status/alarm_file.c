@@ -4,10 +4,12 @@
  *
  *     {"version":1,"work":{"task":3,"repair":false,"began_ms":...,"expected_ms":300000,"renewed":0},
  *      "jail":{"limit_ms":57000000,"left_ms":56400000,"counted_ms":...},
+ *      "clock":{"out":false,"running":true,"signed_ms":...,"allowed_ms":56400000,"used_ms":20000,
+ *               "counted_ms":...},
  *      "misses":{"recurring":false,"planned_until_ms":...}}
  *
- * Times are Unix times. `counted_ms` is 0 while the validator signs. A file that cannot be read
- * counts as empty, and nothing that is done to the node depends on it. */
+ * Times are Unix times. While the validator signs, jail's `counted_ms` is 0, and `clock` is null.
+ * A file that cannot be read counts as empty, and nothing that is done to the node depends on it. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -42,6 +44,20 @@ static json_int_t convert_to_unix_ms(int64_t at_ms)
     return agent_now().ms - (zclock_mono() - at_ms);
 }
 
+static struct jail_clock read_jail_clock(const json_t *object)
+{
+    if (!json_is_object(object))
+        return (struct jail_clock){.has_begun = false};
+    return (struct jail_clock){
+        .has_begun = true,
+        .is_out_of_set = in_bool(object, "out"),
+        .is_running = in_bool(object, "running"),
+        .signed_ms = read_span_ms(object, "signed_ms") > 0 ? read_time_ms(object, "signed_ms") : 0,
+        .allowed_ms = read_span_ms(object, "allowed_ms"),
+        .used_ms = read_span_ms(object, "used_ms"),
+        .counted_ms = read_time_ms(object, "counted_ms")};
+}
+
 void alarm_load_file(struct agent *agent)
 {
     struct agent_alarm *alarm = &agent->alarm;
@@ -59,6 +75,7 @@ void alarm_load_file(struct agent *agent)
                                          .left_ms = read_span_ms(jail, "left_ms"),
                                          .counted_ms = read_time_ms(jail, "counted_ms"),
                                          .is_shrinking = true};
+    alarm->file.jail_clock = alarm->jail_clock = read_jail_clock(json_object_get(kept, "clock"));
     const json_t *misses = json_object_get(kept, "misses");
     alarm->misses.planned_until.ms = read_span_ms(misses, "planned_until_ms");
     alarm->misses.rule.answer = in_bool(misses, "recurring") ? MISSES_RECURRING : MISSES_FEW;
@@ -90,6 +107,35 @@ static bool has_jail_changed(const struct agent_alarm *alarm)
             zclock_mono() - alarm->file.saved_ms >= DRIFT_MS);
 }
 
+static bool is_clock_kept(const struct jail_clock *clock)
+{
+    return clock->has_begun && !jail_clock_is_at_start(clock);
+}
+
+/* Returns whether the saved clock would mislead a new agent. The time that has passed does not. */
+static bool has_clock_changed(const struct jail_clock *saved, const struct jail_clock *clock)
+{
+    if (!is_clock_kept(saved) || !is_clock_kept(clock))
+        return is_clock_kept(saved) != is_clock_kept(clock);
+    if (saved->is_out_of_set || clock->is_out_of_set)
+        return saved->is_out_of_set != clock->is_out_of_set;
+    bool is_stand_outdated =
+        !clock->is_running && clock->counted_ms - saved->counted_ms >= DRIFT_MS;
+    return saved->is_running != clock->is_running || saved->signed_ms != clock->signed_ms ||
+           saved->allowed_ms != clock->allowed_ms || is_stand_outdated;
+}
+
+static json_t *build_clock_json(const struct jail_clock *clock)
+{
+    if (!is_clock_kept(clock))
+        return json_null();
+    return json_pack("{s:b, s:b, s:I, s:I, s:I, s:I}", "out", clock->is_out_of_set, "running",
+                     clock->is_running, "signed_ms",
+                     clock->signed_ms != 0 ? convert_to_unix_ms(clock->signed_ms) : 0, "allowed_ms",
+                     (json_int_t)clock->allowed_ms, "used_ms", (json_int_t)clock->used_ms,
+                     "counted_ms", convert_to_unix_ms(clock->counted_ms));
+}
+
 static json_t *build_work_json(const struct work *work)
 {
     if (!has_work_changed(&(struct work){.task = WORK_NONE}, work))
@@ -107,6 +153,7 @@ void alarm_save_file(struct agent *agent)
     const struct instant planned_until = alarm->misses.planned_until;
     bool is_recurring = alarm->misses.rule.answer == MISSES_RECURRING;
     if (!has_work_changed(&alarm->file.work, &alarm->work) && !has_jail_changed(alarm) &&
+        !has_clock_changed(&alarm->file.jail_clock, &alarm->jail_clock) &&
         alarm->file.planned_until.ms == planned_until.ms &&
         alarm->file.are_misses_recurring == is_recurring)
         return;
@@ -116,10 +163,12 @@ void alarm_save_file(struct agent *agent)
                   "left_ms", (json_int_t)jail->left_ms, "counted_ms",
                   jail->is_shrinking ? convert_to_unix_ms(jail->counted_ms) : 0, "misses",
                   "recurring", is_recurring, "planned_until_ms", (json_int_t)planned_until.ms);
+    json_set(object, "clock", build_clock_json(&alarm->jail_clock));
     if (!light_save_json(agent_dir(agent), NAME, object, NULL))
         return;
     alarm->file.work = alarm->work;
     alarm->file.jail = *jail;
+    alarm->file.jail_clock = alarm->jail_clock;
     alarm->file.planned_until = planned_until;
     alarm->file.are_misses_recurring = is_recurring;
     alarm->file.saved_ms = zclock_mono();

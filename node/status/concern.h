@@ -26,7 +26,8 @@
  *      notified for a minute, unless the last alarm rings. Each change for the worse is
  *      notified.
  *   C8 a validator that misses most blocks or comes close to jail is notified, whatever else is in
- *      the list (concern_misses.h). */
+ *      the list (concern_misses.h). So is one that has used half of its time to jail
+ *      (coord/jail_clock.h). */
 #ifndef STAGGER_NODE_STATUS_CONCERN_H
 #define STAGGER_NODE_STATUS_CONCERN_H
 
@@ -119,7 +120,7 @@ void concerns_check_upgrade(const struct agent *agent, struct concerns *all);
  * turn comes in time, or the height was missed. */
 void concerns_check_agreed(const struct agent *agent, struct concerns *all);
 /* Adds to `all` settings or a binary that have changed since the node's start, and a halt that is
- * only in its settings, or only in the node. */
+ * only in its settings, only in the node, or in both without a version to follow it. */
 void concerns_check_loaded(const struct agent *agent, struct concerns *all);
 /* Adds to `all` what is wrong with the network: no blocks, too few live validators, gossip. */
 void concerns_check_network(const struct agent *agent, struct concerns *all);
@@ -134,6 +135,13 @@ void concerns_check_group(const struct agent *agent, struct concerns *all);
 /* Adds to `all` that the evidence of a working node is overdue, unless a critical concern says why.
  * That one gets the distance to jail. Call it after the checks that know causes. */
 void concerns_check_alarm(const struct agent *agent, struct concerns *all);
+
+/* Completes the list for the receivers of alerts. Once half of the time to jail is used, those of
+ * the kind `signing` are paged, even if notify.rules sends them nothing about the cause. */
+void concerns_add_page_before_jail(const struct agent *agent, struct concerns *all);
+/* Adds a copy of a concern as this case, for the receivers that do not get the original's kind. */
+void concerns_repeat_for_kind(struct concerns *all, struct concern original, enum message_kind kind,
+                              const char *about);
 
 /* Adds to `all` an outage that a repair or a restart of the agent would hide, the last alarm, and a
  * node that keeps dying. Call it after the checks that know causes. */

@@ -45,7 +45,9 @@ static struct concern *find_critical_cause(const struct agent *agent, struct con
 /* Writes the clause about jail with its separator, or "" if there is no such risk. */
 static const char *describe_jail(const struct agent *agent, char text[JAIL_TEXT_MAX])
 {
-    int64_t left_ms = status_get_time_to_jail_ms(agent);
+    int64_t left_ms = agent->alarm.jail_answer == JAIL_HALF_USED
+                          ? jail_clock_measure_left_ms(&agent->alarm.jail_clock)
+                          : status_get_time_to_jail_ms(agent);
     const char *deed = settings_watches_only(agent->settings) ? "jails" : "deactivates";
     char left[INPUT_DURATION_MAX];
     *text = '\0';
@@ -106,7 +108,7 @@ static struct advice advise_on_silent_node(const struct agent *agent)
  * and it advises nothing: the node might only be slow to answer. */
 static void report_overdue_evidence(const struct agent *agent, struct concerns *all)
 {
-    bool is_sentry = alarm_watches_sentry(agent), rings = agent->alarm.answer == ALARM_RINGS;
+    bool is_sentry = alarm_watches_sentry(agent), rings = alarm_pages(&agent->alarm);
     enum message_kind kind = is_sentry && rings ? MESSAGE_NODE : MESSAGE_SIGNING;
     const char *about = CONCERN_UNPROVEN;
     struct advice why = {.text = "the agent has just started, and is checking its node"};
@@ -159,7 +161,7 @@ void concerns_check_alarm(const struct agent *agent, struct concerns *all)
 {
     const struct agent_alarm *alarm = &agent->alarm;
     struct concern *cause = find_critical_cause(agent, all);
-    bool rings = alarm->answer == ALARM_RINGS;
+    bool rings = alarm_pages(alarm);
     char jail[JAIL_TEXT_MAX];
     if (alarm->answer == ALARM_RECENT && !alarm->is_silent && !agent_is_ready(agent))
         concern_mark_known(all, MESSAGE_SIGNING, true); /* no other check can end it then */
@@ -167,11 +169,22 @@ void concerns_check_alarm(const struct agent *agent, struct concerns *all)
         report_overdue_evidence(agent, all);
     else if (!cause)
         check_unproven_return(agent, all);
-    if (!cause || !alarm->is_silent || alarm_is_excuse(alarm->answer))
+    if (!cause || !alarm->is_silent || (!rings && alarm_is_excuse(alarm->answer)))
         return;
     size_t used = strlen(cause->text);
     if (!strstr(cause->text, "jail"))
         snprintf(cause->text + used, sizeof cause->text - used, "%s", describe_jail(agent, jail));
     if (rings)
         cause->settle_ms = 0;
+}
+
+void concerns_add_page_before_jail(const struct agent *agent, struct concerns *all)
+{
+    const struct concern *found = find_critical_cause(agent, all);
+    if (agent->alarm.jail_answer != JAIL_HALF_USED || !found)
+        return;
+    for (uint32_t i = 0; i < all->count; i++)
+        if (all->list[i].kind == MESSAGE_SIGNING && all->list[i].level == MESSAGE_CRITICAL)
+            return;
+    concerns_repeat_for_kind(all, *found, MESSAGE_SIGNING, "!");
 }

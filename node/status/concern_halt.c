@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "node/status/concern_outlook.h"
+#include "node/upgrade/halt.h"
 
 #define RETRY_MS 30000 /* in which a step that has failed once is tried again */
 
@@ -14,7 +15,16 @@ struct alert_case {
     const char *suffix;
 };
 
-static struct alert_case choose_case(const struct upgrade_report *upgrade)
+/* Returns whether KIRA's new chain has made blocks, and now stands because its version fails. */
+static bool is_new_chain_stuck(const struct agent *agent, const struct upgrade_report *upgrade)
+{
+    const struct ladder *ladder = halt_summarize(agent).ladder;
+    return ladder && ladder->memory.seen.n > 0 && upgrade->facts.course == COURSE_UNSEEN &&
+           upgrade->diagnosis.situation == SITUATION_VERSION_FAILS;
+}
+
+static struct alert_case choose_case(const struct agent *agent,
+                                     const struct upgrade_report *upgrade)
 {
     const struct diagnosis *diagnosis = &upgrade->diagnosis;
     const struct diagnosis_facts *facts = &upgrade->facts;
@@ -25,7 +35,8 @@ static struct alert_case choose_case(const struct upgrade_report *upgrade)
     if (diagnosis->situation == SITUATION_BEHIND && facts->dispute == DISPUTE_GENESIS)
         return (struct alert_case){MESSAGE_DIGEST, "!"}; /* the same case, which has got worse */
     if (diagnosis->situation == SITUATION_DISAGREEMENT ||
-        diagnosis->situation == SITUATION_CANNOT_VOTE || diagnosis->advice == ADVISE_FIX_OR_LOSE)
+        diagnosis->situation == SITUATION_CANNOT_VOTE || diagnosis->advice == ADVISE_FIX_OR_LOSE ||
+        is_new_chain_stuck(agent, upgrade))
         return (struct alert_case){MESSAGE_HALTED, "!"};
     if (diagnosis->situation == SITUATION_TOO_FEW && facts->absence == ABSENCE_UNBEGUN)
         return (struct alert_case){MESSAGE_FEW_READY, is_critical ? CONCERN_AFTER_OUTLOOK : ""};
@@ -72,7 +83,7 @@ static void report_situation(const struct agent *agent, const struct upgrade_rep
                                                 [DIAGNOSIS_ERROR] = MESSAGE_ERROR,
                                                 [DIAGNOSIS_CRITICAL] = MESSAGE_CRITICAL};
     const struct diagnosis *diagnosis = &upgrade->diagnosis;
-    const struct alert_case alert = choose_case(upgrade);
+    const struct alert_case alert = choose_case(agent, upgrade);
     int64_t since_ms = alert.kind == MESSAGE_HALTED ? agent_now().ms - upgrade->facts.halted_ms : 0;
     char about[MESSAGE_ABOUT_MAX];
     snprintf(about, sizeof about, "%.100s%s", upgrade->name, alert.suffix);
@@ -113,6 +124,27 @@ void concerns_check_halt(const struct agent *agent, struct concerns *all)
             remove_symptoms(all);
         report_situation(agent, &upgrade, all);
     }
+    report_release(&upgrade);
+}
+
+void concerns_add_page_for_halt(const struct agent *agent, struct concerns *all)
+{
+    const struct concern *page = NULL;
+    for (const struct concern *one = all->list; one < all->list + all->count; one++) {
+        if (one->level == MESSAGE_CRITICAL && one->kind == MESSAGE_HALTED)
+            return;
+        if (one->level == MESSAGE_CRITICAL && one->whose == CONCERN_UPGRADE && !page)
+            page = one;
+    }
+    if (!page)
+        return;
+    struct upgrade_report upgrade;
+    char about[MESSAGE_ABOUT_MAX];
+    report_collect(agent, &upgrade);
+    snprintf(about, sizeof about, "%.100s!", upgrade.name);
+    if (upgrade.tells_halt && upgrade.facts.course == COURSE_UNSEEN &&
+        upgrade.diagnosis.level == DIAGNOSIS_CRITICAL)
+        concerns_repeat_for_kind(all, *page, MESSAGE_HALTED, about);
     report_release(&upgrade);
 }
 

@@ -8,6 +8,10 @@
  * so call it after the checks of the node, the validator and the network. */
 void concerns_check_halt(const struct agent *agent, struct concerns *all);
 
+/* Completes the list for the receivers of alerts. While the chain is not seen to continue, a
+ * critical diagnosis also goes to those of the kind `halted`, whatever its own kind is. */
+void concerns_add_page_for_halt(const struct agent *agent, struct concerns *all);
+
 /* Moves a critical diagnosis in the sorted list before the missed blocks that it explains. */
 void concerns_put_halt_first(const struct agent *agent, struct concerns *all);
 

@@ -142,6 +142,8 @@ static int64_t measure_near_jail_ms(const struct agent *agent)
 {
     const struct jail_distance jail = status_find_jail_distance(agent);
     const char *penalty = concern_find_recent(agent, MESSAGE_AWAY);
+    if (agent->alarm.jail_answer == JAIL_NEAR_IN_WORK)
+        return jail_clock_measure_left_ms(&agent->alarm.jail_clock);
     if (jail.limit_ms == 0 || !settings_watches_only(agent->settings) ||
         (penalty && *penalty && !agent_is_ready(agent)) ||
         guard_judge_chain(agent) == VERDICT_CHAIN_HALTED)

@@ -134,6 +134,17 @@ static uint32_t find_kinds_of_same_outage(const struct concern *concern, bool is
     return is_symptom(concern) ? CONCERN_OUTAGE_KINDS : 0;
 }
 
+void concerns_repeat_for_kind(struct concerns *all, struct concern original, enum message_kind kind,
+                              const char *about)
+{
+    concerns_make_room_for_case(all, kind, about);
+    struct concern *copy = &all->list[all->count++];
+    *copy = original;
+    copy->kind = kind;
+    copy->repeated_kinds = 1u << original.kind;
+    text_fit(copy->about, sizeof copy->about, "%s", about);
+}
+
 /* Returns whether the node has ceased to answer so lately that this can be a single crash. */
 static bool might_be_short_crash(const struct agent *agent)
 {
@@ -146,7 +157,7 @@ void concerns_join_outage(const struct agent *agent, struct concerns *all)
     const struct work *work = &agent->alarm.work;
     struct concern *first = concerns_find_outage(all);
     int64_t age_ms = zclock_mono() - agent->guard.key.opened_ms; /* of this agent */
-    bool is_mending = first && is_node_mending(agent), rings = agent->alarm.answer == ALARM_RINGS;
+    bool is_mending = first && is_node_mending(agent), rings = alarm_pages(&agent->alarm);
     for (uint32_t i = 0; i < all->count; i++) {
         struct concern *concern = &all->list[i];
         concern->is_outage = concern_is_outage(concern->kind, concern->about, concern->level);

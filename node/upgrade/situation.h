@@ -26,21 +26,29 @@ struct situation_watch {
     uint32_t stage;     /* differs for each step */
     int percent;
     struct node_progress works;
-    int64_t back; /* the most voting power that was back in this stage */
+    /* The most voting power that was back in this stage: by agents' reports, and by the roll call. */
+    int64_t reported_back, counted_back;
     /* The latest row of the table, and the latest that has lasted; each with its beginning. */
     enum situation present, known;
     int64_t present_ms, known_ms;
+    int64_t present_seen_ms; /* when `present` has last applied */
     enum halt_muteness muteness;
-    int64_t mute_ms;
-    uint64_t others_height; /* the latest block after the halt that others have shown, */
-    int64_t rose_ms;        /* and since when */
-    uint32_t failed_stops;  /* in a row */
+    int64_t mute_ms, mute_seen_ms; /* since when that has applied, and when it last did */
+    uint64_t others_height;        /* the latest block after the halt that others have shown, */
+    int64_t rose_ms;               /* and since when */
+    uint32_t failed_stops;         /* in a row */
     /* These serve the question whether the chain has applied a voted plan. */
     struct height_plan asked;
     enum { PLAN_NOT_KNOWN, PLAN_APPLIED, PLAN_SKIPPED } answer;
     uint64_t ticket;
     uint32_t endpoint;
     int64_t asked_ms;
+    /* These serve the question whether a stranger's node runs the new version. */
+    struct {
+        uint64_t ticket;
+        uint32_t endpoint;
+        int64_t asked_ms, shown_ms;
+    } upgraded;
 };
 
 /* Returns whether the cause is the one that was seen last. All ways to lack peers are one. */
@@ -109,6 +117,10 @@ struct advice situation_advise_on_signing_state(const struct agent *agent);
 
 /* Updates what has been seen of the halt. Call it each second. */
 void situation_watch_halt(struct agent *agent);
+/* Returns whether the chain is known to make no blocks, in an upgrade. KIRA's ladder knows that
+ * while no source is ahead. At a height, nodes with the old version stand whatever the chain does,
+ * so only those with the new one prove it. */
+bool situation_does_chain_stand(const struct agent *agent);
 /* Cancels any open question, and forgets what has been seen. */
 void situation_close(struct agent *agent);
 

@@ -7,6 +7,7 @@
 #include "node/guard/guard.h"
 #include "node/guard/witness.h"
 #include "node/home/places.h"
+#include "node/rollcall/rollcall.h"
 #include "node/upgrade/agreed_internal.h"
 #include "node/upgrade/internal.h"
 
@@ -14,6 +15,7 @@
 #define HEARS_MS 20000   /* in which a new agent learns what was so before its start */
 #define SAMPLES_MS 60000 /* a step that has lasted so long is watched for work on the databases */
 #define ASK_MS 5000
+#define LOST_MS 45000 /* for so long a fact can be missing only because an answer was lost */
 
 /* --- whether the chain has applied the plan --- */
 
@@ -76,6 +78,90 @@ static void ask_whether_applied(struct agent *agent)
                              on_applied_height, agent);
 }
 
+/* --- whether the chain stands --- */
+
+/* Returns whether a node at the upgrade's height runs the new version, by its answer to abci_info.
+ * The old one has not executed that height, unless it halts only at the next. */
+static bool shows_new_version(const struct agent *agent, const struct reply_abci_info *info)
+{
+    uint64_t height = agent->upgrade->at_height.plan.height;
+    bool is_installed = at_height_is_on_trial(agent) && !life_owes_install(&agent->owner.life);
+    const char *own = sight_get_version(agent);
+    if ((uint64_t)info->last_height < height || !*info->version)
+        return false;
+    if (is_installed && *own)
+        return strcmp(info->version, own) == 0;
+    return at_height_find_last_old_block(agent) == height &&
+           strcmp(info->version, agent->sight.version) != 0;
+}
+
+static void on_version_told(void *owner, const struct rpc_answer *answer)
+{
+    struct agent *agent = owner;
+    struct situation_watch *watch = &agent->upgrade->situation;
+    struct reply_abci_info info;
+    struct fault ignored;
+    watch->upgraded.ticket = 0;
+    if (answer->outcome == RPC_OK && reply_abci_info(answer->result, &info, &ignored) &&
+        shows_new_version(agent, &info))
+        watch->upgraded.shown_ms = agent_clock(agent).ms;
+}
+
+/* Asks the strangers in chain.others for their versions, one after the other, while they seem to
+ * prove a halt. */
+static void ask_for_versions(struct agent *agent)
+{
+    struct situation_watch *watch = &agent->upgrade->situation;
+    const struct chain_comparison *all = chain_comparison(agent->chain);
+    int64_t now_ms = agent_clock(agent).ms;
+    if (watch->upgraded.ticket != 0 || agent->upgrade->timed || all->count < 2 ||
+        agent->alarm.jail.limit_ms == 0 || now_ms - watch->upgraded.asked_ms < ASK_MS ||
+        now_ms - watch->upgraded.shown_ms < LASTS_MS || !guard_is_halt_proven(agent))
+        return;
+    uint32_t endpoint = watch->upgraded.endpoint = watch->upgraded.endpoint % (all->count - 1) + 1;
+    const struct chain_witness *other = &all->witnesses[endpoint];
+    if (other->verdict != CHAIN_WELL || !witness_is_other_current(agent, endpoint) ||
+        witness_is_own_node(agent, other->status.node_id))
+        return;
+    watch->upgraded.asked_ms = now_ms;
+    watch->upgraded.ticket =
+        rpc_call(agent->rpc, "abci_info", NULL, endpoint, on_version_told, agent);
+}
+
+/* Returns whether the node has seen so many votes for its next block that the others could not
+ * continue without those validators. */
+static bool sees_blocking_votes(const struct agent *agent)
+{
+    const json_t *call = rollcall_get(agent->rollcall);
+    return rollcall_is_counted(call) &&
+           in_number(call, "back") > in_number(call, "total") - in_number(call, "needed");
+}
+
+static bool is_halt_at_height_proven(const struct agent *agent)
+{
+    const struct height_report *others = &agent->witnesses.others;
+    int64_t shown_ms = agent->upgrade->situation.upgraded.shown_ms;
+    uint64_t last_old = at_height_find_last_old_block(agent);
+    if (!guard_is_halt_proven(agent))
+        return false;
+    if (!witness_is_fresh(others)) /* then peers prove it, which tell no version */
+        return agent->guard.progress.height > last_old || sees_blocking_votes(agent);
+    return others->height > last_old ||
+           (shown_ms != 0 && agent_clock(agent).ms - shown_ms < LASTS_MS + ASK_MS * 2);
+}
+
+bool situation_does_chain_stand(const struct agent *agent)
+{
+    struct upgrade_report report;
+    if (!agent->upgrade->timed)
+        return is_halt_at_height_proven(agent);
+    report_collect(agent, &report);
+    bool stands = report.subject == REPORT_LADDER && report.tells_halt &&
+                  report.facts.course == COURSE_UNSEEN && report.others_height == 0;
+    report_release(&report);
+    return stands;
+}
+
 /* --- how long things have lasted --- */
 
 static enum situation parse_situation(const char *name)
@@ -102,13 +188,19 @@ static void open_watch(struct agent *agent, const struct upgrade_report *report)
         watch->worked_ms = watch->known_ms;
 }
 
+/* Notes which row applies, and saves one that lasts. A lost answer makes the row `unknown` for a
+ * moment, which does not interrupt a wait. */
 static void track_row(struct agent *agent, const char *name, enum situation row)
 {
     struct situation_watch *watch = &agent->upgrade->situation;
     int64_t now_ms = agent_clock(agent).ms;
+    bool might_be_lost = row == SITUATION_UNKNOWN && watch->present == SITUATION_TOO_FEW;
+    if (might_be_lost && now_ms - watch->present_seen_ms < LOST_MS)
+        return;
     if (row != watch->present)
-        watch->present_ms = now_ms;
+        watch->present_ms = might_be_lost ? watch->present_seen_ms : now_ms;
     watch->present = row;
+    watch->present_seen_ms = now_ms;
     if (row == watch->known || now_ms - watch->present_ms < LASTS_MS)
         return;
     watch->known = row;
@@ -121,21 +213,24 @@ static void track_row(struct agent *agent, const char *name, enum situation row)
 }
 
 /* Notes when a step begins, shows progress, or more voting power comes. What a new agent finds out
- * at first is no news. */
+ * at first is no news, and neither is a count that was lost and comes again. */
 static void track_progress(struct agent *agent, const struct upgrade_report *report,
                            const struct situation_facts *facts)
 {
     struct situation_watch *watch = &agent->upgrade->situation;
     int64_t now_ms = agent_clock(agent).ms;
     uint32_t stage = report->ladder.attempt << 16 | (uint32_t)report->ladder.state << 8 |
-                     (uint32_t)agent->node.step << 1 | facts->is_counted;
+                     (uint32_t)agent->node.step;
+    int64_t *most_back = facts->is_counted ? &watch->counted_back : &watch->reported_back;
     bool is_news = now_ms - watch->opened_ms >= HEARS_MS || watch->began_ms == watch->opened_ms;
-    if (is_news && (stage != watch->stage || facts->back > watch->back))
+    if (stage != watch->stage)
+        watch->counted_back = watch->reported_back = 0;
+    if (is_news && (stage != watch->stage || facts->back > *most_back))
         watch->changed_ms = now_ms;
     if (is_news && (stage != watch->stage || agent->node.percent != watch->percent))
         watch->worked_ms = now_ms;
-    if (stage != watch->stage || facts->back > watch->back)
-        watch->back = facts->back;
+    if (facts->back > *most_back)
+        *most_back = facts->back;
     watch->stage = stage;
     watch->percent = agent->node.percent;
     bool is_step_slow =
@@ -176,6 +271,11 @@ static void track_others_and_vote(struct agent *agent, const struct situation_fa
     }
     if (facts->of.is_return && agent->upgrade->halt.core.memory.state == LADDER_FAILED)
         watch->others_height = 0; /* the next attempt has heights of its own */
+    if (facts->of.muteness == MUTE_NOT && now_ms - watch->mute_seen_ms < LOST_MS &&
+        zclock_mono() - agent->alarm.node_started_ms > now_ms - watch->mute_seen_ms)
+        return; /* the same run of the node might only have lost an answer */
+    if (facts->of.muteness != MUTE_NOT)
+        watch->mute_seen_ms = now_ms;
     if (!situation_is_as_mute(watch, facts->of.muteness))
         watch->mute_ms = now_ms - measure_unnoticed_ms(agent, facts->of.muteness);
     watch->muteness = facts->of.muteness;
@@ -206,6 +306,7 @@ void situation_watch_halt(struct agent *agent)
         track_others_and_vote(agent, &facts);
         track_row(agent, report.name, report.diagnosis.row);
         ask_whether_applied(agent);
+        ask_for_versions(agent);
     } else {
         close_watch(agent);
     }
@@ -217,5 +318,7 @@ void situation_close(struct agent *agent)
     struct situation_watch *watch = &agent->upgrade->situation;
     if (watch->ticket != 0)
         rpc_cancel(agent->rpc, watch->ticket);
+    if (watch->upgraded.ticket != 0)
+        rpc_cancel(agent->rpc, watch->upgraded.ticket);
     *watch = (struct situation_watch){.opened_ms = 0};
 }

@@ -551,7 +551,7 @@ static void cut_off_delivery(void)
     restart_agent();
 }
 
-static void an_alert_that_a_restart_has_cut_off_stands_for_no_other(void **state)
+static void a_page_that_a_restart_has_cut_off_is_sent_again(void **state)
 {
     (void)state;
     night.receiver_refuses = true;
@@ -560,10 +560,66 @@ static void an_alert_that_a_restart_has_cut_off_stands_for_no_other(void **state
     cut_off_delivery();
     night.receiver_refuses = false;
     pass_time(3 * MINUTE_MS);
-    set_symptom(MUTE, true);
-    pass_time(3 * MINUTE_MS);
-    assert_one_outage(night.sent, night.sent_count, false);
-    assert_int_equal(night.sent[0].kind, MESSAGE_SIGNING);
+    set_symptom(EXITED, false);
+    pass_time(4 * MINUTE_MS);
+    assert_one_outage(night.sent, night.sent_count, true);
+    assert_int_equal(night.sent[0].kind, MESSAGE_NODE);
+}
+
+static void an_incident_is_resolved_although_the_rules_have_changed(void **state)
+{
+    (void)state;
+    add_pagerduty("key", "all: webhook pagerduty");
+    set_symptom(EXITED, true);
+    pass_time(2 * MINUTE_MS);
+    change_setting(SETTING_NOTIFY_RULES, "all: none");
+    restart_agent();
+    set_symptom(EXITED, false);
+    pass_time(4 * MINUTE_MS);
+    assert_one_outage(night.paged, night.paged_count, true);
+    assert_one_outage(night.sent, night.sent_count, true);
+}
+
+static void a_full_queue_keeps_an_open_page(void **state)
+{
+    (void)state;
+    night.receiver_refuses = true;
+    set_symptom(EXITED, true);
+    pass_time(2 * MINUTE_MS);
+    for (int i = 0; i < MESSAGE_QUEUE_MAX; i++)
+        message_queue_report_event(night.agent->messages, "moniker", "chain", "an event");
+    struct queue_file file = {.count = 0};
+    struct fault fault;
+    uint32_t pages = 0;
+    assert_true(queue_file_read(&file, agent_dir(night.agent), &fault));
+    assert_int_equal(file.count, MESSAGE_QUEUE_MAX);
+    for (uint32_t i = 0; i < file.count; i++)
+        pages += file.queue[i]->message.level == MESSAGE_CRITICAL;
+    assert_int_equal(pages, 1);
+    queue_file_clear(&file);
+}
+
+/* Lets the binary be missing in KIRA's halt, which is an alert of the kind `unready`. */
+static void lack_binary_in_halt(void)
+{
+    night.chain_stopped = true;
+    night.ready = READY_ABSENT;
+    night.ready_text = "it is missing";
+    night_set_upgrade(LADDER_HALTED, -MINUTE_MS);
+    night_advance(MINUTE_MS);
+}
+
+static void a_halt_that_is_critical_reaches_the_receivers_of_halted_once(void **state)
+{
+    (void)state;
+    add_pagerduty("key", "all: webhook, halted: webhook pagerduty");
+    lack_binary_in_halt();
+    assert_int_equal(night.paged_count, 1);
+    assert_int_equal(night.paged[0].kind, MESSAGE_HALTED);
+    assert_int_equal(night.paged[0].level, MESSAGE_CRITICAL);
+    for (uint32_t i = 0; i < night.sent_count; i++)
+        assert_false(night.sent[i].kind == MESSAGE_HALTED &&
+                     night.sent[i].level == MESSAGE_CRITICAL);
 }
 
 /* Each attempt builds its data, starts a node that keeps exiting, and is given up. */
@@ -619,7 +675,10 @@ int main(void)
         TEST(an_outage_hides_no_key_of_a_different_validator),
         TEST(an_outage_stays_open_while_its_node_is_on_a_fork),
         TEST(planned_work_before_a_restart_ends_no_recurring_outage),
-        TEST(an_alert_that_a_restart_has_cut_off_stands_for_no_other),
+        TEST(a_page_that_a_restart_has_cut_off_is_sent_again),
+        TEST(an_incident_is_resolved_although_the_rules_have_changed),
+        TEST(a_full_queue_keeps_an_open_page),
+        TEST(a_halt_that_is_critical_reaches_the_receivers_of_halted_once),
         TEST(failed_attempts_of_a_return_are_one_outage),
     };
 #undef TEST

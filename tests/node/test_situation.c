@@ -103,6 +103,65 @@ static void log_failure(enum failure_kind kind, const char *text, int64_t ago_ms
     night.agent->witnesses.failed_ms = night.chain.now.ms - ago_ms;
 }
 
+/* Watches the halt for so long, in which every so many seconds a roll call gets no answer. */
+static enum diagnosis_level watch_with_lost_answers(int others, int64_t ms, int every_s)
+{
+    night.agent->follow.halted = true;
+    for (int second = 1; second <= ms / 1000; second++) {
+        count_votes(others);
+        if (second % every_s == 0)
+            json_object_clear(roll_call);
+        night.chain.now.ms += 1000;
+        night.agent->witnesses.counted_ms = night.chain.now.ms;
+        situation_watch_halt(night.agent);
+    }
+    struct upgrade_report report;
+    count_votes(others);
+    report_collect(night.agent, &report);
+    enum diagnosis_level level = report.diagnosis.level;
+    report_release(&report);
+    return level;
+}
+
+static void a_lost_answer_does_not_put_off_the_page_for_an_unknown_cause(void **state)
+{
+    (void)state;
+    assert_int_equal(watch_with_lost_answers(0, 4 * MINUTE_MS, 50), DIAGNOSIS_INFO);
+    assert_int_equal(watch_with_lost_answers(0, 2 * MINUTE_MS, 50), DIAGNOSIS_CRITICAL);
+}
+
+static void lost_answers_do_not_put_off_the_page_for_too_few_votes(void **state)
+{
+    (void)state;
+    assert_int_equal(watch_with_lost_answers(3, 29 * MINUTE_MS, 10), DIAGNOSIS_WARNING);
+    assert_int_equal(watch_with_lost_answers(3, 2 * MINUTE_MS, 10), DIAGNOSIS_CRITICAL);
+}
+
+/* Lets a stranger in chain.others stand at this height. */
+static void show_provider_at(uint64_t height)
+{
+    int64_t now_ms = night.chain.now.ms;
+    night.agent->witnesses.others = (struct height_report){
+        .height = height, .since_ms = now_ms - MINUTE_MS, .heard_ms = now_ms};
+    assert_true(guard_is_halt_proven(night.agent));
+}
+
+static void a_provider_stops_the_time_to_jail_only_with_the_new_version(void **state)
+{
+    (void)state;
+    count_votes(3);
+    show_provider_at(night.chain.height);
+    assert_false(situation_does_chain_stand(night.agent));
+    night.agent->upgrade->situation.upgraded.shown_ms = agent_clock(night.agent).ms;
+    assert_true(situation_does_chain_stand(night.agent));
+
+    night.chain.now.ms += MINUTE_MS;
+    show_provider_at(night.chain.height);
+    assert_false(situation_does_chain_stand(night.agent));
+    show_provider_at(night.chain.height + 1);
+    assert_true(situation_does_chain_stand(night.agent));
+}
+
 /* A sentry with the old version relays nothing, and the chain can continue behind it. */
 static void a_node_that_sees_only_its_own_vote_cannot_tell(void **state)
 {
@@ -350,6 +409,9 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin_test, end_test)
     const struct CMUnitTest tests[] = {
+        TEST(a_lost_answer_does_not_put_off_the_page_for_an_unknown_cause),
+        TEST(lost_answers_do_not_put_off_the_page_for_too_few_votes),
+        TEST(a_provider_stops_the_time_to_jail_only_with_the_new_version),
         TEST(a_node_that_sees_only_its_own_vote_cannot_tell),
         TEST(votes_of_others_show_that_too_few_are_back),
         TEST(a_node_gets_a_moment_to_show_the_first_block),
