@@ -70,7 +70,7 @@ def unloaded_halt_height(world: World) -> None:
     edit_settings(world, "app.toml", "halt-height = 90000")
 
 
-@scene("check_loaded_halt", says="halts at halt-height")
+@scene("check_loaded_halt", says="its node halts at|still halts at")
 def halt_height_without_version(world: World) -> Acts:
     world.devnet()
     hands = world.in_its_hands()
