@@ -32,6 +32,8 @@ BASE_PORT = 26657
 BLOCK_S = 6  # one second of the devnet, whose clock is slower: native/clock.h
 JAIL_WINDOW = 240  # a validator that signs nothing is jailed after 12 minutes
 JAIL_S = 60
+MISCHANCE_CONFIDENCE, MAX_MISCHANCE = 10, 110  # KIRA forgives their sum in a row
+PATIENT_MISCHANCE = 5000
 UPGRADE_NAME = "v1.6.0"
 SKIP_OPTION = "--unsafe-skip-upgrades"
 
@@ -46,6 +48,15 @@ class Chain:
     is_idle: bool = False
     has_sentry: bool = False  # on the host, instead of a validator
     validators: int = VALIDATORS
+    max_mischance: int = MAX_MISCHANCE  # KIRA's property
+
+    def count_forgiven_blocks(self) -> int:
+        """Returns how many blocks the host can miss before its jail, or 0 for any number."""
+        if self.has_sentry or self.kind == "dcl":
+            return 0
+        if self.kind == "kira":
+            return MISCHANCE_CONFIDENCE + self.max_mischance
+        return int(self.options[self.options.index("--signed-blocks-window") + 1]) // 2
 
 
 CHAINS = {
@@ -94,8 +105,10 @@ NETWORK_CHAINS[POOL] = replace(
     options=(*CHAINS["dcl"].options, "--sentries", "3"),
 )
 CHAINS |= NETWORK_CHAINS
-# Only halts/ plays these.
+# Only halts/ plays these. They forgive eight hours, so no page is due to the time to jail.
 COSMOS_NETWORK, KIRA_PAIR = "cosmos, 4 validators", "kira, 2 validators"
+KIRA_NETWORK = "kira, 4 validators, late jail"
+CHAINS[KIRA_NETWORK] = replace(CHAINS["kira, 4 validators"], max_mischance=PATIENT_MISCHANCE)
 CHAINS[COSMOS_NETWORK] = replace(
     CHAINS[YOUNG],
     software=CHAINS["kira"].software,
@@ -106,6 +119,7 @@ CHAINS[KIRA_PAIR] = replace(
     CHAINS["kira"],
     validators=2,
     options=("--sentries", "3", "--min-validators", "1", *VOTE_OPTIONS),
+    max_mischance=PATIENT_MISCHANCE,
 )
 
 
@@ -120,32 +134,25 @@ def read_node_id(home: Path) -> str:
     return hashlib.sha256(key[32:]).hexdigest()[:40]
 
 
+def write_max_mischance(blocks: int) -> None:
+    for file in FOLDER.rglob("genesis.json"):
+        genesis = json.loads(file.read_text())
+        genesis["app_state"]["customgov"]["network_properties"]["max_mischance"] = str(blocks)
+        file.write_text(json.dumps(genesis))
+
+
 async def age_template(chain: Chain) -> None:
     """Creates a devnet, runs it until turns are possible, and exports it with the time at which it
     was stopped."""
     processes = Processes()
-    await processes.run(
-        [
-            DEVNET,
-            "devnet",
-            "--dir",
-            FOLDER,
-            "--detach",
-            "--chain",
-            chain.kind,
-            "--validators",
-            str(chain.validators),
-            "--seed",
-            "1",
-            "--base-port",
-            str(BASE_PORT),
-            "--block-time",
-            "1s",
-            "--timeout-propose",
-            "150ms",
-            *chain.options,
-        ]
-    )
+    start = [DEVNET, "devnet", "--dir", str(FOLDER), "--detach", "--chain", chain.kind]
+    start += ["--validators", str(chain.validators), "--seed", "1", "--base-port", str(BASE_PORT)]
+    start += ["--block-time", "1s", "--timeout-propose", "150ms", *chain.options]
+    if chain.max_mischance != MAX_MISCHANCE:
+        await processes.run([*start, "--external-nodes"])  # without nodes, it makes no block
+        await processes.run([DEVNET, "devnet", "stop", "--dir", FOLDER])
+        write_max_mischance(chain.max_mischance)
+    await processes.run(start)
     while f"block {chain.first_turn_height} " not in (FOLDER / "chain/log").read_text():
         await asyncio.sleep(5 * BLOCK_S)
     await processes.run([DEVNET, "devnet", "stop", "--dir", FOLDER])

@@ -1,5 +1,5 @@
 """A good switch and a good fork of four real sekaid validators page no one. Every agent has the
-configuration of `stagger setup --yes`, and a receiver.
+configuration of `stagger setup --yes`, and a receiver. The chain forgives hours of missed blocks.
 
     STAGGER=build/dev/stagger python3 -m tests.real.good_halts [--delay SECONDS]
 
@@ -24,6 +24,7 @@ from tests.support.net import need_stagger, poll
 
 OLD_CHAIN, NEW_CHAIN, FORKED = "kira-1", "kira-2", "v0.4.15"
 VOTE_S, AHEAD_S = 40, 100
+MAX_MISCHANCE = 20000  # blocks of a second
 CALM = {None, "working", "too_few", "unknown"}
 
 
@@ -115,6 +116,7 @@ def main() -> None:
     own_world()
     os.environ.pop("STAGGER_CONFIG", None)
     options = ["--proposal-time", f"{VOTE_S}s", "--chain-id", OLD_CHAIN]
+    options += ["--property", f"max_mischance={MAX_MISCHANCE}"]
     with (
         Place(4, cables=False) as place,
         PagedFleet(place, "1s", [HANDLER, FORKED], PATIENCE_S, net=options) as fleet,

@@ -12,7 +12,7 @@ from ..machine.clock import Clock, now
 from ..machine.processes import Processes
 from ..machine.roots import RootLoop
 from ..machine.sandbox import Sandbox
-from ..network import COSMOS_NETWORK, KIRA_PAIR, POOL, TEMPLATE
+from ..network import COSMOS_NETWORK, KIRA_NETWORK, KIRA_PAIR, POOL, TEMPLATE
 from ..networks.history import NetworkHistory
 from ..play import NETWORK_GRID_S, measure_processor_time
 from ..recorder import Recorder
@@ -39,7 +39,7 @@ def find_cell(story: Story) -> Cell:
 
 def choose_chain(cell: Cell) -> str:
     if cell.kind in KIRA:
-        return KIRA_PAIR if cell.cause.agents == 2 else "kira, 4 validators"
+        return KIRA_PAIR if cell.cause.agents == 2 else KIRA_NETWORK
     return POOL if cell.kind == "pool" else COSMOS_NETWORK
 
 
