@@ -1,4 +1,4 @@
-"""Measures an agent on a chain like a mainnet, next to that of release 0.4.0.
+"""Measures an agent on a chain like a mainnet, next to that of the last release.
 
     python3 -m tests.bench.mainnet [--released PROGRAM] [FIGURE...]
 
@@ -25,9 +25,8 @@ from tests.fleet.place import Place, own_world
 from tests.support.large_chain import Shape
 from tests.support.large_host import LargeHost, count_calls
 from tests.support.net import poll
-from tests.support.releases import build_release
+from tests.support.releases import LAST_RELEASE, build_release
 
-RELEASE = "b18bf1b8"
 TWO_HOURS = 1230  # in blocks of 6 s, and a few more
 EPOCH = 4  # blocks
 MARK = "figure: "
@@ -136,7 +135,7 @@ def measure_backup_share(options: argparse.Namespace) -> float:
         )
         host.start_validator()
         host.command("reboot", "--to", "1.0.1", "--file", str(host.create_binary("1.0.1")))
-        time.sleep(5 + copy_s)  # the release begins no copy, so there is none to await
+        time.sleep(5 + copy_s)  # until the copy has begun
         poll(lambda: not list(host.home.glob("*Z.part")), "the early copy is done", 600, 1)
         host.cut_power()
         for number in range(changed):
@@ -211,7 +210,7 @@ def run_figure(name: str, program: Path, options: argparse.Namespace) -> str:
 def main() -> None:
     parser = argparse.ArgumentParser(description=(__doc__ or "").split("\n\n")[0])
     parser.add_argument("figures", nargs="*", help=f"of {', '.join(FIGURES)}; default all")
-    parser.add_argument("--released", type=Path, help="the program of 0.4.0; default: build it")
+    parser.add_argument("--released", type=Path, help="the last release; default: build it")
     parser.add_argument("--requests", type=int, default=50, help="for the waits; one each epoch")
     parser.add_argument("--validators", type=int, default=180, help="for the waits")
     parser.add_argument("--tables", type=int, default=200_000, help="for the backup")
@@ -226,10 +225,10 @@ def main() -> None:
             print(f"{MARK}{round(FIGURES[options.figures[0]].measure(options), 2):g}")
         return
     program = Path(os.environ.get("STAGGER") or SOURCE / "build/dev/stagger").absolute()
-    source = options.released or build_release(program.parent, RELEASE)
+    source = options.released or build_release(program.parent, LAST_RELEASE)
     with tempfile.TemporaryDirectory(dir=program.parent) as folder:  # the clock's sandbox sees it
         released = Path(shutil.copy(source, folder))
-        print("| | 0.4.0 | now | target |\n|---|---|---|---|")
+        print("| | last release | now | target |\n|---|---|---|---|")
         for name in options.figures or FIGURES:
             then, now = (run_figure(name, one, options) for one in (released, program))
             print(f"| {FIGURES[name].text} | {then} | {now} | {FIGURES[name].target} |", flush=True)

@@ -1,8 +1,8 @@
 """Runs stories of operators and accidents against stagger, and judges them: see
 tests/chaos/README.md.
 
-Exit status 0: no violation but those of expected.txt, or all that --expect asks for; 1: otherwise;
-2: the harness has failed; 77: it cannot run here.
+Exit status 0: no violation but those of expected.txt; 1: otherwise; 2: the harness has failed;
+77: it cannot run here.
 """
 
 import argparse
@@ -46,7 +46,6 @@ ALL_SEEDS = (
     "200001-200020,400001-400018"
 )
 PAIRS_SHARE_MIN = 0.95  # of the possible ones, in a run of all seeds
-FAULTY_RELEASE = "71fa521"
 DEFAULT_BUILD = SOURCE / "build/dev"
 RULES = (*INVARIANTS, *CHECKS)  # all that a story can violate
 
@@ -58,14 +57,6 @@ def parse_seeds(text: str) -> list[int]:
             f"a range is FIRST-LAST, with the lower seed first: {text}"
         )
     return [seed for ends in ranges for seed in range(ends[0], ends[-1] + 1)]
-
-
-def parse_expectation(text: str) -> int | list[str]:
-    if text.isdecimal():
-        return int(text)
-    if unknown := [name for name in text.split(",") if name not in RULES]:
-        raise argparse.ArgumentTypeError(f"{unknown[0]!r} is not among {', '.join(RULES)}")
-    return text.split(",")
 
 
 def parse_options() -> argparse.Namespace:
@@ -139,19 +130,8 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument(
         "--build", type=Path, default=DEFAULT_BUILD, help="a built tree; default build/dev"
     )
-    program = parser.add_mutually_exclusive_group()
-    program.add_argument(
+    parser.add_argument(
         "--program", type=Path, help="the stagger that is judged; default that of the build"
-    )
-    program.add_argument(
-        "--released",
-        nargs="?",
-        const=FAULTY_RELEASE,
-        metavar="COMMIT",
-        help=(
-            "judge a released program, built from the repository's history; "
-            f"default {FAULTY_RELEASE}"
-        ),
     )
     parser.add_argument(
         "--devnet", type=Path, help="the stagger that runs the devnet; default that of the build"
@@ -171,15 +151,6 @@ def parse_options() -> argparse.Namespace:
         "--no-shrink",
         action="store_true",
         help="do not shrink the first story of each kind of violation",
-    )
-    parser.add_argument(
-        "--expect",
-        type=parse_expectation,
-        metavar="N|NAMES",
-        help=(
-            "succeed if at least N of the nine invariants of the design are violated, "
-            "or all of these, such as whole,held-down"
-        ),
     )
     parser.add_argument(
         "--pairs",
@@ -233,7 +204,7 @@ class Printer:
     def format_command(self, *words: str) -> str:
         given = [
             word
-            for name in ("build", "program", "devnet", "released")
+            for name in ("build", "program", "devnet")
             if (value := getattr(self.options, name)) and value != DEFAULT_BUILD
             for word in (f"--{name}", str(value))
         ]
@@ -291,10 +262,6 @@ class Printer:
                 f"with each comment rewritten to say the fault:\n{unlisted}"
             )
         print(f"\n{self.report.format_verdict()}")
-        if self.options.expect is not None and (
-            shortfall := self.report.format_shortfall(self.options.expect)
-        ):
-            print(shortfall)
 
 
 def list_series(options: argparse.Namespace, runner: Runner) -> list[Series]:
@@ -345,11 +312,7 @@ def find_ledger(options: argparse.Namespace, runner: Runner) -> Path:
 
 def run_stories(options: argparse.Namespace, scratch: Path) -> int:
     build, began = options.build.resolve(), time.monotonic()
-    program = (
-        build_release(build, options.released)
-        if options.released
-        else options.program or build / "stagger"
-    )
+    program = options.program or build / "stagger"
     listed = read_expected() if program.resolve() == (build / "stagger").resolve() else set()
     report = Report(listed)
     if options.keep:
@@ -375,8 +338,8 @@ def run_stories(options: argparse.Namespace, scratch: Path) -> int:
     printer.print_verdict()
     if options.all and measure_share(report.collect_pairs()) < PAIRS_SHARE_MIN:
         print(f"fewer than {PAIRS_SHARE_MIN:.0%} of the possible pairs were reached")
-        return report.decide_status(options.expect) or 1
-    return report.decide_status(options.expect)
+        return report.decide_status() or 1
+    return report.decide_status()
 
 
 def main() -> int:

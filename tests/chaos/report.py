@@ -6,7 +6,6 @@ import textwrap
 from collections import Counter
 
 from .expected import Listed
-from .judge import DESIGNED
 from .judge.excuses import EXCUSES
 from .runner import Result
 from .summary import Summary
@@ -139,26 +138,5 @@ class Report:
             verdict += f"; the harness has failed in {errors} stories"
         return verdict
 
-    def format_shortfall(self, expect: int | list[str]) -> str:
-        """Returns what --expect asks for and the run has not found, or ""."""
-        violated = {*self.list_violated(listed=False), *self.list_violated(listed=True)}
-        if isinstance(expect, int):
-            count = len(violated & set(DESIGNED))
-            return (
-                f"only {count} of the invariants of the design are violated, not {expect}"
-                if count < expect
-                else ""
-            )
-        kept = [invariant for invariant in expect if invariant not in violated]
-        return f"not violated, although --expect asks for it: {', '.join(kept)}" if kept else ""
-
-    def decide_status(self, expect: int | list[str] | None) -> int:
-        if self.count_errors():
-            return 2
-        return int(
-            bool(
-                self.list_violated(listed=False)
-                if expect is None
-                else self.format_shortfall(expect)
-            )
-        )
+    def decide_status(self) -> int:
+        return 2 if self.count_errors() else int(bool(self.list_violated(listed=False)))

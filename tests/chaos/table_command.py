@@ -8,8 +8,6 @@ import sys
 import tempfile
 from pathlib import Path
 
-from tests.support.releases import build_release
-
 from .machine.sandbox import Unavailable
 from .report import format_log
 from .runner import SOURCE, Result, Runner
@@ -26,8 +24,6 @@ def parse_options(parser: argparse.ArgumentParser) -> argparse.Namespace:
     add("--logs", type=Path, metavar="DIR", help="write the log of each cell into this folder")
     add("--build", type=Path, default=SOURCE / "build/dev", help="a built tree")
     add("--program", type=Path, help="the stagger that is judged; default that of the build")
-    add("--released", metavar="COMMIT", help="judge a program from the repository's history")
-    add("--expect", metavar="NAMES", help="succeed if all of these invariants are violated")
     add("--jobs", type=int, default=len(os.sched_getaffinity(0)), help="cells at a time")
     options = parser.parse_args()
     if options.jobs < 1:
@@ -66,8 +62,6 @@ def play_stories(
 ) -> int:
     build = options.build.resolve()
     program = options.program or build / "stagger"
-    if options.released:
-        program = build_release(build, options.released)
     runner = runner_class(build, program, build / "stagger", options.jobs, scratch)
     failed, processor_s = [], 0.0
     for _, result in runner.run(stories):
@@ -81,9 +75,6 @@ def play_stories(
         print(f"{options.command} {paths} --log {format_selection(failed[0].story)}")
     if any(result.error for result in failed):
         return 2
-    if options.expect:
-        violated = {invariant for result in failed for invariant, _ in result.violations}
-        return int(not violated.issuperset(options.expect.split(",")))
     return int(bool(failed) or not stories)
 
 

@@ -1,4 +1,4 @@
-"""A run of many stories, with a fake player: expected failures, --expect, the progress line, and
+"""A run of many stories, with a fake player: expected failures, the progress line, and
 continuing after a stop."""
 
 import argparse
@@ -9,7 +9,7 @@ from collections import Counter
 
 import pytest
 
-from tests.chaos.__main__ import RULES, parse_expectation, parse_seeds
+from tests.chaos.__main__ import RULES, parse_seeds
 from tests.chaos.campaign import play_campaign
 from tests.chaos.expected import EXPECTED, parse_expected
 from tests.chaos.history import History
@@ -93,12 +93,12 @@ class TestExpected:
 
     def test_a_listed_violation_passes(self):
         report = Player({2: ["whole"]}).run([1, 2], listed=[("2", "whole")])
-        assert (report.decide_status(None), report.list_obsolete_lines()) == (0, [])
+        assert (report.decide_status(), report.list_obsolete_lines()) == (0, [])
         assert report.format_verdict() == "violated: nothing; as expected: whole"
 
     @pytest.mark.parametrize("faults", [{1: ["whole"], 2: ["whole"]}, {2: ["whole", "held-down"]}])
     def test_a_line_excuses_no_other_seed_or_invariant(self, faults):
-        assert Player(faults).run([1, 2], listed=[("2", "whole")]).decide_status(None) == 1
+        assert Player(faults).run([1, 2], listed=[("2", "whole")]).decide_status() == 1
 
     def test_a_line_is_obsolete_only_if_its_story_was_played(self):
         listed = [("1", "whole"), ("2", "whole"), ("3", "whole")]
@@ -110,7 +110,7 @@ class TestExpected:
             player.run([1, 2, 3], listed=[("3", "whole")]).format_unlisted(), RULES
         )
         assert added == {("1", "whole"), ("2", "whole"), ("2", "held-down")}
-        assert player.run([1, 2], listed=added).decide_status(None) == 0
+        assert player.run([1, 2], listed=added).decide_status() == 0
 
 
 def test_the_report_counts_the_stories_of_each_excuse():
@@ -120,29 +120,14 @@ def test_the_report_counts_the_stories_of_each_excuse():
 
 
 class TestOptions:
-    @pytest.mark.parametrize(
-        ("text", "status"),
-        [("2", 0), ("3", 1), ("whole", 0), ("whole,no-crash", 0), ("whole,one-signer", 1)],
-    )
-    def test_expect_takes_a_number_or_names(self, text, status):
-        assert (
-            Player({1: ["whole", "no-crash"], 2: ["held-down"]})
-            .run([1, 2])
-            .decide_status(parse_expectation(text))
-            == status
-        )
-
     def test_a_failure_of_the_harness_is_never_a_success(self):
         report = Player({1: ["whole"]}, errors=[2]).run([1, 2], listed=[("1", "whole")])
-        assert (report.decide_status(None), report.decide_status(["whole"])) == (2, 2)
+        assert report.decide_status() == 2
 
-    @pytest.mark.parametrize(
-        ("parse", "text"),
-        [(parse_expectation, "whole,hole"), (parse_seeds, "9-3"), (parse_seeds, "1-2-3")],
-    )
-    def test_a_wrong_value_is_refused(self, parse, text):
+    @pytest.mark.parametrize("text", ["9-3", "1-2-3"])
+    def test_a_wrong_range_is_refused(self, text):
         with pytest.raises(argparse.ArgumentTypeError):
-            parse(text)
+            parse_seeds(text)
 
 
 class TestResume:
@@ -179,15 +164,13 @@ class TestResume:
     def test_a_failure_of_the_harness_is_not_remembered(self, tmp_path):
         Player(errors=[2]).run([1, 2, 3], tmp_path / "played")
         player = Player()
-        assert player.run([1, 2, 3], tmp_path / "played").decide_status(None) == 0
+        assert player.run([1, 2, 3], tmp_path / "played").decide_status() == 0
         assert player.played == [2]
 
     def test_remembered_results_are_small_and_judged_by_the_present_list_and_seeds(self, tmp_path):
         Player({1: ["whole"], 2: ["whole"]}).run([1, 2], tmp_path / "played")
         assert (tmp_path / "played").stat().st_size < 1500
-        assert (
-            Player().run([1], tmp_path / "played", listed=[("1", "whole")]).decide_status(None) == 0
-        )
+        assert Player().run([1], tmp_path / "played", listed=[("1", "whole")]).decide_status() == 0
 
     @pytest.mark.parametrize(
         ("changed", "is_same"),

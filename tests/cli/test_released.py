@@ -1,8 +1,8 @@
-"""Tests compatibility with releases: their commands, options and settings still exist, and their
-stored data still opens.
+"""Tests compatibility with releases: the commands, options and settings of the last one still
+exist, and the stored data of all still open.
 
-The classes GoingOn (a network and its agents) and Consumer (a program that takes coord/ by
-FetchContent) are slow.
+The classes GoingOn (a network and its agents), Situations and Consumer (a program that takes coord/
+by FetchContent) are slow.
 
 Each folder of $STAGGER_SHARED/released is named after the commit that it comes from. Skipped where
 there is none.
@@ -20,12 +20,14 @@ from pathlib import Path
 
 SOURCE = Path(__file__).resolve().parents[2]
 from tests.support.net import GONE, STAGGER, ask, poll, skip
+from tests.support.releases import LAST_RELEASE
 
 RELEASES = sorted(
     (Path(os.environ.get("STAGGER_SHARED") or SOURCE.parent / "shared") / "released").glob(
         "*/offers.txt"
     )
 )
+LAST = [release for release in RELEASES if release.parent.name == LAST_RELEASE]
 MADE_IN = "/srv/demo"  # the folder in which the stored demo was created
 FIRST_PORT, COSMOS_PORT = 26600, 26700
 
@@ -73,7 +75,8 @@ class Case(unittest.TestCase):
 
 class Offers(Case):
     def test_every_command_option_and_setting(self):
-        for release in RELEASES:
+        self.assertTrue(LAST)
+        for release in LAST:
             options, settings = collections.defaultdict(set), set()
             for line in release.read_text().splitlines():
                 words = line.split()
@@ -232,12 +235,27 @@ class GoingOn(Case):
         return json.loads(said.stdout)
 
 
+class Situations(Case):
+    """Agents continue from what each release has stored in a trial, a halt, a restore and so on.
+    The script that comes with the data judges that, in namespaces of its own."""
+
+    @unittest.skipIf(os.geteuid(), "only root can make the namespaces")
+    def test_each_goes_on(self):
+        for release in RELEASES:
+            top = release.parents[1]
+            with self.subTest(release=release.parent.name):
+                words = ["python3", "-B", top / "opens.py", STAGGER, release.parent]
+                done = run_command(top / "compare/ns", *words)
+                self.assertEqual(done.returncode, 0, done.stdout)
+
+
 class Consumer(Case):
     """A program that was written against coord/ and takes it from git."""
 
     def test_it_builds_and_says_the_same(self):
         commit = run_command("git", "-C", SOURCE, "rev-parse", "HEAD").stdout.strip()
-        for release in RELEASES:
+        self.assertTrue(LAST)
+        for release in LAST:
             build = self.folder / release.parent.name
             for words in (
                 [

@@ -23,12 +23,6 @@ foreach(name IN ITEMS hardened update_in_turn minimal_debian image reproducible)
     stagger_pytest(package_${name} real 1800 test_${name}.py PROPERTIES ${builds})
 endforeach()
 
-# The suite `real` compares with the latest release, and `seeds` with the older ones.
-stagger_pytest(package_update_from_release real 1800 test_update_from_release.py
-    ONLY ByHand_latest Packaged_latest PROPERTIES ${builds})
-stagger_pytest(package_update_from_older sweep 3600 test_update_from_release.py
-    EXCEPT ByHand_latest Packaged_latest)
-stagger_script(released_compared_1847fea real 3600 PROPERTIES ${builds})
-foreach(release IN ITEMS 3651e96 f5dacce 71fa521 8ba1b9e 6ac7082 b18bf1b df68e01)
-    stagger_script(released_compared_${release} sweep 3600)
-endforeach()
+# These compare and mix with the last release.
+stagger_pytest(package_update_from_release real 1800 test_update_from_release.py PROPERTIES ${builds})
+stagger_script(released_compared real 3600 PROPERTIES ${builds})

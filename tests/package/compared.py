@@ -1,11 +1,11 @@
-"""What scripts and people had of an earlier release they have of this program: the comparisons of
+"""What scripts and people had of the last release they have of this program: the comparisons of
 $STAGGER_SHARED/released/compare, with that release's program, which is built from its commit.
 
-    STAGGER=build/dev/stagger python3 -m tests.package.compared COMMIT [COMPARISON...]
+    STAGGER=build/dev/stagger python3 -m tests.package.compared [COMPARISON...]
 
 They take root, for network namespaces. What a comparison calls gone or different is a fault here,
-unless a later release has brought it and LATER_STANDS lists it, or NO_INTERFACE says why no script
-relies on it. Both follow the README of $STAGGER_SHARED/released.
+unless NO_INTERFACE says why no script relies on it. That follows the README of
+$STAGGER_SHARED/released.
 """
 
 import os
@@ -35,35 +35,6 @@ QUOTED_ANSWER = re.compile(r": its own program ends with .*")
 # The two programs do not see the same blocks in these. live.py gives each a network of its own,
 # where a vote can be late. cross.py asks one after the other, and an epoch can begin in between.
 FOLLOW_A_CHAIN = ("live.py", "cross.py")
-ANSWER = r"\w+ +(json|status|streams)"  # how a line about a command begins
-# Where two releases contradict each other. None of these is accepted in a comparison with the last
-# release.
-LATER_STANDS = {
-    rf"{ANSWER} pause again": "a second `pause` exits with 0",
-    rf"{ANSWER} reboot while paused": "`reboot` during a maintenance",
-    rf"{ANSWER} (cancel while paused|unpause --wait --json)": (
-        "the same: these commands follow that `reboot`, which ended the maintenance"
-    ),
-    r"DIFFER hook .*STAGGER_TURN_TARGET: \['empty', 'v2'\] -> \['v2'\]": (
-        "the same: that `reboot` ran the hooks without a version"
-    ),
-    r"DEFAULT \('notify', 'urgent'\)": "the default has all errors",
-    r"DIFFER status status --check \(.*\): \['[0-3]'\] -> \['[0-3]'\]": (
-        "`status --check` keeps the meaning of 0 to 3, not which state gets which"
-    ),
-    r"DIFFER (http FleetLock first pre-reboot|FleetLock answers at once)": (
-        "200 means reboot, and any other answer: ask again"
-    ),
-    r"DIFFER news kind unready: \['warning begins'\] -> \['critical begins'\]": (
-        "not in that list: releases differ in this level, and the later one is kept"
-    ),
-    r"ORDER struct group_member: \['version', 'lacks_target', .*'version_at_fall'\]": (
-        "not in that list: releases differ in this order, and the later one is kept"
-    ),
-    r"ORDER struct ladder(_event)?: \['(beyond'|shown\.first', [^]]*)\]": (
-        "not in that list: releases differ in this order, and the later one is kept"
-    ),
-}
 NO_INTERFACE = {
     r"DIFFER agent \w+, `cancel`: its own program ends with (2 '.+'), the other with \1 ": (
         "the same refusal, which the releases print next to a line of the log"
@@ -162,14 +133,8 @@ COMPARISONS = {
         "mixed.py OLD NEW fork",
         ("fork-2 is proven, and every agent follows it", r"v0\.4\.15-no-start was left"),
     ),
-}
-# These use commands that the first releases lack.
-WITH_LAST_RELEASE = {
-    "prefixes": Comparison("prefixes.py OLD FULL_HELP", (" 0 not the same",)),
     "rights": Comparison("rights.py OLD NEW", ("^0 differ",)),
-    "sim_options": Comparison(
-        "sim_options.py OLD FULL_HELP", (r"no longer one option: \[\]", "^0 differ")
-    ),
+    "sim_options": Comparison("sim_options.py OLD FULL_HELP", ("^0 differ",)),
     "update": Comparison(
         "update.py OLD NEW", ("in the end: (IDLE|DONE), signing True", "replay: 0 ") * 10
     ),
@@ -178,10 +143,9 @@ WITH_LAST_RELEASE = {
 }
 
 
-def find_faults(comparison: Comparison, commit: str, said: str) -> list[str]:
+def find_faults(comparison: Comparison, said: str) -> list[str]:
     """Returns the lines of a comparison's output that report a difference which is not accepted,
     and the expected lines that are missing."""
-    accepted = NO_INTERFACE if commit == LAST_RELEASE else NO_INTERFACE | LATER_STANDS
     lines = said.splitlines()
     # lists that were empty, so their fields could not be seen
     empty = tuple(re.findall(r"^(GONE +json .*?\[\]) \[", said, re.MULTILINE))
@@ -189,7 +153,7 @@ def find_faults(comparison: Comparison, commit: str, said: str) -> list[str]:
         line
         for line in lines
         if FAULT.match(line)
-        and not any(re.match(known, line) for known in accepted)
+        and not any(re.match(known, line) for known in NO_INTERFACE)
         and not (empty and line.startswith(empty))
     ]
     left = list(lines)
@@ -251,10 +215,10 @@ def run_comparison(comparison: Comparison, release: Path, folder: Path) -> str:
     ).stdout
 
 
-def list_faults(comparison: Comparison, commit: str, release: Path) -> list[str]:
+def list_faults(comparison: Comparison, release: Path) -> list[str]:
     with tempfile.TemporaryDirectory(prefix="compared-") as folder:
         Path(folder).chmod(0o755)  # some commands run as other users
-        return find_faults(comparison, commit, run_comparison(comparison, release, Path(folder)))
+        return find_faults(comparison, run_comparison(comparison, release, Path(folder)))
 
 
 def drop_passing_differences(first: list[str], second: list[str]) -> list[str]:
@@ -268,37 +232,32 @@ def drop_passing_differences(first: list[str], second: list[str]) -> list[str]:
     ]
 
 
-def count_faults(name: str, commit: str, release: Path) -> int:
+def count_faults(name: str, release: Path) -> int:
     """Runs the comparison of this name, and prints its faults. Where it follows a running chain, a
     changed interface is one that shows twice."""
-    comparison = (COMPARISONS | WITH_LAST_RELEASE)[name]
-    wrong = list_faults(comparison, commit, release)
+    comparison = COMPARISONS[name]
+    wrong = list_faults(comparison, release)
     if (
         wrong
         and comparison.words.startswith(FOLLOW_A_CHAIN)
         and all(line.startswith(DIFFERENCE) for line in wrong)
     ):
         print("\n    ".join([f"{name} is repeated, because of:", *wrong]), flush=True)
-        wrong = drop_passing_differences(wrong, list_faults(comparison, commit, release))
-    again = (
-        [f"again: STAGGER={STAGGER} python3 -m tests.package.compared {commit} {name}"]
-        if wrong
-        else []
-    )
+        wrong = drop_passing_differences(wrong, list_faults(comparison, release))
+    again = [f"again: STAGGER={STAGGER} python3 -m tests.package.compared {name}"] if wrong else []
     print("\n    ".join([f"{name}: {len(wrong)} faults", *wrong, *again]), flush=True)
     return len(wrong)
 
 
 def main() -> None:
-    commit, *names = sys.argv[1:]
     need_stagger()
     if not COMPARE.exists() or os.geteuid():
         skip("there is nothing to compare with, or this is not root")
-    need_commit(commit)
-    release = build_release(Path(STAGGER).parent, commit)
-    names = names or [*COMPARISONS, *(WITH_LAST_RELEASE if commit == LAST_RELEASE else ())]
+    need_commit(LAST_RELEASE)
+    release = build_release(Path(STAGGER).parent, LAST_RELEASE)
+    names = sys.argv[1:] or COMPARISONS
     with ThreadPoolExecutor(AT_ONCE) as pool:
-        faults = sum(pool.map(lambda name: count_faults(name, commit, release), names))
+        faults = sum(pool.map(lambda name: count_faults(name, release), names))
     sys.exit(1 if faults else 0)
 
 

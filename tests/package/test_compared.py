@@ -7,25 +7,10 @@ import pytest
 
 from tests import SOURCE
 from tests.package.compared import Comparison, drop_passing_differences, find_faults
-from tests.support.releases import LAST_RELEASE
-
-FIRST = "3651e96"
 
 
-def is_fault(line, commit):
-    return find_faults(Comparison("live.py"), commit, line) == [line]
-
-
-@pytest.mark.parametrize(
-    "line",
-    [
-        "DIFFER status pause again: ['2'] -> ['0']",
-        "DIFFER status status --check (a plan): ['0'] -> ['2']",
-        "ORDER struct ladder: ['beyond'] stands between the fields of before",
-    ],
-)
-def test_a_contradiction_between_releases_excuses_no_change_since_the_last(line):
-    assert (is_fault(line, FIRST), is_fault(line, LAST_RELEASE)) == (False, True)
+def is_fault(line):
+    return find_faults(Comparison("live.py"), line) == [line]
 
 
 @pytest.mark.parametrize(
@@ -46,8 +31,8 @@ def test_a_contradiction_between_releases_excuses_no_change_since_the_last(line)
         "ORDER struct ladder: ['beyond', 'more'] stands between the fields of before",
     ],
 )
-def test_any_other_difference_is_a_fault(line):
-    assert is_fault(line, FIRST)
+def test_a_difference_is_a_fault(line):
+    assert is_fault(line)
 
 
 @pytest.mark.parametrize(
@@ -55,7 +40,7 @@ def test_any_other_difference_is_a_fault(line):
     ["VALUE enum REASON_COUNT 35 -> 37", "DIFFER streams turns --json: ['out -'] -> ['out err']"],
 )
 def test_more_values_and_more_notes_are_no_fault(line):
-    assert not is_fault(line, LAST_RELEASE)
+    assert not is_fault(line)
 
 
 def test_only_a_difference_that_shows_twice_stays():

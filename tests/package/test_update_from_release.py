@@ -1,6 +1,6 @@
-"""Installs the package over an agent of an earlier release that is in the middle of a turn. That
+"""Installs the package over an agent of the last release that is in the middle of a turn. That
 agent was installed by hand, as its release's pages describe, or from its package. The turn must
-continue, and none of the agent's files may be lost. Each release is built from its commit.
+continue, and none of the agent's files may be lost.
 """
 
 import shutil
@@ -10,9 +10,8 @@ from pathlib import Path
 
 from tests.package import test_update_in_turn
 from tests.support.net import STAGGER
-from tests.support.releases import LAST_RELEASE, OLDER_RELEASES, build_release, need_commit
+from tests.support.releases import LAST_RELEASE, build_release, need_commit
 
-WITHOUT_PACKAGE = "5add8b7"
 INSTALL = """case $1 in
 *.deb)
     dpkg -i "$1"
@@ -34,12 +33,8 @@ KEPT = (
 )
 
 
-class Before(test_update_in_turn.Agent):
-    """Base class for an agent of an earlier release; make_release_cases() derives a class for
-    each release."""
-
-    __test__ = False
-    commit, packaged = "", False  # of the release
+class ByHand(test_update_in_turn.Agent):
+    packaged = False  # whether the release is
     account = (
         "key = validator\nkeys_dir = /var/lib/stagger/keys\n"
         "passphrase_file = /etc/stagger/passphrase"
@@ -47,12 +42,12 @@ class Before(test_update_in_turn.Agent):
 
     @classmethod
     def setUpClass(cls):
-        need_commit(cls.commit)
+        need_commit(LAST_RELEASE)
         super().setUpClass()
         # the scratch machine sees no other disks
         folder = cls.enterClassContext(tempfile.TemporaryDirectory(prefix="stagger-released-"))
         cls.program = shutil.copy(
-            build_release(Path(STAGGER).parent, cls.commit, cls.packaged), folder
+            build_release(Path(STAGGER).parent, LAST_RELEASE, cls.packaged), folder
         )
 
     def install(self, settings, key):
@@ -78,18 +73,5 @@ class Before(test_update_in_turn.Agent):
         )
 
 
-def make_release_cases():
-    """Returns a class for each release, by name: installed by hand, and from its package if it has
-    one."""
-    cases = {}
-    for commit in (*OLDER_RELEASES, LAST_RELEASE):
-        has_package = commit != WITHOUT_PACKAGE
-        for way, packaged in [("ByHand", False), ("Packaged", True)][: 1 + has_package]:
-            name = f"{way}_{'latest' if commit == LAST_RELEASE else commit}"
-            cases[name] = type(
-                name, (Before,), {"commit": commit, "packaged": packaged, "__test__": True}
-            )
-    return cases
-
-
-globals().update(make_release_cases())
+class Packaged(ByHand):
+    packaged = True

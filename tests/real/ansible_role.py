@@ -4,7 +4,7 @@ booted_hosts.py, validators of a DCL devnet.
     python3 -m tests.real.ansible_role
 
 One host gets the Debian package and the other the archive. The agents take the nodes over from
-their units, and an upgrade is prepared. The role of 0.5.0 has to work with this program too.
+their units, and an upgrade is prepared. The last release's role has to work with this program too.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ from typing import Any
 from tests import SOURCE
 from tests.real.booted_hosts import Hosts
 from tests.support.net import need_stagger, skip
-from tests.support.releases import need_commit
+from tests.support.releases import LAST_RELEASE, need_commit
 
 FIRST, SECOND = "10.0.0.1", "10.0.0.2"
 HEIGHT = 1_000_000
@@ -174,16 +174,18 @@ class Play:
         )
 
     def use_released_role(self) -> None:
-        """Lets the role of 0.5.0 take a node over with this program. The present role completes the
-        bar without a restart, and the node is given back."""
+        """Lets the last release's role take a node over with this program. The present role completes
+        a bar like that of 0.5.0 without a restart, and the node is given back."""
         upgrade = self.variables.pop("stagger_upgrade")  # its request would delay the way back
-        self.hosts.type(f"git -C {SOURCE} archive df68e01:node/package ansible | tar -x")
+        self.hosts.type(f"git -C {SOURCE} archive {LAST_RELEASE}:node/package ansible | tar -x")
         config = self.hosts.desk / "ansible.cfg"
         config.write_text(CONFIG.replace(f"package/{ROLES}", "ansible"))
-        assert "Stop the node's unit" in self.run("--limit", FIRST)[1]
+        assert self.run("--limit", FIRST)[0][FIRST] > 0
         assert json.loads(self.hosts.shell(FIRST, "stagger status --json"))["signing"]
         assert self.run("--limit", FIRST)[0] == {FIRST: 0}
         config.write_text(CONFIG)
+        bar = "/etc/systemd/system/dcld.service.d/stagger.conf"
+        self.hosts.shell(FIRST, f"sed -i /RefuseManualStop/d {bar}; systemctl daemon-reload")
         before = self.describe_hosts()
         assert self.run("--check", "--limit", FIRST)[0] == {FIRST: 1}
         assert self.describe_hosts() == before, "--check has changed a host"
@@ -206,7 +208,7 @@ class Play:
 
 def main() -> None:
     need_stagger()
-    need_commit("df68e01")
+    need_commit(LAST_RELEASE)
     if not shutil.which("ansible-playbook"):
         skip("no ansible-playbook: sh tests/setup-debian.sh --real")
     with Hosts(

@@ -13,7 +13,6 @@ import subprocess
 import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
-from pathlib import Path
 
 import pytest
 
@@ -22,38 +21,24 @@ from tests.real.advice import list_commands
 from tests.real.network import HOST, P2P_PORT, set_values
 from tests.real.scenario_net import GRPC_PORT, OURS, wait_until
 from tests.real.validator_host import AGENT, HOME, OLD_UNIT, UNIT, ValidatorHost, make_world
-from tests.support.net import STAGGER, dies_with_me
-from tests.support.releases import build_release, has_commit, need_commit
+from tests.support.net import dies_with_me
 from tests.support.spare import read_signed_height
 
 START, GIVE_BACK = "stagger setup --start --yes", "stagger setup --give-back --yes"
 REMOVE = "apt-get remove -qq -o Dpkg::Use-Pty=0 stagger"
 FAILURE, ANY = range(1, 126), range(126)  # exit statuses
 KILLED = 137
-EARLIER = "df68e01"  # 0.5.0
 SLOW_S = 100
 SPARE = 9  # its ports are those of a node with this number
 DROP_IN = f"/etc/systemd/system/{AGENT}.d/own.conf"
 
 
-def build_earlier_package():
-    return build_release(Path(STAGGER).parent, EARLIER, is_packaged=True)
-
-
 @pytest.fixture(scope="module", name="world")
-def make_packages_and_world():
-    """Builds both packages first, since Debian's mirror cannot be reached from the world."""
+def make_package_and_world():
+    """Builds the package first, since Debian's mirror cannot be reached from the world."""
     package = packages()[0]
-    if has_commit(EARLIER):
-        build_earlier_package()
     with make_world() as (image, net):
         yield image, net, package
-
-
-@pytest.fixture(scope="module", name="released")
-def need_earlier_package():
-    need_commit(EARLIER)
-    return build_earlier_package()
 
 
 @pytest.fixture(name="bare_host")
@@ -458,38 +443,43 @@ def test_the_take_over_is_as_quick_as_the_three_commands(host):
     assert min(seconds["--start"]) <= min(seconds["by hand"]) + 2
 
 
-# --- hosts of earlier releases ---
+# --- hosts as earlier releases have left them ---
 
 
-def set_up_with_release(host, released, has_bar):
-    """Hands the node over as 0.5.0 says. 0.4.0 has written the same files, apart from the bar."""
-    host.start_old_unit()
-    host.install(released)
-    result = json.loads(host.shell(f"stagger setup --yes --json {host.options}"))
-    for line in result["next"][0 if has_bar else 1 :]:
-        host.type(line)
+def bar_start(host, unit):
+    """Gives a unit the bar of 0.5.0, which still accepts a stop."""
+    bar = "[Unit]\nRefuseManualStart=yes\nConditionPathExists=!/\n"
+    host.put(f"/etc/systemd/system/{unit}.d/stagger.conf", bar)
+    host.shell("systemctl daemon-reload")
+
+
+def hand_over_by_hand(host, has_bar):
+    """Types what 0.5.0 has advised, or without the bar what 0.4.0 has."""
+    host.shell(f"stagger setup --yes {host.options}")
+    if has_bar:
+        bar_start(host, OLD_UNIT)
+    host.shell(f"systemctl disable --now {OLD_UNIT}; systemctl enable --now {AGENT}")
     host.expect_signing_under(AGENT)
-    return result
 
 
 @pytest.mark.parametrize("has_bar", [False, True], ids=["0.4.0", "0.5.0"])
-def test_an_earlier_host_gets_the_complete_bar_without_a_restart(released, bare_host, has_bar):
-    set_up_with_release(bare_host, released, has_bar)
-    node = bare_host.find_node()
-    bare_host.install()
-    bare_host.type(START)
-    expect_complete_bar(bare_host)
-    bare_host.expect_signing_under(AGENT)
-    assert bare_host.find_node() == node
-    give_back(bare_host)
+def test_an_earlier_host_gets_the_complete_bar_without_a_restart(host, has_bar):
+    hand_over_by_hand(host, has_bar)
+    node = host.find_node()
+    host.install()
+    host.type(START)
+    expect_complete_bar(host)
+    host.expect_signing_under(AGENT)
+    assert host.find_node() == node
+    give_back(host)
 
 
 @pytest.mark.parametrize("is_node_down", [False, True], ids=["node_runs", "node_is_down"])
-def test_a_host_whose_own_service_is_barred_is_mended(released, bare_host, is_node_down):
+def test_a_host_whose_own_service_is_barred_is_mended(host, is_node_down):
     """The notes of 0.5.0 say to bar and disable stagger.service."""
-    host = bare_host
-    notes = "\n".join(set_up_with_release(host, released, has_bar=True)["notes"])
-    type_printed_lines(host, "".join(line for line in notes.splitlines() if AGENT in line))
+    hand_over_by_hand(host, has_bar=True)
+    bar_start(host, AGENT)
+    host.shell(f"systemctl disable --now {AGENT}")
     assert host.show_unit(AGENT, "RefuseManualStart") == "yes"
     node = host.find_node()
     if is_node_down:

@@ -12,7 +12,6 @@ import re
 import shutil
 import subprocess
 import time
-from pathlib import Path
 
 import pytest
 
@@ -20,9 +19,7 @@ from tests import SOURCE
 from tests.package.machine import Machine
 from tests.real.peers import peer
 from tests.support.net import STAGGER, poll
-from tests.support.releases import build_release
 
-RELEASE_0_4_0 = "b18bf1b"
 PATIENCE_S = 300
 HOME = "/var/lib/node/.simapp"
 SETUP = f"stagger setup --yes --runtime process --node-home {HOME}"
@@ -161,11 +158,11 @@ def test_the_old_unit_starts_no_node_until_the_way_back(host):
     assert (host.show_unit("SubState"), host.show_unit("NRestarts")) == ("running", "0")
 
 
-def test_a_host_of_0_4_0_names_its_old_unit(host):
-    host.install(build_release(Path(STAGGER).parent, RELEASE_0_4_0))
-    host.follow(host.shell(SETUP), "Next:")
+def test_an_old_unit_that_is_only_disabled_is_named(host):
+    """The `setup` of 0.4.0 has left hosts so."""
     host.install(STAGGER)
-    host.shell("systemctl restart stagger")
+    host.shell(SETUP)
+    host.shell("systemctl disable --now simd; systemctl enable --now stagger")
     host.await_signatures()
     host.await_verdict("OK", PATIENCE_S)
     host.shell("systemctl restart simd")

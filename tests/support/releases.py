@@ -1,5 +1,4 @@
-"""Builds the programs of earlier releases from the repository's history, once for all tests of a
-build."""
+"""Builds the last release from the repository's history, once for all tests of a build."""
 
 import fcntl
 import os
@@ -10,18 +9,7 @@ from tests import SOURCE
 from tests.support.net import skip
 
 LAST_RELEASE = "abc33c5"
-OLDER_RELEASES = (
-    "5add8b7",
-    "3651e96",
-    "f5dacce",
-    "71fa521",
-    "8ba1b9e",
-    "6ac7082",
-    "b18bf1b",
-    "df68e01",
-    "1847fea",
-)
-# As the preset `package` has them. The first packages needed neither.
+# As the preset `package` has them.
 PACKAGE_OPTIONS = ("-DSTAGGER_PORTABLE=ON", "-DCMAKE_INSTALL_PREFIX=/usr")
 
 

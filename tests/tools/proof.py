@@ -106,7 +106,7 @@ HOST = """
 
 The [chaos test](chaos/README.md) runs the real program on real files, and `tests/chaos/judge/` judges it. It samples stories, and proves
 nothing: about one new story in a hundred shows a fault of the program or of the judge. Where the last column is empty, no broken variant shows that the check would notice a fault.
-The last three invariants are those of [the table of halts](chaos/halts/README.md), in which each catches stagger 0.6.0 (`chaos_old_halts`).
+The last three invariants are those of [the table of halts](chaos/halts/README.md).
 
 `host_search` explores the pure
 decisions about a start, about a spare with the key and about a new version, and notices all {host} broken variants of them. For `no-more-rights`,

@@ -1,7 +1,6 @@
 """Plays the table of halts: see tests/chaos/halts/README.md.
 
-Exit status 0: all cells pass, or all that --expect names is violated; 1: otherwise; 2: the harness
-has failed; 77: it cannot run here.
+Exit status 0: all cells pass; 1: otherwise; 2: the harness has failed; 77: it cannot run here.
 """
 
 import argparse

@@ -84,7 +84,6 @@ INVARIANTS: dict[str, Callable[[History], Violations] | None] = {
     "outlook-holds": None,
     "tried-or-said": None,
 }
-DESIGNED = tuple(INVARIANTS)[:9]
 
 
 @dataclass
