@@ -16,6 +16,7 @@
 #include "node/control/control.h"
 #include "node/driver/bus_unit.h"
 #include "node/driver/remedy.h"
+#include "node/settings/print.h"
 #include "proto/base/shown.h"
 
 #define LINE_MAX_SHOWN 4096
@@ -116,7 +117,10 @@ void setup_print_config(const struct setup *setup)
         return;
     }
     printf("\n%s:\n", setup->config);
-    settings_save(setup->after, false, stdout);
+    if (setup->dry_run)
+        settings_preview(setup->after, stdout);
+    else
+        settings_save(setup->after, false, stdout);
     if (!setup->missing)
         print_titled_list("What changes:", setup->differences, "  ");
 }
@@ -391,7 +395,7 @@ void setup_print_result(struct setup *setup)
     const struct service_plan plan = setup_plan_service(setup);
     char line[SHELL_TEXT_MAX];
     if (news && agent_takes_over(setup) && *setup->node->unit) {
-        old_unit_explain_switch(&plan, stdout);
+        old_unit_explain_switch(&plan, !setup->dry_run, stdout);
         if (can_use_start(setup) && !unit_is_transient(&setup->host, setup->node->unit))
             printf("\nTo return to the old unit later: %s\n",
                    format_setup_command(setup, "--give-back", line));

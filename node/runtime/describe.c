@@ -8,6 +8,7 @@
 #include "node/home/cosmovisor.h"
 #include "node/home/places.h"
 #include "node/runtime/internal.h"
+#include "node/settings/print.h"
 
 #define TEXT_MAX 4000
 
@@ -23,14 +24,15 @@ json_t *describe_action(json_t *list, const char *action, const char *format, ..
     return object;
 }
 
-/* Appends the command of this setting, unless it is not set. */
+/* Appends the command of this setting without its arguments, unless it is not set. */
 static void describe_command(const struct runtime *runtime, const char *action,
                              enum setting setting, json_t *list)
 {
     if (setting == SETTING_COUNT || !settings_given(runtime->config.settings, setting))
         return;
     const struct setting_row *row = setting_row(setting);
-    const char *command = settings_text(runtime->config.settings, setting);
+    char command[SETTINGS_COMMAND_SHOWN_MAX];
+    settings_hide_arguments(settings_text(runtime->config.settings, setting), command);
     json_t *object = describe_action(list, action, "%s.%s: %s", row->section, row->key, command);
     json_set(object, "setting", json_sprintf("%s.%s", row->section, row->key));
     json_set(object, "command", json_text(command));
@@ -64,6 +66,7 @@ static void describe_start(const struct runtime *runtime, json_t *list)
 {
     const struct runtime_driver *driver = runtime->driver;
     const char *arguments = settings_text(runtime->config.settings, SETTING_PROCESS_ARGS);
+    char shown[SETTINGS_COMMAND_SHOWN_MAX];
     struct cosmovisor tree;
     if (!driver->starts)
         describe_action(list, "you", "start the node");
@@ -74,7 +77,7 @@ static void describe_start(const struct runtime *runtime, json_t *list)
                         get_node_name(runtime));
     else if (cosmovisor_find(&tree, runtime->config.settings, NULL))
         describe_action(list, "start", "%s/cosmovisor/current/bin/%s %s", tree.home, tree.name,
-                        arguments ? arguments : "");
+                        settings_hide_arguments(arguments ? arguments : "", shown));
 }
 
 static void describe_install(const struct runtime *runtime, const struct runtime_job *job,

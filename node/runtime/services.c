@@ -18,6 +18,7 @@
 #include "node/runtime/hook_variables.h"
 #include "node/runtime/services_record.h"
 #include "node/base/rights.h"
+#include "node/settings/print.h"
 
 #define KEPT "services"
 #define KEPT_MAX 262144
@@ -595,6 +596,8 @@ bool services_describe_pending_reboot(const struct services *services, char text
     bool open = in_bool(kept, "boots") && !*in_text(kept, "boot") && !in_bool(kept, "over");
     *now =
         wanted && !services->booting && (!may || in_bool(kept, "asked") || in_bool(kept, "over"));
+    const char *command = settings_text(settings, SETTING_AGENT_REBOOT_COMMAND);
+    char program[SETTINGS_COMMAND_SHOWN_MAX];
     if (may && !*now)
         snprintf(text, FAULT_MAX, "this host is booted in a turn");
     else
@@ -602,7 +605,8 @@ bool services_describe_pending_reboot(const struct services *services, char text
                  "upgrade %.60s requires a reboot of this host%s: `stagger pause --until-boot "
                  "--reason upgrade --wait && %.100s`%s",
                  in_text(kept, "plan"), *now ? "" : " once all is installed",
-                 settings_text(settings, SETTING_AGENT_REBOOT_COMMAND),
+                 settings_is_command_plain(command) ? command
+                                                    : settings_hide_arguments(command, program),
                  may ? "" : "; the agent does it where agent.reboot_required is set");
     return wanted || open;
 }

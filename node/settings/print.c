@@ -11,6 +11,7 @@
 #define SAVE_COLUMN 44
 #define SAVE_COLUMNS 110
 #define URL_SHOWN_MAX 512
+#define NAME_WITH_DIGITS_MAX 12
 
 /* `whole`: with what nobody else should read. */
 static int list_write(const struct setting_row *row, const struct setting_value *value, bool whole,
@@ -28,14 +29,46 @@ static int list_write(const struct setting_row *row, const struct setting_value 
     return used;
 }
 
-/* The program alone: its arguments may hold what nobody else should read. */
-static int command_write(const char *text, FILE *out)
+const char *settings_hide_arguments(const char *command, char shown[SETTINGS_COMMAND_SHOWN_MAX])
 {
-    const char *program = text + strspn(text, " \t");
+    const char *program = command + strspn(command, " \t");
     bool quoted = *program == '"' || *program == '\'';
     size_t length =
-        quoted ? 1 + strcspn(program + 1, (char[]){*program, '\0'}) + 1 : strcspn(program, " \t");
-    return fprintf(out, "%.*s%s", (int)length, program, program[length] ? " ..." : "");
+        quoted ? 1 + strcspn(program + 1, (char[]){*program, '\0'}) : strcspn(program, " \t");
+    length += quoted && program[length];
+    snprintf(shown, SETTINGS_COMMAND_SHOWN_MAX, "%.*s%s", (int)length, program,
+             program[length] ? " ..." : "");
+    return shown;
+}
+
+/* Returns whether the word has a run of letters and digits that is too long for a name. */
+static bool has_random_run(const char *word)
+{
+    size_t length = 0;
+    bool has_digit = false;
+    for (; *word; word++) {
+        length = isalnum((unsigned char)*word) ? length + 1 : 0;
+        has_digit = length > 0 && (has_digit || isdigit((unsigned char)*word));
+        if (length >= (has_digit ? NAME_WITH_DIGITS_MAX : 2 * NAME_WITH_DIGITS_MAX))
+            return true;
+    }
+    return false;
+}
+
+bool settings_is_command_plain(const char *command)
+{
+    static const char *const hints[] = {"://",    "token",  "secret", "pass", "key",
+                                        "bearer", "cookie", "auth",   "cred", NULL};
+    char **words = settings_words(command, NULL);
+    bool is_plain = words && words[0] && !strstr(words[0], "sshpass");
+    for (size_t i = 1; is_plain && words[i]; i++) {
+        bool is_path = *words[i] == '/';
+        is_plain = is_path || !has_random_run(words[i]);
+        for (size_t j = 0; is_plain && !is_path && hints[j]; j++)
+            is_plain = !strcasestr(words[i], hints[j]);
+    }
+    free(words);
+    return is_plain;
 }
 
 /* Of a URL who is asked, of a token nothing. */
@@ -75,7 +108,9 @@ static int pair_write(const struct setting_row *row, const struct setting_value 
     } else if (row->kind == SETTING_IS_SECRET && !whole) {
         used += secret_write(value->text, out);
     } else if (row->kind == SETTING_IS_COMMAND) {
-        used += whole ? fprintf(out, "%s", value->text) : command_write(value->text, out);
+        char program[SETTINGS_COMMAND_SHOWN_MAX];
+        used +=
+            fprintf(out, "%s", whole ? value->text : settings_hide_arguments(value->text, program));
     } else {
         const char *quote = quote_needed(value->text);
         used += fprintf(out, "%s%s%s", quote, value->text, quote);
@@ -127,7 +162,7 @@ static void save_write(const struct setting_row *row, const struct setting_value
         fprintf(out, "%*s; %.*s\n", column - used, "", length, row->help);
 }
 
-void settings_save(const struct settings *settings, bool whole, FILE *out)
+static void save_all(const struct settings *settings, bool whole, bool shows_args, FILE *out)
 {
     const char *section = "";
     for (enum setting i = 0; i < SETTING_COUNT; i++) {
@@ -137,9 +172,19 @@ void settings_save(const struct settings *settings, bool whole, FILE *out)
         if (strcmp(row->section, section) != 0)
             fprintf(out, "\n[%s]\n", row->section);
         section = row->section;
-        /* every user of the host can see the node's arguments */
-        save_write(row, &settings->values[i], whole || i == SETTING_PROCESS_ARGS, out);
+        save_write(row, &settings->values[i], i == SETTING_PROCESS_ARGS ? shows_args : whole, out);
     }
+}
+
+/* Every user of the host can see the node's arguments. */
+void settings_save(const struct settings *settings, bool whole, FILE *out)
+{
+    save_all(settings, whole, true, out);
+}
+
+void settings_preview(const struct settings *settings, FILE *out)
+{
+    save_all(settings, false, false, out);
 }
 
 const char *settings_get_spelling(const struct settings *settings, enum setting setting)

@@ -8,6 +8,7 @@
 #include "node/setup/confine.h"
 #include "node/setup/environment.h"
 #include "node/setup/shell_words.h"
+#include "node/settings/print.h"
 #include "proto/base/shown.h"
 
 #define COLUMN 58
@@ -347,9 +348,11 @@ static void print_verdict(struct rule rule, const char *line, FILE *out)
 
 /* Prints what becomes of one line of the old unit. Secrets are hidden, since the output ends up in
  * logs. */
-static void explain_line(const struct service_plan *plan, const char *line, FILE *out)
+static void explain_line(const struct service_plan *plan, const char *line, bool shows_args,
+                         FILE *out)
 {
-    char text[HOST_PATH_MAX];
+    char text[HOST_PATH_MAX], program[SETTINGS_COMMAND_SHOWN_MAX];
+    bool is_node = strncmp(line, "ExecStart=", strlen("ExecStart=")) == 0;
     const struct rule rule = classify_unit_line(plan, line);
     json_t *variables = environment_read_line(line), *value;
     const char *name;
@@ -362,12 +365,14 @@ static void explain_line(const struct service_plan *plan, const char *line, FILE
     }
     if (strncmp(line, "SetCredential", strlen("SetCredential")) == 0)
         print_verdict(rule, "SetCredential=***", out);
+    else if (strncmp(line, "Exec", strlen("Exec")) == 0 && !(is_node && shows_args))
+        print_verdict(rule, settings_hide_arguments(line, program), out);
     else if (json_object_size(variables) == 0)
         print_verdict(rule, line, out);
     json_decref(variables);
 }
 
-void old_unit_explain_switch(const struct service_plan *plan, FILE *out)
+void old_unit_explain_switch(const struct service_plan *plan, bool shows_args, FILE *out)
 {
     struct unit unit;
     if (!*plan->node->unit || !unit_read(plan->host, plan->node->unit, &unit))
@@ -377,6 +382,6 @@ void old_unit_explain_switch(const struct service_plan *plan, FILE *out)
             "continues in\n" SERVICE_DROPINS "/setup.conf):\n\n",
             unit.name, plan->service);
     for (size_t i = 0; i < json_array_size(unit.lines); i++)
-        explain_line(plan, in_list(unit.lines, i), out);
+        explain_line(plan, in_list(unit.lines, i), shows_args, out);
     unit_clear(&unit);
 }

@@ -26,7 +26,7 @@ bool old_unit_would_steer_root(const struct service_plan *plan, const char *line
 void old_unit_allow_writing(const char *path, json_t *lines);
 
 /* Prints whether each line of the node's old unit is kept, replaced or lost. */
-void old_unit_explain_switch(const struct service_plan *plan, FILE *out);
+void old_unit_explain_switch(const struct service_plan *plan, bool shows_args, FILE *out);
 
 /* Returns whether the agent is to be root while the node had a different user, whose choices must
  * not reach the agent's service. */

@@ -57,6 +57,16 @@ def test_a_request_waits_for_the_repair_and_force_insists(world):
     assert read_version(world) == "genesis"
 
 
+def test_a_dry_run_prints_no_argument_of_a_command(world):
+    agent = start_agent(
+        world, "v2", hooks__pre_stop="true hunter2", hooks__post_start="true -x=hunter2"
+    )
+    for line in ("reboot", "reboot --to v2 --json", "pause --stop --reason work"):
+        status, said = agent.command(*line.split(), "--dry-run")
+        assert status == 0 and "hooks.pre_stop: true" in said, said
+        assert "hunter2" not in said and "--home" not in said, said
+
+
 def test_a_turn_is_given_back_after_the_pause():
     with World() as world:
         world.devnet("kira", 4, "--block-time", "2s")  # leaves time between the pause and the stop

@@ -272,6 +272,21 @@ class Steps(NodeHost):
         self.assertEqual([i for i, line in enumerate(commands) if "ManualStop" in line], [5])
         self.assertEqual(sorted(self.root.rglob("*")), before)
 
+    def test_a_dry_run_prints_no_secret(self):
+        commands = f"ExecStartPre=/opt/tell hunter2\nExecStart={NODE} --api-key hunter2\n"
+        self.unit("noded.service", f"[Service]\n{commands}{INSTALL}")
+        options = ["--yes", "--dry-run", "--start", "--chain", "cosmos", "--runtime", "process"]
+        options += [
+            "--pre-stop",
+            "/usr/bin/noded hunter2",
+            "--others",
+            "http://x:hunter2@127.0.0.1:2",
+        ]
+        for form in ([], ["--json"]):
+            done = self.succeeds(self.words(*options, *form))
+            self.assertIn("pre_stop", done.out)
+            self.assertNotIn("hunter2", done.out + done.err)
+
     def test_a_unit_that_is_a_link_keeps_it(self):
         (self.root / UNITS / "noded.service").rename(self.root / "usr/noded.service")
         (self.root / UNITS / "noded.service").symlink_to("/usr/noded.service")
