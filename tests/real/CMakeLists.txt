@@ -75,6 +75,7 @@ foreach(patch IN ITEMS good panics drops_peer)
 endforeach()
 stagger_script(real_containers real 1800 ${with_peers}) # needs root and docker.io
 stagger_script(real_compose real 1200 ${with_peers}) # needs root, docker.io and Compose 2
+stagger_script(real_compose_hook real 1200 ${with_peers}) # needs root, docker.io and Compose 2
 stagger_script(real_rollback real 2400 ${with_peers}) # needs root and docker.io
 stagger_pytest(real_agreed real 2400 test_agreed.py ${with_peers})
 stagger_pytest(real_trial real 1800 test_trial.py ${with_peers})

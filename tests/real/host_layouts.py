@@ -504,6 +504,7 @@ class Older(Unit):
 
     name, grows = "a unit on Debian 11", True
     release, packages = "bullseye", ("ca-certificates", "dbus", "policykit-1", "procps")
+    setup: tuple[str, ...] = ("--allow-all-units",)
 
     def look(self) -> None:
         """Checks that the service runs with NoNewPrivs, and that the watchdog restarts a stopped

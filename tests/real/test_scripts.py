@@ -60,6 +60,7 @@ SCRIPTS = {
     "real_group_order_drops_peer": "tests.real.group_order drops-peer",
     "real_containers": "tests.real.containers",
     "real_compose": "tests.real.compose",
+    "real_compose_hook": "tests.real.compose --hook",
     "real_rollback": "tests.real.rollback",
     "real_cases": "tests.real.cases {build}/tests/model_tool",
     "real_histories": "tests.real.histories {build}/tests/app_tool {build}/tests/model_tool",
