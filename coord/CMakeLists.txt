@@ -17,6 +17,7 @@ add_library(stagger_coord STATIC
     group.c
     jail_clock.c
     key.c
+    key_check.c
     key_history.c
     life.c
     lots.c

@@ -6,6 +6,7 @@
 #include <jansson.h>
 
 #include "coord/era.h"
+#include "coord/key_check.h"
 #include "coord/key_history.h"
 #include "coord/signing_pace.h"
 #include "coord/start.h"
@@ -70,7 +71,7 @@ struct guard_remote_signer {
     bool is_in_search;           /* the present search of the log has met such a line */
     uint32_t connections;        /* of the signer, since the node's latest block or start */
     enum exit_search search;
-    bool has_caused_exit; /* the answer for the latest exit, or failed start */
+    bool has_caused_exit; /* the latest exit or failed start; a hit of key_check.c counts too */
 };
 
 /* Why the node does not work. The cause stays until the node's height rises, or a different version
@@ -156,10 +157,26 @@ struct key_evidence {
     char member[200];               /* of the group, which ran with the key; "": none */
 };
 
+/* The node's own check for a second signer (guard/key_check.c). */
+struct key_check {
+    /* These are stored. It is due from this height, or without a source from this time. */
+    uint64_t due_height;
+    struct instant due; /* 0: none is owed */
+    bool is_removed;    /* config.toml is known not to have the agent's setting */
+    /* These count from the first start with the check. */
+    bool is_armed;
+    struct key_check_facts facts;
+    struct signing_point state; /* at the latest start */
+    uint32_t starts;
+    uint64_t first_falls, judged_falls;
+    int64_t armed_ms, exited_ms, in_sync_ms;
+};
+
 /* Whether the node's key signs elsewhere (coord/key_history.h). */
 struct guard_key {
     /* These are stored, and so is a part of the history. */
     struct key_evidence evidence;
+    struct key_check check;
     bool is_in_doubt; /* the key has signed, and no signing state shows that the node did */
     bool is_unused_file_accepted; /* by `unpause`, until the signing state rises again */
     bool is_unsaved;
