@@ -185,6 +185,7 @@ add_library(stagger_sim STATIC
     devnet/node/rpc_state.c
     devnet/node/rpc_tx.c
     devnet/node/signer.c
+    devnet/node/signer_check.c
     devnet/node/unexported.c
     devnet/options.c
     devnet/past.c

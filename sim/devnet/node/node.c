@@ -30,6 +30,7 @@
 #include "sim/devnet/node/remote_signer.h"
 #include "sim/devnet/node/rpc.h"
 #include "sim/devnet/node/signer.h"
+#include "sim/devnet/node/signer_check.h"
 #include "sim/devnet/past.h"
 #include "sim/devnet/wire.h"
 
@@ -65,6 +66,7 @@ struct node {
     int64_t start_ms, heard_ms; /* monotonic */
     int64_t chain_height;       /* the log's head as the chain process says */
     int64_t replayed_to;
+    struct node_signer_check check;
     int status; /* of the exit */
 };
 
@@ -379,16 +381,32 @@ static void update_peers(struct node *node)
         send_hello(node);
 }
 
-static void look_around(struct node *node)
+/* Ends the node as CometBFT does if double_sign_check_height finds its key in a recent block. */
+static int check_for_second_signer(struct node *node)
+{
+    int64_t height = node_signer_check_find(&node->check, node->ledger, node->signer.address);
+    if (height == 0)
+        return 0;
+    if (!node->check.is_quiet)
+        say(node, "INF " NODE_SIGNATURE_FOUND " height=%" PRId64 " module=consensus", height);
+    (void)fputs("panic: Failed to start consensus state: " NODE_SIGNATURE_FOUND "\n", stderr);
+    return stop(node, 2);
+}
+
+/* Begins to vote once the node has caught up. Returns -1 if it has to end instead. */
+static int look_around(struct node *node)
 {
     int64_t head = node->ledger->head, age_ms = zclock_mono() - node->start_ms;
     bool waited = node->new_block || head == 0 || age_ms >= SETTLE_MS;
     if (!node->rpc.catching_up || node->replaying || !node->up || head < node->chain_height ||
         age_ms < CATCH_UP_MS || !waited || node_peers_is_cut_off(&node->rpc.peers))
-        return;
+        return 0;
+    if (check_for_second_signer(node) != 0)
+        return -1;
     node->rpc.catching_up = false;
     say(node, "is level at block %" PRId64 " and votes from now on", head);
     send_hello(node);
+    return 0;
 }
 
 static void heard(struct node *node)
@@ -502,8 +520,7 @@ static int on_frame(struct node *node, const struct devnet_frame *frame)
     node->chain_height = frame->committed.height;
     if (follow(node) != 0)
         return -1;
-    look_around(node);
-    return 0;
+    return look_around(node);
 }
 
 static int on_mail(zloop_t *loop, zsock_t *socket, void *context)
@@ -566,7 +583,8 @@ static int on_tick(zloop_t *loop, int timer, void *context)
     if (!node->up && follow(node) != 0) /* its last words may be in the log only */
         return -1;
     devnet_pool_tick(node->pool, now_ms);
-    look_around(node);
+    if (look_around(node) != 0)
+        return -1;
     if (++node->ticks % (DEVNET_HELLO_MS / TICK_MS) == 0)
         send_hello(node);
     return 0;
@@ -631,6 +649,7 @@ static bool begin(struct node *node, struct fault *fault)
         !open_data(node, fault) || !open_ledger(node, fault))
         return false;
     node->rpc.peers = node_peers_read(node->dir, start->home);
+    node->check = node_signer_check_read(start->home);
     node->rpc.halt = node_halt_read(start, node->signer.height);
     node->ledger->refuses_after = node->rpc.halt.last_block;
     node->socket = devnet_wire_open(node->dir->socket, false, fault);
