@@ -121,6 +121,7 @@ class Run:
     last_block: int = 0  # that it has executed
     chain: str = FIRST_CHAIN  # on which it has come to run
     serves_at: float = FOREVER  # when it has opened its RPC
+    votes_at: float = FOREVER  # when it has caught up, and joined the consensus
     failed_at: float = FOREVER  # when its consensus has failed on a full disk; it keeps answering
 
 
@@ -292,6 +293,9 @@ class History:
     agent_runs: list[Period] = field(default_factory=list)
     # in which a spare has run with the validator's key
     shifts: list[Period] = field(default_factory=list)
+    # from an `unpause` until the end of a spare that has signed for ten blocks and more
+    unpauses_next_to_spare: list[Period] = field(default_factory=list)
+    checks_left_behind: list[float] = field(default_factory=list)  # when that was seen
     # in which the node was cut off, frozen or broken
     outages: list[Period] = field(default_factory=list)
     recurrences: list[Recurrence] = field(default_factory=list)
