@@ -65,7 +65,7 @@ static enum diagnosis_level rate_row(const struct diagnosis_facts *facts, enum s
     bool is_hindered = facts->need != NEEDS_NOTHING || facts->defect != DEFECT_NONE;
     bool is_overdue = facts->activity == ACTIVITY_UNSEEN ? facts->unchanged_ms >= LONG_MS
                                                          : waited_ms >= PATIENCE_MS;
-    if (facts->risks_jail)
+    if (facts->risks_jail || facts->way_back == RETURN_OVERDUE)
         return DIAGNOSIS_CRITICAL;
     if (row == SITUATION_WORKING || (row == SITUATION_UNMANAGED && !is_hindered))
         return lasted_ms >= LONG_MS ? DIAGNOSIS_WARNING : DIAGNOSIS_INFO;
@@ -75,6 +75,11 @@ static enum diagnosis_level rate_row(const struct diagnosis_facts *facts, enum s
 }
 
 /* --- the next step --- */
+
+static bool is_return_held(const struct diagnosis_facts *facts)
+{
+    return facts->way_back == RETURN_HELD || facts->way_back == RETURN_OVERDUE;
+}
 
 /* Data from after the height exist only if the chain continues. KIRA's return needs this node's own
  * data, so they are not replaced before the upgrade is final. */
@@ -100,7 +105,7 @@ static enum diagnosis_advice advise_on_defect(const struct diagnosis_facts *fact
     if (defect == DEFECT_STATE && facts->way_back != RETURN_NEVER)
         defect = DEFECT_BINARY;
     bool is_shared = defect == DEFECT_BINARY && facts->course != COURSE_CONTINUES;
-    if (is_shared && facts->way_back == RETURN_HELD)
+    if (is_shared && is_return_held(facts))
         return ADVISE_FIX_OR_LOSE;
     if (is_shared && facts->way_back == RETURN_CALLED)
         return ADVISE_GIVE_UP;
@@ -149,6 +154,8 @@ static enum diagnosis_advice advise_while_waiting(const struct diagnosis_facts *
     if (row == SITUATION_TOO_FEW)
         return by_votes[facts->votes];
     bool is_stalled = facts->activity == ACTIVITY_READY && level == DIAGNOSIS_CRITICAL;
+    if (is_stalled && is_return_held(facts))
+        return ADVISE_FIX_OR_LOSE;
     return is_stalled && facts->way_back == RETURN_CALLED ? ADVISE_GIVE_UP : ADVISE_LOOK;
 }
 

@@ -156,9 +156,10 @@ enum halt_votes {
 enum halt_way_back {
     RETURN_NEVER, /* the upgrade is at a height */
     RETURN_UNCALLED,
-    RETURN_CALLED, /* other agents report a failure, and this host can still join them */
-    RETURN_HELD,   /* it would lose records, so the agent waits for a fix */
-    RETURN_OVER,   /* KIRA's upgrade is final */
+    RETURN_CALLED,  /* other agents report a failure, and this host can still join them */
+    RETURN_HELD,    /* it would lose records, so the agent waits for a fix */
+    RETURN_OVERDUE, /* the attempt has had its time, and only the consent to a loss is lacking */
+    RETURN_OVER,    /* KIRA's upgrade is final */
     RETURN_COUNT,
 };
 

@@ -145,6 +145,8 @@ struct ladder_policy {
     struct height reached; /* by the old version here, which can still catch up; or HEIGHT_NONE */
     /* The chain was seen to have records that a genesis would lose. */
     bool has_unexported_records;
+    /* A genesis would lose funds, or that is not known, and the operator has not accepted it. */
+    bool guards_funds;
 };
 
 struct ladder_policy ladder_policy_default(void);
@@ -319,6 +321,13 @@ struct instant ladder_patience(const struct ladder *ladder);
 /* Returns whether the node was launched on the data of the halt, and the next attempt would lose
  * records. Its exits are then no reason to report STALLED before the enrolment time is over. */
 bool ladder_awaits_fix(const struct ladder *ladder);
+/* Returns whether the present or coming attempt has the data of the halt, and leaving it can lose
+ * funds. Then only the operator's give-up makes this validator report STALLED. It still reports
+ * BARRED, and follows the others. */
+bool ladder_awaits_consent(const struct ladder *ladder);
+/* Returns when the agent would report STALLED if it had that consent, which can be in the past.
+ * Returns INSTANT_NEVER unless it awaits one. */
+struct instant ladder_held_patience(const struct ladder *ladder);
 
 const struct ladder_memory *ladder_memory(const struct ladder *ladder);
 /* Returns whether a memory that was read from a journal could have been written by

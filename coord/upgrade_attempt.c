@@ -347,8 +347,12 @@ static void update_stalled_claim(struct attempt_step *c)
 {
     struct ladder_memory *m = c->m;
     bool may = rules_may_stall(c->l) && m->state != LADDER_STOPPING && m->state != LADDER_FAILED;
-    bool due = m->given_up || m->state == LADDER_BARRED || rules_hindered(c) ||
-               has_version_failed(c->l) || c->event->now.ms >= rules_patience(c->l).ms;
+    bool has_failed = rules_hindered(c) || has_version_failed(c->l) ||
+                      c->event->now.ms >= rules_patience(c->l).ms;
+    bool due =
+        m->given_up || m->state == LADDER_BARRED || (has_failed && !ladder_awaits_consent(c->l));
+    if (may && has_failed && !due && !m->stalled)
+        attempt_say_once(c, LINE_GUARDS_FUNDS, m->attempt, 0);
     if (!m->stalled && may && due) {
         m->stalled = c->dirty = c->tell = true;
         attempt_say(c, LINE_STALLED, m->attempt, (int64_t)m->seen.n, 0);

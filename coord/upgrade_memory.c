@@ -90,8 +90,14 @@ static void keep_earliest_deadline(struct instant *best, struct instant now, str
 
 struct instant ladder_patience(const struct ladder *ladder)
 {
-    return !ladder->memory.stalled && rules_may_stall(ladder) ? rules_patience(ladder)
-                                                              : INSTANT_NEVER;
+    return !ladder->memory.stalled && rules_may_stall(ladder) && !ladder_awaits_consent(ladder)
+               ? rules_patience(ladder)
+               : INSTANT_NEVER;
+}
+
+struct instant ladder_held_patience(const struct ladder *ladder)
+{
+    return ladder_awaits_consent(ladder) ? rules_patience(ladder) : INSTANT_NEVER;
 }
 
 struct instant ladder_deadline(const struct ladder *ladder)
@@ -104,5 +110,6 @@ struct instant ladder_deadline(const struct ladder *ladder)
     if (m->state == LADDER_HALTED || m->state == LADDER_AGREEING)
         keep_earliest_deadline(&best, now, instant_after(m->since, policy->agree_ms));
     keep_earliest_deadline(&best, now, ladder_patience(ladder));
+    keep_earliest_deadline(&best, now, ladder_held_patience(ladder));
     return best;
 }

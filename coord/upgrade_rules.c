@@ -131,11 +131,24 @@ bool rules_joins_halt(const struct attempt_step *c)
            !roll_two_thirds(c->roll, c->roll->total - roll_power(c->roll, same));
 }
 
-bool ladder_awaits_fix(const struct ladder *l)
+/* Returns whether this attempt has the data of the halt, and the next one only a genesis. */
+static bool is_last_with_data(const struct ladder *l)
 {
     const struct ladder_memory *m = &l->memory;
-    return l->policy->has_unexported_records && is_started(m) && ladder_here(l).form == FORM_DATA &&
+    return ladder_here(l).form == FORM_DATA &&
            ladder_rung(m->plan.kind, m->last, l->policy->trial, m->attempt + 1).form != FORM_DATA;
+}
+
+bool ladder_awaits_fix(const struct ladder *l)
+{
+    return l->policy->has_unexported_records && is_started(&l->memory) && is_last_with_data(l);
+}
+
+bool ladder_awaits_consent(const struct ladder *l)
+{
+    const struct ladder_memory *m = &l->memory;
+    bool can_call = !m->begun || (rules_may_stall(l) && !m->stalled);
+    return l->policy->guards_funds && !l->policy->is_follower && can_call && is_last_with_data(l);
 }
 
 bool rules_may_stall(const struct ladder *l)

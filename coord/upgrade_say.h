@@ -95,7 +95,10 @@
     X(LINE_WAIT_FOLLOWER, BROKEN,                                                                  \
       "this node gets no blocks in attempt $1: if the validators have returned to the old "        \
       "version, `stagger upgrade give-up` follows them; if they make blocks with the new one, "    \
-      "`stagger upgrade retry` starts it again")
+      "`stagger upgrade retry` starts it again")                                                   \
+    X(LINE_GUARDS_FUNDS, BROKEN,                                                                   \
+      "attempt $1 makes no blocks, and a return can lose funds: provide a fixed binary, or "       \
+      "accept the loss with `stagger upgrade go --accept-loss`")
 
 enum ladder_line {
 #define LINE(name, level, text) name,

@@ -105,7 +105,7 @@ static json_t *take_upgrade_order(struct agent *agent, struct control_client *cl
     const char *word = agent_upgrade_words[request->upgrade];
     carry_out_urgent_request(agent);
     if (!settings_chain(agent->settings)->plans_have_time ||
-        (strcmp(word, "go") != 0 && strcmp(word, "retry") != 0))
+        (strcmp(word, "go") != 0 && strcmp(word, "accept-loss") != 0 && strcmp(word, "retry") != 0))
         return upgrade_command(agent, word);
     json_decref(upgrade_command(agent, "repeat-test"));
     keep_until_facts_are_read(agent, client, request);

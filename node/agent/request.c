@@ -59,8 +59,8 @@ static bool take_target(const json_t *value, const struct key *key, void *out, s
 static const char *const goals[] = {
     [GOAL_OUT] = "out", [GOAL_BACK] = "back", [GOAL_DONE] = "done", [GOAL_IDLE] = "idle", NULL};
 static const char *const choices[] = {[CHOICE_RESTORE] = "restore", [CHOICE_RESET] = "reset", NULL};
-const char *const agent_upgrade_words[] = {NULL,    "go",     "give-up",          "retry",
-                                           "trust", "cancel", "repeat-rehearsal", NULL};
+const char *const agent_upgrade_words[] = {
+    NULL, "go", "give-up", "retry", "trust", "cancel", "repeat-rehearsal", "accept-loss", NULL};
 
 /* Its number among the words, from 1. */
 static bool take_word(const json_t *value, const struct key *key, void *out, struct fault *fault)

@@ -65,6 +65,12 @@ static uint32_t find_module(const char *name)
     return 0;
 }
 
+bool unexported_holds_funds(uint32_t set)
+{
+    return (set & (find_module("layer2") | find_module("collectives") | find_module("custody") |
+                   find_module("bridge"))) != 0;
+}
+
 /* --- asking a node --- */
 
 /* Builds the next question that can still show something, from `*number` on, and sets `*number` to

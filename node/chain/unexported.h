@@ -29,6 +29,9 @@ struct unexported {
 /* Adds the open proposals to what was found, if one would still be open at a halt at this time. */
 void unexported_note_halt(struct unexported *result, int64_t halt_s);
 
+/* Returns whether the set has records on which someone's funds depend, such as bonds. */
+bool unexported_holds_funds(uint32_t set);
+
 /* Asks the chain's best node. It calls `done` once, and never from within this call. */
 typedef void unexported_handler(void *owner, struct unexported result);
 void unexported_ask(struct chain *chain, unexported_handler *done, void *owner);

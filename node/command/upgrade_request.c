@@ -21,7 +21,7 @@
 #define ASKING_MS 4000 /* for which `go` waits until the agent has read the latest votes */
 #define AGAIN_MS 400
 
-enum { STATUS = 1, ORDER = 2 };
+enum { STATUS = 1, ORDER = 2, GO = 4 };
 
 struct nodes {
     const char *urls[RPC_ENDPOINTS_MAX]; /* borrowed from the command line */
@@ -29,7 +29,7 @@ struct nodes {
 };
 
 struct arguments {
-    bool json, watch;
+    bool json, watch, accepts_loss;
     struct nodes nodes; /* to be asked instead of an agent */
     char *last;         /* what was shown; owned */
     int status;         /* to exit with, after asking nodes */
@@ -364,7 +364,8 @@ static int run_upgrade_request(struct command_call *call)
         request = json_pack("{s:s, s:o*}", "command", "status", "watch",
                             args->watch ? json_true() : NULL);
     else
-        request = json_pack("{s:s, s:s}", "command", "upgrade", "do", word);
+        request = json_pack("{s:s, s:s}", "command", "upgrade", "do",
+                            args->accepts_loss ? "accept-loss" : word);
     enum command_status ended = talk_until_answered(talk, request);
     if (status && ended == COMMAND_NO_NETWORK)
         stderr_say(name, "note: to ask a node instead of an agent, pass --node URL");
@@ -394,6 +395,10 @@ static const struct command_option options[] = {
      .at = offsetof(struct arguments, json)},
     {"watch", NULL, "keep running, and show what changes", offsetof(struct arguments, watch),
      .only = STATUS},
+    {"accept-loss", NULL,
+     "KIRA: let the agent call for a return from this switch even if that loses funds, such as "
+     "the bonds of dApps",
+     offsetof(struct arguments, accepts_loss), .only = GO},
     {"node", "URL",
      "ask this node's RPC instead of an agent; can be passed several times, "
      "and the one that tells most counts",
@@ -425,7 +430,7 @@ const struct command upgrade_go = {
     "Needed once for each upgrade if upgrade.mode is ask. On other\n"
     "chains too, it confirms that the node has halted at an agreed height, if the status asks for\n"
     "that.",
-    run_upgrade_request, &order, .bit = ORDER};
+    run_upgrade_request, &order, .bit = GO};
 
 const struct command upgrade_cancel = {
     "upgrade cancel",
@@ -438,7 +443,8 @@ const struct command upgrade_give_up = {
     "upgrade give-up",
     "KIRA: reports that this attempt makes no blocks. "
     "When validators with more than two thirds of\n"
-    "the voting power report that, all abandon it and return to the old version.",
+    "the voting power report that, all abandon it and return to the old version. It accepts what\n"
+    "that return loses.",
     run_upgrade_request, &order, .bit = ORDER};
 
 const struct command upgrade_retry = {

@@ -169,6 +169,11 @@ static json_t *add_missing_fallback(const struct report_power *power, json_t *ro
         return row_add(rows, "fallback", ROW_OPEN, "none",
                        "the return has failed its rehearsal on %" PRId64 " of the hosts",
                        power->failed_returns);
+    if (power->unaccepted_losses > 0)
+        return row_add(rows, "fallback", ROW_OPEN, "none",
+                       "a return can lose funds, which %" PRId64
+                       " of the validators have not accepted",
+                       power->unaccepted_losses);
     if (power->remote_signers > 0)
         return row_add(rows, "fallback", ROW_OPEN, "none",
                        "a remote signer makes %" PRId64 " of the validators return by hand",
@@ -214,6 +219,9 @@ static void add_fallback_row(const struct checklist_facts *facts, json_t *rows)
         row = spare < 0 ? add_missing_fallback(power, rows)
                         : add_possible_fallback(upgrade, spare, rows);
     }
+    if (row && upgrade->ladder.awaits_consent)
+        row_add_detail(row, "this host does not count until you accept the loss: `stagger upgrade "
+                            "go --accept-loss`");
     if (row && *checksums->named && !checksums->agrees)
         row_add_detail(row, "%s", checksums->text);
 }

@@ -142,7 +142,7 @@ static void report_signing_state(struct halt *halt)
     dispatch_event(halt, event);
 }
 
-/* Sets the policy for this node's role. The wait for the others' reports grows by the stalls in it,
+/* Sets the policy for this node's role, and for what a return would lose. The wait for the others' reports grows by the stalls in it,
  * since the agent has heard no one during those. */
 static void adapt_policy(struct halt *halt)
 {
@@ -152,6 +152,7 @@ static void adapt_policy(struct halt *halt)
     const struct instant now = agent_clock(halt->agent);
     const int64_t waited_ms = since.ms > 0 && since.ms < now.ms ? now.ms - since.ms : 0;
     const int64_t began_ms = zclock_mono() - waited_ms;
+    loss_update_policy(halt);
     halt->policy.is_follower = agent_is_follower(halt->agent);
     halt->policy.has_version = ready_get_state(halt->program->ready) == READY_OK;
     halt->policy.agree_ms =

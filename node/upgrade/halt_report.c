@@ -11,6 +11,7 @@
 #include "node/runtime/rollback.h"
 #include "node/upgrade/binary_groups.h"
 #include "node/upgrade/internal.h"
+#include "node/upgrade/loss.h"
 #include "node/upgrade/missed_fork.h"
 #include "node/upgrade/readiness.h"
 #include "coord/upgrade_say.h"
@@ -148,14 +149,14 @@ static unsigned explain_own_return(const struct halt *halt)
     const struct rehearsal rehearsal = rehearse_get_results(halt);
     if (halt->remote)
         return STATEMENT_NO_RETURN;
-    return rehearsal_get_fallback(&rehearsal)->state == REHEARSAL_FAILED
-               ? STATEMENT_NO_RETURN | STATEMENT_RETURN_FAILED
-               : 0;
+    if (rehearsal_get_fallback(&rehearsal)->state == REHEARSAL_FAILED)
+        return STATEMENT_NO_RETURN | STATEMENT_RETURN_FAILED;
+    return loss_awaits_consent(halt->agent) ? STATEMENT_NO_RETURN : 0;
 }
 
 /* The voting power of the hosts that can return, and of those that have said that they cannot. */
 struct return_power {
-    int64_t able, remote_signers, failed_rehearsals;
+    int64_t able, remote_signers, failed_rehearsals, unaccepted_losses;
 };
 
 /* Sums that power. Once enough hosts are ready for the upgrade to begin, the others no longer
@@ -178,6 +179,9 @@ static struct return_power sum_return_power(const struct halt *halt,
         sums.able -= halt->voters.voices[i].power;
         if (missing & STATEMENT_RETURN_FAILED)
             sums.failed_rehearsals += halt->voters.voices[i].power;
+        else if (readiness_read_note(halt->agent, halt->voters.voters[i].validator).marks &
+                 HOST_GUARDS_FUNDS)
+            sums.unaccepted_losses += halt->voters.voices[i].power;
         else
             sums.remote_signers += halt->voters.voices[i].power;
     }
@@ -431,6 +435,11 @@ static void describe_return(const struct halt *halt, const struct report_power *
                  "if the upgrade fails, the agents cannot bring the network back: the return has "
                  "failed its rehearsal on %" PRId64 " of the hosts",
                  bound.failed_rehearsals);
+    else if (bound.unaccepted_losses > 0 && able < count->needed)
+        snprintf(text, size,
+                 "if the upgrade fails, the agents cannot bring the network back: that can lose "
+                 "funds, which %" PRId64 " of the validators have not accepted",
+                 bound.unaccepted_losses);
     else if (bound.remote_signers > 0 && able < count->needed)
         snprintf(text, size,
                  "if the upgrade fails, the agents cannot bring the network back: a remote signer "
@@ -542,6 +551,8 @@ static void fill_attempt(const struct halt *halt, struct report_ladder *ladder)
     ladder->power.returning = bound.able;
     ladder->power.remote_signers = bound.remote_signers;
     ladder->power.failed_returns = bound.failed_rehearsals;
+    ladder->power.unaccepted_losses = bound.unaccepted_losses;
+    ladder->awaits_consent = loss_awaits_consent(halt->agent);
     ladder->missing = list_awaited_voters(halt);
     if (m->state >= LADDER_AGREEING && m->state != LADDER_PROVEN && attempt.form != FORM_DATA) {
         hex_encode_upper(m->genesis, HASH_SIZE, ladder->genesis);

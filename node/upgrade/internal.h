@@ -459,6 +459,7 @@ struct upgrade_loss {
     uint64_t proposal; /* for which the node was last asked */
     int64_t again_ms;  /* zclock_mono(), as is the next */
     bool is_asking;
+    bool was_due; /* the plan's time had come when the node was last asked */
     /* The latest export: its start, its version, the modules that had records, its last line. */
     struct errand *errand;
     int64_t exported_ms;
@@ -467,9 +468,15 @@ struct upgrade_loss {
     char line[ERRAND_LINE_MAX];
 };
 
-/* Asks for the records that a coming halt can lose, and tells the ladder's policy. */
+/* Asks for the records that a coming halt can lose. */
 void loss_poll(struct agent *agent);
-/* Records what a final attempt has lost, and protects the data of the halt. It can be repeated. */
+/* Tells the ladder's policy what a return would lose, and whether that is accepted. */
+void loss_update_policy(struct halt *halt);
+/* Saves that the operator accepts the loss of the present upgrade, and that of `proposal` unless it
+ * is NULL. */
+MUST_CHECK bool loss_accept(struct agent *agent, const struct query_plan *proposal,
+                            struct fault *fault);
+/* Records what a final attempt has lost. It can be repeated. */
 void loss_record_if_final(struct halt *halt);
 void loss_close(struct upgrade_loss *loss);
 

@@ -14,12 +14,25 @@
 #define ASK_MIN_MS 5000
 #define ASK_MAX_MS 600000
 #define ASK_AGAIN_MS 60000 /* after a failure, and while the chain has halted */
+#define ASK_LAST_MS 500    /* after the plan's time, when a last block still takes transactions */
+#define EARLY_MS (2 * ASK_MAX_MS) /* an answer from so long before the halt does not hold for it */
 #define EXPORT_MS (INT64_C(6) * 3600 * 1000)
 #define EXPORT_LAST_MS 30000    /* before the halt: no export is begun later */
 #define EXPORT_AWAITED_MS 20000 /* for so long, the warning waits for the export */
 #define EXITS_MIN 2             /* one exit can be a kill */
 
 /* --- what is at stake --- */
+
+/* Returns the plan with a halt that is scheduled, or else one that is proposed, or NULL. */
+static const struct query_plan *find_halting_plan(const struct chain_facts *facts)
+{
+    if (plan_get_method(&facts->next) == METHOD_HALT)
+        return &facts->next;
+    for (uint32_t i = 0; i < facts->ballot_count; i++)
+        if (!facts->ballots[i].scheduled && plan_get_method(&facts->ballots[i].plan) == METHOD_HALT)
+            return &facts->ballots[i].plan;
+    return NULL;
+}
 
 uint32_t loss_read_exported(const struct plan_notes *notes, const char *version)
 {
@@ -29,18 +42,21 @@ uint32_t loss_read_exported(const struct plan_notes *notes, const char *version)
                : 0;
 }
 
-static struct unexported read_stake(const struct plan_notes *notes)
+/* What was found stays at stake. That there is no more is known only from a recent answer. */
+static struct unexported read_stake(const struct agent *agent)
 {
+    const struct plan_notes *notes = &agent->upgrade->notes;
     const json_t *records = plan_notes_get(notes, "records");
     uint32_t found = unexported_from_json(json_object_get(records, "modules"));
     const json_t *exported = json_object_get(plan_notes_get(notes, "export"), "modules");
+    bool is_outdated = in_bool(records, "early") && !loss_is_halt_ahead(agent);
     return (struct unexported){.found = found & ~unexported_from_json(exported),
-                               .is_complete = in_bool(records, "known")};
+                               .is_complete = in_bool(records, "known") && !is_outdated};
 }
 
 uint32_t loss_find_at_stake(const struct agent *agent)
 {
-    return read_stake(&agent->upgrade->notes).found;
+    return read_stake(agent).found;
 }
 
 bool loss_is_halt_ahead(const struct agent *agent)
@@ -49,15 +65,98 @@ bool loss_is_halt_ahead(const struct agent *agent)
            in_number(plan_notes_get(&agent->upgrade->notes, "records"), "time");
 }
 
+/* --- the operator's consent --- */
+
+static bool is_loss_accepted(const struct agent *agent, const uint8_t id[HASH_SIZE])
+{
+    char plan[HEX_TEXT(HASH_SIZE)];
+    hex_encode(id, HASH_SIZE, plan);
+    return in_bool(plan_notes_get(&agent->upgrade->notes, "accepted"), plan);
+}
+
+static void add_accepted_plan(json_t *plans, const uint8_t id[HASH_SIZE])
+{
+    char plan[HEX_TEXT(HASH_SIZE)];
+    hex_encode(id, HASH_SIZE, plan);
+    json_set(plans, plan, json_true());
+}
+
+bool loss_accept(struct agent *agent, const struct query_plan *proposal, struct fault *fault)
+{
+    struct upgrade *upgrade = agent->upgrade;
+    json_t *before = json_deep_copy(plan_notes_get(&upgrade->notes, "accepted"));
+    json_t *plans = before ? json_copy(before) : json_object();
+    uint8_t id[HASH_SIZE];
+    if (halt_is_active(&upgrade->halt))
+        add_accepted_plan(plans, upgrade->halt.core.memory.plan.id);
+    if (proposal) {
+        plan_compute_id(proposal, id);
+        add_accepted_plan(plans, id);
+    }
+    if (!plan_notes_put(&upgrade->notes, "accepted", plans, fault)) {
+        plan_notes_put(&upgrade->notes, "accepted", before, NULL); /* it must not count */
+        return false;
+    }
+    json_decref(before);
+    loss_update_policy(&upgrade->halt);
+    return true;
+}
+
+static bool are_funds_safe(struct unexported stake)
+{
+    return stake.is_complete && !unexported_holds_funds(stake.found);
+}
+
+/* Before its first event after a start, the ladder's plan is only in what the journal has kept. */
+void loss_update_policy(struct halt *halt)
+{
+    const struct agent *agent = halt->agent;
+    const struct ladder_plan *plan =
+        halt->core.memory.state != LADDER_NONE ? &halt->core.memory.plan : &halt->kept.memory.plan;
+    const struct unexported stake = read_stake(agent);
+    bool is_of_plan = in_number(plan_notes_get(&agent->upgrade->notes, "records"), "time") ==
+                      plan->time.ms / 1000;
+    halt->policy.has_unexported_records = stake.found != 0;
+    halt->policy.guards_funds =
+        !(is_of_plan && are_funds_safe(stake)) && !is_loss_accepted(agent, plan->id);
+}
+
+bool loss_awaits_consent(const struct agent *agent)
+{
+    const struct halt *halt = &agent->upgrade->halt;
+    return halt_is_active(halt) && !halt->remote && ladder_awaits_consent(&halt->core);
+}
+
+/* Returns the same of a switch that is only proposed, which the operator can confirm already. */
+static bool will_await_consent(const struct agent *agent)
+{
+    const struct halt *halt = &agent->upgrade->halt;
+    const struct query_plan *plan =
+        halt->begun && !halt_is_active(halt) ? find_halting_plan(agent_facts(agent)) : NULL;
+    uint8_t id[HASH_SIZE];
+    if (!plan || !plan->instate || agent_is_follower(agent) || are_funds_safe(read_stake(agent)))
+        return false;
+    plan_compute_id(plan, id);
+    return !is_loss_accepted(agent, id);
+}
+
+/* --- what is shown --- */
+
 json_t *loss_describe_coming(const struct agent *agent)
 {
     const struct upgrade *upgrade = agent->upgrade;
     const json_t *records = upgrade ? plan_notes_get(&upgrade->notes, "records") : NULL;
     if (!records || (agent->instance.suspended && upgrade->halt.core.memory.state == LADDER_PROVEN))
         return json_null();
-    json_t *loss = unexported_describe(read_stake(&upgrade->notes), in_bool(records, "fork"));
-    if (json_is_object(loss))
-        json_set(loss, "name", json_text(in_text(records, "name")));
+    json_t *loss = unexported_describe(read_stake(agent), in_bool(records, "fork"));
+    if (!json_is_object(loss))
+        return loss;
+    json_set(loss, "name", json_text(in_text(records, "name")));
+    if (loss_awaits_consent(agent) || will_await_consent(agent))
+        json_set(loss, "text",
+                 json_sprintf("%s; this agent calls for no return unless you accept that with "
+                              "`stagger upgrade go --accept-loss`",
+                              in_text(loss, "text")));
     return loss;
 }
 
@@ -70,15 +169,28 @@ bool loss_awaits_export(const struct agent *agent)
 
 /* If a third of the validators have later blocks, the fault is this host's, and no return is
  * near. */
-bool loss_is_return_held(const struct agent *agent)
+static bool is_return_near(const struct halt *halt)
 {
-    const struct halt *halt = &agent->upgrade->halt;
     const struct ladder_memory *m = &halt->core.memory;
     const struct roll_question ahead = {ROLL_SEEN, m->attempt, height_after(m->seen, 1), NULL,
                                         halt->voters.self};
-    return halt->begun && ladder_awaits_fix(&halt->core) && m->ends >= EXITS_MIN &&
-           ladder_patience(&halt->core).ms != INSTANT_NEVER.ms && !agent_is_follower(agent) &&
+    return halt->begun && !agent_is_follower(halt->agent) &&
            !roll_third(&halt->voters.roll, roll_power(&halt->voters.roll, ahead));
+}
+
+bool loss_is_return_held(const struct agent *agent)
+{
+    const struct halt *halt = &agent->upgrade->halt;
+    bool is_held =
+        (ladder_awaits_fix(&halt->core) && ladder_patience(&halt->core).ms != INSTANT_NEVER.ms) ||
+        ladder_held_patience(&halt->core).ms != INSTANT_NEVER.ms;
+    return is_return_near(halt) && is_held && halt->core.memory.ends >= EXITS_MIN;
+}
+
+bool loss_is_return_overdue(const struct agent *agent)
+{
+    const struct halt *halt = &agent->upgrade->halt;
+    return is_return_near(halt) && agent_clock(agent).ms >= ladder_held_patience(&halt->core).ms;
 }
 
 /* --- whether the running version exports those records --- */
@@ -145,22 +257,13 @@ static void export_if_due(struct agent *agent, int64_t left_ms)
 
 /* --- which records the chain has --- */
 
-/* Returns the plan with a halt that is scheduled, or else one that is proposed, or NULL. */
-static const struct query_plan *find_halting_plan(const struct chain_facts *facts)
-{
-    if (plan_get_method(&facts->next) == METHOD_HALT)
-        return &facts->next;
-    for (uint32_t i = 0; i < facts->ballot_count; i++)
-        if (!facts->ballots[i].scheduled && plan_get_method(&facts->ballots[i].plan) == METHOD_HALT)
-            return &facts->ballots[i].plan;
-    return NULL;
-}
-
 /* Returns the pause until the next question. It shrinks towards the halt, so that late records are
  * seen too. */
 static int64_t choose_pause_ms(int64_t left_ms, bool is_complete)
 {
     int64_t most_ms = is_complete && left_ms > 0 ? ASK_MAX_MS : ASK_AGAIN_MS;
+    if (left_ms <= 0 && left_ms > -ASK_AGAIN_MS)
+        return ASK_LAST_MS;
     if (left_ms <= 0 || left_ms / 2 > most_ms)
         return most_ms;
     return left_ms > ASK_MIN_MS ? left_ms / 2 : left_ms;
@@ -179,14 +282,17 @@ static void on_records_found(void *owner, struct unexported result)
     int64_t left_ms = instant_since(chain_upgrade_time(plan), upgrade_now(agent));
     upgrade->loss.again_ms = zclock_mono() + choose_pause_ms(left_ms, result.is_complete);
     unexported_note_halt(&result, plan->upgrade_time_s);
+    bool is_early = left_ms > EARLY_MS;
     if (!result.is_complete) {
+        is_early = in_bool(before, "early");
         result.found |= unexported_from_json(json_object_get(before, "modules"));
         result.is_complete = in_bool(before, "known");
     }
     plan_notes_put(&upgrade->notes, "records",
-                   json_pack("{s:o, s:I, s:b, s:o, s:b}", "name", json_text(plan->name), "time",
-                             (json_int_t)plan->upgrade_time_s, "fork", !plan->instate, "modules",
-                             unexported_to_json(result.found), "known", result.is_complete),
+                   json_pack("{s:o, s:I, s:b, s:o, s:b, s:b}", "name", json_text(plan->name),
+                             "time", (json_int_t)plan->upgrade_time_s, "fork", !plan->instate,
+                             "modules", unexported_to_json(result.found), "known",
+                             result.is_complete, "early", is_early),
                    NULL);
     export_if_due(agent, left_ms);
     agent_changed(agent);
@@ -206,10 +312,13 @@ static void follow_coming_plan(struct agent *agent)
             plan_notes_put(&upgrade->notes, "records", NULL, NULL);
         return;
     }
-    export_if_due(agent, instant_since(chain_upgrade_time(plan), upgrade_now(agent)));
-    if (upgrade->loss.is_asking ||
-        (upgrade->loss.proposal == plan->proposal && zclock_mono() < upgrade->loss.again_ms))
+    int64_t left_ms = instant_since(chain_upgrade_time(plan), upgrade_now(agent));
+    export_if_due(agent, left_ms);
+    bool is_same =
+        upgrade->loss.proposal == plan->proposal && upgrade->loss.was_due == (left_ms <= 0);
+    if (upgrade->loss.is_asking || (is_same && zclock_mono() < upgrade->loss.again_ms))
         return;
+    upgrade->loss.was_due = left_ms <= 0;
     upgrade->loss.is_asking = true;
     upgrade->loss.proposal = plan->proposal;
     unexported_ask(agent->chain, on_records_found, agent);
@@ -249,7 +358,7 @@ void loss_record_if_final(struct halt *halt)
     if (m->state != LADDER_PROVEN || halt_get_attempt(halt).form == FORM_DATA)
         return;
     hex_encode(m->plan.id, HASH_SIZE, plan);
-    struct unexported stake = read_stake(notes);
+    struct unexported stake = read_stake(halt->agent);
     stake.found &= ~attempt_read_exported(halt->home, plan, m->attempt);
     if (stake.found == 0 && stake.is_complete)
         return;
@@ -304,7 +413,6 @@ void loss_poll(struct agent *agent)
     struct upgrade *upgrade = agent->upgrade;
     if (agent->turn.started && !agent->instance.suspended && agent_facts(agent)->plan_at.known)
         follow_coming_plan(agent);
-    upgrade->halt.policy.has_unexported_records = loss_find_at_stake(agent) != 0;
     if (*upgrade->halt.home)
         follow_kept_data(&upgrade->notes, upgrade->halt.home);
 }

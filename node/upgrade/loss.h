@@ -3,8 +3,9 @@
  *
  *     the node's stores --> "records" --+--> at stake --> a warning; the ladder waits for a fix
  *     an export ----------> "export" ---+        +------> "lost", once a genesis is final
+ *     the operator -------> "accepted" ---------> without it, no return that can lose funds
  *
- * Those three are notes (notes.h), since no node can be asked during an attempt. */
+ * Those four are notes (notes.h), since no node can be asked during an attempt. */
 #ifndef STAGGER_NODE_UPGRADE_LOSS_H
 #define STAGGER_NODE_UPGRADE_LOSS_H
 
@@ -45,5 +46,12 @@ const char *loss_describe_present(const struct agent *agent);
 /* Returns whether the new version keeps exiting, and only the loss keeps this agent from giving it
  * up. */
 bool loss_is_return_held(const struct agent *agent);
+
+/* Returns whether this agent would call for a return only after its operator has accepted the
+ * loss. It is false for a host that cannot return by itself in any case. */
+bool loss_awaits_consent(const struct agent *agent);
+
+/* Returns whether the attempt has had all its time, and nothing but that consent is lacking. */
+bool loss_is_return_overdue(const struct agent *agent);
 
 #endif

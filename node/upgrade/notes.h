@@ -8,6 +8,7 @@
  *     installed   a rolling plan whose version was installed                   rolling_installed.c
  *     tagged      the image that has the tag of the scheduled plan             prepared_image.c
  *     halt        since when a halt and its situation have lasted             situation_watch.c
+ *     accepted    the plans whose loss the operator has accepted               loss.c
  *     records, export, lost   what an export loses, and has lost               loss.c */
 #ifndef STAGGER_NODE_UPGRADE_NOTES_H
 #define STAGGER_NODE_UPGRADE_NOTES_H

@@ -5,6 +5,7 @@
 #include "node/guard/guard.h"
 #include "node/guard/health.h"
 #include "node/upgrade/internal.h"
+#include "node/upgrade/loss.h"
 #include "node/upgrade/readiness.h"
 
 #define TRYING_MS (INT64_C(15) * 60 * 1000) /* after so long, a person should look */
@@ -84,6 +85,8 @@ struct host_note own_note_build_for_halt(const struct agent *agent)
         note = make_note(agent, is_trying_for_halt(halt),
                          rehearse_get_results(halt).parts[REHEARSAL_NEW_VERSION].state ==
                              REHEARSAL_PASSED);
+    if (is_halt_ahead(agent) && loss_awaits_consent(agent))
+        note.marks |= HOST_GUARDS_FUNDS;
     const char *release = rehearse_get_release(halt);
     host_note_set_release(&note, release ? release : "");
     return note;

@@ -85,7 +85,7 @@ struct report_power {
     /* These are of the present attempt, and of the genesis that this node has. */
     int64_t halted, genesis, launched, enrolled;
     /* The power that can return to the old version, and why other power cannot. */
-    int64_t returning, remote_signers, failed_returns;
+    int64_t returning, remote_signers, failed_returns, unaccepted_losses;
 };
 
 struct report_ladder {
@@ -98,6 +98,7 @@ struct report_ladder {
     char genesis[HEX_TEXT(HASH_SIZE)], genesis_file[HEX_TEXT(HASH_SIZE)];
     char transactions[FAULT_MAX]; /* whether the node accepts them; "": as usual */
     bool has_remote_signer;
+    bool awaits_consent;              /* loss_awaits_consent() */
     char sha256[HEX_TEXT(HASH_SIZE)]; /* of the new binary, or "" */
     bool has_checksum, is_checked;    /* there is one for the binary; its download has matched it */
     struct rehearsal_text rehearsal_summary;

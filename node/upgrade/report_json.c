@@ -31,13 +31,15 @@ static json_t *write_list(json_t *list)
 
 static json_t *write_power(const struct report_power *power)
 {
-    return json_pack("{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I}", "total",
+    return json_pack("{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I}", "total",
                      (json_int_t)power->total, "needed", (json_int_t)power->needed, "agents",
                      (json_int_t)power->heard, "ready", (json_int_t)power->ready, "halted",
                      (json_int_t)power->halted, "genesis", (json_int_t)power->genesis, "launched",
                      (json_int_t)power->launched, "enrolled", (json_int_t)power->enrolled,
                      "remote_signers", (json_int_t)power->remote_signers, "failed_returns",
-                     (json_int_t)power->failed_returns, "returning", (json_int_t)power->returning);
+                     (json_int_t)power->failed_returns, "unaccepted_losses",
+                     (json_int_t)power->unaccepted_losses, "returning",
+                     (json_int_t)power->returning);
 }
 
 static json_t *write_checksums(const struct rollback_checksums *checksums)
@@ -62,6 +64,7 @@ static void add_ladder(const struct upgrade_report *report, json_t *object)
     json_set(object, "genesis", json_some(ladder->genesis));
     json_set(object, "genesis_sha256", json_some(ladder->genesis_file));
     json_set(object, "transactions", json_some(ladder->transactions));
+    json_set(object, "awaits_consent", json_boolean(ladder->awaits_consent));
     json_set(object, "remote_signer", json_boolean(ladder->has_remote_signer));
     json_set(object, "needs", json_some(report->needs));
     json_set(object, "sha256", json_some(ladder->sha256));

@@ -441,11 +441,13 @@ static enum halt_way_back find_way_back(const struct agent *agent,
                     m->state != LADDER_STOPPING && m->state != LADDER_FAILED;
     if (m->over)
         return RETURN_OVER;
+    if (loss_is_return_overdue(agent))
+        return RETURN_OVERDUE;
     if (loss_is_return_held(agent))
         return RETURN_HELD;
-    return can_join && roll_power(&halt->voters.roll, ask_others(halt, ROLL_STOPPED)) > 0
-               ? RETURN_CALLED
-               : RETURN_UNCALLED;
+    if (!can_join || roll_power(&halt->voters.roll, ask_others(halt, ROLL_STOPPED)) == 0)
+        return RETURN_UNCALLED;
+    return loss_awaits_consent(agent) ? RETURN_HELD : RETURN_CALLED;
 }
 
 /* --- KIRA's fork or switch: this host --- */

@@ -353,17 +353,31 @@ static struct advice advise_on_step(const struct wording *w)
                           *old_version_advise(w->agent, mend) ? mend : " shows what was tried", "");
 }
 
+#define ACCEPT_LOSS                                                                                \
+    "accept the loss with `stagger upgrade go --accept-loss` or `stagger upgrade give-up`"
+
+static const char *list_stake(const struct wording *w, char text[UNEXPORTED_TEXT_MAX])
+{
+    uint32_t stake = loss_find_at_stake(w->agent);
+    return stake != 0 ? unexported_list(stake, text)
+                      : "any bonds and custody, about which no node has answered at the halt";
+}
+
 static struct advice advise_fix_or_loss(const struct wording *w)
 {
     char records[UNEXPORTED_TEXT_MAX];
     struct advice advice =
         advise_binary(w, "a return would lose state, so provide a fixed binary: ");
     size_t used = strlen(advice.text);
-    text_fit(
-        advice.text + used, sizeof advice.text - used,
-        "; or accept the loss with `stagger upgrade give-up`; otherwise this agent gives up at "
-        "%s; at stake: %s",
-        report_get_deadline(w->report), unexported_list(loss_find_at_stake(w->agent), records));
+    if (loss_awaits_consent(w->agent))
+        text_fit(advice.text + used, sizeof advice.text - used,
+                 "; or " ACCEPT_LOSS "; this agent does not give up by itself; at stake: %s",
+                 list_stake(w, records));
+    else
+        text_fit(advice.text + used, sizeof advice.text - used,
+                 "; or accept the loss with `stagger upgrade give-up`; otherwise this agent gives "
+                 "up at %s; at stake: %s",
+                 report_get_deadline(w->report), list_stake(w, records));
     return advice;
 }
 
@@ -486,18 +500,24 @@ static struct advice advise_next_step(const struct wording *w)
 
 /* --- the sentence --- */
 
-/* Writes what only KIRA's attempts have: the way of a sentry, the wait after `give-up`, and that it
- * is too late to return. It writes "" while nothing is wrong yet. */
+/* Writes what only KIRA's attempts have: the way of a sentry, the wait after `give-up` or for the
+ * consent to a loss, and that it is too late to return. It writes "" while nothing is wrong yet. */
 static void describe_attempt_limits(const struct wording *w, char text[PART_MAX])
 {
     const struct halt_summary summary = halt_summarize(w->agent);
+    char records[UNEXPORTED_TEXT_MAX];
     uint32_t line = summary.wait.line;
     bool is_stuck = w->diagnosis.level == DIAGNOSIS_CRITICAL && w->facts->is_started;
     bool is_late = summary.is_past_return && w->facts->of.course != COURSE_CONTINUES;
     *text = '\0';
     if (!is_in_attempt(w))
         return;
-    if (is_stuck && is_late && summary.ladder->memory.blind)
+    if (w->facts->of.way_back == RETURN_OVERDUE && w->diagnosis.advice != ADVISE_FIX_OR_LOSE)
+        text_fit(text, PART_MAX,
+                 "its time is over, but this agent calls for no return unless you " ACCEPT_LOSS
+                 "; at stake: %s",
+                 list_stake(w, records));
+    else if (is_stuck && is_late && summary.ladder->memory.blind)
         text_fit(text, PART_MAX,
                  "with a remote signer, this host has to return by hand if the others do");
     else if (line == LINE_WAIT_GIVEN_UP || (is_stuck && (is_late || line == LINE_WAIT_FOLLOWER)))

@@ -153,7 +153,7 @@ static const struct query_plan *find_proposal_to_confirm(const struct agent *age
                : confirmed_find_proposal(agent);
 }
 
-/* Adds to the answer of `go` what the upgrade can lose, and returns the answer. */
+/* Adds to the answer of `go` or `give-up` what the upgrade can lose, and returns the answer. */
 static json_t *add_loss(const struct agent *agent, json_t *answer)
 {
     json_set(answer, "loss", loss_describe_coming(agent));
@@ -338,10 +338,30 @@ static json_t *answer_with_state(const struct agent *agent, const char *note)
     return answer;
 }
 
+/* Saves that the operator accepts the loss of whatever `go` confirms now. Returns NULL, or a
+ * refusal if that cannot be saved. */
+static json_t *accept_loss(struct agent *agent)
+{
+    struct fault fault;
+    const struct query_plan *proposal = find_proposal_to_confirm(agent);
+    if (!proposal && !halt_is_active(&agent->upgrade->halt))
+        return NULL;
+    if (!loss_accept(agent, proposal, &fault))
+        return json_refusal(COMMAND_FAILED, "store", "%s", fault.text);
+    agent_say(agent, LEVEL_UNUSUAL, "the operator accepts what a return from the upgrade loses");
+    return NULL;
+}
+
 json_t *upgrade_command(struct agent *agent, const char *word)
 {
-    bool go = strcmp(word, "go") == 0;
     struct fault fault;
+    if (strcmp(word, "accept-loss") == 0) {
+        json_t *failure = accept_loss(agent);
+        if (failure)
+            return failure;
+        word = "go";
+    }
+    bool go = strcmp(word, "go") == 0;
     if (strcmp(word, "cancel") == 0)
         return agreed_cancel(agent);
     if (strcmp(word, "repeat-rehearsal") == 0) {
@@ -372,7 +392,7 @@ json_t *upgrade_command(struct agent *agent, const char *word)
         agent, strcmp(word, "retry") == 0 ? halt_explain_kept_genesis(&agent->upgrade->halt) : "");
     if (go)
         confirm_replacement(agent, answer);
-    return go ? add_loss(agent, answer) : answer;
+    return go || strcmp(word, "give-up") == 0 ? add_loss(agent, answer) : answer;
 }
 
 bool upgrade_is_idle(const struct agent *agent)
@@ -393,7 +413,6 @@ void upgrade_restore_state(struct agent *agent)
 {
     plan_notes_free(&agent->upgrade->notes);
     agent->upgrade->notes = plan_notes_load(agent_dir(agent));
-    agent->upgrade->halt.policy.has_unexported_records = loss_find_at_stake(agent) != 0;
     halt_restore_from_journal(&agent->upgrade->halt);
     reopen_restore_state(&agent->upgrade->halt);
     if (agent->upgrade->timed && upgrade_mode(agent) != UPGRADE_OFF)

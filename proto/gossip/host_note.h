@@ -16,6 +16,7 @@ enum host_mark {
     HOST_NODE_IS_DOWN = 2,  /* its node does not work */
     HOST_HAS_SENTRIES = 4,  /* its node depends on peers of which its agent knows nothing */
     HOST_HAS_NOT_TRIED = 8, /* the new version has not passed a rehearsal there */
+    HOST_GUARDS_FUNDS = 16, /* a return can lose funds, and its operator has not accepted that */
 };
 
 /* All zero: there is none, as from agents of 0.6.0 and earlier. */

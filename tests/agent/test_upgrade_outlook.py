@@ -34,6 +34,9 @@ RECORDS = {
 }
 BOTH = r"dApps and their bonds \(layer2\), the custody of accounts \(custody\)(, which|;) [^(]*"
 
+SWITCH = ("--name", GOOD, "--instate", "--max-enrolment-duration", str(ENROLMENT_S))
+ACCEPT = "stagger upgrade go --accept-loss"
+
 pytestmark = alone.pytestmark
 setUpModule = alone.setUpModule
 
@@ -315,10 +318,45 @@ class Rehearsal(Network):
         self.assertIn("was not tried", self.agent.status()["outlook"]["text"])
 
 
+class Consent(Network):
+    count = 4
+
+    def test_two_thirds_accept_a_loss_and_the_rest_follow(self) -> None:
+        def wait_for_power(returning: int) -> None:
+            wanted = {"returning": returning, "unaccepted_losses": 4 - returning}
+            self.wait_for(
+                lambda status: wanted.items() <= (status["upgrade"] or {}).get("power", {}).items()
+            )
+
+        (self.net.dir / "chain/unexported.json").write_text(json.dumps(RECORDS))
+        self.start_agents()
+        for agent in self.agents:
+            self.prepare(agent, GOOD, f"{GOOD}-no-start")
+        self.schedule(*SWITCH, ahead_s=120)
+        wait_for_power(0)
+        for agent in self.agents[1:3]:
+            self.type(agent, ACCEPT)
+        wait_for_power(2)
+        self.assertRegex(self.type(self.agent, "upgrade status"), r"fallback +none .*funds.* 2 of")
+        time.sleep(120 + ENROLMENT_S + 60)
+        self.assertEqual({agent.status()["upgrade"]["attempt"] for agent in self.agents}, {0})
+        self.type(self.agents[3], ACCEPT)
+        self.assertEqual(self.wait_for_verdict(1), ("switch", "fail", OLD))
+
+
 class Loss(Network):
     def setUp(self) -> None:
         super().setUp()
         (self.net.dir / "chain/unexported.json").write_text(json.dumps(RECORDS))
+
+    def wait_out_enrolment(self, agent: Agent) -> Any:
+        """Asserts that no return has begun long after its time, and returns the page."""
+        time.sleep(2 * ENROLMENT_S)
+        upgrade = agent.status()["upgrade"]
+        self.assertEqual((upgrade["attempt"], upgrade["waits_ms"]), (0, None))
+        concern = self.wait_for_concern(ACCEPT, agent)
+        self.assertEqual(concern["level"], "critical")
+        return concern
 
     def switch_to_exiting_version(self) -> Any:
         """Returns the concern that offers a fix."""
@@ -342,13 +380,56 @@ class Loss(Network):
         self.assertEqual(self.wait_for_verdict(1), ("switch", "pass", rescue.FIX))
         self.assertEqual(self.agent.status()["lost"], [])
 
-    def test_a_return_waits_and_keeps_the_data(self) -> None:
-        self.switch_to_exiting_version()
+    def schedule_switch(self, software: str) -> None:
+        self.start_agents()
+        self.prepare(self.agent, GOOD, software)
+        self.schedule(*SWITCH, ahead_s=70)
+
+    def assert_return_comes_on_time(self) -> None:
+        self.wait_for_state(self.agent, "LAUNCHED")
         began = time.monotonic()
         self.agent.kill()
         self.agent.start()
         self.wait_for(lambda status: (status["upgrade"] or {}).get("attempt") == 1)
-        self.assertAlmostEqual(time.monotonic() - began, ENROLMENT_S - 10, delta=20)
+        self.assertAlmostEqual(time.monotonic() - began, ENROLMENT_S, delta=30)
+
+    def test_records_without_funds_only_delay_a_return(self) -> None:
+        (self.net.dir / "chain/unexported.json").write_text(json.dumps({"customgov": [" !anna"]}))
+        self.schedule_switch(f"{GOOD}-no-start")
+        self.assert_return_comes_on_time()
+
+    def test_a_loss_that_is_accepted_in_the_vote_only_delays_a_return(self) -> None:
+        self.schedule_switch(f"{GOOD}-no-start")
+        self.assertIn(ACCEPT, self.type(self.agent, "upgrade go"))
+        self.assertNotIn(ACCEPT, self.type(self.agent, ACCEPT))
+        self.assert_return_comes_on_time()
+
+    def test_a_bond_of_the_last_block_holds_a_version_that_makes_no_blocks(self) -> None:
+        records = self.net.dir / "chain/unexported.json"
+        records.unlink()
+        self.schedule_switch(f"{GOOD}-no-blocks")
+        self.wait_for_state(self.agent, "READY")
+        time.sleep(self.agent.status()["upgrade"]["left_ms"] / 1000 + 0.3)
+        records.write_text(json.dumps(RECORDS))
+        self.assertRegex(self.wait_out_enrolment(self.agent)["text"], r"at stake: .*\(layer2\)")
+
+    def test_an_agent_that_does_not_know_the_stake_waits_too(self) -> None:
+        (self.net.dir / "chain/unexported.json").unlink()
+        self.schedule_switch(f"{GOOD}-no-start")
+        self.wait_for_state(self.agent, "LAUNCHED")
+        self.agent.kill()
+        (self.agent.dir / "plan-notes.json").unlink()
+        self.agent.start()
+        self.wait_out_enrolment(self.agent)
+        self.type(self.agent, "upgrade give-up")
+        self.wait_for(lambda status: (status["upgrade"] or {}).get("attempt") == 1)
+
+    def test_a_return_waits_for_consent_and_keeps_the_data(self) -> None:
+        self.switch_to_exiting_version()
+        self.agent.kill()
+        self.agent.start()
+        self.wait_out_enrolment(self.agent)
+        self.type(self.agent, ACCEPT)
         self.assertEqual(self.wait_for_verdict(1), ("switch", "fail", OLD))
         self.assertEqual(self.list_levels("lose state"), ["warning", "critical"])
         self.assertEqual(self.list_levels("You need to do nothing"), [])

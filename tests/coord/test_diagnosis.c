@@ -87,7 +87,7 @@ static enum diagnosis_level find_expected_level(const struct diagnosis_facts *f,
         row == SITUATION_WORKING ||
         (row == SITUATION_UNMANAGED && f->need == NEEDS_NOTHING && f->defect == DEFECT_NONE);
     bool is_late = f->activity == ACTIVITY_UNSEEN ? f->unchanged_ms >= MINUTES(30) : is_unchanged;
-    if (f->risks_jail)
+    if (f->risks_jail || f->way_back == RETURN_OVERDUE)
         return DIAGNOSIS_CRITICAL;
     if (is_calm)
         return is_long ? DIAGNOSIS_WARNING : DIAGNOSIS_INFO;
@@ -111,6 +111,10 @@ static bool is_advice_sound(const struct diagnosis_facts *f, struct diagnosis fo
     case ADVISE_GIVE_UP:
         return f->way_back == RETURN_CALLED && f->course == COURSE_UNSEEN &&
                found.level == DIAGNOSIS_CRITICAL && found.row != SITUATION_TOO_FEW;
+    case ADVISE_FIX_OR_LOSE:
+        return (f->way_back == RETURN_HELD || f->way_back == RETURN_OVERDUE) &&
+               f->course == COURSE_UNSEEN && found.level == DIAGNOSIS_CRITICAL &&
+               found.row != SITUATION_TOO_FEW;
     case ADVISE_LOAD_SNAPSHOT:
         return f->defect == DEFECT_DATA && f->course == COURSE_CONTINUES && !is_open;
     case ADVISE_RESTORE_BACKUP:

@@ -192,8 +192,10 @@ static void tell_after(int64_t ms, struct ladder_event event)
     ladder_step(&ladder, &event, &effects);
 }
 
+enum stake { NOTHING, RECORDS, FUNDS };
+
 /* Launches a version with ten minutes for its enrolment, and lets it exit three times. */
-static void launch_exiting_version(enum ladder_kind kind, bool has_records)
+static void launch_exiting_version(enum ladder_kind kind, enum stake stake)
 {
     const struct ladder_memory launched = {.state = LADDER_LAUNCHED,
                                            .plan = {.kind = kind, .enrolment_ms = 10 * MINUTE_MS},
@@ -204,7 +206,8 @@ static void launch_exiting_version(enum ladder_kind kind, bool has_records)
         voices[i] = (struct roll_voice){.power = 1};
     assert_true(roll_init(&roll, voices, 4));
     policy = ladder_policy_default();
-    policy.has_unexported_records = has_records;
+    policy.has_unexported_records = stake >= RECORDS;
+    policy.guards_funds = stake == FUNDS;
     ladder_init(&ladder, &policy);
     tell_after(0, (struct ladder_event){.kind = LADDER_START, .start = {true, launched}});
     for (int i = 0; i < 3; i++)
@@ -214,18 +217,18 @@ static void launch_exiting_version(enum ladder_kind kind, bool has_records)
 static void exits_end_an_attempt_that_saves_nothing(void **state)
 {
     (void)state;
-    launch_exiting_version(LADDER_SWITCH, false);
+    launch_exiting_version(LADDER_SWITCH, NOTHING);
     assert_true(ladder.memory.stalled);
-    launch_exiting_version(LADDER_FORK, true);
+    launch_exiting_version(LADDER_FORK, FUNDS);
     assert_true(ladder.memory.stalled);
-    launch_exiting_version(LADDER_SWITCH_SKIP, true);
+    launch_exiting_version(LADDER_SWITCH_SKIP, FUNDS);
     assert_true(ladder.memory.stalled);
 }
 
 static void restarts_do_not_renew_the_wait(void **state)
 {
     (void)state;
-    launch_exiting_version(LADDER_SWITCH, true);
+    launch_exiting_version(LADDER_SWITCH, RECORDS);
     tell_after(MINUTE_MS, (struct ladder_event){.kind = LADDER_ANSWERED});
     tell_after(6 * MINUTE_MS - 1, (struct ladder_event){.kind = LADDER_ENDED});
     assert_false(ladder.memory.stalled);
@@ -236,14 +239,53 @@ static void restarts_do_not_renew_the_wait(void **state)
 static void operator_and_others_end_the_wait(void **state)
 {
     (void)state;
-    launch_exiting_version(LADDER_SWITCH, true);
+    launch_exiting_version(LADDER_SWITCH, FUNDS);
     tell_after(1, (struct ladder_event){.kind = LADDER_OPERATOR, .command = LADDER_GIVE_UP});
     assert_true(ladder.memory.stalled);
-    launch_exiting_version(LADDER_SWITCH, true);
+    launch_exiting_version(LADDER_SWITCH, FUNDS);
     for (uint32_t i = 1; i < 4; i++)
         roll_claim(&roll, i, 1, 0);
     tell_after(1, (struct ladder_event){.kind = LADDER_HEARD});
     assert_int_equal(ladder.memory.state, LADDER_STOPPING);
+}
+
+static void funds_outlast_the_enrolment_time_until_their_loss_is_accepted(void **state)
+{
+    (void)state;
+    launch_exiting_version(LADDER_SWITCH, FUNDS);
+    assert_int_equal(ladder_patience(&ladder).ms, INSTANT_NEVER.ms);
+    assert_int_equal(ladder_held_patience(&ladder).ms, 10 * MINUTE_MS);
+    tell_after(600 * MINUTE_MS, (struct ladder_event){.kind = LADDER_TIME});
+    assert_int_equal(ladder_record(&ladder).word, ROLL_LAUNCHED);
+    policy.guards_funds = false;
+    tell_after(1, (struct ladder_event){.kind = LADDER_HEARD});
+    assert_int_equal(ladder_record(&ladder).word, ROLL_STALLED);
+}
+
+/* Continues in this state of the attempt, and returns what the agent reports a day later. */
+static enum roll_word report_after_a_day(enum ladder_state state, uint32_t attempt,
+                                         uint64_t signed_at)
+{
+    const struct ladder_memory memory = {.state = state,
+                                         .last = {100},
+                                         .attempt = attempt,
+                                         .left = attempt,
+                                         .own = {{.height = {signed_at}}},
+                                         .begun = true,
+                                         .launched = state == LADDER_LAUNCHED};
+    launch_exiting_version(LADDER_SWITCH, FUNDS);
+    ladder_init(&ladder, &policy);
+    tell_after(0, (struct ladder_event){.kind = LADDER_START, .start = {true, memory}});
+    tell_after(1440 * MINUTE_MS, (struct ladder_event){.kind = LADDER_TIME});
+    return ladder_record(&ladder).word;
+}
+
+static void funds_hold_only_an_attempt_that_still_has_them(void **state)
+{
+    (void)state;
+    assert_int_equal(report_after_a_day(LADDER_BUILDING, 0, 100), ROLL_BUILDING);
+    assert_int_equal(report_after_a_day(LADDER_BARRED, 0, 101), ROLL_BARRED);
+    assert_int_equal(report_after_a_day(LADDER_LAUNCHED, 1, 100), ROLL_STALLED);
 }
 
 int main(void)
@@ -259,6 +301,8 @@ int main(void)
         cmocka_unit_test(validator_is_needed_only_if_it_decides),
         cmocka_unit_test(exits_end_an_attempt_that_saves_nothing),
         cmocka_unit_test(restarts_do_not_renew_the_wait),
+        cmocka_unit_test(funds_outlast_the_enrolment_time_until_their_loss_is_accepted),
+        cmocka_unit_test(funds_hold_only_an_attempt_that_still_has_them),
         cmocka_unit_test(operator_and_others_end_the_wait)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -455,6 +455,25 @@ static bool three_ends_are_enough(void)
     return !early && reports_stalled();
 }
 
+/* No time makes an agent call for a return that would lose funds, but its operator's consent does
+ * at once. After a fork, those funds are gone in any case. */
+static bool funds_need_consent(void)
+{
+    static const struct world_setup of_switch = {.kind = LADDER_SWITCH, .count = 4, .trial = 8};
+    static const struct world_setup of_fork = {.kind = LADDER_FORK, .count = 4, .trial = 8};
+    world_begin(&w, &of_switch);
+    w.policy.guards_funds = true;
+    advance_time(0, 600 * MINUTE_MS);
+    bool waits = !reports_stalled();
+    w.policy.guards_funds = false;
+    advance_time(0, 1);
+    bool calls = reports_stalled();
+    world_begin(&w, &of_fork);
+    w.policy.guards_funds = true;
+    advance_time(0, 600 * MINUTE_MS);
+    return waits && calls && reports_stalled();
+}
+
 /* An agent that cannot read its signing state never reports STALLED. */
 static bool the_blind_say_nothing(void)
 {
@@ -557,6 +576,7 @@ bool scenes_hold(void)
         {"a third that is barred is enough", a_third_that_is_barred_is_enough},
         {"a start takes its time", a_start_takes_its_time},
         {"three ends are enough", three_ends_are_enough},
+        {"funds need consent", funds_need_consent},
         {"the blind say nothing", the_blind_say_nothing},
         {"an operator is one voice", an_operator_is_one_voice},
         {"a lost journal takes nothing back", a_lost_journal_takes_nothing_back},

@@ -155,6 +155,18 @@ bool loss_is_return_held(const struct agent *agent)
     return false;
 }
 
+bool loss_awaits_consent(const struct agent *agent)
+{
+    (void)agent;
+    return false;
+}
+
+bool loss_is_return_overdue(const struct agent *agent)
+{
+    (void)agent;
+    return false;
+}
+
 bool old_version_can_be_replaced(const struct agent *agent, const char *version)
 {
     (void)agent, (void)version;

@@ -8,7 +8,7 @@ configuration of `stagger setup --yes`, and so asks for a confirmation.
     releases three validators have two releases for a fork, one of them in several builds. The
              printed command saves the fork
     loss     one validator. An unused chain returns at once. With a dApp and a custody, a fixed
-             binary saves both; without one, the network returns after the enrolment time
+             binary saves both; without one, the network returns only once the loss is accepted
 """
 
 from __future__ import annotations
@@ -244,9 +244,14 @@ def play_loss(fleet: AskingFleet) -> None:
     report("the fixed binary has saved both")
 
     halted_at = switch_to(fleet, EXITS, 3, loses=True)
+    host.wait_until(lambda: "can lose funds: provide" in host.last_words(), "has had its time")
+    host.wait_until(lambda: time.monotonic() > halted_at + ENROLMENT_S + 20, "could have returned")
+    assert host.ask_status()["upgrade"]["attempt"] == 0
+    page = host.wait_for_concern("--accept-loss")
+    assert page["level"] == "critical" and BOTH.search(page["text"]), page
+    host.type(re.findall(r"`(stagger upgrade go .*?)`", page["text"])[0])
     host.wait_for_attempt(1)
     report(f"the used chain returns after {time.monotonic() - halted_at:.0f} s")
-    assert time.monotonic() - halted_at > ENROLMENT_S - 5
     host.wait_until_over()
     assert list_records(fleet) == [False, False]
     assert BOTH.search(host.type("status")) and BOTH.search(host.type("upgrade history"))

@@ -98,16 +98,17 @@ def has_common_build(history: NetworkHistory, host: HostRecord, upgrade: Upgrade
 
 def is_return_due(history: NetworkHistory, hosts: list[HostRecord], upgrade: Upgrade) -> bool:
     """Returns whether these hosts are enough to bring the network back. A validator behind sentries
-    counts only with one of them."""
+    counts only with one of them, and for a return none that awaits the consent to a loss."""
     has_sentry = any(not host.is_validator for host in hosts)
     voters = [
         host
         for host in hosts
         if host.address in upgrade.members and (has_sentry or not host.is_hidden)
     ]
-    return 3 * len(voters) > 2 * history.validators and (
-        BEHAVIOURS[upgrade.behaviour].works or was_return_promised(voters, upgrade)
-    )
+    if BEHAVIOURS[upgrade.behaviour].works:
+        return 3 * len(voters) > 2 * history.validators
+    willing = [host for host in voters if not find_last_word(host, upgrade).get("awaits_consent")]
+    return 3 * len(willing) > 2 * history.validators and was_return_promised(willing, upgrade)
 
 
 def has_followed(history: NetworkHistory, host: HostRecord) -> bool:
