@@ -104,6 +104,14 @@ static bool is_maintenance_a_repair(const struct agent *agent)
            (!coord_is_missed(&agent->core, agent_view(agent)) || is_mute_on_idle_chain(agent));
 }
 
+/* Returns whether a node that gives no answer has signed at the chain's pace since the latest step
+ * began, and is not known to be down. */
+static bool is_seen_to_vote(const struct agent *agent)
+{
+    return !agent_get_own_node(agent)->answers && unseen_is_node_voting(agent) &&
+           agent->guard.silence.signing.rose_ms > agent->node.step_ms && !guard_is_node_down(agent);
+}
+
 void agent_judge_trial(struct agent *agent, struct coord_node *node)
 {
     guard_judge_trial(agent, node);
@@ -113,6 +121,15 @@ void agent_judge_trial(struct agent *agent, struct coord_node *node)
     if (!node->reachable && coord_between_turns(agent->core.memory.state) &&
         agent->core.memory.errand != ERRAND_NONE && unseen_is_node_signing(agent))
         node->reachable = node->catching_up = node->key_matches = true;
+    /* It repeats a failed rollback unless the node is in step. One that votes at the chain's pace
+     * is, however late its answers come. */
+    if (agent->core.memory.step == STEP_RESTORE && agent->node.step == STEP_NONE &&
+        coord_between_turns(agent->core.memory.state) && is_seen_to_vote(agent)) {
+        node->reachable = node->key_matches = true;
+        node->catching_up = false;
+        node->lag = 0;
+        node->new_blocks = 1;
+    }
 }
 
 /* The open draw checks its permit before each stop, and waits for the next one (permit.h). That

@@ -155,3 +155,18 @@ class Turn(Resting):
         self.assertEqual(status, 0, said)
         time.sleep(REST_S / 10)
         self.assertEqual(agent.status()["state"], before, agent.command("explain")[1])
+
+    def test_a_reset_stops_no_node_that_runs_on_the_agents_copy(self) -> None:
+        agent = self.start_agent()
+        wait_long((agent.dir / "signing-state.json").exists, "the agent has a copy")
+        time.sleep(REST_S / 5)
+        blank = {"height": "0", "round": 0, "step": 0}
+        (self.home / "data/priv_validator_state.json").write_text(json.dumps(blank))
+        self.net.node("kill", 0)
+        agent.asked(lambda: agent.command("signing-state", "restore")[0] == 0, "it is restored")
+        time.sleep(REST_S / 10)
+        before = agent.status()["state"], self.net.pid(0)
+        status, said = agent.command("signing-state", "reset")
+        self.assertEqual(status, 0, said)
+        time.sleep(REST_S / 10)
+        self.assertEqual((agent.status()["state"], self.net.pid(0)), before, agent.log())

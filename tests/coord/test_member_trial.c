@@ -297,6 +297,33 @@ static void nothing_is_restored_under_his_hands(void **state)
     world_story(w, "");
 }
 
+/* After its turn, a failing rollback is repeated only until the node is in step again. */
+static void a_repaired_node_is_not_restored(void **state)
+{
+    (void)state;
+    struct member_world *w = finish_turn_with_trial_open(&world);
+    world_fail_step(w, STEP_RESTORE, 100);
+    w->node.up = false;
+    for (int i = 0; i < 3; i++)
+        report_node_exit(w);
+    world_wait(w, 2 * MINUTE_MS);
+    assert_int_equal(coord_memory(&w->core)->step, STEP_RESTORE);
+    const uint32_t tries = coord_memory(&w->core)->attempts;
+    assert_true(tries > 1);
+    w->node.up = w->node.catching_up = true;
+    world_tell_node(w);
+    world_wait(w, 2 * MINUTE_MS);
+    assert_true(coord_memory(&w->core)->attempts > tries);
+    w->node.catching_up = false;
+    world_block(w);
+    world_tell_node(w);
+    world_forget(w);
+    world_wait(w, 10 * MINUTE_MS);
+    world_story(w, "");
+    assert_int_equal(coord_memory(&w->core)->step, STEP_NONE);
+    assert_true(coord_memory(&w->core)->failed);
+}
+
 static void unpause_cancels_a_queued_pause_during_a_rollback(void **state)
 {
     (void)state;
@@ -677,6 +704,7 @@ int main(void)
         TEST(it_signs_without_a_turn),
         TEST(it_is_never_elected),
         TEST(nothing_is_restored_under_his_hands),
+        TEST(a_repaired_node_is_not_restored),
         TEST(unpause_cancels_a_queued_pause_during_a_rollback),
         TEST(an_upgrade_ends_it),
         TEST(the_next_turn_ends_it),
