@@ -1,6 +1,7 @@
 /* Takes the fresh look after a stall, and then lets the core act on it (node/state/look.h). */
 #include "coord/source.h"
 #include "node/agent/internal.h"
+#include "node/guard/evidence.h"
 #include "node/status/alarm.h"
 
 static void on_endpoints_compared(void *owner)
@@ -58,13 +59,29 @@ static bool is_stillness_confirmed(const struct agent *agent)
     return has_node_shown_its_head(agent) && !life_is_changing(&agent->owner.life);
 }
 
+static bool has_unread_blocks(const struct agent *agent)
+{
+    return agent->follow.ready && feed_head(agent->feed).n > view_head(feed_view(agent->feed)).n;
+}
+
+/* Returns whether a block that was read after the latest stall shows that the version on trial has
+ * to be undone. Once its node has had the timeout, further stalls do not put that verdict off: the
+ * chain keeps counting the missed blocks. */
+static bool is_trial_seen_to_fail(const struct agent *agent)
+{
+    if (look_is_awaited(&agent->look) || !agent_is_ready(agent) || has_unread_blocks(agent) ||
+        stall_has_come_since(agent->follow.block_seen_ms) || !guard_do_blocks_exceed_budget(agent))
+        return false;
+    const struct view *view = agent_view(agent);
+    return source_is_block_recent(view_pulse(view, view_head(view))->time, agent_now(),
+                                  agent_pace_ms(agent));
+}
+
 /* Returns whether each question has its answer or has failed, and all known blocks are read. */
 static bool is_look_complete(const struct agent *agent)
 {
     bool is_sight_due = agent->sight.ticket != 0 && agent->sight.answered_ms < agent->look.asked_ms;
-    bool has_unread_blocks =
-        agent->follow.ready && feed_head(agent->feed).n > view_head(feed_view(agent->feed)).n;
-    if (is_sight_due || agent->alarm.sight.ticket != 0 || has_unread_blocks ||
+    if (is_sight_due || agent->alarm.sight.ticket != 0 || has_unread_blocks(agent) ||
         agent->queries.plan_ticket != 0)
         return false;
     return has_node_shown_new_block(agent) || is_stillness_confirmed(agent);
@@ -96,7 +113,8 @@ void agent_look_poll(struct agent *agent)
     }
     if (stall_has_come_since(look->asked_ms))
         ask_node_again(agent);
-    else if (is_look_complete(agent) || stall_read_awake_ms() >= look->awake_due_ms)
+    else if (is_look_complete(agent) || is_trial_seen_to_fail(agent) ||
+             stall_read_awake_ms() >= look->awake_due_ms)
         end_look(agent);
 }
 

@@ -1,5 +1,10 @@
-/* Saves files of the agent that are only shown, and on which no decision relies. The loop does not
- * wait until they are durable (aside.h), so a power cut can leave one empty. */
+/* Saves files of the agent without keeping its loop waiting for a slow disk (aside.h).
+ *
+ *     light_save_text(), light_save_json()   in place at once    a power cut can leave it empty
+ *     light_save_whole()                     in place later      a power cut leaves the previous one
+ *
+ * The first is for files that are only shown, or that a boot outdates. The second is for a record
+ * that only keeps up with the blocks. A save on which the next step relies is neither (file.h). */
 #ifndef STAGGER_NODE_BASE_LIGHT_SAVE_H
 #define STAGGER_NODE_BASE_LIGHT_SAVE_H
 
@@ -13,5 +18,13 @@ MUST_CHECK bool light_save_text(const char *folder, const char *name, const char
 /* Saves the object as one line, and takes the reference. */
 MUST_CHECK bool light_save_json(const char *folder, const char *name, json_t *object,
                                 struct fault *fault);
+
+/* Saves the object as one line, and takes the reference. It replaces the file only once it is
+ * durable. Returns whether the file has this content now; if not, call it again later. */
+MUST_CHECK bool light_save_whole(const char *folder, const char *name, json_t *object);
+
+/* Keeps an unfinished light_save_whole() from replacing the file. Call it before any other change
+ * of that file, which the older content would otherwise undo. */
+void light_save_cancel(const char *folder, const char *name);
 
 #endif

@@ -7,6 +7,7 @@
 #include "node/base/disk.h"
 #include "node/base/file.h"
 #include "node/base/json_value.h"
+#include "node/base/light_save.h"
 #include "node/base/rights.h"
 
 #define VERSION 1
@@ -83,7 +84,8 @@ static bool remove_earlier_file(const char *dir, enum record_part part, struct f
            fault_set(fault, "%.200s/%s cannot be removed", dir, parts[part].earlier_file);
 }
 
-bool record_save_part(const char *dir, enum record_part part, json_t *value, struct fault *fault)
+/* Returns the stored record with this part in it, or without the part if `value` is NULL. */
+static json_t *build_record(const char *dir, enum record_part part, json_t *value)
 {
     json_t *file = read_content(dir, RECORD_FILE, false);
     if (!json_is_object(file))
@@ -93,9 +95,21 @@ bool record_save_part(const char *dir, enum record_part part, json_t *value, str
         json_set(file, parts[part].key, value);
     else
         (void)json_object_del(file, parts[part].key);
-    if (!json_save(dir, RECORD_FILE, file, fault))
+    return file;
+}
+
+bool record_save_part(const char *dir, enum record_part part, json_t *value, struct fault *fault)
+{
+    light_save_cancel(dir, RECORD_FILE);
+    if (!json_save(dir, RECORD_FILE, build_record(dir, part, value), fault))
         return fault_within(fault, RECORD_FILE);
     return remove_earlier_file(dir, part, fault);
+}
+
+bool record_save_part_aside(const char *dir, enum record_part part, json_t *value)
+{
+    return light_save_whole(dir, RECORD_FILE, build_record(dir, part, value)) &&
+           remove_earlier_file(dir, part, NULL);
 }
 
 bool record_has_room(const char *dir)

@@ -35,6 +35,10 @@ void record_load_text(const char *dir, enum record_part part, char *text, size_t
 MUST_CHECK bool record_save_part(const char *dir, enum record_part part, json_t *value,
                                  struct fault *fault);
 
+/* Does the same without waiting for a slow disk. Returns whether the part is saved; if not, call it
+ * again later. Only one part can be saved in this way, since each call begins with the file. */
+MUST_CHECK bool record_save_part_aside(const char *dir, enum record_part part, json_t *value);
+
 /* Returns whether the folder's disk has room for a further copy of the record. It changes no file,
  * and says yes if it cannot tell. */
 bool record_has_room(const char *dir);

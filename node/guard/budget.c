@@ -335,3 +335,12 @@ void guard_poll_budget(struct agent *agent)
         record->counted_at = agent_now();
     trial->unseen = rests ? 0 : guard_count_unseen_blocks(agent, record->counted_at);
 }
+
+bool guard_do_blocks_exceed_budget(const struct agent *agent)
+{
+    const struct guard_trial *trial = &agent->guard.trial;
+    const struct verdict_sight sight = {.chain = VERDICT_CHAIN_MOVES,
+                                        .is_in_set = agent_is_ready(agent) && agent_in_set(agent)};
+    return guard_is_on_trial(agent) &&
+           verdict_is_over_budget(&trial->record.account, &trial->evidence, &sight);
+}

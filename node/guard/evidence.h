@@ -86,5 +86,8 @@ bool guard_has_signed_since_start(const struct agent *agent);
 /* Returns how many of the trial's unseen blocks count as missed: all but those during which the
  * signing state has kept the chain's pace. */
 uint64_t guard_count_unseen_misses(const struct agent *agent);
+/* Returns whether the blocks that the agent has read show that the version on trial has used up its
+ * budget, and that the validator has missed the latest of them. No estimate counts. */
+bool guard_do_blocks_exceed_budget(const struct agent *agent);
 
 #endif

@@ -12,6 +12,7 @@
 #include "node/base/file.h"
 #include "node/base/identity.h"
 #include "node/base/json_value.h"
+#include "node/base/light_save.h"
 #include "node/guard/key_internal.h"
 
 #define NAME "key-note.json"
@@ -44,7 +45,7 @@ static void write_note(struct agent *agent, const struct key_note *note)
         (json_int_t)note->highest.step, "since_ms", (json_int_t)note->since_ms, "until_ms",
         (json_int_t)note->until_ms, "clock_offset_ms", (json_int_t)note->clock_offset_ms);
     key->saved_note = *note;
-    if (!json_save(agent_dir(agent), NAME, object, NULL))
+    if (!light_save_json(agent_dir(agent), NAME, object, NULL)) /* no note outlasts a boot */
         file_remove(agent_dir(agent), NAME); /* the state in it might have been raised since */
 }
 

@@ -1,6 +1,7 @@
 /* Keeps a copy of the highest signing state that the node has had, for the rule in
  * coord/start.h. The copy is read and saved in one go, so an agent that continues after a crash
- * knows all that the one before it has seen. */
+ * knows all that the one before it has seen. Only on a slow disk, and while the node keeps signing,
+ * the file lags by the time of a save. */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -10,6 +11,7 @@
 #include "coord/source.h"
 #include "node/base/disk.h"
 #include "node/guard/guard.h"
+#include "node/guard/refresh.h"
 #include "node/home/places.h"
 #include "node/driver/daemon.h"
 
@@ -183,17 +185,18 @@ static bool return_to_operators_file(struct agent *agent, const json_t *fallback
     struct signing_state file;
     bool is_read = signing_state_read(s->path, &file), is_missing = is_read && !file.content;
     bool has_copy = is_read && is_file_put_back(s, &file);
-    /* A node that stands has read its state before the operator replaced the file. That state is
-     * in its way only if it lies beyond the latest block, since the chain might just be resting. */
+    /* A node that stands has read its state before the operator replaced the file. */
     const struct guard_progress *progress = &agent->guard.progress;
     bool is_replaced = is_read && signing_is_lower(file.point, s->copy.point) &&
-                       progress->answers && guard_is_node_stalled(agent) &&
-                       s->copy.point.height > progress->height;
+                       progress->answers && guard_is_node_stalled(agent);
+    /* The state that the node has read is in its way only if it lies beyond the latest block. Any
+     * other node can vote, although it does not while the chain rests. */
+    bool can_vote = progress->height > 0 && s->copy.point.height <= progress->height;
     signing_state_clear(&file);
     if ((has_copy || is_missing) &&
         !signing_state_write(s->path, has_copy && s->replaced ? s->replaced : fallback, fault))
         return false;
-    s->needs_restart = (has_copy || is_replaced) && !guard_is_node_down(agent);
+    s->needs_restart = (has_copy || is_replaced) && !can_vote && !guard_is_node_down(agent);
     guard_drop_signing_copy(agent);
     return true;
 }
@@ -290,19 +293,22 @@ void guard_poll_signing_state(struct agent *agent, bool at_once)
                   agent->instance.suspended || s->read_ms == 0 ||
                   zclock_mono() - s->read_ms >= READ_MS;
     record_height_while_down(agent, is_down);
+    bool was_final = s->is_final;
     bool has_changed = is_due && update_copy_from_file(agent, is_down);
     s->was_down = is_down;
     s->is_owner_current &= !is_down;
     s->has_chain_halted = s->copy.content && has_chain_halted_at_copy(agent);
-    if (has_changed || s->has_chain_halted != had_halted)
+    if (s->has_chain_halted != had_halted || (has_changed && (at_once || is_down || was_final)))
         guard_save_signing_copy(agent);
+    else if (is_due && s->raised_ms != 0 && s->copy.content)
+        guard_refresh_saved_signing_copy(agent);
 }
 
 void guard_close_signing(struct agent *agent)
 {
     /* The node might have stopped with the agent. */
     struct guard_signing *s = &agent->guard.signing;
-    if (s->path && update_copy_from_file(agent, guard_is_node_down(agent)))
+    if (s->path && (update_copy_from_file(agent, guard_is_node_down(agent)) || s->raised_ms != 0))
         guard_save_signing_copy(agent);
     guard_forget_restoration(s);
     signing_state_clear(&s->copy);

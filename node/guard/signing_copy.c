@@ -7,7 +7,9 @@
 
 #include "node/base/file.h"
 #include "node/base/json_value.h"
+#include "node/base/light_save.h"
 #include "node/guard/guard.h"
+#include "node/guard/refresh.h"
 #include "node/guard/stored.h"
 #include "node/home/places.h"
 #include "node/base/rights.h"
@@ -41,10 +43,21 @@ static void read_copy_json(struct guard_signing *s, json_t *kept)
     s->seen_time.ms = in_number(kept, "block_ms");
 }
 
+static bool save_present_copy(struct agent *agent)
+{
+    light_save_cancel(agent_dir(agent), NAME);
+    return json_save(agent_dir(agent), NAME, build_copy_json(&agent->guard.signing), NULL);
+}
+
+void guard_refresh_saved_signing_copy(struct agent *agent)
+{
+    (void)!light_save_whole(agent_dir(agent), NAME, build_copy_json(&agent->guard.signing));
+}
+
 void guard_save_signing_copy(struct agent *agent)
 {
     const struct guard_signing *s = &agent->guard.signing;
-    if (json_save(agent_dir(agent), NAME, build_copy_json(s), NULL))
+    if (save_present_copy(agent))
         return;
     json_t *kept = json_load(agent_dir(agent), NAME);
     if (!s->copy.content || (in_bool(kept, "final") && !s->is_final))
@@ -162,6 +175,6 @@ void guard_exchange_signing_copy(struct agent *agent, const struct signing_owner
     s->is_final = s->has_seen_last_run = s->needs_restart = false;
     s->is_file_inherited = true;
     s->inherited_height = file_height;
-    if (json_save(agent_dir(agent), NAME, build_copy_json(s), NULL))
+    if (save_present_copy(agent))
         file_remove(agent_dir(agent), name);
 }

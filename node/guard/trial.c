@@ -5,6 +5,7 @@
 
 #include "node/guard/evidence.h"
 #include "node/guard/guard.h"
+#include "node/guard/refresh.h"
 #include "node/guard/witness.h"
 #include "node/home/halt_settings.h"
 #include "node/home/places.h"
@@ -249,7 +250,7 @@ void guard_poll_trial(struct agent *agent)
         guard_look_at_version(agent);
     }
     if (trial->is_unsaved && zclock_mono() - trial->saved_ms >= SAVE_MS)
-        guard_save_trial(agent);
+        guard_refresh_saved_trial(agent);
 }
 
 /* --- the verdict --- */

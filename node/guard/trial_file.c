@@ -7,6 +7,7 @@
 #include "node/base/file.h"
 #include "node/base/json_value.h"
 #include "node/guard/guard.h"
+#include "node/guard/refresh.h"
 #include "node/guard/stored.h"
 #include "node/base/rights.h"
 #include "node/base/record_file.h"
@@ -226,6 +227,19 @@ void guard_save_trial(struct agent *agent)
     if (!trial->is_unsaved && trial->saved_ms == 0 && agent->owner.life.upgrade.height > 0)
         (void)!record_save_part(dir, RECORD_HEIGHT, NULL, NULL); /* that is taken over now */
     trial->is_loaded = true;
+    trial->saved_ms = zclock_mono();
+}
+
+/* The first save of a run also takes over the records of earlier releases. */
+void guard_refresh_saved_trial(struct agent *agent)
+{
+    struct guard_trial *trial = &agent->guard.trial;
+    if (trial->saved_ms == 0 || !life_is_changing(&agent->owner.life)) {
+        guard_save_trial(agent);
+        return;
+    }
+    trial->is_unsaved =
+        !record_save_part_aside(agent_dir(agent), RECORD_TRIAL, build_trial_json(agent));
     trial->saved_ms = zclock_mono();
 }
 

@@ -4,17 +4,20 @@ steps.py lists them."""
 import asyncio
 import contextlib
 import signal
+from typing import Any
 
 from .history import FOREVER, Period
-from .host.host import Host
+from .host.host import Host, wait_until
 from .host.outages import freeze_node
 from .machine.clock import now
 from .mishaps import provoke_restart
 from .network import BASE_PORT
+from .pace_steps import TURN_S, patch_behind_proxy
 from .recurring import Proxy, connect_agent_to_proxy
 
 STALLS_S = (45, 5, 12, 33, 70, 120)
 REQUESTS = ("nothing", "reboot", "reboot --expected 1m", "a patch")
+SLOW_DISK_S = 900  # longer than a validator can miss blocks
 BREATH_S = 1  # between two stalls
 TYPING_S = 4  # before the end of a stall, so that the command is still waiting then
 
@@ -78,3 +81,23 @@ async def answer_late(host: Host, delay_s: float, seconds: float, request: str) 
 async def slow_down_first_tries(host: Host, seconds: float) -> None:
     """From now on, a binary that has never run needs so many seconds before it prints anything."""
     host.nodes.first_try_s = seconds
+
+
+async def patch_on_slow_disk(
+    host: Host, version: dict[str, Any], sync_s: float, silent_s: float
+) -> None:
+    """From the patch's start to that of a different version, each sync of the agent takes
+    `sync_s`. If `silent_s` is not 0, a proxy keeps the node's answers from it for so long."""
+    earlier = host.history.runs[-1].version
+    if silent_s:
+        host.processes.start_task(patch_behind_proxy(host, version, 0, silent_s))
+    else:
+        target = host.stage(host.create_version(version))
+        await host.type(f"stagger reboot --to {target} --expected 2m")
+    await wait_until(lambda: host.history.runs[-1].version != earlier, TURN_S)
+    patch = host.history.runs[-1].version
+    host.clock.set_sync_time(sync_s)
+    try:
+        await wait_until(lambda: host.history.runs[-1].version != patch, SLOW_DISK_S)
+    finally:
+        host.clock.set_sync_time(0)

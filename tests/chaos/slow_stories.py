@@ -7,7 +7,7 @@ from typing import Any
 from .networks.dimensions import complete_network
 from .networks.layout import read_layout
 from .networks.story import FIRST_SEED, draw_network_story, find_plot
-from .pace_stories import PACE_SEEDS, draw_pace_story
+from .pace_stories import PACE_SEEDS, SILENCE_S, draw_pace_story
 from .pairs import BLOCKS, BUILD, LAUNCH, STOP
 from .slow_steps import STALLS_S
 from .story import (
@@ -24,10 +24,12 @@ from .story import (
 
 Step = dict[str, Any]
 SLOW_HOST_SEEDS = range(3000001, 4000001)
+SLOW_DISK_SEEDS = range(3900001, 4000001)  # the last of those
 SLOW_NETWORK_SEEDS = range(500001, 600001)
 STALLS = {"stall the agent": 4, "stall the host": 1}
 SLOW_BEHAVIOURS = ("starts slowly", "migrates", "migrates in memory")
 SLOW_S = (120, 180)
+SYNC_S = (2.2, 5)
 SLOW_VERSION_SHARE = 0.5  # of the good versions
 SLOW_TRY_SHARE = 0.2  # of the stories
 LAGGING_PERIOD = 13  # one seed in so many has a node that falls behind the chain
@@ -115,8 +117,27 @@ def draw_stall(chance: random.Random) -> Step:
     return step | {"after": after, "wait": chance.choice(STALL_MOMENTS[after])}
 
 
+def draw_slow_disk_story(seed: int) -> Story:
+    """Draws a patch that overloads the disk. Subjects, chain.others and the time of a sync take
+    turns, so 16 seeds have each combination."""
+    number, chance = seed - SLOW_DISK_SEEDS.start, random.Random(f"{seed} disk")
+    version, silent_s = (
+        ({"behaviour": "lags in silence", "seconds": 6}, 0),
+        ({"behaviour": "good"}, SILENCE_S),
+        ({"behaviour": "hangs"}, 0),
+        (draw_version(chance), 0),
+    )[number % 4]
+    host = draw_plain_host(seed) | {"chain": "cosmos", "others": ("yes", "no")[number // 4 % 2]}
+    step = make_step(
+        "patch on a slow disk", version=version, sync_s=SYNC_S[number // 8 % 2], silent_s=silent_s
+    )
+    return Story(host, [step])
+
+
 def draw_slow_host_story(seed: int) -> Story:
     """The disk has room, or few stories would get to their slow steps."""
+    if seed in SLOW_DISK_SEEDS:
+        return draw_slow_disk_story(seed)
     draw = draw_lagging_story if seed % LAGGING_PERIOD == 0 else SUBJECTS[seed % len(SUBJECTS)]
     chance, story = random.Random(f"{seed} slow"), draw(seed)
     steps = [slow_down_version(chance, step) for step in story.steps[:STEPS_MAX]]

@@ -721,5 +721,6 @@ STEPS = {
         0,
         {"delay_s": (15, 4, 8, 40), "seconds": (180, 90), "request": slow_steps.REQUESTS},
     ),
+    "patch on a slow disk": StepKind(slow_steps.patch_on_slow_disk, 0),
     "slow down first tries": StepKind(slow_steps.slow_down_first_tries, 0, {"seconds": (120,)}),
 }

@@ -71,7 +71,7 @@ SCRIPTS = {
         "--expect key-watched,fresh-evidence,converges,version-is-content,placed-whole,"
         "plan-owns-request"
     ),
-    "chaos_slow": PLAY_SEEDS + "3000002,3000008,3000189,3000558",
+    "chaos_slow": PLAY_SEEDS + "3000002,3000008,3000189,3000558,3900001,3900002",
     "chaos_old_stalls": PLAY_SEEDS + "3000008 --released 1847fea --expect turn-or-proof",
     "chaos_catching_up": PLAY_SEEDS + "4901-4932",
     "chaos_relapses": PLAY_SEEDS + "4701-4706,4713,4725,4750",

@@ -116,7 +116,7 @@ if(NOT CMAKE_INTERPROCEDURAL_OPTIMIZATION) # the clock is set forward by wrappin
         target_link_options(${name} PRIVATE -Wl,--wrap=zclock_mono)
     endforeach()
     stagger_test(test_aside SOURCES test_aside.c LIBS stagger_node)
-    target_link_options(test_aside PRIVATE -Wl,--wrap=zclock_mono,--wrap=fopen,--wrap=syncfs)
+    target_link_options(test_aside PRIVATE -Wl,--wrap=zclock_mono,--wrap=fopen,--wrap=syncfs,--wrap=fsync)
     stagger_test(test_node_progress SOURCES test_node_progress.c LIBS stagger_node)
     target_link_options(test_node_progress PRIVATE -Wl,--wrap=zclock_mono)
     stagger_test(test_stall SOURCES test_stall.c LIBS stagger_node)

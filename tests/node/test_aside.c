@@ -19,6 +19,7 @@
 #include "node/base/lock.h"
 #include "node/base/log_writer.h"
 #include "node/base/packages.h"
+#include "node/base/record_file.h"
 #include "node/home/databases.h"
 #include "node/runtime/node_progress.h"
 
@@ -43,6 +44,7 @@ static void pass_gate(void)
 FILE *__real_fopen(const char *path, const char *mode);
 FILE *__wrap_fopen(const char *path, const char *mode);
 int __wrap_syncfs(int file);
+int __wrap_fsync(int file);
 int64_t __real_zclock_mono(void);
 int64_t __wrap_zclock_mono(void);
 
@@ -59,6 +61,15 @@ int __wrap_syncfs(int file)
 {
     (void)file;
     pass_gate();
+    return 0;
+}
+
+/* The loop's own syncs pass, since it holds the gate. */
+int __wrap_fsync(int file)
+{
+    (void)file;
+    if (!aside_is_in_loop())
+        pass_gate();
     return 0;
 }
 
@@ -178,6 +189,29 @@ static void a_sync_covers_only_what_was_written_before_its_ticket(void **state)
     }
 }
 
+static void assert_saved_part(enum record_part part, const char *expected)
+{
+    char text[20];
+    record_load_text(home, part, text, sizeof text);
+    assert_string_equal(text, expected);
+}
+
+static void a_late_save_is_whole_and_undoes_no_newer_one(void **state)
+{
+    (void)state;
+    assert_true(record_save_part(home, RECORD_TRIAL, json_string("first"), NULL));
+    pthread_mutex_lock(&gate);
+    assert_false(record_save_part_aside(home, RECORD_TRIAL, json_string("late")));
+    assert_false(record_save_part_aside(home, RECORD_TRIAL, json_string("later")));
+    assert_saved_part(RECORD_TRIAL, "first");
+    assert_true(record_save_part(home, RECORD_BACKUP, json_string("newer"), NULL));
+    pthread_mutex_unlock(&gate);
+    while (!record_save_part_aside(home, RECORD_TRIAL, json_string("last")))
+        zclock_sleep(AGAIN_MS);
+    assert_saved_part(RECORD_TRIAL, "last");
+    assert_saved_part(RECORD_BACKUP, "newer");
+}
+
 static void a_log_that_is_not_read_keeps_its_order_and_counts_its_losses(void **state)
 {
     static char text[LOG_LINES * 64];
@@ -248,6 +282,7 @@ int main(void)
         cmocka_unit_test(a_folder_is_not_taken_from_a_holder_that_is_not_known_yet),
         cmocka_unit_test(packages_count_as_locked_without_a_recent_answer),
         cmocka_unit_test(a_sync_covers_only_what_was_written_before_its_ticket),
+        cmocka_unit_test(a_late_save_is_whole_and_undoes_no_newer_one),
         cmocka_unit_test(a_log_that_is_not_read_keeps_its_order_and_counts_its_losses),
         cmocka_unit_test(an_answer_outlasts_a_stall_of_the_loop_that_waits_for_it),
     };

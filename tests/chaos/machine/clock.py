@@ -68,6 +68,9 @@ class Clock:
     def set_backup_time(self, seconds: int) -> None:
         self.driver.driver_set_backup_time(ctypes.c_int64(seconds))
 
+    def set_sync_time(self, seconds: float) -> None:
+        self.driver.driver_set_sync_time(ctypes.c_int64(round(seconds * 1000)))
+
     def read_kill_countdown(self) -> int:
         return int(self.driver.driver_read_kill_countdown())
 

@@ -66,6 +66,7 @@ struct clock_shared {
     /* The program under test is killed before so many more changes of a folder; 0: it is not. */
     volatile int64_t changes_until_kill;
     volatile int64_t backup_s; /* for which the program under test works on each backup */
+    volatile int64_t sync_ms;  /* for which it waits in each sync of a file or a folder */
     volatile int64_t step_count;
     volatile int32_t holder;                         /* of the baton; 0: the harness */
     volatile int32_t is_ready[CLOCK_THREADS_MAX];    /* by thread: it waits here for the baton */

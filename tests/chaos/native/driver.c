@@ -56,6 +56,7 @@ void driver_set_busy(int process, int64_t from_ns, int64_t until_ns);
 void driver_set_kill_countdown(int64_t changes);
 int64_t driver_read_kill_countdown(void);
 void driver_set_backup_time(int64_t seconds);
+void driver_set_sync_time(int64_t ms);
 
 /* Returns the real time as files get it, which lags behind the clock. Linux gives a file whose time
  * has been read the exact time, and since 6.13 no later change of any file gets an earlier one. */
@@ -457,4 +458,9 @@ int64_t driver_read_kill_countdown(void)
 void driver_set_backup_time(int64_t seconds)
 {
     shared->backup_s = seconds;
+}
+
+void driver_set_sync_time(int64_t ms)
+{
+    shared->sync_ms = ms;
 }

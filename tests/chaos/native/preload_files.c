@@ -173,10 +173,27 @@ static void report_sync(dev_t device, ino_t inode, off_t length)
     errno = error;
 }
 
+static bool link_starts_with(const char *link, const char *start)
+{
+    char target[PATH_MAX] = "";
+    return readlink(link, target, sizeof target - 1) > 0 &&
+           strncmp(target, start, strlen(start)) == 0;
+}
+
+/* Lets the program under test wait as for an overloaded disk. A devnet's files are not on it. */
+static void delay_sync(void)
+{
+    const int64_t ms = story_clock ? story_clock->sync_ms : 0;
+    if (ms > 0 && strcmp(program_invocation_short_name, "devnet") != 0 &&
+        link_starts_with("/proc/self/exe", PROGRAM_UNDER_TEST))
+        (void)nanosleep(&(struct timespec){ms / 1000, ms % 1000 * NS_PER_MS}, NULL);
+}
+
 int fsync(int file)
 {
     FIND_REAL(fsync);
     struct stat about;
+    delay_sync();
     if (story_clock && fstat(file, &about) == 0 && S_ISREG(about.st_mode))
         report_sync(about.st_dev, about.st_ino, about.st_size);
     return real(file);
@@ -186,6 +203,7 @@ int syncfs(int file)
 {
     FIND_REAL(syncfs);
     struct stat about;
+    delay_sync();
     if (story_clock && fstat(file, &about) == 0)
         report_sync(about.st_dev, 0, 0);
     return real(file);
@@ -202,13 +220,6 @@ void sync(void)
 }
 
 /* --- a kill before a change of a folder --- */
-
-static bool link_starts_with(const char *link, const char *start)
-{
-    char target[PATH_MAX] = "";
-    return readlink(link, target, sizeof target - 1) > 0 &&
-           strncmp(target, start, strlen(start)) == 0;
-}
 
 static bool has_entry(int folder, const char *path)
 {
