@@ -4,6 +4,7 @@
 #include <glob.h>
 #include <pwd.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -126,11 +127,48 @@ static const char *skip_home(const char *home, const char *path)
     return strncmp(path, home, length) == 0 && path[length] == '/' ? path + length + 1 : path;
 }
 
+/* Returns whether the node has written this WAL as root, in the home of a different user. */
+static bool is_wal_of_root_node(const char *home, const char *wal)
+{
+    struct stat of_home, of_wal;
+    return getuid() == 0 && stat(home, &of_home) == 0 && of_home.st_uid != 0 &&
+           stat(wal, &of_wal) == 0 && of_wal.st_uid == 0;
+}
+
+/* Writes the path with the links resolved that lead to its last name, which can be missing. */
+static const char *resolve_folders(const char *path, char real[PATH_MAX])
+{
+    char folder[PATH_MAX], above[PATH_MAX];
+    const char *name = strrchr(path, '/');
+    text_fit(folder, sizeof folder, "%.*s", (int)(name - path), path);
+    return text_fit(real, PATH_MAX, "%s%s", realpath(folder, above) ? above : folder, name);
+}
+
+/* Prints a command that copies as root. The home's owner can replace either folder by a link, so
+ * the command enters each, checks where it is, and then uses no path. */
+static void print_copy_command_for_root(const char *replaced, const char *folder)
+{
+    char from[PATH_MAX], to[PATH_MAX], words[2][SHELL_TEXT_MAX];
+    if (!realpath(folder, to))
+        resolve_folders(folder, to);
+    (void)fprintf(stderr,
+                  "    sh -c 'enter() { cd -P \"$1\" && [ \"$PWD\" = \"$1\" ]; }; "
+                  "enter \"${1%%/*}\" && mkdir -p \"${1##*/}\" && enter \"$1\" && exec 3<. && "
+                  "enter \"${0%%/*}\" && cp -a --remove-destination ./\"${0##*/}\"* /dev/fd/3/' "
+                  "%s %s\n",
+                  shell_quote_word(resolve_folders(replaced, from), words[0]),
+                  shell_quote_word(to, words[1]));
+}
+
 /* The WAL's older files can be hard links to the backup's, so they are not written into. */
 static void print_copy_command(const char *home, const char *replaced, const char *live)
 {
     char folder[PLACE_MAX], words[4][SHELL_TEXT_MAX];
     text_fit(folder, sizeof folder, "%.*s", (int)(strrchr(live, '/') - live), live);
+    if (is_wal_of_root_node(home, replaced)) {
+        print_copy_command_for_root(replaced, folder);
+        return;
+    }
     (void)fprintf(
         stderr,
         "    env -C %s %ssh -c 'mkdir -p \"$1\" && cp -a --remove-destination \"$0\"* \"$1\"' "

@@ -540,6 +540,30 @@ class RootsUsualWork(Case):
         self.assertNotEqual(subprocess.run(["sh", "-c", command], check=False).returncode, 0)
         self.assertFalse((self.private / "wal").exists())
 
+    def test_the_wal_of_a_root_node_is_put_back_through_no_link(self):
+        self.make_users_home()
+        self.write_config(agent=self.private / "agent", more="user = root\n")
+        wal = write(self.home / "data/cs.wal/wal", "old", 0o600)
+        wal.parent.chmod(0o700)
+        write(self.home / "data/priv_validator_state.json", '{"height": "5", "round": 2}', 0o600)
+        give(self.home / "data", 0)
+        self.expect_success("backup", "make")
+        wal.write_text("new")
+        (command,) = re.findall(r"sh -c .*", self.expect_success("backup", "restore", "latest"))
+        shutil.rmtree(wal.parent)
+        subprocess.run(["sh", "-c", command], check=True)
+        self.assertEqual((wal.read_text(), wal.stat().st_uid), ("new", 0))
+        shutil.rmtree(wal.parent)
+        wal.parent.symlink_to(self.private)
+        self.assertNotEqual(subprocess.run(["sh", "-c", command], check=False).returncode, 0)
+        self.assertFalse((self.private / "wal").exists())
+        wal.parent.unlink()
+        (replaced,) = self.home.glob("data-*replaced*/cs.wal")
+        shutil.rmtree(replaced)
+        replaced.symlink_to(write(self.private / "wal", SECRET).parent)
+        self.assertNotEqual(subprocess.run(["sh", "-c", command], check=False).returncode, 0)
+        self.assertFalse(wal.exists())
+
     def test_the_wal_of_a_listed_user_is_put_back_with_runuser(self):
         user = pwd.getpwnam("nobody").pw_uid
         self.make_home(self.home)
