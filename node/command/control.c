@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <signal.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "node/base/disk.h"
 #include "node/command/no_agent.h"
@@ -184,11 +185,18 @@ static enum control_heard ask_status_once(struct control_wait wait, const char *
                                                     : CONTROL_ENDED;
 }
 
+/* Returns how long a question waits for a silent agent. A person reads the note, and can interrupt
+ * the wait. A monitor or a script has to get its failure. */
+static int64_t choose_patience_for_question_ms(void)
+{
+    return isatty(STDERR_FILENO) ? CONTROL_SILENCE_MS : CONTROL_ANSWER_MS;
+}
+
 enum control_heard control_status(const struct settings *settings, const char *command,
                                   json_t **status, struct fault *fault)
 {
     const struct control_wait wait = {
-        .settings = settings, .command = command, .limit_ms = CONTROL_SILENCE_MS};
+        .settings = settings, .command = command, .limit_ms = choose_patience_for_question_ms()};
     return ask_status_once(wait, command, status, fault);
 }
 
@@ -389,6 +397,18 @@ static enum command_status send_until_read(const struct control_talk *talk,
     return COMMAND_NO_NETWORK;
 }
 
+/* Returns how long this talk waits for a silent agent. `stagger wait` begins nothing, but is meant
+ * to last, as a request is. */
+static int64_t choose_patience_ms(const struct control_talk *talk, const json_t *request)
+{
+    int64_t given_ms = talk->silence_ms > 0 ? talk->silence_ms : talk->timeout_ms;
+    if (given_ms > 0)
+        return given_ms > CONTROL_ANSWER_MS ? given_ms : CONTROL_ANSWER_MS;
+    return control_is_question(request) && strcmp(in_text(request, "command"), "wait") != 0
+               ? choose_patience_for_question_ms()
+               : CONTROL_SILENCE_MS;
+}
+
 enum command_status control_talk(const struct control_talk *talk, json_t *request)
 {
     char path[CONTROL_PATH_MAX];
@@ -396,10 +416,8 @@ enum command_status control_talk(const struct control_talk *talk, json_t *reques
     struct control_wait wait = {.settings = talk->settings,
                                 .path = path,
                                 .command = talk->command,
-                                .limit_ms = CONTROL_SILENCE_MS};
+                                .limit_ms = choose_patience_ms(talk, request)};
     enum command_status status = COMMAND_USAGE;
-    if (talk->timeout_ms > 0)
-        wait.limit_ms = talk->timeout_ms > CONTROL_ANSWER_MS ? talk->timeout_ms : CONTROL_ANSWER_MS;
     if (control_path(talk->settings, path, &fault))
         status = send_until_read(talk, &wait, request);
     else

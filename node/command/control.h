@@ -18,6 +18,7 @@ struct control_talk {
     const struct settings *settings;
     bool json;           /* print what comes instead of telling it */
     int64_t timeout_ms;  /* 0: as long as it takes */
+    int64_t silence_ms;  /* how long the agent can be silent; 0: as timeout_ms or the request say */
     bool names;          /* say which validator has answered */
     bool awaits_reading; /* wait a while for an agent that is only reading blocks */
     bool only_restarts;  /* which need not wait for that if the node is silent */

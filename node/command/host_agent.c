@@ -16,12 +16,15 @@
 /* What the child asks. A command takes only words, so this reaches it through the fork. */
 static struct {
     json_t *request;
-    int64_t extra_ms;
+    int64_t extra_ms, silence_ms;
 } asked;
 
 static int send_request(struct command_call *call)
 {
-    const struct control_talk talk = {.command = COMMAND, .settings = call->settings, .json = true};
+    const struct control_talk talk = {.command = COMMAND,
+                                      .settings = call->settings,
+                                      .json = true,
+                                      .silence_ms = asked.silence_ms};
     int64_t expected_ms = in_number(asked.request, "expected_ms");
     if (expected_ms == 0)
         expected_ms = settings_ms(call->settings, SETTING_AGENT_EXPECTED);
@@ -68,11 +71,12 @@ static json_t *read_first_object(FILE *from)
                                  *error ? error : "its agent has not answered");
 }
 
-json_t *host_agent_ask(const char *config, json_t *request, int64_t extra_ms)
+json_t *host_agent_ask(const char *config, json_t *request, int64_t extra_ms, int64_t silence_ms)
 {
     int ends[2];
     asked.request = request;
     asked.extra_ms = extra_ms;
+    asked.silence_ms = silence_ms;
     (void)fflush(NULL);
     if (pipe(ends) != 0) {
         json_decref(request);

@@ -11,7 +11,8 @@
 
 /* Takes the request, and returns the first object of the answer: for one that waits, its first
  * news. If no agent answers, it returns a refusal with the code "no-agent" and what to do. A pause
- * without expected_ms expects agent.expected, and `extra_ms` is added to either. */
-json_t *host_agent_ask(const char *config, json_t *request, int64_t extra_ms);
+ * without expected_ms expects agent.expected, and `extra_ms` is added to either. An agent that is
+ * silent gets `silence_ms`, and at least the time for one answer. */
+json_t *host_agent_ask(const char *config, json_t *request, int64_t extra_ms, int64_t silence_ms);
 
 #endif

@@ -10,6 +10,7 @@
 #include "node/base/shell.h"
 #include "node/command/host_agent.h"
 #include "node/command/host_group.h"
+#include "node/control/control_wait.h"
 #include "proto/base/input.h"
 #include "proto/base/shown.h"
 
@@ -48,16 +49,38 @@ int host_pause_await_signal(int64_t ms)
 
 /* --- one agent --- */
 
+static void begin_timeout(struct host_pause *pause)
+{
+    for (struct host_member *one = pause->members; one < pause->members + pause->count; one++)
+        one->until_ms = pause->timeout_ms > 0 ? zclock_mono() + pause->timeout_ms : 0;
+}
+
+static bool is_timed_out(const struct host_member *member)
+{
+    return member->until_ms != 0 && zclock_mono() >= member->until_ms;
+}
+
+/* Sends the member a request, which it takes, and waits for a silent agent up to --timeout. */
+static json_t *send_to_member(const struct host_member *member, json_t *request, int64_t extra_ms)
+{
+    int64_t left_ms = member->until_ms != 0 ? member->until_ms - zclock_mono() : CONTROL_SILENCE_MS;
+    return host_agent_ask(member->config, request, extra_ms, left_ms > 0 ? left_ms : 1);
+}
+
+static bool is_unheard(const json_t *answer)
+{
+    return strcmp(in_text(answer, "code"), "no-agent") == 0;
+}
+
 static json_t *ask_member(const struct host_member *member, const char *command)
 {
-    return host_agent_ask(member->config, json_pack("{s:s}", "command", command), 0);
+    return send_to_member(member, json_pack("{s:s}", "command", command), 0);
 }
 
 /* Asks whether the member is "out" or "back" now. An answer with `more` means not yet. */
 static json_t *ask_for_state(const struct host_member *member, const char *state)
 {
-    return host_agent_ask(member->config, json_pack("{s:s, s:s}", "command", "wait", "for", state),
-                          0);
+    return send_to_member(member, json_pack("{s:s, s:s}", "command", "wait", "for", state), 0);
 }
 
 /* Prints a line about the member, unless it is the same as its previous one. */
@@ -134,8 +157,8 @@ static json_t *try_to_unpause(const struct host_pause *pause, struct host_member
         return json_refusal(COMMAND_NO_NETWORK, "not-ready", "its agent has not reached the chain");
     if (!is_meant)
         return NULL;
-    json_t *answer = host_agent_ask(
-        member->config, json_pack("{s:s, s:b}", "command", "unpause", "keeps_key", 1), 0);
+    json_t *answer =
+        send_to_member(member, json_pack("{s:s, s:b}", "command", "unpause", "keeps_key", 1), 0);
     if (!in_bool(answer, "ok"))
         return answer;
     json_decref(answer);
@@ -153,10 +176,13 @@ static bool unpause_members(struct host_pause *pause, bool only_ours)
     for (bool is_last = false;;) {
         uint32_t left = 0, lasting = 0;
         for (struct host_member *one = pause->members; one < pause->members + pause->count; one++) {
+            const int64_t asked_ms = zclock_mono();
             json_t *refusal = one->is_asked ? try_to_unpause(pause, one, only_ours) : NULL;
+            bool hangs = is_unheard(refusal) && zclock_mono() - asked_ms >= CONTROL_SLOW_MS;
             one->is_asked = refusal != NULL;
             left += one->is_asked;
-            lasting += strcmp(in_text(refusal, "code"), "signs-elsewhere") == 0;
+            lasting += strcmp(in_text(refusal, "code"), "signs-elsewhere") == 0 ||
+                       (hangs && is_timed_out(one));
             if (refusal && is_last)
                 stderr_say(pause->command,
                            "%s might still be paused: %s; then run `stagger unpause --config %s`",
@@ -199,7 +225,7 @@ static bool check_return(const struct host_pause *pause, struct host_member *mem
 enum command_status host_pause_return_all(struct host_pause *pause, bool waits)
 {
     struct host_member *const end = pause->members + pause->count;
-    int64_t began_ms = zclock_mono();
+    begin_timeout(pause);
     for (struct host_member *one = pause->members; one < end; one++)
         one->is_asked = true;
     enum command_status result = unpause_members(pause, false) ? COMMAND_DONE : COMMAND_FAILED;
@@ -214,8 +240,7 @@ enum command_status host_pause_return_all(struct host_pause *pause, bool waits)
             one->is_out = one->is_out && !check_return(pause, one, &result);
             waits = waits || one->is_out;
         }
-        bool is_late = pause->timeout_ms > 0 && zclock_mono() - began_ms >= pause->timeout_ms;
-        if (waits && (is_late || host_pause_await_signal(ROUND_MS))) {
+        if (waits && (is_timed_out(pause->members) || host_pause_await_signal(ROUND_MS))) {
             stderr_say(pause->command, "no longer waiting; the agents continue by themselves");
             return COMMAND_FAILED;
         }
@@ -309,13 +334,13 @@ static enum command_status request_pause(const struct host_pause *pause, struct 
                   pause->reason, "until_boot", pause->until_boot);
     if (pause->expected_ms > 0)
         json_set(request, "expected_ms", json_integer(pause->expected_ms));
-    json_t *answer = host_agent_ask(member->config, request, extra_ms);
+    json_t *answer = send_to_member(member, request, extra_ms);
     const char *code = in_text(answer, "code");
-    bool is_accepted = in_bool(answer, "ok"), is_unheard = strcmp(code, "no-agent") == 0;
+    bool is_accepted = in_bool(answer, "ok");
     bool is_too_long = strcmp(code, "jail") == 0 || strcmp(code, "too-long") == 0;
     enum command_status refusal =
         in_number(answer, "status") == COMMAND_NO_NETWORK ? COMMAND_NO_NETWORK : COMMAND_REFUSED;
-    member->is_asked = is_accepted || is_unheard; /* then the request might have arrived */
+    member->is_asked = is_accepted || is_unheard(answer); /* then the request might have arrived */
     if (is_accepted)
         tell_news(member, "its turn is requested");
     else
@@ -352,7 +377,7 @@ static bool check_member(const struct host_pause *pause, struct host_member *mem
     json_t *answer = ask_for_state(member, "out");
     bool is_away = in_bool(answer, "ok") && !in_bool(answer, "more");
     json_t *permit = is_away ? ask_member(member, "ok-to-stop") : NULL;
-    json_t *status = ask_member(member, "status");
+    json_t *status = is_unheard(answer) ? NULL : ask_member(member, "status");
     bool is_ended = *in_text(status, "errand") && !is_in_maintenance(status);
     member->is_out = in_bool(permit, "ok_to_stop") && is_in_maintenance(status);
     if (is_ended)
@@ -389,7 +414,7 @@ static void report_delay(const struct host_pause *pause, const char *option, int
 static enum command_status await_all_out(struct host_pause *pause)
 {
     struct host_member *const end = pause->members + pause->count;
-    int64_t began_ms = zclock_mono(), first_out_ms = 0;
+    int64_t first_out_ms = 0;
     for (const char *told_lock = NULL;;) {
         for (struct host_member *one = pause->members; one < end; one++) {
             if ((one->is_asked || one->is_foreign) && !check_member(pause, one))
@@ -410,7 +435,7 @@ static enum command_status await_all_out(struct host_pause *pause)
             report_delay(pause, "--patience", pause->patience_ms, lock);
             return COMMAND_FAILED;
         }
-        if (pause->timeout_ms > 0 && zclock_mono() - began_ms >= pause->timeout_ms) {
+        if (is_timed_out(pause->members)) {
             report_delay(pause, "--timeout", pause->timeout_ms, lock);
             return COMMAND_FAILED;
         }
@@ -427,6 +452,7 @@ static enum command_status await_all_out(struct host_pause *pause)
 enum command_status host_pause_take_all_out(struct host_pause *pause)
 {
     json_t *statuses = json_array();
+    begin_timeout(pause);
     bool all_answer = meet_members(pause, statuses);
     bool is_possible = all_answer && allow_for_groups(pause, statuses);
     json_decref(statuses);

@@ -347,13 +347,16 @@ static void await_packages(void)
         zclock_sleep(PACKAGES_MS);
 }
 
-/* Asks the agent what it would do. Returns the exit status, after printing a refusal. */
+/* Asks the agent what it would do. Returns the exit status, after printing a refusal. Before a real
+ * request, it waits for a silent agent as that request does. */
 static int ask_for_dry_run(const struct command_call *call, json_t **answer)
 {
     const struct wishes *wishes = call->wishes;
+    const int64_t request_ms = wishes->timeout_ms > 0 ? wishes->timeout_ms : CONTROL_SILENCE_MS;
     const struct control_talk talk = {.command = call->command->name,
                                       .settings = call->settings,
                                       .json = wishes->json,
+                                      .silence_ms = wishes->dry_run ? 0 : request_ms,
                                       .awaits_reading =
                                           !is_restart_at_once(call->command->bit, wishes),
                                       .kept = answer};

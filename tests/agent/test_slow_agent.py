@@ -71,7 +71,7 @@ def test_a_frozen_agent_loses_no_request_and_monitoring_ends(world):
         queued = start_command(world, "reboot", "--wait")
         await_note(queued)
         fill_queue(world)
-        shut_out = start_command(world, "status")
+        shut_out = start_command(world, "unhold")
         status, said = finish(start_command(world, "status", "--check"))
         assert status == NO_ANSWER and "exited" not in said and "disk" not in said, said
         status, said = finish(start_command(world, "unpause", "--wait", "--timeout", "20s"))
@@ -82,6 +82,29 @@ def test_a_frozen_agent_loses_no_request_and_monitoring_ends(world):
     assert finish(shut_out)[0] == 0
     status, said = finish(queued)
     assert status == 0 and world.net.pid(0) != pid, said
+
+
+def test_only_a_terminal_or_a_request_waits_for_a_frozen_agent(world):
+    agent = world.ready(0, world.in_its_hands() | PACE)
+    agent.signal(signal.SIGSTOP)
+    screen, terminal = os.openpty()
+    world.stack.callback(os.close, screen)
+    words = [STAGGER, "status", "--config", agent.conf]
+    person = subprocess.Popen(words, stdin=terminal, stdout=terminal, stderr=terminal)
+    os.close(terminal)
+    world.stack.callback(person.kill)
+    patient = [start_command(world, *line.split()) for line in ("hold", "rollback --yes")]
+    for line in ("status --json", "ok-to-stop", "explain", "upgrade status", "reboot --dry-run"):
+        began = time.monotonic()
+        status, said = finish(start_command(world, *line.split()))
+        assert status == NO_ANSWER and 12 <= time.monotonic() - began < 20, said
+    began = time.monotonic()
+    words = [STAGGER, "host", "pause", "--reason", "disk", "--timeout", "30s", agent.conf]
+    assert subprocess.run(words, capture_output=True, check=False).returncode == NO_ANSWER
+    assert 30 <= time.monotonic() - began < 40
+    assert [process.poll() for process in (person, *patient)] == [None] * 3
+    agent.signal(signal.SIGCONT)
+    assert person.wait(60) == 0 and finish(patient[0])[0] == 0
 
 
 def test_a_wait_outlasts_a_stall_and_keeps_its_timeout(world):
