@@ -1,11 +1,15 @@
 #include "node/upgrade/hindrance.h"
 
+#include <inttypes.h>
 #include <string.h>
 
 #include "node/base/node_options.h"
+#include "node/guard/guard.h"
 #include "node/guard/health.h"
+#include "node/home/halt_settings.h"
 #include "node/home/launch_settings.h"
 #include "node/home/places.h"
+#include "node/upgrade/agreed.h"
 #include "node/upgrade/internal.h"
 #include "node/upgrade/releases.h"
 
@@ -63,6 +67,31 @@ static const struct query_plan *find_plan_against_settings(const struct agent *a
                : plan;
 }
 
+/* Returns whether the node's own halt-height or halt-time would keep it from passing an upgrade,
+ * and writes the remedy. The upgrade is at `height`, or else comes in `left_ms`. Its version has to
+ * execute the block after that height too. The halt-height of an agreed upgrade is the agent's. */
+static bool would_settings_halt_node(const struct agent *agent, uint64_t height, int64_t left_ms,
+                                     struct fault *why)
+{
+    const uint64_t head = guard_chain_height(agent);
+    const struct agreed_record *agreed = agreed_summarize(agent).record;
+    if (height == 0)
+        height = head + (uint64_t)(left_ms > 0 ? left_ms / agent_pace_ms(agent) : 0);
+    else
+        left_ms = height > head ? (int64_t)(height - head) * agent_pace_ms(agent) : 0;
+    const uint64_t halt_height = halt_settings_read_height(agent->settings);
+    const uint64_t halt_s = halt_settings_read_time(agent->settings);
+    bool is_agreed = halt_height == agreed->written || halt_height == agent->node.agreed.height;
+    bool is_by_height = halt_height > 0 && halt_height <= height + 1 && !is_agreed;
+    bool is_by_time = halt_s > 0 && (int64_t)halt_s <= (agent_now().ms + left_ms) / 1000 + 1;
+    (void)fault_set(why,
+                    "%s %" PRIu64 " would stop the new version too: set it to 0 in the node's "
+                    "app.toml or arguments, and then run `stagger reboot`",
+                    is_by_height ? "halt-height" : "halt-time",
+                    is_by_height ? halt_height : halt_s);
+    return is_by_height || is_by_time;
+}
+
 static void add_replaced_binary(const struct agent *agent, struct upgrade_report *upgrade)
 {
     enum fetch_change change = ready_get_change(agent->upgrade->program.ready);
@@ -102,6 +131,10 @@ bool hindrance_applies_to_halt(const struct agent *agent)
 {
     struct fault why;
     const struct query_plan *hindered = find_plan_against_settings(agent, &why);
+    const struct query_plan *plan = plan_find_scheduled(agent, METHOD_HALT);
+    if (plan &&
+        would_settings_halt_node(agent, 0, plan->upgrade_time_s * 1000 - agent_now().ms, &why))
+        return true;
     return upgrade_is_host_unfit(&agent->node.findings) || (hindered && !hindered->instate) ||
            would_exit_for_own_signature(agent, false) || health_judge_node(agent).is_alone ||
            ready_get_change(agent->upgrade->program.ready) == FETCH_REPLACED_DESPITE_CHECKSUM;
@@ -125,6 +158,9 @@ void hindrance_add_to_report(const struct agent *agent, struct upgrade_report *u
     if (hindered)
         add_host_hindrance(upgrade, !hindered->instate, why.text);
     bool halts = upgrade->subject == REPORT_LADDER || report_is_at_height(upgrade);
+    if (halts && !upgrade->announced.is_shown &&
+        would_settings_halt_node(agent, upgrade->height, upgrade->left_ms, &why))
+        add_host_hindrance(upgrade, true, why.text);
     if (halts && health_judge_node(agent).is_alone)
         add_host_hindrance(upgrade, true,
                            "its node has had no peers for over a minute, so it would not reach the "
