@@ -107,9 +107,10 @@ static bool has_jail_changed(const struct agent_alarm *alarm)
             zclock_mono() - alarm->file.saved_ms >= DRIFT_MS);
 }
 
+/* Returns whether a new agent needs the clock. A chain that jails no one causes no write. */
 static bool is_clock_kept(const struct jail_clock *clock)
 {
-    return clock->has_begun && !jail_clock_is_at_start(clock);
+    return clock->is_out_of_set || (clock->allowed_ms > 0 && !jail_clock_is_at_start(clock));
 }
 
 /* Returns whether the saved clock would mislead a new agent. The time that has passed does not. */
