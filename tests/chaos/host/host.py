@@ -277,7 +277,8 @@ class Host:
         if self.drawn["remote_signer"] == "yes" and isinstance(self.driver, CommandDriver):
             self.driver.log.copy_to(NODE_LOG)
             options += ["--process-log", str(NODE_LOG)]
-        if self.drawn["backups"] == "off":
+        lacks_home = self.drawn["configuration"] == "no home" and not self.driver.agent_runs_node
+        if self.drawn["backups"] == "off" or lacks_home:
             options += ["--process-backups", "0"]
         if self.drawn["group"] != "none":
             self.members, group_options = await start_members(
