@@ -376,6 +376,7 @@ add_library(stagger_node STATIC
     group/report.c
     group/watch.c
     guard/absence.c
+    guard/boot_bar.c
     guard/budget.c
     guard/cause.c
     guard/execution.c
@@ -465,6 +466,7 @@ add_library(stagger_node STATIC
     rpc/sieve.c
     rpc/spare.c
     rpc/url.c
+    runtime/boot_bar_files.c
     runtime/describe.c
     runtime/early_backup.c
     runtime/hook_check.c
@@ -493,6 +495,7 @@ add_library(stagger_node STATIC
     setup/access.c
     setup/answers.c
     setup/auto_updates.c
+    setup/boot_condition.c
     setup/conf.c
     setup/confine.c
     setup/container.c

@@ -7,6 +7,7 @@
 #include "node/agent/precheck.h"
 #include "node/agent/restart.h"
 #include "node/group/group.h"
+#include "node/guard/boot_bar.h"
 #include "node/guard/guard.h"
 #include "node/notify/queue.h"
 #include "node/runtime/start_obstacle.h"
@@ -312,6 +313,7 @@ void agent_decide_now(void *owner)
         runtime_supervise(agent->runtime);
     else if (action.verb == OWNER_LEAVE_ALONE)
         runtime_rest(agent->runtime);
+    (void)boot_bar_update(agent);
 }
 
 void agent_decide(struct agent *agent)

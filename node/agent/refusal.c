@@ -8,6 +8,7 @@
 #include "node/base/identity.h"
 #include "node/base/json_value.h"
 #include "node/group/group.h"
+#include "node/guard/boot_bar.h"
 #include "node/guard/guard.h"
 #include "node/upgrade/old_version.h"
 #include "node/upgrade/target.h"
@@ -179,6 +180,22 @@ static json_t *refuse_if_migrating(const struct agent *agent, const struct agent
                         "migrating the data: wait, or interrupt it with `stagger reboot --now`");
 }
 
+/* Returns a JSON refusal if a maintenance would stop the node until `unpause`, and a boot would
+ * start it again. A node that is down, a halted chain and a failed upgrade cannot wait for that. */
+static json_t *refuse_if_boot_would_start(const struct agent *agent,
+                                          const struct agent_request *request)
+{
+    bool stops = request->question == ASK_PAUSE && !request->until_boot &&
+                 (request->stop || boot_bar_is_stop_implied(agent));
+    if (!stops || !boot_bar_is_unheeded(agent) || !guard_is_node_seen_running(agent) ||
+        agent->node.halted || guard_judge_chain(agent) == VERDICT_CHAIN_HALTED ||
+        target_has_upgrade_failed(agent))
+        return NULL;
+    return json_refusal(COMMAND_REFUSED, "boot-starts-node",
+                        "a boot would start the node during the maintenance: %s",
+                        status_advise_on_boot_bar(agent).text);
+}
+
 /* Returns the JSON refusal of a request, or NULL if it can go to the core or to restart.c, which
  * might still refuse it. */
 json_t *agent_refusal(const struct agent *agent, const struct agent_request *request)
@@ -197,6 +214,8 @@ json_t *agent_refusal(const struct agent *agent, const struct agent_request *req
         refusal = find_general_refusal(agent, request);
     if (!refusal)
         refusal = refuse_for_group(agent, request);
+    if (!refusal)
+        refusal = refuse_if_boot_would_start(agent, request);
     if (refusal || request->question != ASK_REBOOT)
         return refusal;
     bool is_busy = !agent_needs_no_chain(agent, request) &&

@@ -6,6 +6,7 @@
 #include "node/agent/precheck.h"
 #include "node/agent/restart.h"
 #include "node/group/group.h"
+#include "node/guard/boot_bar.h"
 #include "node/home/databases.h"
 #include "node/home/holder.h"
 #include "node/home/places.h"
@@ -182,7 +183,16 @@ static int64_t on_stop(void *owner)
     agent->node.lapsed_ms = 0;
     if (again_ms != 0)
         return again_ms;
-    return agent->node.lapsed_ms = permit_recheck_before_stop(agent);
+    agent->node.lapsed_ms = permit_recheck_before_stop(agent);
+    /* The bar comes first, as the host can be booted as soon as the node is down. */
+    bool is_bar_ready = boot_bar_update(agent) || guard_signs_elsewhere(agent);
+    return is_bar_ready ? agent->node.lapsed_ms : LOOK_POLL_MS;
+}
+
+static void note_start(void *owner)
+{
+    boot_bar_lift(owner);
+    guard_note_start(owner);
 }
 
 static void add_start_facts(void *owner, struct start_facts *facts)
@@ -246,7 +256,7 @@ bool agent_runtime_start(struct agent *agent, struct fault *fault)
         .note = on_note,
         .add_start_facts = add_start_facts,
         .take_start_answer = take_start_answer,
-        .note_start = guard_note_start,
+        .note_start = note_start,
         .stays_ms = on_stop,
     };
     agent->node.facts.life = &agent->owner.life;

@@ -8,8 +8,10 @@
 #include "node/base/json_value.h"
 #include "node/feed/turns.h"
 #include "node/group/group.h"
+#include "node/guard/boot_bar.h"
 #include "node/guard/evidence.h"
 #include "node/rollcall/rollcall.h"
+#include "node/runtime/boot_bar_files.h"
 #include "node/runtime/services.h"
 #include "node/guard/witness.h"
 #include "node/status/alarm.h"
@@ -189,6 +191,16 @@ static json_t *turn_json(const struct agent *agent)
 
 /* --- our node --- */
 
+/* Returns the command that lifts the boot bar without an agent, or NULL if no bar is in force. */
+static json_t *name_lift_command(const struct agent *agent)
+{
+    char line[SHELL_TEXT_MAX];
+    if (!boot_bar_is_up(agent) || *boot_bar_get_trouble(agent) || boot_bar_is_unheeded(agent))
+        return NULL;
+    const struct shell_line lift = boot_bar_make_lift_command(agent->settings);
+    return json_some(shell_write_line(&lift, line));
+}
+
 static json_t *runtime_json(const struct agent *agent, const char *target)
 {
     static const char *const steps[] = {"none", "stop", "reinitialise", "start", "restore"};
@@ -199,7 +211,7 @@ static json_t *runtime_json(const struct agent *agent, const char *target)
         return NULL;
     bool is_by_hand = life_runs_own_version(&agent->owner.life, agent->owner.requests.era);
     bool is_unknown = guard_has_previous_version(agent) && guard_cannot_judge_image(agent);
-    return json_pack("{s:s, s:s, s:o, s:o, s:s, s:i, s:o?, s:o, s:b, s:b, s:o}", "driver",
+    return json_pack("{s:s, s:s, s:o, s:o, s:s, s:i, s:o?, s:o, s:b, s:b, s:o, s:o?}", "driver",
                      runtime_name(runtime), "health", healths[runtime_health(runtime)], "installed",
                      json_some(is_unknown ? "" : runtime_installed(runtime)), "target",
                      json_some(target), "step", steps[agent->core.memory.step], "attempts",
@@ -207,7 +219,8 @@ static json_t *runtime_json(const struct agent *agent, const char *target)
                      percent < 0 ? NULL : json_integer(percent), "text",
                      json_some(agent->node.step != STEP_NONE ? agent->node.text : ""), "owes_start",
                      agent->owner.owes_start, "by_hand", is_by_hand, "replaced",
-                     json_some(is_by_hand ? agent->owner.life.way_back.previous : ""));
+                     json_some(is_by_hand ? agent->owner.life.way_back.previous : ""),
+                     "lift_boot_bar", name_lift_command(agent));
 }
 
 static json_t *node_json(const struct agent *agent)

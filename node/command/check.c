@@ -23,6 +23,7 @@
 #include "node/home/places.h"
 #include "node/base/record_file.h"
 #include "node/command/no_agent.h"
+#include "node/runtime/boot_bar_files.h"
 #include "proto/base/shown.h"
 
 #define COMMAND "check"
@@ -327,6 +328,19 @@ static void check_container_starts_node(struct host_check *check, const struct s
                     why.text);
 }
 
+/* `setup` writes only the units of the host's own systemd. */
+static void check_unit_heeds_boot_bar(struct host_check *check, const struct settings *settings)
+{
+    bool is_unnamed;
+    const char *config = settings_file(settings, &is_unnamed);
+    if (!config || runtime_driver(settings)->keeper != KEEPER_UNIT ||
+        settings_given(settings, SETTING_SYSTEMD_BUS) || boot_bar_has_dropin(settings))
+        return;
+    add_finding(check, TOPIC_SETTINGS, RESULT_WARNING,
+                "a boot would start the node in a maintenance, or next to a spare: %s",
+                remedy_advise(remedy_make_setup_command(config, "--yes"), " prevents that").text);
+}
+
 static void check_room(struct host_check *check, const struct settings *settings)
 {
     struct backup backup;
@@ -391,6 +405,7 @@ static void check_settings(struct host_check *check, const struct settings *sett
     const struct runtime_driver *driver = runtime_driver(settings);
     check_container_starts_node(check, settings);
     check_compose_keeps_image(check, settings);
+    check_unit_heeds_boot_bar(check, settings);
     if (driver->reinit && !settings_given(settings, driver->reinit))
         add_finding(check, TOPIC_SETTINGS, RESULT_NOTE,
                     "nothing installs a patch: set %s.reinit, "

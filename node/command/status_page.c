@@ -504,6 +504,9 @@ static void print_runtime(struct once *out, const json_t *status_json)
                         describe_health(status_json), *in_text(r, "installed") ? ", version " : "",
                         in_text(r, "installed"), *in_text(r, "target") ? ", to install " : "",
                         in_text(r, "target"));
+    if (*in_text(r, "lift_boot_bar"))
+        once_print_fact(out, "boot", "does not start the node; without an agent, `%s` does",
+                        in_text(r, "lift_boot_bar"));
     if (json_is_integer(json_object_get(r, "percent")))
         snprintf(percent, sizeof percent, " %" PRId64 " %%", in_number(r, "percent"));
     if (in_number(r, "attempts") > 0)

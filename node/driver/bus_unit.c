@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "node/base/launch.h"
+#include "node/runtime/boot_bar_files.h"
 
 #define SYSTEMD "org.freedesktop.systemd1"
 #define MANAGER_PATH "/org/freedesktop/systemd1"
@@ -168,6 +169,21 @@ static int read_command(struct bus_unit *unit, sd_bus_message *answer)
     return sd_bus_message_exit_container(answer);
 }
 
+/* Reads a condition, and notes its file if it is that of the boot bar. One that only triggers can
+ * be outweighed by a different one. */
+static int read_condition(struct bus_unit *unit, sd_bus_message *answer)
+{
+    const char *kind, *file;
+    int is_trigger, is_negated;
+    int32_t outcome;
+    int result =
+        sd_bus_message_read(answer, "(sbbsi)", &kind, &is_trigger, &is_negated, &file, &outcome);
+    if (result > 0 && strcmp(kind, "ConditionPathExists") == 0 && !is_trigger && is_negated &&
+        strcmp(launch_base_name(file), BOOT_BAR_FILE) == 0)
+        (void)snprintf(unit->state.bar_file, sizeof unit->state.bar_file, "%s", file);
+    return result;
+}
+
 static int read_property(struct bus_unit *unit, sd_bus_message *answer, const char *name)
 {
     struct bus_unit_state *state = &unit->state;
@@ -199,6 +215,8 @@ static int read_property(struct bus_unit *unit, sd_bus_message *answer, const ch
         return read_list(unit, answer, "as", read_follower);
     if (strcmp(name, "ExecStart") == 0)
         return read_list(unit, answer, "a(sasbttttuii)", read_command);
+    if (strcmp(name, "Conditions") == 0)
+        return read_list(unit, answer, "a(sbbsi)", read_condition);
     if (strcmp(name, "NeedDaemonReload") == 0) {
         result = sd_bus_message_read(answer, "v", "b", &needed);
         state->needs_reload = needed != 0;
@@ -237,7 +255,7 @@ static int on_properties(sd_bus_message *answer, void *argument, sd_bus_error *u
         return 0;
     }
     state->load[0] = state->active[0] = state->sub[0] = state->result[0] = '\0';
-    state->program[0] = state->restart[0] = '\0';
+    state->program[0] = state->restart[0] = state->bar_file[0] = '\0';
     state->has_job = state->needs_reload = false;
     state->active_since = 0;
     state->restarts = 0;

@@ -25,15 +25,16 @@ struct bus_unit_state {
     char result[BUS_UNIT_WORD_MAX];
     /* of the latest job that ended: "done", "timeout", "canceled", ...; "" */
     char job_result[BUS_UNIT_WORD_MAX];
-    char restart[BUS_UNIT_WORD_MAX]; /* a service's Restart=: "always", "no", ...; "" */
-    char program[BUS_UNIT_PATH_MAX]; /* what a service runs; "" */
-    uint64_t active_since;           /* its time in us when it last became active */
-    uint32_t restarts;               /* of a service, by systemd itself since someone started it */
-    int32_t exit_status;             /* of a service's main process, or its signal */
-    bool has_job;                    /* something is under way */
-    bool needs_reload;               /* its file has changed */
-    bool has_node;                   /* one of its processes is a node (node/base/launch.h) */
-    uint32_t node_pid;               /* of that process; 0: none */
+    char restart[BUS_UNIT_WORD_MAX];  /* a service's Restart=: "always", "no", ...; "" */
+    char program[BUS_UNIT_PATH_MAX];  /* what a service runs; "" */
+    char bar_file[BUS_UNIT_PATH_MAX]; /* of the boot bar, as a condition names it; "" */
+    uint64_t active_since;            /* its time in us when it last became active */
+    uint32_t restarts;                /* of a service, by systemd itself since someone started it */
+    int32_t exit_status;              /* of a service's main process, or its signal */
+    bool has_job;                     /* something is under way */
+    bool needs_reload;                /* its file has changed */
+    bool has_node;                    /* one of its processes is a node (node/base/launch.h) */
+    uint32_t node_pid;                /* of that process; 0: none */
 };
 
 /* Names of units. */

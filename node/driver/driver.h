@@ -123,6 +123,7 @@ struct runtime_driver {
     bool (*has_exited)(void *driver);            /* runtime_has_exited(); may be NULL */
     bool (*can_switch)(void *driver, struct fault *fault); /* runtime_can_switch(); may be NULL */
     int (*pid)(void *driver);                              /* may be NULL */
+    const char *(*bar_file)(void *driver);                 /* runtime_get_bar_file(); may be NULL */
     const char *(*installed)(void *driver); /* NULL: it cannot know, as with the next */
     const char *(*version)(void *driver);
     const char *(*checked_version)(void *driver);        /* NULL: it is the target itself */

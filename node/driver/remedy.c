@@ -6,6 +6,7 @@
 #include "node/base/stderr.h"
 #include "node/driver/daemon.h"
 #include "node/home/places.h"
+#include "node/runtime/boot_bar_files.h"
 #include "node/runtime/runtime.h"
 
 struct advice remedy_advise(struct shell_line remedy, const char *effect)
@@ -102,9 +103,30 @@ struct shell_line remedy_make_reboot_command(const struct settings *settings)
     return words;
 }
 
+/* Returns how to start a node that its agent has barred. The text is "" if no bar is in force. */
+static struct advice advise_on_left_bar(const struct settings *settings)
+{
+    enum runtime_keeper keeper = runtime_driver(settings)->keeper;
+    bool is_heeded =
+        keeper == KEEPER_CONTAINER || (keeper == KEEPER_UNIT && boot_bar_has_dropin(settings));
+    struct advice left = {.text = ""};
+    char line[SHELL_TEXT_MAX];
+    if (!is_heeded || !boot_bar_has_file(settings_text(settings, SETTING_AGENT_DIR)))
+        return left;
+    left.remedy = boot_bar_make_lift_command(settings);
+    snprintf(left.text, sizeof left.text,
+             "the agent has left the node barred, even at a boot: if no other host signs with its "
+             "key and no upgrade is due, `%s` starts it",
+             shell_write_line(&left.remedy, line));
+    return left;
+}
+
 struct advice remedy_warn_node_outlives_agent(const struct settings *settings)
 {
     const struct runtime_driver *driver = runtime_driver(settings);
+    const struct advice bar = advise_on_left_bar(settings);
+    if (*bar.text)
+        return bar;
     int pid = driver->is_parent ? daemon_find(place_home(settings)) : 0;
     char number[16];
     snprintf(number, sizeof number, "%d", pid);

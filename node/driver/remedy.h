@@ -37,7 +37,7 @@ struct advice remedy_advise_log(const struct settings *settings);
 
 /* Returns a warning that the node outlives its agent, with the command that stops it: anyone who
  * moves a validator to a different host must know. The text is "" if no node is known to be
- * left. */
+ * left. While the boot bar is in force, it has the command that lifts that instead. */
 struct advice remedy_warn_node_outlives_agent(const struct settings *settings);
 
 #endif

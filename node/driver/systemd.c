@@ -577,6 +577,11 @@ static int pid(void *driver)
     return (int)((const struct driver *)driver)->unit.state.node_pid;
 }
 
+static const char *get_bar_file(void *driver)
+{
+    return ((const struct driver *)driver)->unit.state.bar_file;
+}
+
 static void destroy(void *driver, bool stop_node)
 {
     struct driver *d = driver;
@@ -673,6 +678,7 @@ const struct runtime_driver runtime_systemd = {
     .has_exited = has_exited,
     .can_switch = can_switch,
     .pid = pid,
+    .bar_file = get_bar_file,
     .version = version,
     .beside = beside,
 };

@@ -1,6 +1,7 @@
 /* Opens, closes and polls the parts of the guard (guard.h). */
 #include "node/guard/guard.h"
 
+#include "node/guard/boot_bar.h"
 #include "node/guard/evidence.h"
 
 #include "node/guard/stopped.h"
@@ -13,6 +14,7 @@ bool guard_open(struct agent *agent, struct fault *fault)
     guard_load_failure_cause(agent);
     guard_load_signing_copy(agent);
     stopped_open(agent);
+    boot_bar_open(agent);
     return guard_open_key(agent, fault);
 }
 
@@ -23,6 +25,7 @@ void guard_close(struct agent *agent)
     guard_close_signing(agent);
     guard_close_key(agent);
     stopped_close(agent);
+    boot_bar_close(agent);
     guard_forget_version_name(agent);
     node_log_close(&agent->guard.cause.log);
     node_log_close(&agent->guard.signing_errors.log);

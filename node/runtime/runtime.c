@@ -537,6 +537,11 @@ bool runtime_sees_node(const struct runtime *runtime)
            (!runtime->driver->sees_node || runtime->driver->sees_node(runtime->state));
 }
 
+const char *runtime_get_bar_file(const struct runtime *runtime)
+{
+    return runtime->driver->bar_file ? runtime->driver->bar_file(runtime->state) : "";
+}
+
 int runtime_pid(const struct runtime *runtime)
 {
     return runtime->driver->pid ? runtime->driver->pid(runtime->state) : 0;

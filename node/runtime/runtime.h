@@ -265,6 +265,9 @@ bool runtime_sees_node(const struct runtime *runtime);
  * reports it as down: its container is paused, or command.health does not know it yet. */
 bool runtime_holds_databases(const struct runtime *runtime);
 
+/* Returns the boot bar's file as a condition of the node's unit names it, or "". Borrowed. */
+const char *runtime_get_bar_file(const struct runtime *runtime);
+
 /* Its first process on this host; 0: none, or not known. */
 int runtime_pid(const struct runtime *runtime);
 

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "node/base/launch.h"
+#include "node/setup/boot_condition.h"
 #include "node/setup/handover.h"
 #include "node/setup/shell_words.h"
 #include "proto/base/shown.h"
@@ -43,7 +44,7 @@ void unit_links_copy(const struct service_plan *plan, const char *unit, json_t *
     char text[HOST_PATH_MAX];
     for (size_t i = 0; i < json_array_size(all); i++) {
         const char *line = in_list(all, i);
-        if (handover_is_bar_line(line))
+        if (handover_is_bar_line(line) || boot_condition_is_line(line))
             continue;
         if (words_match_pattern(line, awaits)) {
             copy_awaited_units(line, copied);

@@ -252,6 +252,7 @@ struct agent_node {
     /* zclock_mono() of a successful STOP, while it is checked that the node is down; 0: none. */
     int64_t stopped_ms;
     int64_t killed_ms; /* the same of its latest kill as a second signer, while it still runs */
+    struct boot_bar *boot_bar; /* guard/boot_bar.h */
     struct services *services; /* the other services that a plan lists: runtime/services.h */
     /* Set while a STOP waits for the next permit because its hook took too long; otherwise 0. */
     int64_t lapsed_ms;
@@ -267,6 +268,8 @@ struct agent_node {
         uint64_t height;      /* at which the node is to halt */
         uint64_t restart_by;  /* before which it needs a restart, to be armed or disarmed */
         bool is_start_unsafe; /* it might have halted there unseen */
+        bool has_halted;      /* there, and the new version is not installed yet */
+        bool fears_restarts;  /* it might halt, and a restart could then take it past the height */
     } agreed;
 };
 

@@ -3,6 +3,8 @@
 
 #include <assert.h>
 
+#include "node/guard/boot_bar.h"
+#include "node/runtime/boot_bar_files.h"
 #include "node/status/concern.h"
 
 #define AT_ONCE_MS 1
@@ -105,6 +107,37 @@ static void report_lost_data(const struct agent *agent, struct concerns *all)
         concern->settle_ms = AT_ONCE_MS;
 }
 
+/* `setup` writes only the units of the host's own systemd. */
+struct advice status_advise_on_boot_bar(const struct agent *agent)
+{
+    bool is_unnamed;
+    const char *config = settings_file(agent->settings, &is_unnamed);
+    struct advice advice = {.text = ""};
+    char path[PATH_MAX];
+    if (config && !settings_given(agent->settings, SETTING_SYSTEMD_BUS))
+        return remedy_advise(remedy_make_setup_command(config, "--yes"),
+                             " prevents that, if root runs it");
+    text_fit(advice.text, sizeof advice.text,
+             "add the line " BOOT_BAR_CONDITION "%s under [Unit] in the node's unit, and reload "
+             "its systemd",
+             boot_bar_name_file(agent_dir(agent), path));
+    return advice;
+}
+
+static void check_boot_bar(const struct agent *agent, struct concerns *all)
+{
+    if (*boot_bar_get_trouble(agent)) {
+        concern_add(all, MESSAGE_CARE, MESSAGE_ERROR, "boot", 0, "%s", boot_bar_get_trouble(agent));
+    } else if (boot_bar_is_up(agent) && boot_bar_is_unheeded(agent)) {
+        const struct advice advice = status_advise_on_boot_bar(agent);
+        concern_set_remedy(agent,
+                           concern_add(all, MESSAGE_CARE, MESSAGE_WARNING, "boot", 0,
+                                       "a boot would start the node, which has to stay down: %s",
+                                       advice.text),
+                           advice.remedy);
+    }
+}
+
 void concerns_check_stopped(const struct agent *agent, struct concerns *all)
 {
     enum stopped_verdict verdict = stopped_get_verdict(agent);
@@ -124,6 +157,7 @@ void concerns_check_stopped(const struct agent *agent, struct concerns *all)
             agent,
             concern_add(all, MESSAGE_CARE, MESSAGE_WARNING, "old-unit", 0, "%s", old_unit.text),
             old_unit.remedy);
+    check_boot_bar(agent, all);
     const struct holder tool = stopped_get_holder(agent);
     if (verdict == STOPPED_SEEN && tool.pid != 0)
         concern_add(all, MESSAGE_CARE, MESSAGE_INFO, "databases", 0,

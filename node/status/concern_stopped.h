@@ -9,7 +9,7 @@
 #define CONCERN_RUNS "runs" /* what the concern about a node that should be down is about */
 
 /* Adds to `all` a node that runs although the agent holds it down, a tool that has its databases,
- * and an old unit that is active or retrying. */
+ * an old unit that is active or retrying, and a boot bar that does not work. */
 void concerns_check_stopped(const struct agent *agent, struct concerns *all);
 
 /* Returns the sentence that has to replace "the node is stopped", or NULL if nothing was seen that
@@ -21,5 +21,8 @@ struct advice status_explain_running_node(const struct agent *agent);
 
 /* Explains that the node's old unit is active or retrying. The text is "" if none is. */
 struct advice status_explain_old_unit(const struct agent *agent);
+
+/* Advises how to make the node's unit heed the boot bar. */
+struct advice status_advise_on_boot_bar(const struct agent *agent);
 
 #endif

@@ -7,6 +7,7 @@
 
 #include "node/base/json_value.h"
 #include "node/base/name_text.h"
+#include "node/guard/boot_bar.h"
 #include "node/guard/guard.h"
 #include "node/home/halt_settings.h"
 #include "node/home/places.h"
@@ -60,8 +61,8 @@ static bool has_crashed_unattended(const struct agent *agent, const struct agree
     bool has_exited = sight->silent_ms >= CRASHED_MS && runtime_has_exited(agent->runtime);
     if (runtime_health(agent->runtime) != RUNTIME_DOWN || agreed_has_exited_silently(agent))
         return false;
-    bool has_crashed = keeper_get_facts(agreed->keeper)->has_crashed;
-    if (!*agreed->record.policy)
+    bool has_crashed = keeper_get_facts(boot_bar_get_keeper(agent))->has_crashed;
+    if (!boot_bar_owes_policy(agent) || !agent->node.agreed.fears_restarts)
         return has_exited && (falls > 0 || has_crashed) && agreed_is_unit_unattended(agent);
     return falls > agreed->falls || (has_exited && has_crashed);
 }
@@ -109,35 +110,32 @@ static void follow_node(struct agent *agent, bool ours, bool is_starting)
 
 /* --- the supervisor --- */
 
-/* Returns whether a rollback can still bring back an earlier container, whose restarts are off. */
-static bool can_earlier_container_return(const struct agent *agent)
+/* Returns whether the supervisor must not restart the node, since that might halt and then execute
+ * a further block. The boot bar switches a container's restarts off for so long. */
+static bool could_restart_do_harm(const struct agent *agent)
 {
-    return guard_has_previous_version(agent) || agent->owner.life.stage == LIFE_RETURNING;
+    const struct agreed_record *record = &agent->upgrade->agreed->record;
+    bool might_halt = agreed_find_wanted_height(record) > 0 || record->written > 0 ||
+                      agreed_owes_restart(record, agreed_node_get_pid(agent));
+    return might_halt && record->sdk != SDK_STAYS;
 }
 
-/* Switches the container's restarts off while the node might halt, and on again afterwards. Returns
- * whether nothing is known to restart a node that must not be. */
-static bool keep_restart_policy(struct agent *agent)
+/* Returns whether nothing is known to restart a node that must not be. */
+static bool are_restarts_harmless(const struct agent *agent)
 {
-    struct agreed *agreed = agent->upgrade->agreed;
-    const struct keeper_facts *keeper = keeper_get_facts(agreed->keeper);
-    struct agreed_record next = agreed->record;
-    bool might_halt = agreed_find_wanted_height(&next) > 0 || next.written > 0 ||
-                      agreed_owes_restart(&next, agreed_node_get_pid(agent));
-    bool fears = might_halt && agreed_fears_restarts(&next, keeper);
-    if (!keeper->is_known || !keeper->can_change || agent->node.step != STEP_NONE)
-        return keeper->is_known && !fears;
-    if (fears) {
-        snprintf(next.policy, sizeof next.policy, "%s", keeper->policy);
-        if (agreed_commit(agent, &next))
-            keeper_set_policy(agreed->keeper, KEEPER_POLICY_OFF);
-    } else if (*next.policy && (!might_halt || next.sdk == SDK_STAYS) && !keeper->restarts) {
-        keeper_set_policy(agreed->keeper, next.policy);
-    } else if (*next.policy && keeper->restarts && !can_earlier_container_return(agent)) {
-        next.policy[0] = '\0';
-        (void)agreed_commit(agent, &next);
-    }
-    return !fears;
+    const struct keeper_facts *keeper = keeper_get_facts(boot_bar_get_keeper(agent));
+    return keeper->is_known && !(could_restart_do_harm(agent) &&
+                                 agreed_fears_restarts(&agent->upgrade->agreed->record, keeper));
+}
+
+/* Hands the restart policy that an earlier release has kept in the record to the boot bar. */
+static void hand_policy_over(struct agent *agent)
+{
+    struct agreed_record next = agent->upgrade->agreed->record;
+    if (!*next.policy || !boot_bar_save_policy(agent, next.policy))
+        return;
+    next.policy[0] = '\0';
+    (void)agreed_commit(agent, &next);
 }
 
 /* --- app.toml --- */
@@ -179,10 +177,9 @@ static void keep_setting(struct agent *agent)
     const struct agreed_record *record = &agreed->record;
     struct fault trouble = {""}, failure = {""};
     bool is_safe = record->stage != AGREED_PLANNED || agreed_check_host(agent, record, &trouble);
-    bool is_held = is_safe && keep_restart_policy(agent);
+    bool is_held = is_safe && are_restarts_harmless(agent);
     bool may_write = record->stage != AGREED_PLANNED || record->written > 0 || is_held;
     agreed->is_file_set = may_write && write_wanted_height(agent, &failure);
-    const struct keeper_facts *keeper = keeper_get_facts(agreed->keeper);
     if (!*trouble.text && *failure.text)
         trouble = failure;
     else if (!*trouble.text && record->is_overruled)
@@ -192,9 +189,6 @@ static void keep_setting(struct agent *agent)
                         ": remove the flag or variable that overrules that file, "
                         "or correct process.home; then `stagger reboot`",
                         record->written, record->loaded);
-    else if (!*trouble.text && *record->policy && !keeper->can_change && *keeper->trouble.text)
-        (void)fault_set(&trouble, "the container's restart policy %s cannot be put back: %.250s",
-                        record->policy, keeper->trouble.text);
     else if (!*trouble.text && agreed_might_have_halted(agent))
         explain_unseen_halt(agent, &trouble);
     if (*trouble.text && strcmp(trouble.text, agreed->trouble.text) != 0)
@@ -307,7 +301,8 @@ static void finish_if_over(struct agent *agent)
         agent_say(agent, LEVEL_UNUSUAL,
                   "upgrade %s is over, and nothing restarts the node after a panic: undo "
                   "Restart=%s in its unit",
-                  name_shorten(record->plan.name).text, keeper_get_facts(agreed->keeper)->policy);
+                  name_shorten(record->plan.name).text,
+                  keeper_get_facts(boot_bar_get_keeper(agent))->policy);
     agreed->trouble.text[0] = agreed->refusal.text[0] = '\0';
     (void)agreed_commit(agent, &(struct agreed_record){.stage = AGREED_NONE});
 }
@@ -320,6 +315,8 @@ static void publish_heights(struct agent *agent)
     agent->node.agreed.height = agreed_find_wanted_height(record);
     agent->node.agreed.restart_by = find_restart_height(agent);
     agent->node.agreed.is_start_unsafe = agreed_might_pass_height(agent);
+    agent->node.agreed.has_halted = record->stage == AGREED_HALTED;
+    agent->node.agreed.fears_restarts = could_restart_do_harm(agent);
 }
 
 void agreed_poll(struct agent *agent, bool ours)
@@ -334,6 +331,7 @@ void agreed_poll(struct agent *agent, bool ours)
             (void)agreed_commit(agent, &agreed->record);
         return;
     }
+    hand_policy_over(agent);
     follow_node(agent, ours, false);
     keep_setting(agent);
     publish_heights(agent);
@@ -360,7 +358,7 @@ static void repeat_after_restore(struct agent *agent)
         return;
     snprintf(next.plan.name, sizeof next.plan.name, "%s", in_text(upgrade, "name"));
     agreed_node_forget(agent);
-    keeper_look(agent->upgrade->agreed->keeper);
+    keeper_look(boot_bar_get_keeper(agent));
     (void)agreed_commit(agent, &next);
 }
 
@@ -444,7 +442,6 @@ void agreed_open(struct agent *agent)
     struct agreed *agreed = agent->upgrade->agreed = calloc(1, sizeof *agreed);
     struct fault fault;
     assert(agreed);
-    agreed->keeper = keeper_create(agent->loop, agent->settings);
     agreed_node_open(agent);
     if (!agreed_record_load(agent_dir(agent), &agreed->record, &fault))
         agreed->damage = fault;
@@ -461,7 +458,6 @@ void agreed_close(struct agent *agent)
     if (!agreed)
         return;
     agreed_node_close(agent);
-    keeper_destroy(&agreed->keeper);
     free(agreed);
     agent->upgrade->agreed = NULL;
 }

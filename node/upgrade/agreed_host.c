@@ -1,5 +1,6 @@
 /* Finds what on this host keeps the agent from arming the node for an agreed height. */
 #include "node/base/node_options.h"
+#include "node/guard/boot_bar.h"
 #include "node/home/halt_settings.h"
 #include "node/home/places.h"
 #include "node/upgrade/agreed_internal.h"
@@ -18,7 +19,7 @@ bool agreed_fears_restarts(const struct agreed_record *record, const struct keep
 bool agreed_is_unit_unattended(const struct agent *agent)
 {
     const struct agreed *agreed = agent->upgrade->agreed;
-    const struct keeper_facts *keeper = keeper_get_facts(agreed->keeper);
+    const struct keeper_facts *keeper = keeper_get_facts(boot_bar_get_keeper(agent));
     return runtime_driver(agent->settings)->keeper == KEEPER_UNIT && keeper->is_known &&
            !keeper->restarts && agreed->record.sdk != SDK_STAYS;
 }
@@ -34,7 +35,7 @@ bool agreed_is_halt_unlogged(const struct agent *agent)
 static bool refuse_restarts(const struct agent *agent, const struct agreed_record *record,
                             struct fault *fault)
 {
-    const struct keeper_facts *keeper = keeper_get_facts(agent->upgrade->agreed->keeper);
+    const struct keeper_facts *keeper = keeper_get_facts(boot_bar_get_keeper(agent));
     const struct runtime_driver *driver = runtime_driver(agent->settings);
     const char *doubt = record->sdk == SDK_EXITS ? "" : " (this one does not tell its SDK)";
     char unit[SHELL_TEXT_MAX];
@@ -58,7 +59,7 @@ static bool refuse_restarts(const struct agent *agent, const struct agreed_recor
 bool agreed_check_host(const struct agent *agent, const struct agreed_record *record,
                        struct fault *fault)
 {
-    const struct keeper_facts *keeper = keeper_get_facts(agent->upgrade->agreed->keeper);
+    const struct keeper_facts *keeper = keeper_get_facts(boot_bar_get_keeper(agent));
     const char *home = place_home(agent->settings);
     char value[NODE_CONFIG_VALUE_MAX];
     struct fault why;

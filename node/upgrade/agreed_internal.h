@@ -28,7 +28,6 @@ struct agreed {
     struct fault damage;  /* of the record, when the agent started */
     struct fault trouble; /* what keeps the agent from doing its part */
     struct fault refusal; /* of the turn */
-    struct keeper *keeper;
     struct agreed_watch watch;
     int64_t wanted_ms; /* when the operator began to ask for a plan that is not taken yet */
     int64_t edited_ms; /* when app.toml was last changed */

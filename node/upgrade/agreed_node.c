@@ -3,6 +3,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "node/guard/boot_bar.h"
 #include "node/home/halt_settings.h"
 #include "node/home/places.h"
 #include "node/rpc/reply.h"
@@ -174,9 +175,10 @@ void agreed_node_look(struct agent *agent)
         watch->asked_ms = now_ms;
         send_query(agent, query_halt, on_config_answered);
     }
-    if (!keeper_get_facts(agreed->keeper)->is_known || now_ms - watch->keeper_ms >= pause_ms) {
+    if (!keeper_get_facts(boot_bar_get_keeper(agent))->is_known ||
+        now_ms - watch->keeper_ms >= pause_ms) {
         watch->keeper_ms = now_ms;
-        keeper_look(agreed->keeper);
+        keeper_look(boot_bar_get_keeper(agent));
     }
     sight_request(agent);
     uint64_t height = find_next_halt(record);

@@ -64,7 +64,7 @@ struct agreed_record {
     bool is_stuck;      /* it has stopped and takes no blocks, so its restart needs no turn */
     bool has_exited;    /* perhaps at the height, which its log level hides */
     bool has_asked;     /* the agent has requested the turn that is in the queue */
-    char policy[KEEPER_POLICY_MAX]; /* of the container, while its restarts are suspended */
+    char policy[KEEPER_POLICY_MAX]; /* of the container, as earlier releases have kept it */
 };
 
 /* What is known of the node at this moment. */

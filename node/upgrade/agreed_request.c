@@ -7,6 +7,7 @@
 #include "node/base/json_value.h"
 #include "node/base/name_text.h"
 #include "node/base/node_options.h"
+#include "node/guard/boot_bar.h"
 #include "node/home/halt_settings.h"
 #include "node/home/places.h"
 #include "node/upgrade/agreed_internal.h"
@@ -105,10 +106,10 @@ static bool look_at_host(struct agent *agent)
     if (agreed->wanted_ms == 0) {
         agreed->wanted_ms = zclock_mono();
         node_options_forget();
-        keeper_forget(agreed->keeper);
+        keeper_forget(boot_bar_get_keeper(agent));
     }
     agreed_node_look(agent);
-    return keeper_get_facts(agreed->keeper)->is_known &&
+    return keeper_get_facts(boot_bar_get_keeper(agent))->is_known &&
            (agreed->watch.heard_ms >= agreed->wanted_ms || agent->node.step != STEP_NONE);
 }
 

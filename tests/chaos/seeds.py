@@ -2,6 +2,7 @@
 
 import random
 
+from .boot_stories import BOOT_SEEDS, draw_boot_story
 from .catching_up_stories import CATCHING_UP_SEEDS, draw_catching_up_story
 from .handover.story import COPY_SEEDS, HANDOVER_SEEDS, draw_copy_story, draw_hand_over_story
 from .idle_stories import IDLE_SEEDS, draw_idle_story
@@ -74,6 +75,8 @@ def draw_any_story(seed: int) -> Story:
         return draw_slow_host_story(seed)
     if seed in SLOW_NETWORK_SEEDS:
         return draw_slow_network_story(seed)
+    if seed in BOOT_SEEDS:
+        return draw_boot_story(seed)
     if seed in CATCHING_UP_SEEDS:
         return draw_catching_up_story(seed)
     if seed in HANDOVER_SEEDS:

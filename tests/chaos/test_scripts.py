@@ -76,6 +76,7 @@ SCRIPTS = {
     "chaos_catching_up": PLAY_SEEDS + "4901-4932",
     "chaos_relapses": PLAY_SEEDS + "4701-4706,4713,4725,4750",
     "chaos_old_relapses": PLAY_SEEDS + "4713,4725,4750 --released 1847fea --expect last-word-true",
+    "chaos_boots": PLAY_SEEDS + "5201-5206",
     "chaos_idle": PLAY_SEEDS + "3953,3955,3956,3957,3960",
     "chaos_pace": PLAY_SEEDS + "4601-4632",
     "chaos_old_pace": PLAY_SEEDS + "4601-4604 --released 1847fea --expect never-jailed",

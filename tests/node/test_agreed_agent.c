@@ -12,6 +12,7 @@
 #include <cmocka.h>
 
 #include "node/base/json_value.h"
+#include "node/guard/boot_bar.h"
 #include "node/upgrade/agreed_internal.h"
 #include "node/upgrade/internal.h"
 
@@ -110,8 +111,10 @@ static int set_up_agent(void **state)
     agent->loop = zloop_new();
     agent->callbacks.changed = ignore_change;
     agent->runtime = (struct runtime *)&world;
-    if (!settings_read_text(settings, "test", config, strlen(config), &fault) ||
-        !upgrade_create(agent, &fault))
+    if (!settings_read_text(settings, "test", config, strlen(config), &fault))
+        fail_msg("%s", fault.text);
+    boot_bar_open(agent);
+    if (!upgrade_create(agent, &fault))
         fail_msg("%s", fault.text);
     record = &agent->upgrade->agreed->record;
     return 0;
@@ -127,6 +130,7 @@ static int tear_down_agent(void **state)
 {
     (void)state;
     upgrade_destroy(agent);
+    boot_bar_close(agent);
     zloop_destroy(&agent->loop);
     free(agent);
     settings_destroy(&settings);

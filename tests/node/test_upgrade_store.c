@@ -14,6 +14,7 @@
 
 #include "node/agent/internal.h"
 #include "node/base/exit_status.h"
+#include "node/guard/boot_bar.h"
 #include "node/home/mempool.h"
 #include "node/upgrade/history.h"
 #include "node/upgrade/internal.h"
@@ -65,6 +66,7 @@ static int set_up_agent(void **state)
                                                 .block = ignore_agent_event,
                                                 .announce = ignore_agent_event};
     assert_true(settings_read_flag(settings, SETTING_RUNTIME_DRIVER, "command", &fault));
+    boot_bar_open(agent);
     if (!upgrade_create(agent, &fault))
         fail_msg("%s", fault.text);
     open_journal();
@@ -75,6 +77,7 @@ static int tear_down_agent(void **state)
 {
     (void)state;
     upgrade_destroy(agent);
+    boot_bar_close(agent);
     chain_destroy(&agent->chain);
     rpc_destroy(&rpc);
     journal_close(&agent->journal);

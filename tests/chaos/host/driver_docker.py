@@ -65,6 +65,14 @@ class Container:
         self.host_config["RestartPolicy"] = {"MaximumRetryCount": 0, **policy}
         self.service.restarts_itself = policy["Name"] not in ("no", "")
 
+    def would_start_at_boot(self) -> bool:
+        """With `always`, the Engine also starts a container that was stopped, if it has ever
+        run."""
+        policy = self.host_config["RestartPolicy"]["Name"]
+        if policy == "always":
+            return self.service.started_at > 0
+        return self.service.wanted and self.service.restarts_itself
+
     @property
     def is_running(self) -> bool:
         return self.service.wanted or self.service.process is not None
@@ -198,7 +206,7 @@ class DockerDriver(Driver):
             "NetworkMode": "host",
             "AutoRemove": False,
             "Binds": ["/srv:/srv"],
-            "RestartPolicy": {"Name": "unless-stopped"},
+            "RestartPolicy": {"Name": "always"},
         }
         self.containers.append(Container(self, NAME, {"Image": target, "HostConfig": host_config}))
 
@@ -213,9 +221,7 @@ class DockerDriver(Driver):
 
     def power_off(self) -> None:
         for container in self.containers:
-            container.starts_with_host = (
-                container.service.wanted and container.service.restarts_itself
-            )
+            container.starts_with_host = container.would_start_at_boot()
             container.service.give_up()
 
     def boot(self) -> None:

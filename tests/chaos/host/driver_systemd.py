@@ -20,6 +20,17 @@ ROOT = "/org/freedesktop/systemd1"
 UNIT = "node.service"
 UNIT_PATH = f"{ROOT}/unit/node_2eservice"
 GROUP = f"/system.slice/{UNIT}"
+CONDITION = "ConditionPathExists=!"
+
+
+def list_barring_files() -> list[Path]:
+    """Returns the files whose existence keeps the unit from starting, by its drop-ins."""
+    return [
+        Path(line.removeprefix(CONDITION))
+        for dropin in sorted(Path("/etc/systemd/system", f"{UNIT}.d").glob("*.conf"))
+        for line in dropin.read_text().splitlines()
+        if line.startswith(CONDITION)
+    ]
 
 
 class SystemdDriver(ScriptedDriver):
@@ -41,6 +52,7 @@ class SystemdDriver(ScriptedDriver):
         self.job_lock = asyncio.Lock()
         target = await super().install(first)
         self.service.on_change = self.announce_change
+        self.service.is_barred = lambda: any(map(Path.exists, list_barring_files()))
         return target
 
     def spawn_service(self, by: Actor) -> Process:
@@ -95,6 +107,10 @@ class SystemdDriver(ScriptedDriver):
             "ExecMainPID": ("u", pid),
             "ExecMainStatus": ("i", abs(service.exit_status)),
             "ControlGroup": ("s", GROUP),
+            "Conditions": (
+                "a(sbbsi)",
+                [("ConditionPathExists", False, True, str(one), 0) for one in list_barring_files()],
+            ),
             "ExecStart": (
                 "a(sasbttttuii)",
                 [(binary, [binary, *self.arguments], False, 0, 0, 0, 0, pid, 0, 0)],
@@ -168,6 +184,9 @@ class SystemdDriver(ScriptedDriver):
         await self.control_unit("stop", Actor.OPERATOR, now())
 
     async def start_by_hand(self) -> None:
+        """The operator insists, and lifts the boot bar as `status` tells him."""
+        for path in list_barring_files():
+            path.unlink(missing_ok=True)
         await self.control_unit("start", Actor.OPERATOR, now())
 
     async def run_systemctl(self, puppet: Puppet, verb: str, unit: str) -> int:

@@ -33,9 +33,13 @@ class Service:
         self.exit_status = 0
         self.restart_timer: asyncio.TimerHandle | None = None
         self.on_change: Callable[[], None] = lambda: None
+        self.is_barred: Callable[[], bool] = lambda: False  # by a condition of its unit
 
     def start(self, by: Actor) -> None:
         is_restart = self.wanted and by == Actor.SUPERVISOR  # a start at a boot is none
+        # From version 254 on, systemd checks no condition before a restart.
+        if not self.wanted and not self.process and self.is_barred():
+            return
         self.wanted = True
         if self.process:
             return

@@ -14,6 +14,7 @@ from . import circumstances as when
 from .circumstances import Case
 from .facts import WORK_BY_HAND, lacks_room, measure_absence
 
+HALT_SEEN_S = 15
 Condition = Callable[[Case], object]
 
 
@@ -25,6 +26,20 @@ class Excuse:
 
 def after(*events: Event) -> Condition:
     return lambda case: case.has_event(*events)
+
+
+def is_boot_unbarred(case: Case) -> bool:
+    """The agent needs some seconds after the node's exit to see that it has halted."""
+    history = case.history
+    if history.driver == "docker" or not case.has_event(Event.HOST_BOOTED):
+        return False
+    exited_at = case.find_latest_run(case.since).ended_at
+    seen_at = exited_at + HALT_SEEN_S
+    return (
+        history.driver != "systemd"
+        or measure_absence(history, exited_at, seen_at) > 0
+        or history.count_events(0, seen_at, Event.DISK_FULL) > 0
+    )
 
 
 def typed(*commands: str) -> Condition:
@@ -170,8 +185,8 @@ EXCUSES = {
         when.is_upgrading_unseen,
     ),
     "started-at-boot": Excuse(
-        "the agent cannot keep systemd or supervisord from starting the node at a boot",
-        lambda case: case.history.driver != "docker" and case.has_event(Event.HOST_BOOTED),
+        "supervisord starts the node at a boot, and so does systemd if no agent has seen the halt",
+        is_boot_unbarred,
     ),
     "data-converted": Excuse(
         "a bad patch has converted data that have no backup",

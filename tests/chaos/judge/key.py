@@ -3,7 +3,7 @@
 
 import re
 
-from ..history import Actor, History, Period, Status
+from ..history import Actor, Event, History, Period, Run, Status
 from ..network import BLOCK_S
 from .excuses import excuse
 from .facts import Violation, Violations, has_level, measure_absence
@@ -51,6 +51,35 @@ def list_starts_next_to_spare(history: History) -> Violations:
                 run.at,
                 "started the node while a spare signs",
                 excuses=excuse(history, run.at, run.at, "no-other-node"),
+            )
+
+
+def is_barrable_boot(history: History, run: Run) -> bool:
+    """Returns whether systemd or Docker has started this node at a boot."""
+    return (
+        run.by == Actor.SUPERVISOR
+        and history.driver in ("systemd", "docker")
+        and history.count_events(run.at - 1, run.at, Event.HOST_BOOTED) > 0
+    )
+
+
+def list_boots_next_to_spare(history: History) -> Violations:
+    """Yields a start at a boot after the agent has reported a second signer, unless the operator
+    has released the key or started the node since."""
+    for run in (run for run in history.runs if is_barrable_boot(history, run)):
+        alarms = [
+            one.at for one in history.statuses if one.at < run.at and is_alarmed(history, one)
+        ]
+        if not alarms or any(
+            one.by == Actor.OPERATOR and alarms[-1] <= one.at < run.at for one in history.runs
+        ):
+            continue
+        releases = history.find_commands(0, run.at, "unpause")
+        if not any(command.ended_at >= alarms[-1] - 1 for command in releases):
+            yield Violation(
+                run.at,
+                "a boot has started the node after its key had signed elsewhere",
+                excuses=excuse(history, 0, run.at, "disk-full"),
             )
 
 

@@ -4,7 +4,7 @@ from ..history import FOREVER, MISSING_STATE, Actor, Event, History, SigningStat
 from .circumstances import DUE_S
 from .excuses import excuse
 from .facts import Violation, Violations, list_own_starts, measure_absence
-from .key import list_starts_next_to_spare
+from .key import is_barrable_boot, list_boots_next_to_spare, list_starts_next_to_spare
 
 NOTICED_S = 60  # within which an agent has looked at the RPC and at the signing state
 
@@ -13,6 +13,7 @@ def check_one_signer(history: History) -> Violations:
     """Two starts within a second cannot know of each other. Without process.home, only its RPC
     shows a node that runs outside of the driver."""
     yield from list_starts_next_to_spare(history)
+    yield from list_boots_next_to_spare(history)
     for run in list_own_starts(history):
         if run.next_to and run.at - run.next_to.at >= 1:
             is_silent = (
@@ -69,7 +70,8 @@ def check_state_rises(history: History) -> Violations:
 def check_held_down(history: History) -> Violations:
     """A maintenance lasts until a command that ends it is typed, or the boot that `--until-boot`
     waits for. A node that someone else has started since is no longer stopped, and `upgrade go`
-    lends it to an upgrade that is due."""
+    lends it to an upgrade that is due. If the agent has stopped the node, a boot must not start it
+    either."""
     for stopped_at in (
         at for at, event in history.events if event == Event.NODE_STOPPED_FOR_MAINTENANCE
     ):
@@ -79,7 +81,7 @@ def check_held_down(history: History) -> Violations:
             if command.status == 0
         ][-1]
         start = next((run for run in history.runs if run.at > stopped_at), None)
-        if not start or start.by != Actor.STAGGER:
+        if not start or start.by == Actor.OPERATOR:
             continue
         ended = history.find_commands(
             pause.at, start.at, "unpause", "cancel", "forget", "tx unpause", "reboot --cancel"
@@ -110,7 +112,15 @@ def check_held_down(history: History) -> Violations:
             "--until-boot" in command.line
             for command in history.find_commands(booted_at, stopped_at, "pause")
         )
-        if not ended and not (
+        if start.by == Actor.SUPERVISOR:
+            has_agent_stopped = history.chain == "cosmos" or "--stop" in pause.line
+            if has_agent_stopped and is_barrable_boot(history, start) and not (ended or until_boot):
+                yield Violation(
+                    start.at,
+                    "a boot has started the node during a maintenance",
+                    excuses=excuse(history, 0, start.at, "disk-full"),
+                )
+        elif not ended and not (
             until_boot and history.count_events(pause.at, start.at, Event.HOST_BOOTED)
         ):
             after_reboot = history.find_commands(pause.at, start.at, "reboot")
