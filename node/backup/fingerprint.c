@@ -11,12 +11,11 @@
 #include "node/base/disk.h"
 #include "node/base/launch.h"
 #include "node/home/cosmovisor.h"
+#include "proto/base/fnv.h"
 
 #define PIECES 32
 #define PIECE_BYTES 65536
 #define KNOWN_MAX 64
-#define FNV_BASIS UINT64_C(14695981039346656037)
-#define FNV_PRIME UINT64_C(1099511628211)
 
 /* --- a file --- */
 
@@ -43,8 +42,7 @@ static uint64_t hash_pieces(int file, off_t size)
         ssize_t count = pread(file, piece, sizeof piece, from);
         if (count < 0)
             return 0;
-        for (ssize_t at = 0; at < count; at++)
-            hash = (hash ^ piece[at]) * FNV_PRIME;
+        hash = fnv_add(hash, piece, (size_t)count);
     }
     return hash;
 }

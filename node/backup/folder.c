@@ -16,6 +16,7 @@
 #include "node/backup/outside.h"
 #include "node/home/places.h"
 #include "node/backup/swap.h"
+#include "proto/base/text.h"
 
 #define NAMES_MAX 3600 /* seconds that a clock may have been set back between two names */
 
@@ -268,16 +269,10 @@ bool backup_names_find(const struct backup *backup, const char *path,
     return true;
 }
 
-static bool ends_with(const char *name, const char *end)
-{
-    size_t length = strlen(name), rest = strlen(end);
-    return length > rest && strcmp(name + length - rest, end) == 0;
-}
-
 bool backup_is_early_name(const char *name)
 {
     return strncmp(name, BACKUP_BEGIN, strlen(BACKUP_BEGIN)) == 0 &&
-           ends_with(name, BACKUP_AHEAD_PART);
+           text_ends_with(name, BACKUP_AHEAD_PART);
 }
 
 /* Returns whether the name is that of a backup or of replaced data with the ending ".part", other
@@ -286,7 +281,7 @@ static bool is_unfinished_copy(const char *name)
 {
     return (strncmp(name, BACKUP_BEGIN, strlen(BACKUP_BEGIN)) == 0 ||
             strncmp(name, BACKUP_REPLACED, strlen(BACKUP_REPLACED)) == 0) &&
-           ends_with(name, BACKUP_PART) && !backup_is_early_name(name);
+           text_ends_with(name, BACKUP_PART) && !backup_is_early_name(name);
 }
 
 /* --- removal --- */

@@ -13,11 +13,11 @@
 #include "node/base/rights.h"
 #include "node/backup/tree.h"
 #include "node/home/places.h"
+#include "proto/base/fnv.h"
+#include "proto/base/text.h"
 
 #define DEPTH_MAX 32
 #define BLOCK_BYTES 512
-#define FNV_BASIS UINT64_C(14695981039346656037)
-#define FNV_PRIME UINT64_C(1099511628211)
 
 /* A file or link that a walk has found. */
 struct entry {
@@ -137,13 +137,6 @@ static bool visit_behind_link(void *owner, const struct entry *entry)
 
 /* --- fingerprints --- */
 
-static uint64_t hash_text(uint64_t hash, const char *text)
-{
-    for (; *text; text++)
-        hash = (hash ^ (uint8_t)*text) * FNV_PRIME;
-    return hash;
-}
-
 /* Adds an entry's hash to the sum at `owner`. A sum does not depend on the order in which a folder
  * lists its entries. */
 static bool add_to_fingerprint(void *owner, const struct entry *entry)
@@ -152,7 +145,7 @@ static bool add_to_fingerprint(void *owner, const struct entry *entry)
     if (!S_ISLNK(entry->about.stx_mode) || !disk_link(entry->top, entry->path, facts, sizeof facts))
         snprintf(facts, sizeof facts, "%llu %lld %u", entry->about.stx_size,
                  entry->about.stx_mtime.tv_sec, entry->about.stx_mtime.tv_nsec);
-    *(uint64_t *)owner += hash_text(hash_text(hash_text(FNV_BASIS, entry->path), "\n"), facts);
+    *(uint64_t *)owner += fnv_add(fnv_add(text_hash(entry->path), "\n", 1), facts, strlen(facts));
     return true;
 }
 

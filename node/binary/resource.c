@@ -158,12 +158,6 @@ static bool has_prefix(const char *text, const char *with)
     return strncasecmp(text, with, strlen(with)) == 0;
 }
 
-static bool has_suffix(const char *text, const char *with)
-{
-    size_t size = strlen(text), tail = strlen(with);
-    return size > tail && strcasecmp(text + size - tail, with) == 0;
-}
-
 /* Returns whether the URL is that of a git repository, as "https://github.com/KiraCore/sekai"
  * is. */
 static bool is_repository(const char *url)
@@ -177,8 +171,9 @@ static bool is_repository(const char *url)
         size_t owner = strcspn(path, "/"), name = path[owner] ? strcspn(path + owner + 1, "/") : 0;
         return name > 0 && strlen(path) <= owner + 1 + name + 1;
     }
-    return has_suffix(url, ".git") || has_prefix(url, "git@") || has_prefix(url, "git:") ||
-           has_prefix(url, "github.com/") || has_prefix(url, "ssh://");
+    const char *ending = strrchr(url, '.');
+    return (ending && strcasecmp(ending, ".git") == 0) || has_prefix(url, "git@") ||
+           has_prefix(url, "git:") || has_prefix(url, "github.com/") || has_prefix(url, "ssh://");
 }
 
 enum resource_form resource_classify_url(const char *url)

@@ -9,6 +9,7 @@
 #include "node/genesis/members.h"
 #include "node/genesis/sorted.h"
 #include "node/genesis/text.h"
+#include "proto/base/fnv.h"
 
 #define VALUE_MAX ((size_t)64 << 20)    /* bytes of a value that is compared in memory */
 #define OBJECT_MAX ((uint64_t)16 << 20) /* a larger object is compared like a list */
@@ -111,8 +112,7 @@ static uint64_t hash_text(const char *text, size_t size, uint64_t hash)
         hash = (hash ^ word) * UINT64_C(0x9E3779B97F4A7C15);
         hash ^= hash >> 29;
     }
-    for (; size > 0; text++, size--)
-        hash = (hash ^ (uint8_t)*text) * UINT64_C(0x100000001B3);
+    hash = fnv_add(hash, text, size);
     return (hash ^ hash >> 32) * UINT64_C(0x9E3779B97F4A7C15);
 }
 

@@ -4,18 +4,14 @@
 #include <ctype.h>
 #include <string.h>
 
+#include "proto/base/text.h"
+
 /* The shortest bech32 address has this many characters after its prefix: 20 bytes and the
  * checksum. */
 #define DATA_MIN 38
 #define HEX_DIGITS 40
 
 static const char bech32[] = "qpzry9x8gf2tvdw0s3jn54khce6mua7l";
-
-static bool ends_with(const char *text, size_t size, const char *end)
-{
-    size_t length = strlen(end);
-    return size >= length && memcmp(text + size - length, end, length) == 0;
-}
 
 /* Returns whether a word of letters and digits looks like an account address: kira1... or 0x...
  * Consensus addresses do not count, as they own nothing. */
@@ -25,7 +21,8 @@ static bool is_address(const char *word, size_t size)
         return strspn(word + 2, "0123456789abcdefABCDEF") >= HEX_DIGITS;
     const char *one = size > DATA_MIN + 1 ? memrchr(word, '1', size - DATA_MIN) : NULL;
     if (!one || one == word || !islower((unsigned char)*word) ||
-        ends_with(word, (size_t)(one - word), "valcons"))
+        (one - word >= (ptrdiff_t)strlen("valcons") &&
+         text_starts_with(one - strlen("valcons"), "valcons")))
         return false;
     for (const char *c = one + 1; c < word + size; c++)
         if (!strchr(bech32, *c))

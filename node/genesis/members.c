@@ -6,6 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "proto/base/fnv.h"
+
 #define HASH_ROOM 24
 
 struct splitter {
@@ -36,9 +38,7 @@ static void append_byte(struct splitter *m, char c)
     if (m->size < MEMBER_MAX)
         m->text[m->size++] = c;
     else
-        m->overflow_hash =
-            ((m->overflow_hash ? m->overflow_hash : UINT64_C(0xcbf29ce484222325)) ^ (uint8_t)c) *
-            UINT64_C(0x100000001b3);
+        m->overflow_hash = fnv_add(m->overflow_hash ? m->overflow_hash : FNV_BASIS, &c, 1);
 }
 
 /* Tracks strings and nesting for one more byte. A top-level comma or the closing brace finishes a

@@ -13,6 +13,7 @@
 #include "node/rpc/reply.h"
 #include "node/base/named.h"
 #include "node/base/disk.h"
+#include "proto/base/fnv.h"
 #include "proto/base/stranger.h"
 
 #define TIMEOUT_MS 10000
@@ -230,10 +231,7 @@ static char *write_request(uint64_t ticket, const char *method, json_t *params)
 
 static uint32_t hash_of(const char *text)
 {
-    uint32_t hash = 2166136261;
-    for (; *text; text++)
-        hash = (hash ^ (unsigned char)*text) * 16777619;
-    return hash;
+    return fnv32_add(FNV32_BASIS, text, strlen(text));
 }
 
 /* What is asked, without whereof: a query's path belongs to it. */

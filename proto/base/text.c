@@ -9,6 +9,8 @@
 #include <unictype.h>
 #include <unistr.h>
 
+#include "proto/base/fnv.h"
+
 #define SAVE_AS_UTF8 "save the file as UTF-8"
 #define UTF8_CHARACTER_MAX 4 /* bytes */
 #define INCOMPLETE (-2)      /* libunistring's result if a text ends within a character */
@@ -290,11 +292,10 @@ static bool is_numeric_word(const char *word, size_t length)
 
 uint32_t text_gist(const char *text)
 {
-    uint32_t hash = 2166136261u;
+    uint32_t hash = FNV32_BASIS;
     while (*text) {
         size_t length = strcspn(text, " "), counts = is_numeric_word(text, length) ? 0 : length;
-        for (size_t i = 0; i < counts; i++)
-            hash = (hash ^ (unsigned char)text[i]) * 16777619u;
+        hash = fnv32_add(hash, text, counts);
         text += length + strspn(text + length, " ");
     }
     return hash;
@@ -302,13 +303,16 @@ uint32_t text_gist(const char *text)
 
 uint64_t text_hash(const char *text)
 {
-    uint64_t hash = UINT64_C(0xcbf29ce484222325);
-    for (; *text; text++)
-        hash = (hash ^ (unsigned char)*text) * UINT64_C(0x100000001b3);
-    return hash;
+    return fnv_add(FNV_BASIS, text, strlen(text));
 }
 
 bool text_starts_with(const char *text, const char *start)
 {
     return strncmp(text, start, strlen(start)) == 0;
+}
+
+bool text_ends_with(const char *text, const char *end)
+{
+    size_t size = strlen(text), length = strlen(end);
+    return size >= length && strcmp(text + size - length, end) == 0;
 }

@@ -39,6 +39,7 @@ bool text_written(const char *text, size_t size, char *out, size_t *out_size);
     "again as it is"
 
 bool text_starts_with(const char *text, const char *start);
+bool text_ends_with(const char *text, const char *end);
 
 bool text_is_utf8(const char *text, size_t size);
 

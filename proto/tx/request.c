@@ -199,12 +199,6 @@ static bool action_check(const struct tx_request *request, struct fault *fault)
     return !actions[request->action].check || actions[request->action].check(request, fault);
 }
 
-static bool ends_in(const char *text, const char *tail)
-{
-    size_t size = strlen(text), want = strlen(tail);
-    return size >= want && memcmp(text + size - want, tail, want) == 0;
-}
-
 bool tx_prefix_check(const char *prefix, struct fault *fault)
 {
     static const uint8_t zero[ACCOUNT_ADDRESS_SIZE];
@@ -216,7 +210,7 @@ bool tx_prefix_check(const char *prefix, struct fault *fault)
                          "prefix: \"%.100s\" cannot begin an address; expected something like "
                          "\"kira\" or \"cosmos\"",
                          prefix ? prefix : "");
-    if (ends_in(prefix, "valoper") || ends_in(prefix, "valcons"))
+    if (text_ends_with(prefix, "valoper") || text_ends_with(prefix, "valcons"))
         return fault_set(fault, "prefix: \"%.100s\" is for validators; expected that of accounts",
                          prefix);
     return true;

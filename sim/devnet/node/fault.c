@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "proto/base/text.h"
 #include "sim/devnet/app/app.h"
 #include "sim/devnet/dir.h"
 
@@ -22,12 +23,6 @@ static const struct {
     [FAULT_HALF_PACE] = {"-half-pace", "this version executes blocks at half of the pace"},
 };
 
-static int ends_with(const char *text, const char *end)
-{
-    size_t size = strlen(text), tail = strlen(end);
-    return size >= tail && strcmp(text + size - tail, end) == 0;
-}
-
 struct node_fault node_fault_of(const char *version)
 {
     const char *stops = version ? strstr(version, STOPS) : NULL;
@@ -35,7 +30,7 @@ struct node_fault node_fault_of(const char *version)
         return (struct node_fault){FAULT_STOPS, strtoll(stops + strlen(STOPS), NULL, 10),
                                    faults[FAULT_STOPS].words};
     for (int kind = FAULT_NO_START; version && kind < NODE_FAULT_COUNT; kind++)
-        if (ends_with(version, faults[kind].end))
+        if (text_ends_with(version, faults[kind].end))
             return (struct node_fault){(enum node_fault_kind)kind, 0, faults[kind].words};
     return (struct node_fault){FAULT_NONE, 0, NULL};
 }
