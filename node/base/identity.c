@@ -20,7 +20,6 @@
 #include "proto/base/process.h"
 
 #define PROC_PATH_MAX 64
-#define STATUS_BYTES 1024 /* of /proc/PID/status, beyond the ids */
 #define COMMAND_BYTES 1024
 
 void boot_id_read(char boot[BOOT_ID_MAX])
@@ -62,34 +61,53 @@ int64_t identity_find_start_ms(const struct identity *identity)
     return start.tv_sec * INT64_C(1000) + start.tv_nsec / 1000000;
 }
 
-/* Reads the real and the effective id after `label` in the text of /proc/PID/status. */
-static bool read_ids(const char *status, const char *label, unsigned long ids[2])
+bool identity_read_status_file(const char *path, struct process_status *status)
 {
-    const char *line = strstr(status, label);
-    char *rest = NULL;
-    if (!line)
-        return false;
-    ids[0] = strtoul(line + strlen(label), &rest, 10);
-    ids[1] = strtoul(rest, NULL, 10);
-    return true;
+    status->text[0] = '\n';
+    return disk_text(path, status->text + 1, sizeof status->text - 1);
+}
+
+bool identity_read_status(pid_t pid, struct process_status *status)
+{
+    char path[PROC_PATH_MAX];
+    snprintf(path, sizeof path, "/proc/%ld/status", (long)pid);
+    return identity_read_status_file(path, status);
+}
+
+bool identity_find_number(const struct process_status *status, const char *label, size_t index,
+                          uint64_t *number)
+{
+    char start[32], *end;
+    int length = snprintf(start, sizeof start, "\n%s:", label);
+    const char *at = strstr(status->text, start);
+    *number = 0;
+    for (at = at ? at + length : ""; *(at += strspn(at, " \t")) >= '0' && *at <= '9'; at = end) {
+        uint64_t found = strtoull(at, &end, 10);
+        if (index-- == 0) {
+            *number = found;
+            return true;
+        }
+    }
+    return false;
 }
 
 /* Such a program can make its owner the real user too, as sudo does. Where the program cannot be seen, the caller's group gives
  * away those of root's. */
 bool identity_find_user(pid_t pid, uid_t *user)
 {
-    char path[PROC_PATH_MAX], status[STATUS_BYTES];
-    unsigned long users[2], groups[2];
+    char path[PROC_PATH_MAX];
+    struct process_status status;
+    uint64_t real, effective, group;
     struct stat program;
-    snprintf(path, sizeof path, "/proc/%ld/status", (long)pid);
-    if (!disk_text(path, status, sizeof status) || !read_ids(status, "\nUid:", users) ||
-        !read_ids(status, "\nGid:", groups) || users[0] != users[1])
+    if (!identity_read_status(pid, &status) || !identity_find_number(&status, "Uid", 0, &real) ||
+        !identity_find_number(&status, "Uid", 1, &effective) ||
+        !identity_find_number(&status, "Gid", 0, &group) || real != effective)
         return false;
-    *user = (uid_t)users[0];
+    *user = (uid_t)real;
     snprintf(path, sizeof path, "/proc/%ld/exe", (long)pid);
     if (stat(path, &program) == 0)
         return (program.st_mode & S_ISUID) == 0;
-    return *user != 0 || groups[0] == 0;
+    return *user != 0 || group == 0;
 }
 
 bool identity_looks_like_node(pid_t pid)

@@ -33,6 +33,20 @@ bool identity_of(pid_t pid, struct identity *identity);
  * is later than the truth. */
 int64_t identity_find_start_ms(const struct identity *identity);
 
+/* The text of /proc/PID/status, or of a file with such lines: "Uid:  1000  1000  1000  1000". */
+struct process_status {
+    char text[8192];
+};
+
+/* These return false, and leave a status without lines, if the file cannot be read. */
+bool identity_read_status(pid_t pid, struct process_status *status);
+bool identity_read_status_file(const char *path, struct process_status *status);
+
+/* Finds a number of the line with this label, such as "Uid"; the first has the index 0. Returns
+ * false, with 0, if there is none. */
+bool identity_find_number(const struct process_status *status, const char *label, size_t index,
+                          uint64_t *number);
+
 /* Finds the user whose process this is. Returns false if it has ended, or is not one user's alone: anyone can start a set-user-ID
  * program with arguments and open files of their choice. */
 bool identity_find_user(pid_t pid, uid_t *user);

@@ -16,9 +16,9 @@
 #include "node/base/aside.h"
 #include "node/base/disk.h"
 #include "node/base/file.h"
+#include "node/base/identity.h"
 
-#define TRIES 5 /* of a file that its last holder removes while we open it */
-#define STATUS_MAX 8192
+#define TRIES 5         /* of a file that its last holder removes while we open it */
 #define TURN_TRIES 2000 /* a second or two, for a probe whose process gets no processor */
 #define TURN_PAUSE_US 100
 
@@ -40,13 +40,12 @@ struct holder_query {
 
 /* Returns whether the line `label` of a /proc/PID/status text has `number` among its first `count`
  * values. */
-static bool status_line_has_number(const char *status, const char *label, unsigned long number,
-                                   size_t count)
+static bool status_line_has_number(const struct process_status *status, const char *label,
+                                   uint64_t number, size_t count)
 {
-    const char *at = strstr(status, label);
-    at = at ? at + strlen(label) : "";
-    for (char *end; count > 0 && *(at += strspn(at, " \t")) >= '0' && *at <= '9'; at = end, count--)
-        if (strtoul(at, &end, 10) == number)
+    uint64_t found;
+    for (size_t i = 0; i < count && identity_find_number(status, label, i, &found); i++)
+        if (found == number)
             return true;
     return false;
 }
@@ -54,17 +53,18 @@ static bool status_line_has_number(const char *status, const char *label, unsign
 /* Returns whether the process with this /proc/PID/status is trusted to lock the file: its user is
  * root, ours, the owner or question->friend, or can write to it. The real user counts, since anyone
  * can run a setuid program. */
-static bool could_holder_write(const char *status, const struct holder_query *question)
+static bool could_holder_write(const struct process_status *status,
+                               const struct holder_query *question)
 {
     const struct stat *about = &question->about;
     const uid_t users[] = {0, geteuid(), about->st_uid, question->friend};
     for (size_t i = 0; i < sizeof users / sizeof *users; i++)
-        if (status_line_has_number(status, "\nUid:", users[i], 1))
+        if (status_line_has_number(status, "Uid", users[i], 1))
             return true;
     return (about->st_mode & S_IWOTH) ||
            ((about->st_mode & S_IWGRP) &&
-            (status_line_has_number(status, "\nGid:", about->st_gid, 1) ||
-             status_line_has_number(status, "\nGroups:", about->st_gid, SIZE_MAX)));
+            (status_line_has_number(status, "Gid", about->st_gid, 1) ||
+             status_line_has_number(status, "Groups", about->st_gid, SIZE_MAX)));
 }
 
 /* Returns true if the process certainly does not have the locked file open. The kernel lists the
@@ -88,13 +88,12 @@ static bool is_known_not_to_hold(pid_t pid, const struct stat *about)
  * (STRANGER), or cannot be examined (UNKNOWN). */
 static enum holder_trust classify_lock_holder(pid_t pid, const struct holder_query *question)
 {
-    char path[64], status[STATUS_MAX];
-    snprintf(path, sizeof path, "/proc/%d/status", (int)pid);
+    struct process_status status;
     if (pid <= 0)
         return UNKNOWN;
-    if (!disk_text(path, status, sizeof status))
+    if (!identity_read_status(pid, &status))
         return kill(pid, 0) != 0 && errno == ESRCH ? STRANGER : UNKNOWN;
-    return could_holder_write(status, question) && !is_known_not_to_hold(pid, &question->about)
+    return could_holder_write(&status, question) && !is_known_not_to_hold(pid, &question->about)
                ? INSIDER
                : STRANGER;
 }

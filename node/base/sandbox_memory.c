@@ -8,22 +8,23 @@
 #include <unistd.h>
 
 #include "node/base/disk.h"
+#include "node/base/identity.h"
 
-#define TEXT_MAX 8192
 #define PROCESS_BYTES ((uint64_t)2 << 20) /* counted for each process, which limits their number */
 
 /* Returns the bytes in a line such as "RssAnon:   1234 kB"; 0 if there is none. */
-static uint64_t read_bytes(const char *text, const char *label)
+static uint64_t read_bytes(const struct process_status *status, const char *label)
 {
-    const char *line = strstr(text, label);
-    return line ? strtoull(line + strlen(label), NULL, 10) << 10 : 0;
+    uint64_t kilobytes;
+    (void)identity_find_number(status, label, 0, &kilobytes);
+    return kilobytes << 10;
 }
 
 uint64_t sandbox_memory_choose_limit(void)
 {
-    char text[TEXT_MAX];
-    (void)disk_text("/proc/meminfo", text, sizeof text);
-    uint64_t share = read_bytes(text, "\nMemAvailable:") / 4 * 3;
+    struct process_status status;
+    (void)identity_read_status_file("/proc/meminfo", &status);
+    uint64_t share = read_bytes(&status, "MemAvailable") / 4 * 3;
     return share > SANDBOX_MEMORY_LEAST ? share : SANDBOX_MEMORY_LEAST;
 }
 
@@ -31,11 +32,10 @@ uint64_t sandbox_memory_choose_limit(void)
  * files. */
 static uint64_t measure_process(pid_t pid)
 {
-    char path[64], text[TEXT_MAX];
-    snprintf(path, sizeof path, "/proc/%d/status", (int)pid);
-    (void)disk_text(path, text, sizeof text);
-    return PROCESS_BYTES + read_bytes(text, "\nRssAnon:") + read_bytes(text, "\nRssShmem:") +
-           read_bytes(text, "\nVmPTE:") + read_bytes(text, "\nVmSwap:");
+    struct process_status status;
+    (void)identity_read_status(pid, &status);
+    return PROCESS_BYTES + read_bytes(&status, "RssAnon") + read_bytes(&status, "RssShmem") +
+           read_bytes(&status, "VmPTE") + read_bytes(&status, "VmSwap");
 }
 
 static void mark_as_first_victim(pid_t pid)

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "node/base/disk.h"
+#include "node/base/identity.h"
 #include "node/base/scratch_path.h"
 #include "node/base/launch.h"
 #include "node/setup/environment.h"
@@ -58,11 +59,14 @@ static const char *find_container_id(const char *cgroup)
 
 bool process_read_user(const char *folder, uid_t *uid)
 {
-    char path[HOST_PATH_MAX], text[4096] = "\n";
+    char path[HOST_PATH_MAX];
+    struct process_status status;
+    uint64_t real;
     snprintf(path, sizeof path, "%.4000s/status", folder);
-    const char *line = disk_text(path, text + 1, sizeof text - 1) ? strstr(text, "\nUid:") : NULL;
-    *uid = line ? (uid_t)strtoul(line + strlen("\nUid:"), NULL, 10) : 0;
-    return line != NULL;
+    (void)identity_read_status_file(path, &status);
+    bool is_known = identity_find_number(&status, "Uid", 0, &real);
+    *uid = (uid_t)real;
+    return is_known;
 }
 
 static void get_user_name(const struct host *host, uid_t uid, char name[65])
