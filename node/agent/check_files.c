@@ -18,6 +18,7 @@
 #include "node/base/identity.h"
 #include "node/base/json_value.h"
 #include "node/base/node_options.h"
+#include "node/base/recent.h"
 #include "node/base/shell.h"
 #include "node/agent/check_finding.h"
 #include "node/agent/check_start.h"
@@ -78,12 +79,6 @@ struct file_trial {
     struct file_check how;
 };
 
-static const char *join_path(char path[PLACE_MAX], const char *folder, const char *name)
-{
-    snprintf(path, PLACE_MAX, "%.7000s/%.300s", folder, name);
-    return path;
-}
-
 /* Returns the path in the node's setting `key`, or else `usual`. A relative one starts at the
  * home. */
 static const char *find_named_path(char path[PLACE_MAX], const char *home, const char *key,
@@ -118,8 +113,9 @@ static struct rights_owner read_plain_owner(const char *folder)
 {
     char data[PLACE_MAX];
     struct stat about;
-    bool is_known = stat(folder, &about) == 0 &&
-                    (about.st_uid != 0 || stat(join_path(data, folder, "data"), &about) == 0);
+    bool is_known =
+        stat(folder, &about) == 0 &&
+        (about.st_uid != 0 || stat(text_fit(data, PLACE_MAX, "%s/data", folder), &about) == 0);
     return (struct rights_owner){.uid = is_known ? about.st_uid : 0};
 }
 
@@ -398,7 +394,7 @@ static void try_database_file(const struct file_trial *trial, const char *folder
 {
     char path[PLACE_MAX];
     if (*name && strcmp(name, "lost+found") != 0)
-        (void)try_path(trial, join_path(path, folder, name), choose_access(name),
+        (void)try_path(trial, text_fit(path, PLACE_MAX, "%s/%s", folder, name), choose_access(name),
                        is_database_file(name) ? if_closed : RESULT_WARNING);
 }
 
@@ -417,7 +413,8 @@ static void find_closed_file(const void *question, void *found)
     DIR *LISTED list = opendir(walk->folder);
     for (const char *name; (name = disk_next(list)) != NULL;) {
         if (strcmp(name, "lost+found") == 0 ||
-            can_use_path(&trial, join_path(path, walk->folder, name), choose_access(name)) ||
+            can_use_path(&trial, text_fit(path, PLACE_MAX, "%s/%s", walk->folder, name),
+                         choose_access(name)) ||
             errno == ENOENT || (errno == EROFS && walk->is_in_other_service))
             continue;
         snprintf(found, NAME_MAX + 1, "%s", name);
@@ -448,7 +445,7 @@ static void try_big_database(const struct file_trial *trial, const char *folder,
 
 bool check_awaits_databases(void)
 {
-    return awaited_walk_ms != 0 && zclock_mono() - awaited_walk_ms < CHECK_AWAITED_MS;
+    return is_recent(awaited_walk_ms, CHECK_AWAITED_MS);
 }
 
 /* Tries a database or the WAL, and reports it with `if_closed`. */
@@ -478,8 +475,8 @@ static void try_data_folder(const struct file_trial *trial, const char *folder)
     DIR *LISTED list = try_path(trial, folder, USE_FOLDER, RESULT_FAILED) ? opendir(folder) : NULL;
     for (const char *name; (name = disk_next(list)) != NULL;)
         if (fnmatch("*.db", name, 0) == 0 &&
-            !report_if_missing(trial, join_path(path, folder, name), RESULT_WARNING,
-                               "mount its disk, then `stagger check`"))
+            !report_if_missing(trial, text_fit(path, PLACE_MAX, "%s/%s", folder, name),
+                               RESULT_WARNING, "mount its disk, then `stagger check`"))
             try_database(trial, path, databases_is_of_node(name) ? RESULT_FAILED : RESULT_WARNING);
 }
 
@@ -487,16 +484,17 @@ static void try_data(const struct file_trial *trial)
 {
     char path[PLACE_MAX];
     struct fault fault;
-    try_data_folder(trial, join_path(path, trial->home, "data"));
+    try_data_folder(trial, text_fit(path, PLACE_MAX, "%s/data", trial->home));
     if (place_find_db_dir(trial->home, path))
         try_data_folder(trial, path);
     if (place_find_wal(trial->home, path))
         (void)try_path(trial, path, USE_FOLDER, RESULT_FAILED);
-    try_database(trial, join_path(path, trial->home, "data/cs.wal"), RESULT_FAILED);
+    try_database(trial, text_fit(path, PLACE_MAX, "%s/data/cs.wal", trial->home), RESULT_FAILED);
     for (size_t i = 0; i < sizeof optional_paths / sizeof *optional_paths; i++)
-        (void)try_path(trial, join_path(path, trial->home, optional_paths[i].name),
+        (void)try_path(trial,
+                       text_fit(path, PLACE_MAX, "%s/%s", trial->home, optional_paths[i].name),
                        optional_paths[i].access, RESULT_WARNING);
-    if (disk_allows(join_path(path, trial->home, "data/snapshots/metadata.db"), F_OK))
+    if (disk_allows(text_fit(path, PLACE_MAX, "%s/data/snapshots/metadata.db", trial->home), F_OK))
         try_database(trial, path, RESULT_FAILED);
     if (!places_are_reachable(trial->home, &fault))
         finding_add(trial->finding, RESULT_UNKNOWN, "not checked: %s", fault.text);
@@ -508,14 +506,15 @@ static void try_home(const struct file_trial *trial, const char *validator)
 {
     char config[PLACE_MAX], path[PLACE_MAX];
     if (!try_path(trial, trial->home, X_OK, RESULT_FAILED) ||
-        !try_path(trial, join_path(config, trial->home, "config"), X_OK, RESULT_FAILED)) {
+        !try_path(trial, text_fit(config, PLACE_MAX, "%s/config", trial->home), X_OK,
+                  RESULT_FAILED)) {
         finding_add(trial->finding, RESULT_UNKNOWN,
                     "not checked, as the node's home has no folder config: `stagger setup "
                     "--process-home DIR` sets a different home");
         return;
     }
     for (size_t i = 0; i < TOML_FILE_COUNT; i++)
-        (void)try_path(trial, join_path(path, config, toml_files[i].name), R_OK,
+        (void)try_path(trial, text_fit(path, PLACE_MAX, "%s/%s", config, toml_files[i].name), R_OK,
                        toml_files[i].if_broken);
     try_data(trial);
     try_key_and_state(trial, validator);
@@ -602,10 +601,10 @@ void check_node_syntax(struct finding *finding, const struct settings *settings)
         return;
     }
     RIGHTS_OF(find_node_user(settings, home));
-    join_path(config, home, "config");
+    text_fit(config, PLACE_MAX, "%s/config", home);
     for (size_t i = 0; i < TOML_FILE_COUNT; i++) {
         const size_t used = strlen(names);
-        if (parse_toml_file(finding, join_path(path, config, toml_files[i].name),
+        if (parse_toml_file(finding, text_fit(path, PLACE_MAX, "%s/%s", config, toml_files[i].name),
                             toml_files[i].if_broken))
             snprintf(names + used, sizeof names - used, "%s%s", used ? ", " : "",
                      toml_files[i].name);

@@ -33,12 +33,6 @@ struct exceptions {
     bool are_usual;                    /* none was found here */
 };
 
-static bool join_path(char out[PATH_MAX], const char *folder, const char *name, struct fault *fault)
-{
-    return snprintf(out, PATH_MAX, "%s/%s", folder, name) < PATH_MAX ||
-           fault_set(fault, "%.200s: the path is too long", folder);
-}
-
 /* --- files that never move --- */
 
 void plan_keep_entry(struct restore_plan *plan, const char *path)
@@ -51,7 +45,7 @@ void plan_keep_entry(struct restore_plan *plan, const char *path)
 static void keep_joined_path(struct restore_plan *plan, const char *folder, const char *rest)
 {
     char path[PATH_MAX];
-    if (join_path(path, folder, rest, NULL))
+    if (disk_join_path(path, folder, rest, NULL))
         plan_keep_entry(plan, path);
 }
 
@@ -134,9 +128,9 @@ static bool exclude_moved_databases(const struct restore_plan *plan, struct exce
     for (const char *const *name = place_links; *name && fits; name++)
         if (plan_replaces_link_by_files(plan, *name, path))
             fits = add_exception(all, *name, strlen(*name), true);
-        else if (join_path(path, folder->live, *name, NULL) &&
+        else if (disk_join_path(path, folder->live, *name, NULL) &&
                  disk_link(AT_FDCWD, path, present, sizeof present) &&
-                 join_path(path, folder->source, *name, NULL) &&
+                 disk_join_path(path, folder->source, *name, NULL) &&
                  disk_link(AT_FDCWD, path, saved, sizeof saved) && strcmp(present, saved) != 0)
             fits = add_exception(all, *name, strlen(*name), false);
     return fits;
@@ -168,7 +162,7 @@ bool plan_open_store(const char *folder, char store[PATH_MAX], struct fault *fau
     int OPENED above = disk_folder(folder, fault);
     int OPENED made = above < 0 ? -1 : tree_open_store(above, fault);
     return (made >= 0 || fault_within(fault, folder)) &&
-           join_path(store, folder, TREE_STORE, fault);
+           disk_join_path(store, folder, TREE_STORE, fault);
 }
 
 /* Fills in `site`, the paths below `store` of two working folders: one for the replacement, one for
@@ -180,15 +174,15 @@ static bool choose_working_paths(struct restore_plan *plan, const char *store, b
     if (!is_first)
         snprintf(number, sizeof number, "-%u", ++plan->sites);
     snprintf(name, sizeof name, "%s%s", plan->replaced, number);
-    if (!join_path(site->aside, store, name, fault))
+    if (!disk_join_path(site->aside, store, name, fault))
         return false;
     if (!is_first && access(site->aside, F_OK) == 0)
         return choose_working_paths(plan, store, false, site, fault);
     snprintf(name, sizeof name, "%s%s.new" BACKUP_PART, plan->replaced, number);
-    if (!join_path(site->staged, store, name, fault))
+    if (!disk_join_path(site->staged, store, name, fault))
         return false;
     snprintf(name, sizeof name, "%s%s" BACKUP_PART, plan->replaced, number);
-    return join_path(site->aside_part, store, name, fault);
+    return disk_join_path(site->aside_part, store, name, fault);
 }
 
 /* Creates a working folder of the restore, which is removed at the end unless it was renamed. Its
@@ -214,7 +208,7 @@ bool plan_open_site(struct restore_plan *plan, const char *store, bool is_first,
 static bool make_inner_folder(char out[PATH_MAX], const char *above, const char *name,
                               struct fault *fault)
 {
-    if (!join_path(out, above, name, fault))
+    if (!disk_join_path(out, above, name, fault))
         return false;
     if (mkdir(out, S_IRWXU) != 0)
         return errno == EEXIST || disk_fault(out, fault);
@@ -413,7 +407,7 @@ static bool replace_subfolder_entries(struct restore_plan *plan, const struct pl
     struct plan_site site;
     char target[PATH_MAX];
     if (!(outer->is_data && plan_replaces_link_by_files(plan, name, source)) &&
-        !join_path(source, outer->source, name, fault))
+        !disk_join_path(source, outer->source, name, fault))
         return false;
     if (disk_link(AT_FDCWD, source, target, sizeof target))
         return true; /* the backup does not have what its link points to */
@@ -423,7 +417,7 @@ static bool replace_subfolder_entries(struct restore_plan *plan, const struct pl
         return plan_replace_folder(plan, &inner, NULL, fault);
     return make_inner_folder(site.staged, outer_site->staged, name, fault) &&
            make_inner_folder(site.aside_part, outer_site->aside_part, name, fault) &&
-           join_path(site.aside, outer_site->aside, name, fault) &&
+           disk_join_path(site.aside, outer_site->aside, name, fault) &&
            replace_with_site(plan, &inner, &site, fault);
 }
 
@@ -462,8 +456,8 @@ static bool exchange_folder(struct restore_plan *plan, const struct plan_folder 
     struct plan_site site;
     char mark[PATH_MAX];
     if (!choose_working_paths(plan, folder->store, true, &site, NULL) ||
-        !join_path(mark, folder->live, MARK_NAME, NULL) || (unlink(mark) != 0 && errno != ENOENT) ||
-        !create_folder(plan, site.aside_part, NULL))
+        !disk_join_path(mark, folder->live, MARK_NAME, NULL) ||
+        (unlink(mark) != 0 && errno != ENOENT) || !create_folder(plan, site.aside_part, NULL))
         return false;
     if (!copy_to_staging(plan, folder, site.aside_part, SAVING_NONE, NULL)) {
         (void)!marked_remove(AT_FDCWD, site.aside_part, NULL,

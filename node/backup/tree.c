@@ -115,15 +115,10 @@ static uint64_t newest_log(int folder)
     return newest;
 }
 
-static int folder_at(int folder, const char *name)
-{
-    return openat(folder, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-}
-
 int tree_open_store(int folder, struct fault *fault)
 {
     bool made = mkdirat(folder, TREE_STORE, S_IRWXU) == 0;
-    int store = made || errno == EEXIST ? folder_at(folder, TREE_STORE) : -1;
+    int store = made || errno == EEXIST ? disk_open_real_folder(folder, TREE_STORE) : -1;
     if (store < 0)
         (void)fault_set(fault, TREE_STORE ": cannot be made: %s", strerror(errno));
     if (made && store >= 0)
@@ -267,8 +262,8 @@ static bool look_at_entries(struct copying *c, int from, int to)
 
 static bool look_into(struct copying *c, int from, int to, const char *name)
 {
-    int OPENED earlier = to < 0 ? -1 : folder_at(to, name);
-    int OPENED folder = folder_at(from, name);
+    int OPENED earlier = to < 0 ? -1 : disk_open_real_folder(to, name);
+    int OPENED folder = disk_open_real_folder(from, name);
     if (folder < 0)
         return errno == ENOENT || fault_set(c->fault, "cannot be opened: %s", strerror(errno));
     if (c->depth++ == 0)
@@ -355,9 +350,9 @@ static bool folder_fill(struct copying *c, int in, int out, bool earlier)
 
 static bool folder_copy(struct copying *c, int from, int to, const char *name)
 {
-    int OPENED in = folder_at(from, name);
+    int OPENED in = disk_open_real_folder(from, name);
     bool made = mkdirat(to, name, S_IRWXU) == 0, earlier = !made && errno == EEXIST;
-    int OPENED out = made || earlier ? folder_at(to, name) : -1;
+    int OPENED out = made || earlier ? disk_open_real_folder(to, name) : -1;
     if (c->depth == 0)
         c->in_snapshots = strcmp(name, SNAPSHOTS) == 0;
     return in >= 0 && out >= 0 ? folder_fill(c, in, out, earlier)

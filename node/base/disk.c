@@ -80,6 +80,12 @@ int disk_folder_at(int above, const char *path, struct fault *fault)
     return fd;
 }
 
+bool disk_join_path(char out[PATH_MAX], const char *folder, const char *name, struct fault *fault)
+{
+    return snprintf(out, PATH_MAX, "%s%s%s", folder, *folder ? "/" : "", name) < PATH_MAX ||
+           fault_set(fault, "%.200s: the path is too long", folder);
+}
+
 int disk_folder(const char *path, struct fault *fault)
 {
     return disk_folder_at(AT_FDCWD, path, fault);

@@ -11,6 +11,7 @@
 #define STAGGER_NODE_BASE_DISK_H
 
 #include <dirent.h>
+#include <limits.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <sys/stat.h>
@@ -45,6 +46,11 @@ uint64_t disk_mount_id(int folder, const char *path);
 
 /* Sets the fault to "what: " and the text of errno. Returns false. */
 bool disk_fault(const char *what, struct fault *fault);
+
+/* Writes the path of `name` in `folder`, which is "" at the top of a relative path. Returns false if
+ * that is too long. */
+MUST_CHECK bool disk_join_path(char out[PATH_MAX], const char *folder, const char *name,
+                               struct fault *fault);
 
 /* Opens a folder. Returns -1 with errno and a fault that names the path. */
 int disk_folder(const char *path, struct fault *fault);

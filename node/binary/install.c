@@ -51,11 +51,6 @@ static bool is_binary_or_note(const struct installing *installing, const char *p
            strcmp(path, INSTALL_FILE_LIST) == 0;
 }
 
-static void join_path(const char *above, const char *name, char path[COSMOVISOR_PATH_MAX])
-{
-    snprintf(path, COSMOVISOR_PATH_MAX, "%.3800s%s%s", above, *above ? "/" : "", name);
-}
-
 /* --- the list of what came with the binary --- */
 
 /* Writes a file's line of the list, between two line breaks. */
@@ -74,7 +69,8 @@ static bool list_folder(const struct installing *installing, int above, const ch
     char below[COSMOVISOR_PATH_MAX], line[LINE_MAX_BYTES];
     struct stat about;
     for (const char *entry; (entry = disk_next(folder)) != NULL;) {
-        join_path(path, entry, below);
+        if (!disk_join_path(below, path, entry, fault))
+            return false;
         if (fstatat(dirfd(folder), entry, &about, AT_SYMLINK_NOFOLLOW) != 0)
             return disk_fault(below, fault);
         if (S_ISDIR(about.st_mode) &&
@@ -216,7 +212,8 @@ static bool carry_folder(const struct installing *installing, int from, int to, 
                          *path ? path : "it");
     DIR *LISTED folder = fdopendir(disk_open_real_folder(from, "."));
     for (const char *name; (name = disk_next(folder)) != NULL;) {
-        join_path(path, name, below);
+        if (!disk_join_path(below, path, name, fault))
+            return false;
         if (fstatat(from, name, &about, AT_SYMLINK_NOFOLLOW) != 0)
             return disk_fault(below, fault);
         if (S_ISDIR(about.st_mode)) {
@@ -295,7 +292,8 @@ static void link_missing_files(const struct linked_folder *source, int from, con
     struct stat about;
     DIR *LISTED folder = fdopendir(disk_open_real_folder(from, "."));
     for (const char *name; (name = disk_next(folder)) != NULL;) {
-        join_path(path, name, below);
+        if (!disk_join_path(below, path, name, NULL))
+            continue;
         int OPENED inner = disk_open_real_folder(from, name);
         if (inner >= 0)
             (void)mkdirat(to, name, 0755);
@@ -320,9 +318,8 @@ bool install_stage(struct fetch_draft *draft, struct fault *fault)
     int OPENED tried = disk_folder_at(draft->fd, draft->folder, fault);
     int OPENED version = disk_folder_at(draft->fd, DRAFT_VERSION, fault);
     int OPENED old = disk_open_real_folder(draft->tree, draft->folder);
-    if (tried < 0 || version < 0)
+    if (tried < 0 || version < 0 || !disk_join_path(source.path, draft->path, DRAFT_VERSION, fault))
         return false;
-    join_path(draft->path, DRAFT_VERSION, source.path);
     link_missing_files(&source, version, "", tried);
     installing.earlier = read_file_list(&installing);
     source.leaving = replaces_only_binary(&installing, draft->is_alone) ? NULL : &installing;

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "coord/source.h"
+#include "node/base/recent.h"
 #include "node/base/stall.h"
 #include "node/rpc/refusal.h"
 #include "node/rpc/spare.h"
@@ -488,8 +489,7 @@ static bool would_repeat_shared_head(const struct source *source)
 static void begin_round_if_due(struct source *source, int64_t interval_ms)
 {
     int64_t asked_ms = source->seen.asked_ms;
-    if (source->called || (asked_ms != 0 && zclock_mono() - asked_ms < interval_ms) ||
-        would_repeat_shared_head(source))
+    if (source->called || is_recent(asked_ms, interval_ms) || would_repeat_shared_head(source))
         return;
     source->seen.asked_ms = zclock_mono();
     source->was_own_silent = false;
@@ -580,7 +580,7 @@ struct key_sight key_scan_summarize(const struct key_scan *scan, uint64_t foreig
     for (uint32_t i = 1; i < scan->count; i++) {
         const struct source *source = &scan->sources[i];
         const struct source_memory *seen = &source->seen;
-        bool is_fresh = seen->finished_ms != 0 && zclock_mono() - seen->finished_ms < FRESH_MS;
+        bool is_fresh = is_recent(seen->finished_ms, FRESH_MS);
         bool is_awaited = !is_fresh && zclock_mono() - seen->asked_ms < KEY_WAIT_MS;
         sight.is_answer_due |=
             source->called && (is_awaited || stall_has_come_since(seen->asked_ms));

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "node/base/node_options.h"
+#include "node/base/recent.h"
 #include "node/driver/daemon.h"
 #include "node/guard/evidence.h"
 #include "node/guard/guard.h"
@@ -52,12 +53,6 @@ static int64_t compute_stall_threshold_ms(const struct agent *agent)
 static int64_t compute_late_threshold_ms(const struct agent *agent)
 {
     return compute_blocks_duration_ms(agent, LATE_BLOCKS, LATE_MS);
-}
-
-/* Returns whether the monotonic time `at_ms` is set and less than `span_ms` ago. */
-static bool is_recent(int64_t at_ms, int64_t span_ms)
-{
-    return at_ms != 0 && zclock_mono() - at_ms < span_ms;
 }
 
 /* --- what others report --- */

@@ -3,6 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "node/base/recent.h"
+
 #define RENEW_MS 3600000
 
 /* Reports why, if the early copy has failed. */
@@ -37,8 +39,7 @@ void early_backup_start_for_patch(struct early_backup *early, zloop_t *loop,
 {
     const struct backup_run_config config = {
         .loop = loop, .settings = settings, .precedes_patch = true};
-    if (*early->target || early->run ||
-        (early->patch_ms != 0 && zclock_mono() - early->patch_ms < RENEW_MS))
+    if (*early->target || early->run || is_recent(early->patch_ms, RENEW_MS))
         return;
     early->patch_ms = zclock_mono();
     char name[BACKUP_NAME_MAX];

@@ -2,6 +2,7 @@
 #include "node/state/sight.h"
 
 #include "node/base/json_value.h"
+#include "node/base/recent.h"
 #include "node/chain/proposals.h"
 #include "node/state/state.h"
 #include "proto/base/text.h"
@@ -116,7 +117,7 @@ void sight_forget(struct agent *agent)
 bool sight_is_fresh(const struct agent *agent)
 {
     int64_t answered_ms = agent->sight.answered_ms;
-    return answered_ms != 0 && zclock_mono() - answered_ms < SIGHT_FRESH_MS;
+    return is_recent(answered_ms, SIGHT_FRESH_MS);
 }
 
 const char *sight_get_version(const struct agent *agent)

@@ -7,6 +7,7 @@
 
 #include "node/base/name_text.h"
 #include "node/base/phrase.h"
+#include "node/base/recent.h"
 #include "node/guard/guard.h"
 #include "node/guard/health.h"
 #include "node/guard/witness.h"
@@ -175,7 +176,7 @@ static void check_node_lag(const struct agent *agent, const struct feed_own *own
      * has had no time to. */
     int64_t moved_ms = agent->guard.progress.height_ms;
     bool has_risen = guard_is_node_rising(agent) || own->latest.n != agent->guard.progress.height ||
-                     (moved_ms != 0 && zclock_mono() - moved_ms < BURST_GAP_MS);
+                     is_recent(moved_ms, BURST_GAP_MS);
     bool rests = is_unseen ? guard_is_node_stalled(agent) : !has_risen;
     bool lags = fresh && !own->catching_up && rests && own->latest.n + most < head;
     const char *missed = agent->node.missed;

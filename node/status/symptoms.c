@@ -1,6 +1,7 @@
 /* Says whether the node answers, starts and signs, and whether a spare signs (symptoms.h). */
 #include "node/status/symptoms.h"
 
+#include "node/base/recent.h"
 #include "node/feed/turns.h"
 #include "node/guard/guard.h"
 #include "node/guard/health.h"
@@ -80,7 +81,7 @@ bool status_is_node_starting(const struct agent *agent)
         started_ms = agent->guard.key.opened_ms;
     bool has_just_opened = !agent->feed && agent->guard.progress.answers; /* and is asked again */
     bool is_coming = health != RUNTIME_DOWN || start_is_delayed(agent->guard.answer);
-    return started_ms != 0 && zclock_mono() - started_ms < WORK_START_MS && is_coming &&
+    return is_recent(started_ms, WORK_START_MS) && is_coming &&
            (agent->guard.progress.shown_ms < started_ms || has_just_opened) &&
            alarm->exits.latest_ms <= started_ms + AROUND_MS && !status_signs_without_rpc(agent);
 }

@@ -15,6 +15,7 @@
 #include "node/genesis/update.h"
 #include "node/home/places.h"
 #include "node/upgrade/rehearsal.h"
+#include "proto/base/shown.h"
 
 #define EXPORT_MS (6 * 3600 * 1000)
 #define INIT_MS 300000
@@ -25,22 +26,11 @@
 #define GENESIS_COPIES 3 /* in a folder at once, counting the node's data as one */
 #define MB 1000000
 
-struct path {
-    char text[SCRATCH_MAX + 64];
-};
-
 /* What the tries of one part share. */
 struct part_work {
     const struct rehearsal_setup *setup;
     struct state *state; /* the export, or else the chain's first genesis */
 };
-
-static struct path join_path(const char *folder, const char *name)
-{
-    struct path path;
-    snprintf(path.text, sizeof path.text, "%.270s/%.40s", folder, name);
-    return path;
-}
 
 static uint64_t get_file_size(const char *path)
 {
@@ -81,22 +71,23 @@ static bool check_export(const char *path, struct fault *fault)
 static struct rehearsal_result try_export(void *owner, const char *folder)
 {
     const struct rehearsal_setup *setup = ((const struct part_work *)owner)->setup;
-    const struct path home = join_path(folder, "home");
-    const struct path out = join_path(setup->scratch, REHEARSAL_EXPORT_FILE);
-    const char *const argv[] = {setup->before, "export", "--home", home.text, NULL};
+    char home[PATH_MAX], out[PATH_MAX];
+    text_fit(home, sizeof home, "%s/home", folder);
+    text_fit(out, sizeof out, "%s/" REHEARSAL_EXPORT_FILE, setup->scratch);
+    const char *const argv[] = {setup->before, "export", "--home", home, NULL};
     struct fault fault = {""};
-    (void)unlink(out.text);
-    if (!rehearsal_copy_home(setup->home, home.text, &fault))
+    (void)unlink(out);
+    if (!rehearsal_copy_home(setup->home, home, &fault))
         return rehearsal_skip(REHEARSAL_BAD_COPY, "the node's data cannot be copied: %s",
                               fault.text);
     const struct rehearsal_result result =
-        throwaway_run_command(argv, folder, out.text, EXPORT_MS, true);
+        throwaway_run_command(argv, folder, out, EXPORT_MS, true);
     if (result.state != REHEARSAL_PASSED)
         return result;
-    if (!check_export(out.text, &fault))
+    if (!check_export(out, &fault))
         return rehearsal_fail("the export is not a state: %s", fault.text);
     return rehearsal_pass("the running version exports today's state, %" PRIu64 " MB",
-                          get_file_size(out.text) / MB + 1);
+                          get_file_size(out) / MB + 1);
 }
 
 /* --- a genesis for a binary --- */
@@ -106,19 +97,22 @@ static struct rehearsal_result try_export(void *owner, const char *folder)
 static struct rehearsal_result open_example(const struct part_work *work, const char *program,
                                             const char *folder, struct state **example)
 {
-    const struct path home = join_path(folder, "example"), log = join_path(folder, "init.log");
+    char home[PATH_MAX], log[PATH_MAX];
+    text_fit(home, sizeof home, "%s/example", folder);
+    text_fit(log, sizeof log, "%s/init.log", folder);
     const char *const argv[] = {program,       "init",   "example", "--chain-id",
-                                "rehearsal-1", "--home", home.text, NULL};
+                                "rehearsal-1", "--home", home,      NULL};
     struct fault fault = {""};
     int OPENED disk = disk_folder(folder, &fault);
     uint64_t size = work->state ? state_root(work->state)->size : 0;
     if (disk >= 0 && !disk_has_room(disk, GENESIS_COPIES * size, &fault))
         return rehearsal_skip(REHEARSAL_NO_ROOM, "%s", fault.text);
-    const struct rehearsal_result result =
-        throwaway_run_command(argv, folder, log.text, INIT_MS, false);
+    const struct rehearsal_result result = throwaway_run_command(argv, folder, log, INIT_MS, false);
     if (result.state != REHEARSAL_PASSED)
         return result;
-    *example = state_open(join_path(home.text, "config/genesis.json").text, &fault);
+    char genesis[PATH_MAX];
+    text_fit(genesis, sizeof genesis, "%s/config/genesis.json", home);
+    *example = state_open(genesis, &fault);
     return *example ? result : rehearsal_fail("its command init has written no genesis");
 }
 
@@ -208,13 +202,14 @@ static struct rehearsal_result build_genesis(const struct part_work *work, const
                                              genesis_writer *write_genesis, const char *folder,
                                              struct state **genesis)
 {
-    const struct path path = join_path(folder, "genesis.json");
+    char path[PATH_MAX];
+    text_fit(path, sizeof path, "%s/genesis.json", folder);
     struct state *example = NULL;
     struct fault fault = {""};
     struct rehearsal_result result = open_example(work, program, folder, &example);
     errno = 0;
-    if (example && !(write_genesis(work->state, example, path.text, &fault) &&
-                     (*genesis = state_open(path.text, &fault))))
+    if (example && !(write_genesis(work->state, example, path, &fault) &&
+                     (*genesis = state_open(path, &fault))))
         result = judge_conversion(folder, &fault);
     state_close(&example);
     return result;
@@ -277,15 +272,16 @@ static char *format_imminent_plan(const struct part_work *work)
 static struct state *add_imminent_plan(const struct part_work *work, struct state *genesis,
                                        const char *folder, struct fault *fault)
 {
-    const struct path path = join_path(folder, "planned.json");
+    char path[PATH_MAX];
+    text_fit(path, sizeof path, "%s/planned.json", folder);
     char *plan = format_imminent_plan(work);
     const struct edit edit = {"app_state.upgrade.next_plan", plan};
     uint8_t hash[HASH_SIZE];
-    struct output *output = output_begin(path.text, fault);
+    struct output *output = output_begin(path, fault);
     const struct state_sink sink = output_get_sink(output);
     bool is_written = output && edit_write_state(genesis, &edit, 1, &sink, fault);
     free(plan);
-    return output_end(&output, is_written, hash, NULL, fault) ? state_open(path.text, fault) : NULL;
+    return output_end(&output, is_written, hash, NULL, fault) ? state_open(path, fault) : NULL;
 }
 
 /* Lets the old version run a throwaway chain until it halts for the plan. Only that passes. Nothing
@@ -379,7 +375,8 @@ static struct rehearsal_result rehearse_new_version(struct part_work *work,
 void rehearsal_run_part(const struct rehearsal_setup *setup, enum rehearsal_part part,
                         struct rehearsal *rehearsal)
 {
-    const struct path export = join_path(setup->scratch, REHEARSAL_EXPORT_FILE);
+    char export[PATH_MAX];
+    text_fit(export, sizeof export, "%s/" REHEARSAL_EXPORT_FILE, setup->scratch);
     struct rehearsal_result *result = &rehearsal->parts[part];
     struct part_work work = {.setup = setup};
     struct genesis_plan_file plan;
@@ -388,7 +385,7 @@ void rehearsal_run_part(const struct rehearsal_setup *setup, enum rehearsal_part
     if (part == REHEARSAL_EXPORT)
         *result = throwaway_try(setup->scratch, try_export, &work);
     if (rehearsal->parts[REHEARSAL_EXPORT].state == REHEARSAL_PASSED)
-        work.state = state_open(export.text, &unused);
+        work.state = state_open(export, &unused);
     if (work.state && setup->name && update_read_pending_plan(work.state, &plan, &unused) &&
         strcmp(plan.name, setup->name) == 0) {
         rehearsal->is_rolling = plan.is_rolling;
