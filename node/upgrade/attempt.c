@@ -480,11 +480,12 @@ bool attempt_fits(const char *home, struct fault *fault)
 
 /* --- building an attempt --- */
 
-/* Copies the node's data as they were when the chain halted into the folder `data`, without the
- * signing state and the file MARK. */
+/* Copies the node's data as they were when the chain halted into the folder `data`, without the file
+ * MARK. A signing state comes along only under the name HELD. Its signature lets a node that has
+ * voted past the halt repeat that vote. */
 static bool copy_halt_data(const struct attempt_work *work, const char *data)
 {
-    static const char *const without[] = {STATE, HELD, MARK, NULL};
+    static const char *const without[] = {STATE, MARK, NULL};
     int OPENED from = disk_folder(work->halt, work->fault);
     int OPENED to = from < 0 ? -1 : disk_folder(data, work->fault);
     const struct tree_copy copy = {.from = from, .to = to, .without = without};

@@ -12,7 +12,7 @@ foreach(name IN ITEMS reboot kills effects height)
 endforeach()
 foreach(name IN ITEMS late_exit height_all pool rolling quiet rehearse fork_late fork_dark fork_off fork_lacking fork_unfetched
         rolling_command fork_command switch_command sentries_halts sentries_return sentries_rolling services services_rolling services_late
-        services_hard open)
+        services_hard open early_switch early_silent early_return early_fork)
     stagger_script(fleet_${name} long 900 ON_CLOCK)
 endforeach()
 foreach(name IN ITEMS fork_systemd switch_systemd rolling_systemd copied_binary)

@@ -6,6 +6,10 @@ from tests.support.scripts import run_script
 
 SCRIPTS = {
     "fleet_copied_binary": "tests.fleet.copied_binary",
+    "fleet_early_fork": "tests.fleet.early fork",
+    "fleet_early_return": "tests.fleet.early return",
+    "fleet_early_silent": "tests.fleet.early silent",
+    "fleet_early_switch": "tests.fleet.early switch",
     "fleet_effects": "tests.fleet.effects --step 16",
     "fleet_effects_all": "tests.fleet.effects",
     "fleet_fork": "tests.fleet.fork",

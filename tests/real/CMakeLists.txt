@@ -41,7 +41,7 @@ foreach(name IN ITEMS height height_drivers roll_call supervisors dcl cases hist
     stagger_script(real_${name} real 900 ${with_peers})
 endforeach()
 stagger_script(real_dcl_guide real 3600 ${with_peers})
-foreach(story IN ITEMS fork switch public stale)
+foreach(story IN ITEMS fork switch early public stale)
     stagger_script(real_upgrade_${story} real 1800 ${with_peers})
 endforeach()
 foreach(sdk IN ITEMS 0.46 0.50)

@@ -6,6 +6,7 @@ no operator present. The result is read from the blocks.
     fork     the state becomes the next genesis, under a new chain id; then under the same one; then for a program that does not
              start, after which the chain of before goes on
     switch   the same data with a program that has the plan's handler; one validator has not voted YES
+    early    a switch on five validators, of which two have installed that program as a patch
     public   the fork of a network whose past is that of testnet-9
     stale    a fork under the same id, while a node in every host's chain.others stays on the old chain
 """
@@ -19,6 +20,7 @@ import re
 import time
 from pathlib import Path
 
+from tests.fleet import early
 from tests.fleet.fork import (
     TRIAL,
     ForkFleet,
@@ -157,6 +159,10 @@ def switch(fleet: RealForkFleet, kills: int) -> None:
     fleet.wait_all_sign()  # it returns by itself
 
 
+def play_early_switch(fleet: RealForkFleet, kills: int) -> None:
+    early.play_switch(fleet, HANDLER)
+
+
 def play_public_fork(fleet: RealForkFleet, kills: int) -> None:
     """Forks a network that was started from the exported state of testnet-9."""
     governance = json.loads((fleet.net.dir / "genesis.json").read_text())["app_state"]["customgov"]
@@ -197,6 +203,7 @@ def fork_next_to_old_chain(fleet: RealForkFleet, kills: int) -> None:
 STORIES = {
     "fork": (fork, RealNet, [NEXT, AGAIN, BROKEN]),
     "switch": (switch, RealNet, [HANDLER]),
+    "early": (play_early_switch, RealNet, [HANDLER]),
     "public": (play_public_fork, PublicNet, [NEXT]),
     "stale": (fork_next_to_old_chain, RealNet, [NEXT]),
 }
@@ -216,8 +223,9 @@ def main() -> None:
     random.seed(options.seed)
     print(f"seed {options.seed}", flush=True)
     times = ["--proposal-time", "25s", "--enactment-time", "2s", "--chain-id", "fork-1", "--quick"]
+    count = early.VALIDATORS if options.story == "early" else VALIDATORS
     with (
-        Place(VALIDATORS, cables=False) as place,
+        Place(count, cables=False) as place,
         RealForkFleet(place, "500ms", versions, net=times) as fleet,
     ):
         fleet.wait_all_sign()

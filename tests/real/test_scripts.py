@@ -23,6 +23,7 @@ SCRIPTS = {
     "real_dcl_guide": "tests.real.dcl_guide",
     "real_upgrade_fork": "tests.real.fork fork --kills 1",
     "real_upgrade_switch": "tests.real.fork switch --kills 1",
+    "real_upgrade_early": "tests.real.fork early",
     "real_upgrade_public": "tests.real.fork public --kills 1",
     "real_upgrade_stale": "tests.real.fork stale",
     "real_rehearsal_switch": "tests.real.rehearsal switch",
