@@ -111,7 +111,8 @@ static bool has_halted_again(const struct agent *agent)
 }
 
 /* Has the upgrade's own version installed again, if it was replaced by a whole one, or an earlier
- * one has halted for it. An earlier one that works is left alone until then. */
+ * one has halted for it. An earlier one that works is left alone until then. So is a migration,
+ * since a stop can ruin the data, unless the operator has restarted the node for the hotfix. */
 static void renew_version(struct agent *agent)
 {
     struct upgrade_at_height *at_height = &agent->upgrade->at_height;
@@ -124,8 +125,10 @@ static void renew_version(struct agent *agent)
                        zclock_mono() - at_height->seen_ms >= WRITTEN_MS;
     bool is_wanted = at_height_is_overruled(agent) ? at_height_has_failed(at_height)
                                                    : versions_is_current(agent, &life->upgrade);
+    bool must_wait =
+        agent->alarm.is_migrating && at_height->supervised.started_ms <= at_height->seen_ms;
     upgrade.named = "";
-    if ((is_replaced && is_wanted) || has_halted_again(agent))
+    if ((is_replaced && is_wanted && !must_wait) || has_halted_again(agent))
         (void)guard_note_upgrade(agent, LIFE_VERSION_IS_BROUGHT, &upgrade, NULL);
 }
 
@@ -169,7 +172,9 @@ static void follow_new_version(struct agent *agent)
     if (agent->runtime && agreed_is_plan(agreed_summarize(agent).record, &life->upgrade))
         failure = guard_find_ignored_install(agent, *life->version ? life->version : name);
     bool is_skipped = halt_settings_skip_height(agent->settings, life->upgrade.height);
-    if (is_skipped || (verdict == VERDICT_PASSED && !failure)) {
+    bool has_hotfix = at_height->seen_file > 0 && at_height->seen_file != life->fingerprint &&
+                      !at_height_is_overruled(agent) && versions_is_current(agent, &life->upgrade);
+    if (is_skipped || (verdict == VERDICT_PASSED && !failure && !has_hotfix)) {
         log_end_of_upgrade(agent, is_skipped);
         at_height->failure.text[0] = '\0';
         at_height_note(agent, LIFE_UPGRADE_IS_OVER, &life->upgrade);

@@ -185,6 +185,11 @@ const char *at_height_describe_step(const struct agent *agent)
         [STEP_REINIT] = "its data is backed up, and the new version is installed",
         [STEP_START] = "the new version is starting"};
     enum coord_step_kind step = at_height_is_switching(agent) ? agent->node.step : STEP_NONE;
+    uint64_t file = agent->upgrade->at_height.seen_file;
+    if (agent->alarm.is_migrating && at_height_is_on_trial(agent) && file > 0 &&
+        file != agent->owner.life.fingerprint)
+        return "the new version migrates the data, and its hotfix follows when that has ended; "
+               "`stagger reboot --now` would interrupt it";
     if (step == STEP_NONE && at_height_is_on_trial(agent))
         return agent->guard.progress.answers ? "its version runs" : steps[STEP_START];
     if (step == STEP_REINIT && !runtime_makes_backups(agent->runtime))

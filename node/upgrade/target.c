@@ -240,7 +240,7 @@ bool target_is_awaited(const struct agent *agent)
     const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
     bool is_starting = at_height_is_switching(agent) && agent->node.step == STEP_START;
     if (!at_height->is_supervised || agent->upgrade->program.kind == VERSIONS_IN_TREE ||
-        !*at_height->plan.name || agent_is_in_maintenance(agent))
+        !*at_height->plan.name || agent_is_in_maintenance(agent) || agent->alarm.is_migrating)
         return false;
     return is_starting || has_upgrade_failed(agent, false) ||
            height_find_due_plan(&at_height->facts).height > 0;

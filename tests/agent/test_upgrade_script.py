@@ -374,6 +374,52 @@ exec {program}.later "$@"
         (self.dcl / "converted").touch()
         self.runs("v1.6.0")
 
+    def bring_hotfix_during(self, work: str) -> Path:
+        """Starts a version that repeats `work` until the file `converted` exists, and gives the
+        agent a hotfix. Returns the file in which both note their starts, and the first its end."""
+        program, notes = self.tree / "upgrades/v1.6.0/bin/dcld", self.dcl / "notes"
+        later, hotfix = program.rename(self.dcl / "later"), self.dcl / "hotfix"
+        head = f'#!/bin/sh\n[ "$1" = start ] || exec {later} "$@"\n'
+        write_executable(
+            program,
+            f"{head}echo first >>{notes}\nwhile [ ! -e {self.dcl}/converted ]; do {work}; done\n"
+            f'echo converted >>{notes}\nexec {later} "$@"\n',
+        )
+        write_executable(hotfix, f'{head}echo hotfix >>{notes}\nexec {later} "$@"\n')
+        self.reach(4)
+        self.agent.runs()
+        self.reach(self.plan("v1.6.0", 4))
+        poll(notes.exists, "it begins")
+        status, said = self.agent.command(
+            *("upgrade", "prepare", "--name", "v1.6.0", "--file", str(hotfix)),
+            *("--process-home", str(self.dcl), "--process-name", "dcld"),
+        )
+        self.assertEqual(status, 0, said)
+        return notes
+
+    def bring_hotfix_during_migration(self) -> Path:
+        log = self.dcl / "data/application.db/000009.log"
+        notes = self.bring_hotfix_during(f"mkdir -p {log.parent}; echo >>{log}; sleep 0.2")
+        self.agent.until(lambda status: "stagger reboot --now" in status["upgrade"]["text"], "said")
+        size = log.stat().st_size
+        poll(lambda: log.stat().st_size > size + 25, "the migration continues")
+        return notes
+
+    def test_a_hotfix_waits_for_it(self) -> None:
+        notes = self.bring_hotfix_during_migration()
+        (self.dcl / "converted").touch()
+        poll(lambda: "hotfix" in notes.read_text(), "the hotfix starts")
+        self.assertEqual(notes.read_text().split(), ["first", "converted", "hotfix"])
+
+    def test_the_operator_ends_that_wait(self) -> None:
+        notes = self.bring_hotfix_during_migration()
+        self.assertEqual(self.agent.command("reboot", "--now")[0], 0)
+        poll(lambda: "hotfix" in notes.read_text(), "the hotfix starts")
+
+    def test_a_version_that_hangs_gets_its_hotfix(self) -> None:
+        notes = self.bring_hotfix_during("sleep 1000")
+        poll(lambda: "hotfix" in notes.read_text(), "the hotfix starts", 90)
+
 
 class Alone(unittest.TestCase):
     """One of four validators, whose script refuses the upgrade while the others continue with the
