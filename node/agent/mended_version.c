@@ -1,6 +1,6 @@
-/* Takes `stagger reboot --to` during a halt at which the old version cannot export its state. The
+/* Takes `stagger reboot --to` during a halt at which the old version fails (old_version.h). The
  * version that it names takes the old one's place, for the export and for a return. The command is
- * the same as for a patch before the halt, but nothing is installed or started now. */
+ * the same as for a patch before the halt, but only the ladder installs and starts the version. */
 #include <string.h>
 
 #include "node/agent/desk.h"
@@ -10,10 +10,9 @@
 static json_t *describe_effect(const struct agent_request *request)
 {
     return json_pack("{s:b, s:o}", "ok", 1, "text",
-                     json_sprintf("%s %s the state of the halt in place of the old version, and is "
-                                  "what a return would start; `stagger upgrade status` shows how "
-                                  "it goes",
-                                  request->target, request->dry_run ? "would export" : "exports"));
+                     json_sprintf("%s %s the place of the old version, for the export and for a "
+                                  "return; `stagger upgrade status` shows how it goes",
+                                  request->target, request->dry_run ? "would take" : "takes"));
 }
 
 static json_t *take_checked_version(struct agent *agent, const struct agent_request *request)
@@ -21,8 +20,7 @@ static json_t *take_checked_version(struct agent *agent, const struct agent_requ
     struct fault fault;
     if (!agent_brings_mended_version(agent, request))
         return json_refusal(COMMAND_REFUSED, "too-late",
-                            "the genesis has been built in the meantime: see `stagger upgrade "
-                            "status`");
+                            "the upgrade has got on in the meantime: see `stagger upgrade status`");
     if (!request->dry_run &&
         !old_version_replace(agent, runtime_checked_version(agent->runtime, request->target),
                              &fault))

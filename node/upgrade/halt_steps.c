@@ -192,18 +192,19 @@ static bool needs_fresh_data(const struct halt *halt)
            shows_no_vote(halt, attempt);
 }
 
-/* Lets the step adapt the agreed genesis to the new binary, if the operator has the attempt
+/* Lets the step adapt the agreed genesis to the attempt's binary, if the operator has the attempt
  * repeated and its validator has signed nothing in it. The first launch takes the genesis as it was
  * agreed. A binary that cannot be run fails in its own step. */
-static void add_fix_arguments(const struct halt *halt, struct argv *words)
+static void add_fix_arguments(const struct halt *halt, const char *before, struct argv *words)
 {
     const struct ladder_rung *attempt = &halt->work.wish.node.rung;
     char agreed[HEX_TEXT(HASH_SIZE)];
     struct runtime_beside fix;
     struct fault ignored;
-    if (attempt->form != FORM_UPDATED || !has_signed_nothing(halt, attempt) ||
+    const char *version = attempt->new_program ? halt->kept.name : before;
+    if (attempt->form == FORM_DATA || !has_signed_nothing(halt, attempt) ||
         !attempt_was_installed(halt->home, format_plan_id(halt).text) ||
-        !runtime_beside(halt->agent->runtime, halt->kept.name, &fix, &ignored))
+        !runtime_beside(halt->agent->runtime, version, &fix, &ignored))
         return;
     hex_encode(halt->core.memory.genesis, HASH_SIZE, agreed);
     argv_add(words, "--adapt=%s", agreed);
@@ -239,7 +240,7 @@ static bool build_step_arguments(const struct halt *halt, struct argv *words, st
         return add_binary_arguments(halt, before, words, fault);
     if (needs_fresh_data(halt)) {
         argv_add(words, "--fresh");
-        add_fix_arguments(halt, words);
+        add_fix_arguments(halt, before, words);
     }
     return true;
 }
@@ -371,7 +372,7 @@ static void report_fix(struct halt *halt)
 bool halt_steps_note(struct halt *halt, enum owner_step step)
 {
     struct fault fault;
-    if (step == OWNER_PUT_DATA && halt_get_attempt(halt).form == FORM_UPDATED)
+    if (step == OWNER_PUT_DATA && halt_get_attempt(halt).form != FORM_DATA)
         report_fix(halt);
     if (step == OWNER_INSTALL) { /* once: then the mempool's size is the operator's again */
         reopen_set_mempool_for_launch(halt, &halt->work.served);

@@ -10,6 +10,8 @@
 #include "node/upgrade/internal.h"
 #include "proto/base/encoding.h"
 
+#define STILL_MS 40000 /* a version that works has a block by then */
+
 void old_version_get(const struct agent *agent, char before[RUNTIME_TARGET_MAX])
 {
     const struct halt *halt = &agent->upgrade->halt;
@@ -36,13 +38,40 @@ static bool is_old_version_at_fault(const struct agent *agent)
            !runtime_beside(agent->runtime, before, &old, &ignored);
 }
 
+/* Returns whether other agents have built a different genesis from this one's export. */
+static bool is_genesis_in_dispute(const struct halt *halt)
+{
+    const struct ladder_memory *m = &halt->core.memory;
+    const struct roll_question same = {.ask = ROLL_GENESIS,
+                                       .attempt = m->attempt,
+                                       .hash = m->genesis,
+                                       .except = halt->voters.self};
+    return m->state == LADDER_AGREEING && roll_rival(&halt->voters.roll, same) > 0;
+}
+
+/* Returns whether the old version was launched in this return or in an earlier one, and makes no
+ * blocks. While it does, a fix would restart a validator without a turn. */
+static bool has_return_failed(const struct agent *agent)
+{
+    const struct ladder_memory *m = &agent->upgrade->halt.core.memory;
+    bool is_started = m->state == LADDER_LAUNCHED || m->state == LADDER_ENROLLED;
+    if (m->attempt == 0 || m->state == LADDER_PROVEN)
+        return false;
+    if (!is_started)
+        return m->launched || m->attempt > 1;
+    return m->ends > 0 || m->stalled || (m->attempt > 1 && m->seen.n == 0) ||
+           instant_since(agent_clock(agent), m->since) >= STILL_MS;
+}
+
 bool old_version_can_be_replaced(const struct agent *agent, const char *version)
 {
     const struct halt *halt = &agent->upgrade->halt;
     const struct ladder_memory *m = &halt->core.memory;
-    return agent->instance.suspended && agent->runtime && m->state == LADDER_BUILDING &&
-           m->ends > 0 && halt_get_attempt(halt).form != FORM_DATA &&
-           strcasecmp(version, halt->kept.name) != 0 && is_old_version_at_fault(agent);
+    if (!agent->instance.suspended || !agent->runtime || halt_get_attempt(halt).form == FORM_DATA ||
+        strcasecmp(version, halt->kept.name) == 0)
+        return false;
+    return has_return_failed(agent) || is_genesis_in_dispute(halt) ||
+           (m->state == LADDER_BUILDING && m->ends > 0 && is_old_version_at_fault(agent));
 }
 
 bool old_version_replace(struct agent *agent, const char *version, struct fault *fault)
@@ -59,22 +88,30 @@ bool old_version_replace(struct agent *agent, const char *version, struct fault 
               name_shorten(halt->kept.name).text, version);
     if (halt->kept.placed == halt->core.memory.attempt + 1)
         halt->kept.placed = 0; /* a return installs the old version before it exports */
-    halt->event(halt, (struct ladder_event){.kind = LADDER_OPERATOR, .command = LADDER_RETRY});
+    enum ladder_state state = halt->core.memory.state;
+    if (state != LADDER_STOPPING && state != LADDER_FAILED) /* there the next attempt takes it */
+        halt->event(halt, (struct ladder_event){.kind = LADDER_OPERATOR, .command = LADDER_RETRY});
     return true;
+}
+
+struct shell_line old_version_make_command(const struct agent *agent)
+{
+    char name[RUNTIME_TARGET_MAX];
+    snprintf(name, sizeof name, "before-%s", name_shorten(agent->upgrade->halt.kept.name).text);
+    if (runtime_traits(agent->runtime)->takes_image)
+        return SHELL_LINE("stagger", "reboot", "--to", "IMAGE");
+    if (agent->upgrade->program.has_tree)
+        return SHELL_LINE("stagger", "reboot", "--to", name, "--file", "FILE");
+    return SHELL_LINE("stagger", "reboot", "--to", "VERSION");
 }
 
 const char *old_version_advise(const struct agent *agent, char text[FAULT_MAX])
 {
-    char name[RUNTIME_TARGET_MAX], line[SHELL_TEXT_MAX];
+    char line[SHELL_TEXT_MAX];
     *text = '\0';
     if (!old_version_can_be_replaced(agent, ""))
         return text;
-    snprintf(name, sizeof name, "before-%s", name_shorten(agent->upgrade->halt.kept.name).text);
-    struct shell_line command = SHELL_LINE("stagger", "reboot", "--to", "VERSION");
-    if (runtime_traits(agent->runtime)->takes_image)
-        command = SHELL_LINE("stagger", "reboot", "--to", "IMAGE");
-    else if (agent->upgrade->program.has_tree)
-        command = SHELL_LINE("stagger", "reboot", "--to", name, "--file", "FILE");
+    const struct shell_line command = old_version_make_command(agent);
     snprintf(text, FAULT_MAX,
              "; if the old version cannot export its state, bring a fixed build of it: `%s`",
              shell_write_line(&command, line));

@@ -93,7 +93,7 @@ class Versions(Halting):
         (command,) = re.findall(r"`(stagger reboot --to \S+ --file) FILE`", text)
         command += f" {self.write_binary(self.agent, OLD)}"
         self.assertEqual(self.agent.command("reboot", "--to", "missing")[0], 2)
-        self.assertIn("would export", self.type(self.agent, f"{command} --dry-run"))
+        self.assertIn("would take", self.type(self.agent, f"{command} --dry-run"))
         self.assertEqual(self.agent.status()["upgrade"]["state"], "BUILDING")
         self.type(self.agent, command)
         self.agent.kill()
@@ -107,6 +107,24 @@ class Versions(Halting):
         self.halt_with_crashing_export("--name", BAD, "--instate")
         self.assertEqual(self.wait_for_verdict(1), ("switch", "fail", OLD))
         self.assertEqual((self.home / "cosmovisor/current").resolve().name, f"before-{BAD}")
+
+    def test_a_fixed_build_rescues_a_return_that_fails(self) -> None:
+        """The first fix fails too, and the second is of a different release."""
+        program = self.home / "cosmovisor/genesis/bin/node"
+        head, _, rest = program.read_text().partition("\n")
+        refusal = f'[ "$1" = start ] && [ -e {self.home}/data-upgrade ] && exit 2'
+        program.write_text(f"{head}\n{refusal}\n{rest}")
+        self.start_agents()
+        self.schedule("--name", BAD, *FORK, ahead_s=AHEAD_S)
+        for software in (f"{OLD}-no-start", rescue.FIRST):
+            remedy = self.wait_for_concern("the old version does not work here")["remedy_words"]
+            self.assertEqual(remedy[1:6], ["reboot", "--to", f"before-{BAD}", "--file", "FILE"])
+            self.type(
+                self.agent, f"{' '.join(remedy[1:5])} {self.write_binary(self.agent, software)}"
+            )
+        self.wait_for_upgrade(attempt=1, state="ENROLLED")
+        self.assertEqual(self.agent.command("reboot", "--to", "genesis")[0], 2)
+        self.assertEqual(self.wait_for_verdict(1), ("fork", "fail", rescue.FIRST))
 
 
 class Plans(Halting):
