@@ -17,8 +17,8 @@
  * group goes; with 70 it does not, since 3 * 70 < 2 * 100 + 3 * 4.
  *
  * If the others can never make blocks without a node, as in a set of three, waiting does not help:
- * it restarts, and the chain stops until it is back. Such a node is not set to refuse transactions
- * in the first place, so this happens only if the set has shrunk.
+ * it restarts, and the chain stops until it is back. That does less harm than transactions
+ * that a return would lose.
  *
  * Memory: the members belong to the caller.
  */

@@ -262,7 +262,7 @@ static enum command_status serve(struct run *run, struct fault *fault)
             aside_mark_loop(false);
         }
         /* closing may run the loop once more: what it asks for then comes too late */
-        anew = run->anew;
+        anew = run->way->goes_on ? run->way->goes_on(run->call->wishes) : run->anew;
         earlier = good && anew ? log_carry_from(run->agent) : NULL;
         close_all(run);
     } while (good && anew);

@@ -14,6 +14,8 @@ struct run_way {
     /* Can replace the agent's callbacks. To replace their owner, it must replace them all. */
     void (*begin)(void *owner, struct agent_config *config);
     void (*begun)(void *owner, struct agent *agent);
+    /* Returns whether a new agent takes over, after the loop has ended. */
+    bool (*goes_on)(void *owner);
     enum command_status (*ended)(void *owner);
 };
 

@@ -1,7 +1,8 @@
 /* `stagger upgrade run`: runs the agent in the foreground for one upgrade. It does what the service
- * does, explains each step, and exits when the upgrade is final or abandoned. An interrupt or a
- * crash at any moment leaves what the service would leave: the next start continues from the
- * journal. */
+ * does, explains each step, and exits when the upgrade is final or abandoned, and the node accepts
+ * transactions. An interrupt or a crash at any moment leaves what the service would leave: the next
+ * start continues from the journal. */
+#include <inttypes.h>
 #include <pwd.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -14,6 +15,8 @@
 #include "node/base/json_value.h"
 #include "node/base/lean.h"
 #include "node/command/run.h"
+#include "node/home/mempool.h"
+#include "node/home/places.h"
 #include "node/runtime/runtime.h"
 #include "node/upgrade/history.h"
 #include "node/upgrade/report.h"
@@ -33,7 +36,9 @@ struct foreground_run {
     char name[200];                   /* of the upgrade; "": none was seen */
     char last_explanation[SHOWN_MAX]; /* the latest explanation */
     bool asked, reads_stdin;
-    bool over; /* the upgrade has ended, or there is none */
+    bool over;         /* the upgrade has ended, or there is none */
+    bool is_reopening; /* it is final, and the node has to be restarted to accept transactions */
+    bool needs_agent;  /* the present agent has ended, and a new one does that */
 };
 
 /* --- options --- */
@@ -244,6 +249,28 @@ static void on_upgrade_ended(void *owner)
     zloop_timer(foreground->loop, 0, 1, loop_end, foreground);
 }
 
+/* Returns the block until which the node's config.toml refuses transactions, or HEIGHT_NONE. */
+static struct height find_closed_mempool(const struct foreground_run *foreground)
+{
+    const char *home = place_home(foreground->settings);
+    return home ? mempool_read_closed_until(home) : HEIGHT_NONE;
+}
+
+/* Ends the agent that has made the upgrade final. Only a new one follows the new chain, which it
+ * needs in order to reopen the node. */
+static void on_agent_finished(void *owner)
+{
+    struct foreground_run *foreground = owner;
+    foreground->needs_agent = find_closed_mempool(foreground).n > 0;
+    foreground->is_reopening = foreground->needs_agent;
+    on_upgrade_ended(foreground);
+}
+
+static bool needs_new_agent(void *owner)
+{
+    return ((const struct foreground_run *)owner)->needs_agent;
+}
+
 /* Returns a new reference to the history's entry for this upgrade, or for the latest if none was
  * seen. Returns NULL if there is none. */
 static json_t *read_history_entry(const struct foreground_run *foreground)
@@ -258,19 +285,47 @@ static json_t *read_history_entry(const struct foreground_run *foreground)
     return found;
 }
 
+/* Takes over the reopening that an interrupted command has left, with its upgrade's name. */
+static void resume_reopening(struct foreground_run *foreground)
+{
+    json_t *entry = read_history_entry(foreground);
+    text_fit(foreground->name, sizeof foreground->name, "%s", in_text(entry, "name"));
+    json_decref(entry);
+    foreground->is_reopening = true;
+}
+
+/* Ends the loop once the node accepts transactions. It also ends for a further upgrade, which this
+ * command must not install unasked. */
+static void await_reopening(struct foreground_run *foreground, const struct upgrade_report *upgrade)
+{
+    static const char why[] = "In its turn the node is restarted once more, so that it accepts "
+                              "transactions again; leave this command running.";
+    bool has_further_upgrade = upgrade->subject != REPORT_NOTHING && *upgrade->name &&
+                               strcmp(upgrade->name, foreground->name) != 0;
+    if (has_further_upgrade || !upgrade_is_reopening(foreground->agent)) {
+        on_upgrade_ended(foreground);
+    } else if (strcmp(why, foreground->last_explanation) != 0) {
+        text_fit(foreground->last_explanation, sizeof foreground->last_explanation, "%s", why);
+        print_with_time("%s", why);
+    }
+}
+
 /* Checks the upgrade's state: prints a new step, asks about the genesis, or ends the loop when the
  * upgrade is over. */
 static int on_poll_timer(zloop_t *loop, int timer, void *owner)
 {
     struct foreground_run *foreground = owner;
     (void)loop, (void)timer;
-    if (upgrade_is_idle(foreground->agent)) {
-        on_upgrade_ended(foreground);
-        return 0;
-    }
+    bool is_idle = upgrade_is_idle(foreground->agent);
+    if (is_idle && !foreground->is_reopening && upgrade_is_reopening(foreground->agent))
+        resume_reopening(foreground);
     struct upgrade_report upgrade;
     report_collect(foreground->agent, &upgrade);
-    if (upgrade.subject != REPORT_NOTHING) {
+    if (foreground->is_reopening) {
+        await_reopening(foreground, &upgrade);
+    } else if (is_idle) {
+        on_upgrade_ended(foreground);
+    } else if (upgrade.subject != REPORT_NOTHING) {
         text_fit(foreground->name, sizeof foreground->name, "%s", upgrade.name);
         print_step_if_new(foreground, &upgrade);
         confirm_genesis_if_needed(foreground, &upgrade);
@@ -312,6 +367,12 @@ static enum command_status on_agent_stopped(void *owner)
     else
         print_with_time("Interrupted. Start this or the agent again: it continues where it was. "
                         "Until then the node stays as it is.");
+    struct height closed_until = find_closed_mempool(foreground);
+    if (closed_until.n > 0)
+        print_with_time("The node accepts no transactions until `stagger upgrade run` or the agent "
+                        "reopens it. To do that by hand after block %" PRIu64 ", set [mempool] "
+                        "size in config.toml to the value in its comment, and restart the node.",
+                        closed_until.n);
     json_decref(entry);
     return status;
 }
@@ -326,7 +387,7 @@ static void on_agent_configured(void *owner, struct agent_config *config)
     foreground->loop = config->loop;
     config->notify = NULL;
     config->say = on_agent_logged;
-    config->anew = on_upgrade_ended;
+    config->anew = on_agent_finished;
     config->vouches = true;
     config->owner = foreground;
 }
@@ -336,13 +397,14 @@ static void on_agent_started(void *owner, struct agent *agent)
 {
     struct foreground_run *foreground = owner;
     foreground->agent = agent;
+    foreground->over = foreground->needs_agent = false;
     zloop_timer(foreground->loop, POLL_MS, 0, on_poll_timer, foreground);
 }
 
 static int run_upgrade_in_foreground(struct command_call *call)
 {
     static const struct run_way callbacks = {on_settings_read, on_agent_configured,
-                                             on_agent_started, on_agent_stopped};
+                                             on_agent_started, needs_new_agent, on_agent_stopped};
     lean_begin();
     return run_agent(call, &callbacks);
 }
@@ -372,8 +434,8 @@ const struct command upgrade_run = {
     "Takes this host through the next upgrade, in the foreground, and prints each step: it waits\n"
     "until the chain halts, and starts the new version. On KIRA it also makes and compares the\n"
     "next genesis if the upgrade needs one, and returns to the old version with the others if the\n"
-    "new one makes no blocks. It does the work of `stagger run` with upgrade.mode = auto, and\n"
-    "replaces it: only one of the two can run.\n\n"
+    "new one makes no blocks. It ends when the node accepts transactions again. It does the work\n"
+    "of `stagger run` with upgrade.mode = auto, and replaces it: only one of the two can run.\n\n"
     "Exit status 0: the new version is final; 4: it was abandoned, or this command was\n"
     "interrupted; 2: no upgrade is scheduled. Ctrl-C is safe at any moment: "
     "start it again, and it\n"

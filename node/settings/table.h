@@ -269,8 +269,7 @@ IS_COMMAND(UPGRADE_BUILD, "upgrade", "build", "upgrade-build", NULL,
            "`docker build` for an image; by default source code is refused")
 IS_BOOL(UPGRADE_QUIET, "upgrade", "quiet", "upgrade-quiet", "yes",
         "KIRA: let the node accept no transactions while a new chain can still be rolled "
-        "back; this needs another restart, so it is skipped if the chain cannot do without this "
-        "validator")
+        "back; this needs another restart")
 
 /* [docker] */
 IS_PATH(DOCKER_SOCKET, "docker", "socket", "docker-socket", "/var/run/docker.sock", "FILE",

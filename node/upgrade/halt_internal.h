@@ -299,7 +299,7 @@ void rehearse_compute_checksum(struct halt *halt);
 /* Reads from config.toml whether the mempool is closed, and until which block. */
 void reopen_restore_state(struct halt *halt);
 /* Sets the mempool's size in config.toml to 0 if the attempt runs the new binary and
- * may_close_mempool() allows it; otherwise restores the size. Sets send.opens to the block that
+ * upgrade.quiet is set; otherwise restores the size. Sets send.opens to the block that
  * makes the new chain final, or to none if it is not closed. */
 void reopen_set_mempool_for_launch(struct halt *halt, const struct ladder_rung *attempt);
 /* Notes in config.toml again until which block the mempool is closed, if someone has edited that

@@ -20,22 +20,12 @@
 
 /* --- at a launch --- */
 
-/* Returns whether the node may refuse transactions while the new chain can be rolled back.
- * upgrade.quiet must be set, and the chain must make blocks without this node during the restart
- * that ends it. Never if the operator leads the upgrade by hand, and so might not be there then. */
-static bool may_close_mempool(const struct halt *halt)
-{
-    const struct halt_voters *voices = &halt->voters;
-    int64_t own = voices->self == VALIDATOR_NONE ? 0 : voices->voices[voices->self].power;
-    return settings_bool(halt->agent->settings, SETTING_UPGRADE_QUIET) &&
-           !halt->agent->config.vouches && reopen_spares(voices->roll.total, own);
-}
-
 void reopen_set_mempool_for_launch(struct halt *halt, const struct ladder_rung *attempt)
 {
     struct height proof = height_after(attempt->first, halt->policy.trial);
     struct fault fault;
-    bool closes = attempt->new_program && may_close_mempool(halt);
+    bool closes =
+        attempt->new_program && settings_bool(halt->agent->settings, SETTING_UPGRADE_QUIET);
     bool good =
         closes ? mempool_close(halt->home, proof, &fault) : mempool_open(halt->home, &fault);
     if (!good)
@@ -158,6 +148,12 @@ void reopen_write_setting(struct halt *halt)
 }
 
 /* --- status --- */
+
+bool upgrade_is_reopening(const struct agent *agent)
+{
+    return agent->upgrade->timed && !agent->instance.suspended &&
+           (agent->send.opens.n > 0 || agent->owner.owes_start);
+}
 
 /* Writes until which block transactions are refused. It also warns of validators without an agent,
  * which still put transactions into the blocks that they propose. */

@@ -59,6 +59,9 @@ json_t *upgrade_refusal(const struct agent *agent, const char *word);
 
 /* Returns whether the chain has reported that no upgrade comes, and none is in progress. */
 bool upgrade_is_idle(const struct agent *agent);
+/* Returns whether the node is still to be started once more after an upgrade that is final, so that
+ * it accepts transactions again. */
+bool upgrade_is_reopening(const struct agent *agent);
 /* Sets own->by_upgrade if the chain has paused this validator for not voting yes on the latest
  * upgrade. Sets own->upgraded if it is paused and its node runs that upgrade, or the network has
  * rolled that back. */

@@ -40,9 +40,7 @@ static void set_tx_refusal(struct network *net, struct network_host *host, bool 
 void network_decide_tx_refusal(struct network *net, uint32_t host_id)
 {
     struct network_host *host = &net->hosts[host_id];
-    set_tx_refusal(net, host,
-                   host->role == HOST_AGENT && host->rung.new_program &&
-                       reopen_spares(net->power, host->power));
+    set_tx_refusal(net, host, host->role == HOST_AGENT && host->rung.new_program);
 }
 
 /* Returns whether the node still refuses transactions on this chain and its agent is ready to

@@ -150,6 +150,9 @@ class Upgraded(unittest.TestCase):
             return "", 0
         return status["node_info"]["network"], int(status["sync_info"]["latest_block_height"])
 
+    def is_mempool_closed(self) -> bool:
+        return "\nsize = 0" in (self.home / "config/config.toml").read_text()
+
     def tx(self, agent: Agent, *words: str) -> None:
         status, said = agent.command("tx", *words, "--wait", "--chain-id", self.seen()[0])
         self.assertEqual(status, 0, said)
@@ -421,7 +424,26 @@ class Alone(Upgraded):
         self.assertEqual(
             [(upgrade["verdict"], upgrade["attempts"]) for upgrade in self.history()], [("pass", 1)]
         )
-        self.assertEqual(self.seen()[0], "alone-2")
+        poll(lambda: self.seen()[0] == "alone-2", "the node answers")
+        self.assertFalse(self.is_mempool_closed())
+
+    def test_the_command_reopens_the_mempool_that_it_has_closed(self) -> None:
+        self.agent.start()
+        poll(lambda: self.seen()[1] > 2, "the chain makes blocks", PATIENCE_S, 0.2)
+        self.propose(GOOD, 1, "alone-2")
+        self.agent.stop()
+        with make_upgrade_run_command(self.agent) as foreground:
+            foreground.told("The chain makes blocks")
+            self.assertTrue(self.is_mempool_closed())
+            foreground.told("restarted once more")
+            foreground.process.send_signal(signal.SIGINT)
+            status, said = foreground.ended()
+        self.assertEqual((status, "[mempool]" in said), (4, True), said)
+        with make_upgrade_run_command(self.agent) as foreground:
+            status, said = foreground.ended()
+        self.assertEqual((status, self.is_mempool_closed()), (0, False), said)
+        poll(lambda: self.seen()[0], "the node answers")
+        self.tx(self.agent, "submit-upgrade", "--name", "later", "--upgrade-time", "4000000000")
 
 
 class Clock(Upgraded):
@@ -487,7 +509,8 @@ class WithoutGossip(Upgraded):
             status, said = one.ended()
             self.assertEqual(status, 0, said)
             self.assertIn(f"{GOOD} is running, and is final", said)
-        self.assertEqual(self.seen()[0], "alone-2")
+        poll(lambda: self.seen()[0] == "alone-2", "the node answers")
+        self.assertFalse(self.is_mempool_closed())
 
 
 class OnTrial(Upgraded):
