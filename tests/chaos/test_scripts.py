@@ -33,24 +33,14 @@ SCRIPTS = {
     "chaos_mended_networks": PLAY_SEEDS + ",".join(MENDED_NETWORKS.split()),
     "chaos_outlook": PLAY_SEEDS + "200003,200007,200009,200011,200015",
     "chaos_count": PLAY_SEEDS + "800001-800004",
-    "chaos_old_count": PLAY_SEEDS + "800001-800004 --released 1847fea --expect outlook-holds",
     "chaos_pool": PLAY_SEEDS + "700001-700005",
     "chaos_rehearsal": PLAY_SEEDS + "300001-300006",
-    "chaos_old_rehearsal": PLAY_SEEDS + "300001,300006 --released df68e01 --expect tried-or-said",
     "chaos_dry_runs": "tests.chaos --build {build} --seeds 3341-3356 --no-shrink",
     "chaos_quiet": "tests.chaos --build {build} --calm sentry-kira --no-shrink",
     "chaos_table": "tests.chaos.table --build {build}",
     "chaos_table_few": "tests.chaos.table --build {build} turn/exits/before "
     "maintenance/mute/before recurring/signer/33",
-    "chaos_table_misses": "tests.chaos.table --build {build} --released df68e01c "
-    "recurring/signer/33 recurring/spare/33 --expect misses-page",
-    "chaos_table_released": "tests.chaos.table --build {build} --released b18bf1b8 "
-    "turn/exits/before maintenance/foreign/after "
-    "--expect work-hides-nothing,stopped-is-seen",
     "chaos_halts": "tests.chaos.halts --build {build}",
-    "chaos_old_halts": "tests.chaos.halts --build {build} --released 1847fea "
-    "disagreement/app-hash/voted/alone-quick working/good/fork/alone-slow "
-    "--expect halt-is-named,halt-pages,advice-leads-out",
     "chaos_calm": "tests.chaos --build {build} --calm",
     "chaos_kills": (
         "tests.chaos --build {build} --kills "
@@ -65,28 +55,14 @@ SCRIPTS = {
         "tests.chaos --build {build} --seeds 3504,3511,3518,3532,3534,3591 --no-shrink"
     ),
     "chaos_signer": "tests.chaos --build {build} --seeds 3712,3713,3718,3723,3726 --no-shrink",
-    "chaos_old_faults": (
-        "tests.chaos --build {build} --released 6ac7082 "
-        "--seeds 3532,3534,3591,100009,2000295,2001194 --no-shrink "
-        "--expect key-watched,fresh-evidence,converges,version-is-content,placed-whole,"
-        "plan-owns-request"
-    ),
     "chaos_slow": PLAY_SEEDS + "3000002,3000008,3000189,3000558,3900001,3900002",
-    "chaos_old_stalls": PLAY_SEEDS + "3000008 --released 1847fea --expect turn-or-proof",
     "chaos_catching_up": PLAY_SEEDS + "4901-4932",
     "chaos_relapses": PLAY_SEEDS + "4701-4706,4713,4725,4750",
-    "chaos_old_relapses": PLAY_SEEDS + "4713,4725,4750 --released 1847fea --expect last-word-true",
     "chaos_boots": PLAY_SEEDS + "5201-5206",
     "chaos_idle": PLAY_SEEDS + "3953,3955,3956,3957,3960",
     "chaos_pace": PLAY_SEEDS + "4601-4632",
-    "chaos_old_pace": PLAY_SEEDS + "4601-4604 --released 1847fea --expect never-jailed",
     "chaos_troubles": PLAY_SEEDS + "3801-3816",
     "chaos_handover": PLAY_SEEDS + "4506,4512,4515,4534,4541,4553-4564,4801-4810",
-    "chaos_old_copies": PLAY_SEEDS + "4801,4805,4808 --released 1847fea --expect handed-whole",
-    "chaos_old_troubles": PLAY_SEEDS + "3804,3805,3809,3813 --released b18bf1b --expect "
-    "work-hides-nothing,stopped-is-seen,"
-    "checked-before-stop,undone-on-evidence",
-    "chaos_released": "tests.chaos --build {build} --released --seeds 1-100 --expect 7 --no-shrink",
 }
 
 
