@@ -343,7 +343,7 @@ bool ladder_is_follower(const struct ladder *ladder);
 
 /* Which validators the upgrade waits for, and what operators can do about it. */
 struct ladder_wait {
-    struct ladder_say say;
+    struct ladder_say say;         /* LINE_NONE: the diagnosis has the advice */
     struct roll_question question; /* the missing validators fail it in roll_says() */
 };
 

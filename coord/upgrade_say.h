@@ -63,34 +63,15 @@
     X(LINE_WAIT_AGENTS, UNUSUAL,                                                                   \
       "agents for $2 more of $3 validators are needed to bring the network back if the "           \
       "upgrade fails: ask the other operators to run one")                                         \
-    X(LINE_WAIT_LAST, INFO,                                                                        \
-      "waiting until $2 more of $3 validators report the same last block: their nodes have to "    \
-      "reach it, and their agents have to run")                                                    \
-    X(LINE_WAIT_GENESIS, INFO,                                                                     \
-      "waiting until $2 more of $3 validators report the same genesis for attempt $1 as this "     \
-      "node; if you know that it is right, run `stagger upgrade trust`")                           \
-    X(LINE_WAIT_STALLED, UNUSUAL,                                                                  \
-      "attempt $1 makes no blocks, and is abandoned when $2 more of $3 validators report that "    \
-      "too: the others must start their nodes, or run an agent and `stagger upgrade give-up`")     \
-    X(LINE_WAIT_LEFT, UNUSUAL,                                                                     \
-      "attempt $1 is abandoned; the next begins when $2 more of $3 validators "                    \
-      "follow")                                                                                    \
     X(LINE_WAIT_BLOCKS, BROKEN,                                                                    \
       "attempt $1 makes no blocks and can no longer be abandoned: $2 more of $3 validators "       \
       "have to return to it, with a patched version if it needs one, and `stagger upgrade retry`") \
     X(LINE_WAIT_GIVEN_UP, UNUSUAL,                                                                 \
       "attempt $1 is abandoned here, and everywhere when $2 more of $3 validators run "            \
       "`stagger upgrade give-up` too; `stagger upgrade retry` takes it back")                      \
-    X(LINE_WAIT_NO_BLOCKS, UNUSUAL,                                                                \
-      "attempt $1 makes no blocks: `stagger upgrade give-up` restores the old version once "       \
-      "$2 of $3 validators have run it")                                                           \
     X(LINE_WAIT_PATCH, BROKEN,                                                                     \
       "attempt $1 makes no blocks and can no longer be abandoned: more than two thirds need a "    \
       "patched version: `stagger upgrade prepare --file FILE`, then `stagger upgrade retry`")      \
-    X(LINE_WAIT_OURS, BROKEN,                                                                      \
-      "the others make blocks in attempt $1, and this node has none of them: `stagger upgrade "    \
-      "retry` starts it again, after `stagger upgrade prepare --name NAME --file FILE` if its "    \
-      "version does not work")                                                                     \
     X(LINE_FOLLOWER_LEAVES, UNUSUAL, "this node leaves attempt $1, and continues with the next")   \
     X(LINE_WAIT_FOLLOWER, BROKEN,                                                                  \
       "this node gets no blocks in attempt $1: if the validators have returned to the old "        \

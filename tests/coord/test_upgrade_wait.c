@@ -3,31 +3,34 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
-#include <string.h>
 
 #include <cmocka.h>
 
+#include "coord/upgrade_say.h"
 #include "tests/coord/upgrade_world.h"
 
 #define HOUR_MS INT64_C(3600000)
 
 static struct world w;
-static char sentence[512];
+static struct ladder_wait awaited;
 
-/* Returns the validators that agent 3 waits for, one bit each, and puts its message into
- * `sentence`. */
+/* Returns the validators that agent 3 waits for, one bit each, and fills `awaited`. */
 static uint32_t missing_validators(void)
 {
     struct roll roll = {w.hosts[3].voices, w.setup->count, w.setup->count, NULL};
-    struct ladder_wait wait;
     uint32_t who = 0;
-    sentence[0] = '\0';
-    if (!ladder_wait(&w.hosts[3].ladder, &roll, 3, &wait))
+    if (!ladder_wait(&w.hosts[3].ladder, &roll, 3, &awaited))
         return 0;
     for (uint32_t i = 0; i < w.setup->count; i++)
-        who |= (uint32_t)(i != 3 && !roll_says(&roll, i, &wait.question)) << i;
-    ladder_sentence(&wait.say, sentence, sizeof sentence);
+        who |= (uint32_t)(i != 3 && !roll_says(&roll, i, &awaited.question)) << i;
     return who;
+}
+
+static void expect_wait(enum roll_ask ask, enum ladder_line line, int64_t needed)
+{
+    assert_int_equal(awaited.question.ask, ask);
+    assert_int_equal(awaited.say.line, line);
+    assert_int_equal(awaited.say.number[1], needed);
 }
 
 /* Advances the clock, and sends LADDER_TIME to every agent. */
@@ -48,15 +51,14 @@ static void test_too_few_agents(void **state)
     world_plan(&w, &setup);
     world_gossip(&w);
     assert_int_equal(missing_validators(), 3);
-    assert_non_null(strstr(sentence, "agents for 1 more of 4"));
+    expect_wait(ROLL_HEARD, LINE_WAIT_AGENTS, 1);
     world_begin(&w, &setup);
     advance_time(HOUR_MS);
     world_gossip(&w);
     assert_int_equal(w.hosts[3].ladder.memory.state, LADDER_LAUNCHED); /* no node is left stopped */
     assert_true(w.hosts[3].up);
     assert_int_equal(missing_validators(), 3);
-    assert_non_null(strstr(sentence, "when 1 more of 4 validators report that too"));
-    assert_non_null(strstr(sentence, "`stagger upgrade give-up`"));
+    expect_wait(ROLL_STOPPED, LINE_NONE, 1);
 }
 
 /* In a good upgrade, each phase reports whom it waits for, and in the end no one is missing. */
@@ -70,18 +72,18 @@ static void test_each_step(void **state)
     assert_int_equal(missing_validators(), 0);
     advance_time(HOUR_MS);
     assert_int_equal(missing_validators(), 7);
-    assert_non_null(strstr(sentence, "report the same last block"));
+    expect_wait(ROLL_LAST, LINE_NONE, 2);
     world_gossip(&w);
     while (world_work(&w, 3))
         ;
     assert_int_equal(missing_validators(), 7);
-    assert_non_null(strstr(sentence, "report the same genesis for attempt 0"));
+    expect_wait(ROLL_GENESIS, LINE_NONE, 2);
     world_begin(&w, &setup);
     assert_true(world_drain(&w));
     assert_int_equal(missing_validators(), 0);
 }
 
-/* The advice on how to roll back comes after 45 seconds without blocks, and not only after half
+/* The wait for a return begins after 45 seconds without blocks, and not only after half
  * an hour. */
 static void test_no_blocks(void **state)
 {
@@ -93,8 +95,7 @@ static void test_no_blocks(void **state)
     advance_time(45000);
     world_gossip(&w);
     assert_int_equal(missing_validators(), 7);
-    assert_non_null(strstr(sentence, "makes no blocks: `stagger upgrade give-up`"));
-    assert_non_null(strstr(sentence, "once 3 of 4 validators"));
+    expect_wait(ROLL_STOPPED, LINE_NONE, 3);
 }
 
 /* If blocks stop after the middle of the trial, the attempt cannot be abandoned, and the message
@@ -110,10 +111,10 @@ static void test_too_late(void **state)
     advance_time(HOUR_MS);
     assert_false(w.hosts[3].ladder.memory.stalled);
     assert_int_equal(missing_validators(), 7);
-    assert_non_null(strstr(sentence, "2 more of 4 validators have to return"));
+    expect_wait(ROLL_SEEN, LINE_WAIT_BLOCKS, 2);
     world_gossip(&w);
     assert_int_equal(missing_validators(), 0); /* all are there */
-    assert_non_null(strstr(sentence, "need a patched version"));
+    expect_wait(ROLL_SEEN, LINE_WAIT_PATCH, -1);
 }
 
 /* A retry stays due if a different event arrives at the moment of its deadline. */
