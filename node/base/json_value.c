@@ -111,8 +111,15 @@ uint64_t in_fingerprint(const json_t *object, const char *key)
 
 bool json_save(const char *folder, const char *name, json_t *object, struct fault *fault)
 {
+    return json_save_with(file_save, folder, name, object, fault);
+}
+
+bool json_save_with(bool save(const char *folder, const char *name, const char *text, size_t size,
+                              struct fault *fault),
+                    const char *folder, const char *name, json_t *object, struct fault *fault)
+{
     char *text = json_dumps(object, JSON_COMPACT);
-    bool good = text ? file_save(folder, name, text, strlen(text), fault)
+    bool good = text ? save(folder, name, text, strlen(text), fault)
                      : fault_set(fault, "%s cannot be written as JSON", name);
     free(text);
     json_decref(object);

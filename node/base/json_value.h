@@ -39,6 +39,12 @@ const char *in_list(const json_t *list, size_t index);
 MUST_CHECK bool json_save(const char *folder, const char *name, json_t *object,
                           struct fault *fault);
 
+/* Does the same with a different function than file_save(). */
+MUST_CHECK bool json_save_with(bool save(const char *folder, const char *name, const char *text,
+                                         size_t size, struct fault *fault),
+                               const char *folder, const char *name, json_t *object,
+                               struct fault *fault);
+
 /* Reads an object that json_save() has written. Returns NULL if it is missing or damaged. */
 json_t *json_load(const char *folder, const char *name);
 

@@ -10,6 +10,7 @@
 #include "node/base/disk.h"
 #include "node/base/durable.h"
 #include "node/base/file.h"
+#include "node/base/json_value.h"
 #include "node/base/rights.h"
 #include "node/base/secret.h"
 #include "proto/base/shown.h"
@@ -56,12 +57,7 @@ bool light_save_text(const char *folder, const char *name, const char *text, siz
 
 bool light_save_json(const char *folder, const char *name, json_t *object, struct fault *fault)
 {
-    char *text = json_dumps(object, JSON_COMPACT);
-    bool is_saved = text ? light_save_text(folder, name, text, strlen(text), fault)
-                         : fault_set(fault, "%s cannot be written as JSON", name);
-    free(text);
-    json_decref(object);
-    return is_saved;
+    return json_save_with(light_save_text, folder, name, object, fault);
 }
 
 /* --- a file that is always whole --- */

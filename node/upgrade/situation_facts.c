@@ -3,6 +3,7 @@
 
 #include "node/base/json_value.h"
 #include "node/base/phrase.h"
+#include "node/base/recent.h"
 #include "node/guard/guard.h"
 #include "node/guard/witness.h"
 #include "node/rollcall/rollcall.h"
@@ -28,12 +29,6 @@ static int64_t measure_age_ms(const struct agent *agent, int64_t at_ms)
 {
     int64_t age_ms = agent_clock(agent).ms - at_ms;
     return at_ms != 0 && age_ms > 0 ? age_ms : 0;
-}
-
-/* Returns whether the zclock_mono() time `at_ms` is set, and less than `span_ms` ago. */
-static bool is_recent(int64_t at_ms, int64_t span_ms)
-{
-    return at_ms != 0 && zclock_mono() - at_ms < span_ms;
 }
 
 /* A new agent reports before it has a driver. */
