@@ -125,7 +125,7 @@ struct group_request {
     bool is_mute;                /* it alone signs for a validator in the set, and does not */
     bool is_for_halt;            /* the chain has halted for an upgrade, and this is part of it */
     /* The turn has not begun, and the version has to come in order: to sentries first, and to an
-     * unhealthy node only if it was asked for since. Earlier releases keep no order. */
+     * unhealthy node only if it was asked for since. */
     bool keeps_order;
     struct instant mute_since;
     /* A member was seen to give this version up, perhaps by an earlier agent. That lasts until the

@@ -28,7 +28,6 @@
 /* What a validator means for the halt. */
 enum outlook_part {
     OUTLOOK_SILENT,      /* no agent reports for it */
-    OUTLOOK_UNTOLD,      /* its agent has the binary, and cannot report a confirmation */
     OUTLOOK_NOT_SIGNING, /* its host is prepared, but its node might not reach the halt */
     OUTLOOK_UNCONFIRMED, /* its agent waits for its operator */
     OUTLOOK_UNPREPARED,  /* its host lacks the binary, or something else */

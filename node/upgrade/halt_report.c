@@ -135,7 +135,7 @@ struct report_power halt_sum_power(const struct halt *halt)
         count.total += power;
         count.heard += record.word != ROLL_SILENT ? power : 0;
         count.prepared += record.word >= ROLL_READY ? power : 0;
-        if (record.word >= ROLL_READY && (part == OUTLOOK_READY || part == OUTLOOK_UNTOLD))
+        if (record.word >= ROLL_READY && part == OUTLOOK_READY)
             count.ready += power;
         add_attempt_power(halt, &record, power, &count);
     }
@@ -206,10 +206,8 @@ static json_t *build_voter_json(const struct halt *halt, uint32_t who)
 static bool is_voter_awaited(const struct halt *halt, uint32_t who, const struct ladder_wait *wait)
 {
     const struct roll_record record = get_voter_record(halt, who);
-    if (is_before_halt(halt)) {
-        enum outlook_part part = halt_classify_voter(halt, who);
-        return outlook_get_share(part) > OUTLOOK_SHARE_READY && part != OUTLOOK_UNTOLD;
-    }
+    if (is_before_halt(halt))
+        return outlook_get_share(halt_classify_voter(halt, who)) > OUTLOOK_SHARE_READY;
     if (halt_is_planned(halt))
         return record.word < ROLL_READY;
     if (who == halt->voters.self)

@@ -29,7 +29,6 @@ static const struct cause {
      "; `stagger status` there shows what to do"},
     {OUTLOOK_NOT_SIGNING, "not-signing", "not signing now", ""},
     {OUTLOOK_TRYING, "trying", "binary still being downloaded or tried", ""},
-    {OUTLOOK_UNTOLD, "untold", "agent too old to report a confirmation", ""},
     {OUTLOOK_SILENT, "silent", "no report from an agent", ""},
     {OUTLOOK_LEAVING, "leaves", "no YES vote, so paused at the upgrade", ""},
 };

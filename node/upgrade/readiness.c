@@ -167,7 +167,7 @@ static enum outlook_part classify_host(enum roll_word word, unsigned missing)
         return OUTLOOK_UNCONFIRMED;
     if (word == ROLL_PREPARING || intent == STATEMENT_UNCONFIRMED || (missing & STATEMENT_UNFIT))
         return OUTLOOK_UNPREPARED;
-    return intent == STATEMENT_CONFIRMED ? OUTLOOK_READY : OUTLOOK_UNTOLD;
+    return intent == STATEMENT_CONFIRMED ? OUTLOOK_READY : OUTLOOK_SILENT;
 }
 
 static bool has_stopped_signing(const struct agent *agent, const uint8_t address[ADDRESS_SIZE])

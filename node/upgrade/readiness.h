@@ -5,7 +5,7 @@
  *
  *     ready       its agent has the new version, and would install it
  *     not ready   its agent knows the plan, and lacks something, such as a node that works
- *     unknown     no recent word about this plan: it has no agent, an older one, or one that cannot
+ *     unknown     no recent word about this plan: it has no agent, or one that cannot
  *                 see the node's versions, or still fetches or tries the binary; or its validator
  *                 has stopped signing
  *

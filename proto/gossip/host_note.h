@@ -19,7 +19,7 @@ enum host_mark {
     HOST_GUARDS_FUNDS = 16, /* a return can lose funds, and its operator has not accepted that */
 };
 
-/* All zero: there is none, as from agents of 0.6.0 and earlier. */
+/* All zero: there is none. */
 struct host_note {
     bool is_told;
     uint8_t marks;                           /* enum host_mark */

@@ -31,19 +31,16 @@
 enum statement_missing {
     STATEMENT_NO_PROGRAM = 1, /* the binary is not there yet */
     STATEMENT_UNFIT = 2,      /* the binary does not run on this machine */
-    /* The cause of STATEMENT_NO_RETURN is a failed rehearsal. Agents of 0.5.0 and earlier neither
-     * send nor read this. */
+    /* The cause of STATEMENT_NO_RETURN is a failed rehearsal. */
     STATEMENT_RETURN_FAILED = 4,
     STATEMENT_UNVERIFIED = 8, /* the binary has no checksum; only a warning */
     STATEMENT_UNDECIDED = 16, /* the operator must identify a resource of the plan */
     STATEMENT_NO_RETURN = 32, /* it cannot return, as with a remote signer; only a warning */
 };
 
-/* The two highest bits of `missing` say whether a KIRA host would act without a person. Agents of
- * 0.4.0 and earlier send neither, and ignore both. */
+/* The two highest bits of `missing` say whether a KIRA host would act without a person. */
 #define STATEMENT_INTENT_MASK 192
 enum statement_intent {
-    STATEMENT_UNTOLD = 0,
     STATEMENT_CONFIRMED = 64,
     STATEMENT_UNCONFIRMED = 128,
     STATEMENT_REHEARSAL_FAILED = 192,
@@ -58,7 +55,7 @@ struct statement {
     uint8_t program[STATEMENT_PROGRAM_SIZE];
     /* The hash of a returned genesis, or of one that was adapted to a fixed binary, without the
      * version that it names; or all zero. Each release of sekaid demands its own there, and stores
-     * none. Agents of 0.2.0 neither send nor read this. */
+     * none. */
     uint8_t state[HASH_SIZE];
 };
 

@@ -307,7 +307,7 @@ class Offline(Case):
         self.fails(WRONG, [*whole, "--fee", "1ukex"], "--fee was passed twice")
         self.fails(WRONG, [*whole, "--class", "5"], "unknown option '--class'")
         self.fails(WRONG, [*whole, "--sequenze", "5"], "did you mean '--sequence'?")
-        self.fails(WRONG, [*whole, "--seq", "5"], "--sequence was passed twice")
+        self.fails(WRONG, [*whole, "--seq", "5"], "did you mean '--sequence'?")
         self.fails(WRONG, [*whole, "word"], "unexpected argument")
         self.fails(WRONG, [*whole, KEY], "could be a key")
         self.fails(WRONG, [*whole, "--memo", "--json"], "--memo=VALUE")

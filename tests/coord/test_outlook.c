@@ -13,13 +13,13 @@
 #define DAY_MS (1440 * MINUTE_MS)
 #define CANCEL_MS (10 * MINUTE_MS)
 
-/* Decides for validators of equal power, one letter each. In the set, with a YES: s silent, o an
- * old agent, u unconfirmed, b no binary, f a failed rehearsal, r ready. Ready, without a YES: N in
+/* Decides for validators of equal power, one letter each. In the set, with a YES: s silent,
+ * u unconfirmed, b no binary, f a failed rehearsal, r ready. Ready, without a YES: N in
  * the set, P paused, I inactive. Y is ready and paused, with a YES. d is ready, but does not
  * sign. */
 static struct outlook decide_for(const char *letters)
 {
-    static const char hosts[] = "sodubfr";
+    static const char hosts[] = "sdubfr";
     struct outlook_tally tally = {.are_votes_unknown = false};
     for (; *letters; letters++) {
         const char *host = strchr(hosts, *letters);
@@ -49,7 +49,7 @@ static void answer_counts_the_set_after_the_halt(void **state)
     expect_answer(OUTLOOK_WILL_NOT, (const char *[]){"u", "rru", "rrub", "rrff", "rruN", "rruY",
                                                      "rsuu", "rrrP", "sssP", "NNN", NULL});
     expect_answer(OUTLOOK_NOT_KNOWN,
-                  (const char *[]){"", "ssss", "rrs", "rroo", "rrusN", "rrdu", NULL});
+                  (const char *[]){"", "ssss", "rrs", "rrss", "rrusN", "rrdu", NULL});
     assert_true(decide_for("rrrP").is_fatal && decide_for("NNN").is_fatal);
     assert_false(decide_for("uuu").is_fatal);
 }

@@ -109,7 +109,6 @@ struct host {
     struct instant since, hooks_ended;
     bool is_exempt, is_repeated, is_withdrawn;
     /* of a release that keeps no order, and looks at neither versions nor lost links */
-    bool is_old;
 };
 
 struct world {
@@ -221,10 +220,8 @@ static bool has_missed_rollback(const struct world *world, uint32_t node, uint32
     bool is_absent =
         world->victim == node && (accident == AGENT_RESTARTS || accident == AGENT_FREEZES);
     if (world->version == DROPS_LINK) /* only the validator's list of peers shows that */
-        return world->shape->validators != 1 || other == 0 || world->hosts[node].is_old ||
-               is_absent || (accident != NO_ACCIDENT && world->victim == 0);
-    if (world->version == PANICS && world->hosts[node].is_old)
-        return true;
+        return world->shape->validators != 1 || other == 0 || is_absent ||
+               (accident != NO_ACCIDENT && world->victim == 0);
     return world->version >= IS_ROLLED_BACK &&
            (is_hidden || is_absent || world->hosts[node].asked_at > world->hosts[other].stopped_at);
 }
@@ -251,7 +248,7 @@ static void judge_installation(const struct world *world, uint32_t node)
         bool is_passed_over = world->shape->validators == 1 && node == 0 && other != 0 &&
                               !has_taken && first->asked_at <= host->asked_at;
         require_invariant(world,
-                          !is_passed_over || host->is_old || world->accident != NO_ACCIDENT ||
+                          !is_passed_over || world->accident != NO_ACCIDENT ||
                               world->hook_ticks > 0 || has_sentry_installed(world),
                           "sentry-first", node,
                           "is the first to take a version that a sentry was asked for");
@@ -300,12 +297,11 @@ static void look_around(struct world *world, uint32_t node, const struct group_l
         member->is_identified |= is_up(world, other);
         member->peers = is_validator(world, other) || is_linked(world, other) ? links : 0;
         member->peers_asked.ms = is_up(world, other) ? looks[other].asked.ms : 0;
-        if (is_up(world, other) && !world->hosts[node].is_old)
+        if (is_up(world, other))
             member->version = 1 + runs_new_version(world, other);
         member->lacks_target = member->version == 1;
     }
-    if (!world->hosts[node].is_old)
-        group_see_links(group);
+    group_see_links(group);
 }
 
 static void start_agent(struct world *world, uint32_t node)
@@ -353,7 +349,7 @@ static struct group_request describe_request(const struct world *world, uint32_t
                                   .is_validator = is_validator(world, node),
                                   .shares_signer = world->shape->shares_signer,
                                   .needs_permit = needs_permit(world, node),
-                                  .keeps_order = !host->is_old && host->phase == WAITS};
+                                  .keeps_order = host->phase == WAITS};
 }
 
 static void enter_phase(struct world *world, uint32_t node, enum phase phase, int ticks)
@@ -421,8 +417,7 @@ static void begin_turn_if_allowed(struct world *world, uint32_t node)
     bool is_allowed = group_allows(group_decide(&host->group, &request).reason);
     bool is_overdue =
         world->tick - host->unhealthy_since > 2 + host->group.terms.proof_ms / TICK_MS;
-    bool is_cure =
-        !request.installs || host->is_old || host->since.ms / TICK_MS >= host->unhealthy_since - 1;
+    bool is_cure = !request.installs || host->since.ms / TICK_MS >= host->unhealthy_since - 1;
     bool is_stale = !is_cure && host->unhealthy_since != NEVER &&
                     host->since.ms / TICK_MS < host->unhealthy_since - 2 - LAG;
     require_invariant(world, !is_allowed || !is_stale || is_up(world, node), "asked-since", node,
@@ -560,10 +555,6 @@ static void draw_history(struct world *world)
         const int times[] = {BEGIN, NEVER, BEGIN + ROTATION + (int)node * SLOT + 1};
         world->hosts[node].asked_at = times[choose_one("asked at once, never or late", 3, 1)];
     }
-    int old = choose_one("an agent of an earlier release",
-                         world->shape->validators == 1 ? NODES + 1 : 1, 1);
-    if (old > 0)
-        world->hosts[old - 1].is_old = true;
     world->hook_ticks = hook_ticks[choose_one("hooks: none, short or slow", 3, 1)];
     world->start_ticks = SLOW_START * choose_one("slow starts", 2, 1);
     world->permit_phase = 1 + 3 * choose_one("the permit", needs_permit(world, 0) ? 6 : 1, 1);

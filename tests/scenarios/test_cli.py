@@ -133,7 +133,7 @@ OPTIONS = [
     ("--vlidators 4", "unknown option '--vlidators'", "did you mean '--validators'", "--help"),
     ("--min_validators 4", "did you mean '--min-validators'"),
     ("--qiet", "did you mean '--quiet'"),
-    ("--re 4", "unknown option '--re'"),  # it begins several
+    ("--valid 4", "unknown option '--valid'", "did you mean '--validators'"),
     ("-x", "unknown option '-x'"),
     ("--s", "unknown option '--s'"),
     ("--compare=3", "--compare takes no value"),
@@ -206,9 +206,6 @@ class Options(Case):
     def names(self):
         text = self.accepted("--help --all").out.decode()
         return re.findall(r"^  --([a-z-]+) [A-Za-z0-9]", text, re.M)
-
-    def test_beginnings_of_names(self):
-        self.assertEqual(self.accepted("--valid 10 --seed 3").out, self.accepted("--validators 10 --seed 3").out)
 
     def test_absurd_values(self):
         names = [name for name in self.names() if name not in (*OUTPUTS, "csv", "shrink", "power-column", "name")]

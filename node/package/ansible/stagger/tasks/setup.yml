@@ -123,7 +123,7 @@
         argv: "{{ stagger_start_words + ['--dry-run'] }}"
       check_mode: false
       register: stagger_left
-      failed_when: false  # as with a release that has no --start
+      failed_when: false  # a refusal lists no steps
       changed_when: ansible_check_mode and stagger_has_steps_left
 
     - name: Take those steps
