@@ -55,6 +55,7 @@ NO_INTERFACE = {
     r"DIFFER (submit-upgrade without chain ids|--check-config where state lies beside)": (
         "the earlier release has refused that"
     ),
+    r"(\S+: error: .|VALUE enum )(LINE|OUTLOOK)_": "their headers are not installed",
     r"\S+: error: initialization of .(.*). from incompatible pointer type .\1. ": (
         "the comparison declares a nested struct a second time"
     ),
