@@ -506,6 +506,44 @@ static bool settle_in_home(struct setup *setup, struct fault *fault)
                                     setup->changes, setup->notes, fault);
 }
 
+/* Returns the unit that an agent with these settings stops and starts, or NULL. Root changes a unit
+ * that a user's configuration names only if that unit runs the node. */
+static const char *find_drivers_unit(const struct setup *setup, const struct settings *settings)
+{
+    if (!settings || runtime_driver(settings)->keeper != KEEPER_UNIT)
+        return NULL;
+    const char *unit = settings_text(settings, SETTING_SYSTEMD_UNIT);
+    bool is_nodes = unit && setup->node && unit_matches_name(unit, setup->node->unit);
+    bool is_trusted = unit && words_is_name(unit, ":-_.\\@") && setup->config_user.uid == 0;
+    return is_nodes || is_trusted ? unit : NULL;
+}
+
+/* Gives the node's unit the boot bar's condition. It reads the written settings as the agent does,
+ * since a file in conf.d can name the unit or the agent's folder. */
+static bool install_boot_condition(struct setup *setup, bool is_dry, struct fault *fault)
+{
+    struct settings *read = settings_create();
+    struct fault unused; /* setup_check_config() reports it */
+    char dir[HOST_PATH_MAX];
+    assert(read);
+    bool is_current = !is_dry || json_array_size(setup->differences) == 0;
+    bool is_read = is_current && setup->host.root_fd < 0 &&
+                   settings_read_file(read, setup->config, &unused) &&
+                   settings_place_agent(read, setup->config, &unused);
+    get_manual_agent_dir(setup, dir);
+    const struct boot_condition_plan plan = {
+        .host = &setup->host,
+        .unit = find_drivers_unit(setup, is_read ? read : setup->after),
+        .earlier_unit = find_drivers_unit(setup, setup->before),
+        .agent_dir = is_read ? settings_text(read, SETTING_AGENT_DIR) : dir,
+        .is_dry = is_dry,
+        .changes = setup->changes,
+        .notes = setup->notes};
+    bool good = boot_condition_install(&plan, fault);
+    settings_destroy(&read);
+    return good;
+}
+
 void setup_preview_files(struct setup *setup)
 {
     const char *home = settings_text(setup->after, SETTING_PROCESS_HOME);
@@ -514,6 +552,7 @@ void setup_preview_files(struct setup *setup)
     struct fault unused;
     if (setup->service)
         preview_service_files(setup);
+    (void)install_boot_condition(setup, true, &unused);
     if (home)
         (void)!move_repair_current_link(&host, &setup->move, home,
                                         settings_text(setup->after, SETTING_PROCESS_NAME),
@@ -549,41 +588,6 @@ static bool check_right_to_write(const struct setup *setup, struct fault *fault)
                fault,
                "only root can write %s; run this with sudo, or pass your own file with --config",
                setup->config);
-}
-
-/* Returns the unit that an agent with these settings stops and starts, or NULL. Root changes a unit
- * that a user's configuration names only if that unit runs the node. */
-static const char *find_drivers_unit(const struct setup *setup, const struct settings *settings)
-{
-    if (!settings || runtime_driver(settings)->keeper != KEEPER_UNIT)
-        return NULL;
-    const char *unit = settings_text(settings, SETTING_SYSTEMD_UNIT);
-    bool is_nodes = unit && setup->node && unit_matches_name(unit, setup->node->unit);
-    bool is_trusted = unit && words_is_name(unit, ":-_.\\@") && setup->config_user.uid == 0;
-    return is_nodes || is_trusted ? unit : NULL;
-}
-
-/* Gives the node's unit the boot bar's condition. It reads the written settings as the agent does,
- * since a file in conf.d can name the unit or the agent's folder. */
-static bool install_boot_condition(struct setup *setup, struct fault *fault)
-{
-    struct settings *read = settings_create();
-    struct fault unused; /* setup_check_config() reports it */
-    char dir[HOST_PATH_MAX];
-    assert(read);
-    bool is_read = setup->host.root_fd < 0 && settings_read_file(read, setup->config, &unused) &&
-                   settings_place_agent(read, setup->config, &unused);
-    get_manual_agent_dir(setup, dir);
-    const struct boot_condition_plan plan = {
-        .host = &setup->host,
-        .unit = find_drivers_unit(setup, is_read ? read : setup->after),
-        .earlier_unit = find_drivers_unit(setup, setup->before),
-        .agent_dir = is_read ? settings_text(read, SETTING_AGENT_DIR) : dir,
-        .changes = setup->changes,
-        .notes = setup->notes};
-    bool good = boot_condition_install(&plan, fault);
-    settings_destroy(&read);
-    return good;
 }
 
 bool setup_rehearse_writing(struct setup *setup, struct fault *fault)
@@ -622,7 +626,7 @@ bool setup_write_files(struct setup *setup, struct fault *fault)
         set_folder_rights(setup);
     if (!install_account_key(setup, fault) || !write_config(setup, fault) ||
         !write_service_files(setup, fault) || !create_cosmovisor_tree(setup, fault) ||
-        !settle_in_home(setup, fault) || !install_boot_condition(setup, fault))
+        !settle_in_home(setup, fault) || !install_boot_condition(setup, false, fault))
         return false;
     if (setup->tighten && geteuid() == 0 &&
         !protect_config(&setup->host, setup->config, setup->changes, fault))

@@ -183,10 +183,10 @@ static void keep_policy(struct agent *agent)
         bar->policy_trouble.text[0] = '\0';
         return;
     }
-    watch_container(agent, was_watching);
     bool is_free = agent->node.step == STEP_NONE || (agent->node.step == STEP_STOP && bar->is_up);
-    if (is_free && keeper_get_facts(bar->keeper)->is_known)
+    if (is_free && was_watching && keeper_get_facts(bar->keeper)->is_known)
         change_policy(agent, must_be_off);
+    watch_container(agent, was_watching); /* afterwards, as no change can begin during a look */
 }
 
 /* --- for the agent --- */
@@ -200,7 +200,8 @@ bool boot_bar_update(struct agent *agent)
     if (!is_supervised_by(agent, KEEPER_CONTAINER))
         return true;
     keep_policy(agent);
-    return !bar->is_up || keeper_get_facts(bar->keeper)->is_known;
+    const struct keeper_facts *facts = keeper_get_facts(bar->keeper);
+    return !bar->is_up || (facts->is_known && !facts->restarts) || *bar->policy_trouble.text;
 }
 
 void boot_bar_lift(struct agent *agent)

@@ -20,7 +20,7 @@ void boot_bar_open(struct agent *agent);
 void boot_bar_close(struct agent *agent);
 
 /* Raises or lifts the bar, and begins any change of the restart policy that is due. Returns false
- * while the bar is up and Docker has yet to answer. */
+ * while the bar is up, and Docker has neither switched the policy off nor failed to. */
 bool boot_bar_update(struct agent *agent);
 /* Lifts the bar for a start that has passed the gate. */
 void boot_bar_lift(struct agent *agent);

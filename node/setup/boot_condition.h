@@ -9,10 +9,11 @@ struct boot_condition_plan {
     const char *unit;         /* that the agent stops and starts; NULL: there is none */
     const char *earlier_unit; /* the same by the settings that are replaced */
     const char *agent_dir;
+    bool is_dry;             /* nothing is written, and a note names each change */
     json_t *changes, *notes; /* lists that gain lines */
 };
 
-/* Writes the unit's drop-in if it differs, removes that of an earlier unit unless the bar is up,
+/* Adds the condition to the unit's drop-in, takes it from an earlier unit unless the bar is up,
  * and has a running systemd read the change. A caller that is not root gets a note instead. */
 MUST_CHECK bool boot_condition_install(const struct boot_condition_plan *plan, struct fault *fault);
 

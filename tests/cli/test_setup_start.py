@@ -237,6 +237,24 @@ class OperatorsFiles(NodeHost):
             )
         self.assertIn(f"/{RULES}: removed", changes)
 
+    def test_the_nodes_unit_has_the_boot_bar_only_with_the_driver_systemd(self):
+        dropin = self.root / UNITS / "noded.service.d/stagger-boot.conf"
+        self.configure()
+        self.assertIn("\nConditionPathExists=!/var/lib/stagger/stays-down\n", dropin.read_text())
+        self.assertEqual(self.configure()["changes"], [])
+        self.configure("--runtime", "process")
+        self.assertFalse(dropin.exists())
+        own = self.root / UNITS / "stagger.service.d/setup.conf"
+        self.assertNotIn("stays-down", own.read_text(), "the bar would keep the agent down")
+
+    def test_the_operators_lines_outlive_the_boot_bar(self):
+        lines, dropin = "[Service]\nNice=5\n", f"{UNITS}/noded.service.d/stagger-boot.conf"
+        self.put(dropin, lines)
+        self.configure()
+        self.assertRegex((self.root / dropin).read_text(), r"(?s)Nice=5\n.*stays-down")
+        self.configure("--runtime", "process")
+        self.assertEqual((self.root / dropin).read_text(), lines)
+
 
 class Steps(NodeHost):
     def setUp(self):
