@@ -8,6 +8,7 @@
 #include "node/home/places.h"
 #include "node/runtime/boot_bar_files.h"
 #include "node/runtime/runtime.h"
+#include "node/settings/print.h"
 
 struct advice remedy_advise(struct shell_line remedy, const char *effect)
 {
@@ -34,11 +35,12 @@ const char *remedy_find_service(const struct settings *settings, char service[SE
     return config && settings_service(config, service) ? config : NULL;
 }
 
-/* Splits `command` into words and appends them. Marks `words` as invalid if it is NULL or cannot be
- * split. */
+/* Splits `command` into words and appends them. Marks `words` as invalid if it is NULL, cannot be
+ * split, or might have a secret, since advice goes out with alerts. */
 static void add_command(struct shell_line *words, const char *command)
 {
-    char **list = command ? settings_words(command, NULL) : NULL;
+    char **list =
+        command && settings_is_command_plain(command) ? settings_words(command, NULL) : NULL;
     words->is_spoiled |= !list;
     for (size_t i = 0; list && list[i]; i++)
         shell_add_word(words, list[i]);
