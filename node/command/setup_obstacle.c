@@ -171,8 +171,12 @@ static bool find_agent_with_key(struct copy_search *search)
                           search->config) &&
         !instances_search(&setup->host, installed, has_other_agent_key, &search, search->config))
         return false;
-    const struct shell_line move =
+    struct shell_line move =
         SHELL_LINE("stagger", "setup", "--config", search->config, "--process-home", search->home);
+    if (setup->node && *setup->node->rpc) { /* A fresh home can have different ports. */
+        shell_add_word(&move, "--node");
+        shell_add_word(&move, setup->node->rpc);
+    }
     if (search->is_new_agent)
         setup_add_line(setup->notes, "if that node is moving here, `%s` points its agent here",
                        shell_write_line(&move, line));
