@@ -247,6 +247,7 @@ add_library(stagger_node STATIC
     command/run.c
     command/setup.c
     command/setup_ask.c
+    command/setup_compose.c
     command/setup_move.c
     command/setup_obstacle.c
     command/setup_output.c
@@ -291,6 +292,7 @@ add_library(stagger_node STATIC
     docker/body.c
     docker/compose.c
     docker/compose_file.c
+    docker/compose_override.c
     docker/docker.c
     docker/exit_reason.c
     docker/inside.c

@@ -6,6 +6,7 @@
 #include "node/agent/restart.h"
 #include "node/base/disk.h"
 #include "node/base/json_value.h"
+#include "node/driver/compose_risk.h"
 #include "node/guard/guard.h"
 #include "node/guard/health.h"
 #include "node/home/binary_check.h"
@@ -206,6 +207,12 @@ json_t *precheck_judge_request(struct agent *agent, const struct agent_request *
                             "the node keeps running, since it could not start again: %s; --force "
                             "stops it all the same",
                             finding);
+    struct fault why;
+    const enum verdict_chain chain = guard_judge_chain(agent);
+    if (!request->force && is_request_checked(agent, request) && *request->target &&
+        (chain == VERDICT_CHAIN_MOVES || chain == VERDICT_CHAIN_IDLES) &&
+        !compose_check_patch(agent->settings, request->target, &why))
+        return json_refusal(COMMAND_REFUSED, "compose", "%s", why.text);
     findings->holds_turn &= request->dry_run;
     return NULL;
 }

@@ -2,7 +2,6 @@
  * can start. */
 #include <assert.h>
 #include <errno.h>
-#include <libgen.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -441,27 +440,6 @@ static bool resolve_config_path(struct setup *setup, char whole[HOST_PATH_MAX], 
     return true;
 }
 
-/* Adds the line that enables the script keep-image, unless that would replace a hook. The script is
- * installed below the same prefix as this program. */
-static void note_compose_hook(struct setup *setup)
-{
-    const struct settings *settings = setup->after;
-    const char *container = settings_text(settings, SETTING_DOCKER_CONTAINER);
-    char program[HOST_PATH_MAX] = "", script[HOST_PATH_MAX], line[SHELL_TEXT_MAX];
-    if (!setup->node || !*setup->node->service || !container ||
-        settings_given(settings, SETTING_HOOKS_POST_START) ||
-        settings_given(settings, SETTING_HOOKS_POST_REINIT))
-        return;
-    (void)!readlink("/proc/self/exe", program, sizeof program - 1);
-    text_fit(script, sizeof script, "%s/share/stagger/keep-image", dirname(dirname(program)));
-    const struct shell_line enable =
-        SHELL_LINE("sudo", script, "--enable", container, "--config", setup->config);
-    setup_add_line(setup->notes,
-                   "after a patch or an upgrade, docker compose up would bring the old image "
-                   "back: `%s` prevents that",
-                   shell_write_line(&enable, line));
-}
-
 /* Warns if the node would stay down in a restarted container. */
 static void note_unknown_start_command(struct setup *setup)
 {
@@ -534,13 +512,14 @@ static bool run_setup_steps(struct setup *setup, struct fault *fault)
     }
     note_unreadable_journal(setup);
     note_unknown_start_command(setup);
-    note_compose_hook(setup);
     setup_print_config(setup);
     if (setup->dry_run && !setup_rehearse_writing(setup, fault))
         return false;
     if (write && !setup_ask_to_write(setup, &write, fault))
         return false;
     if (write && !setup_write_files(setup, fault))
+        return false;
+    if (!setup_keep_compose_image(setup, write, fault))
         return false;
     if (write || setup->dry_run)
         setup_check_config(setup);

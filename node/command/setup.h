@@ -6,6 +6,7 @@
  *     setup_unit.c   settles which unit is the node's
  *     setup_obstacle.c  what prevents the set-up, or --start
  *     setup_write.c  writes the files, and checks them as the agent's user
+ *     setup_compose.c   keeps Docker Compose at the image that the agent installs
  *     setup_output.c the output, as text or JSON, and the next commands to run
  *     setup_takeover.c  --start and --give-back (takeover.h)
  */
@@ -108,6 +109,12 @@ MUST_CHECK bool setup_check_binary(struct setup *setup, struct fault *fault);
  * and that the service's files take nothing from the operator. Then sets `setup->obstacle`, which
  * fails the check with --start, and is a warning without it. */
 MUST_CHECK bool setup_check_obstacles(struct setup *setup, struct fault *fault);
+
+/* --- setup_compose.c --- */
+
+/* Creates the override file of the node's Compose project, or without `writes` only names it. Where
+ * such a file would not help, it notes the hook that does. */
+MUST_CHECK bool setup_keep_compose_image(struct setup *setup, bool writes, struct fault *fault);
 
 /* --- setup_role.c --- */
 

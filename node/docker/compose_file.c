@@ -9,7 +9,6 @@
 #include "node/base/json_value.h"
 #include "node/base/rights.h"
 #include "node/docker/docker.h"
-#include "node/docker/query.h"
 
 #define ANSWER_MS 10000
 #define CONFIG_MAX ((size_t)1 << 20)
@@ -56,19 +55,29 @@ static void ask_for_image(const char *socket, const json_t *labels, const char *
     free(filter.output);
 }
 
-bool compose_file_read(const char *socket, const char *container, struct compose_file *file)
+static const json_t *get_labels(const json_t *container)
+{
+    return json_object_get(json_object_get(container, "Config"), "Labels");
+}
+
+bool compose_file_find(const json_t *container, struct compose_file *file)
+{
+    *file = (struct compose_file){.override = compose_override_find(container, "")};
+    snprintf(file->running, sizeof file->running, "%s",
+             in_text(json_object_get(container, "Config"), "Image"));
+    return *in_text(get_labels(container), LABEL "project") != '\0';
+}
+
+void compose_file_read(const char *socket, const json_t *container, struct compose_file *file)
 {
     RIGHTS_AS(0);
-    json_t *about = docker_query_container(socket, container);
-    const json_t *config = json_object_get(about, "Config");
-    const json_t *labels = json_object_get(config, "Labels");
-    bool is_composed = *in_text(labels, LABEL "project") != '\0';
-    *file = (struct compose_file){.written = ""};
-    snprintf(file->running, sizeof file->running, "%s", in_text(config, "Image"));
-    if (is_composed)
-        ask_for_image(socket, labels, "", file->written);
+    json_auto_t *labels = json_deep_copy(get_labels(container));
+    const char *files = in_text(labels, LABEL "project.config_files");
+    /* The label has the override file only after the next `up` that replaces the container. */
+    if (file->override.state == COMPOSE_OVERRIDE_OURS && !strchr(files, ','))
+        json_set(labels, LABEL "project.config_files",
+                 json_sprintf("%s,%s", files, file->override.path));
+    ask_for_image(socket, labels, "", file->written);
     if (*file->written)
         ask_for_image(socket, labels, "--no-interpolate", file->unexpanded);
-    json_decref(about);
-    return is_composed;
 }

@@ -11,6 +11,7 @@
 #include "node/base/rights.h"
 #include "node/base/spawn.h"
 #include "node/docker/compose_file.h"
+#include "node/docker/query.h"
 #include "node/driver/driver.h"
 #include "proto/base/shown.h"
 
@@ -95,17 +96,32 @@ static bool check_variables_writable(char *const *words, struct fault *why)
     return true;
 }
 
-/* Checks that Compose's files have the image that runs, and that `hook`, which can be NULL, will
- * keep it so. The hook is only read: whether it works shows in those files after a turn. */
+static bool does_hook_write_image(char *const *hook)
+{
+    return writes_variables(hook) || writes_compose_file(hook);
+}
+
+static bool is_override_writable(const struct compose_file *file)
+{
+    return file->override.state == COMPOSE_OVERRIDE_OURS &&
+           faccessat(AT_FDCWD, file->override.path, W_OK, AT_EACCESS) == 0;
+}
+
+/* Checks that Compose will learn of the next image, from the override file or from `hook`, which
+ * can be NULL. The hook is only read: whether it works shows in Compose's files after a turn. */
 static bool check_image_is_kept(const struct compose_file *file, char *const *hook,
                                 struct fault *why)
 {
-    if (*file->written && strcmp(file->written, file->running) != 0)
-        return fault_set(why,
-                         "docker compose up would replace the node's image with %.100s: write "
-                         "%.150s into Compose's file or its .env, then `stagger check`",
-                         file->written, file->running);
-    if (!writes_variables(hook) && !writes_compose_file(hook))
+    if (file->override.state == COMPOSE_OVERRIDE_OURS)
+        return is_override_writable(file) ||
+               fault_set(why,
+                         "the agent cannot update %s, so docker compose up would bring the old "
+                         "image back: let its user write that file, then `stagger check`",
+                         text_brief(file->override.path).text);
+    if (!does_hook_write_image(hook) && file->override.state == COMPOSE_OVERRIDE_MISSING)
+        return fault_set(why, "after a patch or an upgrade, docker compose up would bring the old "
+                              "image back: `sudo stagger setup` prevents that");
+    if (!does_hook_write_image(hook))
         return fault_set(why, "after a patch or an upgrade, docker compose up would bring the old "
                               "image back: `stagger setup --post-start HOOK` prevents that, with "
                               "the hook in DOCKER.md, Docker Compose");
@@ -118,10 +134,33 @@ static bool check_image_is_kept(const struct compose_file *file, char *const *ho
                           "${NODE_IMAGE} there (DOCKER.md, Docker Compose), then `stagger check`");
 }
 
-bool compose_has_image_hook(const struct settings *settings)
+/* Returns the words of the hook `post_start`, which the caller frees, or NULL. */
+static char **split_hook(const struct settings *settings)
 {
     const char *command = settings_text(settings, SETTING_HOOKS_POST_START);
-    char **hook = command ? settings_words(command, NULL) : NULL;
+    return command ? settings_words(command, NULL) : NULL;
+}
+
+/* Returns the Engine's description of the node's container, or NULL. */
+static json_t *query_node_container(const struct settings *settings)
+{
+    const char *name = settings_text(settings, SETTING_DOCKER_CONTAINER);
+    return runtime_driver(settings)->keeper == KEEPER_CONTAINER && name
+               ? docker_query_container(settings_text(settings, SETTING_DOCKER_SOCKET), name)
+               : NULL;
+}
+
+bool compose_does_hook_write_image(const struct settings *settings)
+{
+    char **hook = split_hook(settings);
+    bool writes = does_hook_write_image(hook);
+    free(hook);
+    return writes;
+}
+
+bool compose_has_image_hook(const struct settings *settings)
+{
+    char **hook = split_hook(settings);
     bool is_found = false;
     for (size_t i = 0; hook && hook[i] && !is_found; i++)
         is_found = *hook[i] == '/' && strcmp(strrchr(hook[i], '/') + 1, VARIABLES) == 0 &&
@@ -131,16 +170,40 @@ bool compose_has_image_hook(const struct settings *settings)
     return is_found;
 }
 
+bool compose_check_patch(const struct settings *settings, const char *image, struct fault *why)
+{
+    RIGHTS_AS(0);
+    struct compose_file file;
+    json_auto_t *container = query_node_container(settings);
+    if (!compose_file_find(container, &file) || strcmp(image, file.running) == 0)
+        return true;
+    char **hook = split_hook(settings);
+    if (file.override.state != COMPOSE_OVERRIDE_OURS && does_hook_write_image(hook))
+        compose_file_read(settings_text(settings, SETTING_DOCKER_SOCKET), container, &file);
+    bool is_kept = check_image_is_kept(&file, hook, why);
+    free(hook);
+    return is_kept;
+}
+
 enum compose_risk compose_judge_risk(const struct settings *settings, struct fault *why)
 {
     RIGHTS_AS(0);
     struct compose_file file;
-    const char *container = settings_text(settings, SETTING_DOCKER_CONTAINER);
-    const char *command = settings_text(settings, SETTING_HOOKS_POST_START);
-    if (runtime_driver(settings)->keeper != KEEPER_CONTAINER || !container ||
-        !compose_file_read(settings_text(settings, SETTING_DOCKER_SOCKET), container, &file))
+    json_auto_t *container = query_node_container(settings);
+    if (!compose_file_find(container, &file))
         return COMPOSE_NO_RISK;
-    char **hook = command ? settings_words(command, NULL) : NULL;
+    compose_file_read(settings_text(settings, SETTING_DOCKER_SOCKET), container, &file);
+    if (*file.written && strcmp(file.written, file.running) != 0) {
+        bool has_override = file.override.state == COMPOSE_OVERRIDE_OURS;
+        (void)fault_set(why,
+                        "docker compose up would replace the node's image with %.100s: write "
+                        "%.130s into %.100s, then `stagger check`",
+                        file.written, file.running,
+                        has_override ? "Compose's file and its override file"
+                                     : "Compose's file or its .env");
+        return COMPOSE_GOES_BACK;
+    }
+    char **hook = split_hook(settings);
     bool is_kept = check_image_is_kept(&file, hook, why);
     free(hook);
     if (!is_kept)

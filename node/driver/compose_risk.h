@@ -14,6 +14,14 @@ enum compose_risk {
  * Explains any risk in `why`. */
 enum compose_risk compose_judge_risk(const struct settings *settings, struct fault *why);
 
+/* Checks that `docker compose up` would keep this image once the agent has installed it. It waits for
+ * the Engine, and for Compose if that depends on a hook. */
+MUST_CHECK bool compose_check_patch(const struct settings *settings, const char *image,
+                                    struct fault *why);
+
+/* Returns whether `post_start` reads as if it told Compose of a new image, in any way. */
+bool compose_does_hook_write_image(const struct settings *settings);
+
 /* Returns whether `post_start` writes the image into a project's .env among its arguments, like the
  * guide's hook. It asks neither Compose nor the Engine. */
 bool compose_has_image_hook(const struct settings *settings);

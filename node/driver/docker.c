@@ -13,6 +13,7 @@
 
 #include "node/docker/body.h"
 #include "node/driver/binary_command.h"
+#include "node/docker/compose_override.h"
 #include "node/driver/compose_risk.h"
 #include "node/driver/docker_state.h"
 #include "node/home/places.h"
@@ -332,6 +333,18 @@ static bool has_settled(struct driver *d)
     return zclock_mono() - d->running_ms >= d->settle_ms;
 }
 
+/* Each look of a step that changes the image is followed by this, so the last one leaves the image
+ * that stays. A failure must not undo a good version. */
+static void tell_compose_of_image(struct driver *d)
+{
+    struct fault fault;
+    bool changes_image =
+        d->look.with_image ? *d->look.target != '\0' : d->job->step == STEP_RESTORE;
+    if (changes_image && !compose_override_pin_image(d->look.node, &fault))
+        runtime_note(d->runtime, "docker compose up would bring an earlier image back: %s",
+                     fault.text);
+}
+
 static void decide(struct driver *d)
 {
     struct fault fault = {""};
@@ -344,6 +357,7 @@ static void decide(struct driver *d)
         d->look.seen.node.health = DOCKER_NO_CHECK;
     d->look.seen.settled = has_settled(d);
     d->look.seen.has_image_hook = d->look.seen.node.compose && compose_has_image_hook(d->settings);
+    tell_compose_of_image(d);
     d->next = docker_next(d->job->step, &d->look.seen, &fault);
     bool starts = d->next.action == PAIR_START || d->next.action == PAIR_BEGIN;
     if (d->next.action != PAIR_WAIT && d->rounds++ > ROUNDS_MAX)

@@ -179,6 +179,33 @@ class Images(unittest.TestCase):
         self.assertRegex(self.wait_for_row("binary", "ok", "ahead")["reason"], "runs here: v9$")
         self.assertNotRegex("\n".join(self.agent.lines()), "not confirmed|your confirmation")
 
+    def test_a_patch_is_refused_until_compose_would_keep_it(self) -> None:
+        self.start("/scaller", "start")
+        folder = self.engine.folder
+        labels = {"project": "p", "service": "sekai", "project.working_dir": str(folder)}
+        labels["project.config_files"] = str(folder / "compose.yml")
+        self.engine.containers[0]["Config"]["Labels"] = {
+            f"com.docker.compose.{name}": value for name, value in labels.items()
+        }
+        (folder / "compose.yml").touch()
+        for options in ((), ("--now",), ("--dry-run",)):
+            status, said = self.agent.command("reboot", "--to", "own", "--json", *options)
+            self.assertEqual((status, '"compose"' in said), (2, True), said)
+        self.type("reboot", "--dry-run")
+        self.type("reboot", "--to", "own", "--force", "--dry-run")
+        override = folder / "compose.override.yml"
+        override.write_text("# Written by `stagger setup`\n" + "# a long text\n" * 30)
+        self.type("reboot", "--to", "own", "--wait")
+        self.assertRegex(override.read_text(), r'"sekai":\s+image: "own"\n\Z')
+        self.type("rollback", "--wait")
+        self.assertIn(make_image_id("first"), override.read_text())
+        override.unlink()
+        self.net.node("stop", 0)
+        self.agent.asked(
+            lambda: self.agent.command("reboot", "--to", "own", "--dry-run")[0] == 0,
+            "a node that is down can be patched",
+        )
+
     def test_without_a_safe_command_only_a_forced_restart_stops_the_node(self) -> None:
         self.start("/boot.sh")
         self.propose("--instate")

@@ -1,4 +1,4 @@
-"""Tests what `stagger check` says about Docker Compose, with a mock Engine and a mock of
+"""Tests what `setup` and `check` do about Docker Compose, with a mock Engine and a mock of
 `docker compose config`. tests/real/compose.py has the real ones.
 
 pytest tests/cli/test_check_compose.py
@@ -20,6 +20,63 @@ case "$*" in
 esac
 echo "{\\"services\\": {\\"node\\": {\\"image\\": \\"$image\\"}}}"
 """
+
+
+class OverrideFile(Host):
+    def setUp(self) -> None:
+        super().setUp()
+        self.make_home("/srv/home", chain="hub-4")
+        words, mounts = ["simd", "start", "--home=/home"], [("/srv/home", "/home")]
+        container = describe_container("node", words, 1, mounts, service="validator")
+        self.labels = container["Config"]["Labels"]
+        self.label("project", "p")
+        self.label("project.working_dir", "/srv")
+        self.label("project.config_files", "/srv/compose.yaml")
+        self.engine(container)
+        self.put("srv/compose.yaml", "")
+        self.file = self.root / "srv/compose.override.yaml"
+
+    def label(self, name: str, value: str) -> None:
+        self.labels[f"com.docker.compose.{name}"] = value
+
+    def list_notes(self, *words: str) -> str:
+        return " ".join(self.setup_host("--chain", "cosmos", *words)["notes"])
+
+    def assert_needs_hook(self) -> None:
+        before = {file: file.read_text() for file in self.file.parent.glob("*.y*ml")}
+        self.assertIn("keep-image --enable node", self.list_notes())
+        self.assertEqual(
+            {file: file.read_text() for file in self.file.parent.glob("*.y*ml")}, before
+        )
+
+    def test_setup_creates_it_once_and_the_dry_run_names_it(self) -> None:
+        self.assertIn("/srv/compose.override.yaml", self.list_notes("--dry-run"))
+        self.assertFalse(self.file.exists())
+        self.assertNotIn("keep-image", self.list_notes())
+        self.assertRegex(self.file.read_text(), r'"validator":\s+image: "node:v1"')
+        self.label("project.config_files", "/srv/compose.yaml,/srv/compose.override.yaml")
+        self.assertFalse(self.setup_host()["changed"])
+        self.assertNotIn("keep-image", self.list_notes())
+
+    def test_none_of_the_operators_is_replaced_or_hidden(self) -> None:
+        for name in (self.file.name, "docker-compose.override.yml"):
+            file = self.put(f"srv/{name}", "services: {}\n")
+            self.assert_needs_hook()
+            file.unlink()
+
+    def test_none_is_created_that_compose_would_not_read(self) -> None:
+        for files in ("/srv/prod.yaml", "/srv/compose.yaml,/srv/prod.yaml", "/opt/compose.yaml"):
+            self.label("project.config_files", files)
+            self.assert_needs_hook()
+        self.label("project.config_files", "/srv/compose.yaml")
+        self.put("srv/.env", "COMPOSE_FILE=compose.yaml\n")
+        self.assert_needs_hook()
+
+    def test_a_hook_that_does_the_same_needs_none(self) -> None:
+        self.put("bin/hook", "#!/bin/sh\n", 0o755)
+        hook = "/bin/hook STAGGER_TURN_TARGET /srv/.env"
+        self.assertNotIn("override", self.list_notes("--dry-run", "--post-start", hook))
+        self.assertIn("override", self.list_notes("--dry-run", "--post-start", "/bin/hook"))
 
 
 class Compose(Host):

@@ -1,7 +1,8 @@
 """Tests that `docker compose up -d` changes nothing after a failed patch, a good one, a rollback
-and an upgrade at a height, with the hook of DOCKER.md as it is printed.
+and an upgrade at a height: with the override file of `setup`, or with the hook of DOCKER.md as it is
+printed.
 
-    STAGGER=build/dev/stagger python3 -m tests.real.compose      as root, with Compose 2 or later
+    STAGGER=build/dev/stagger python3 -m tests.real.compose [--hook]     as root, with Compose 2 or later
 
 The Engine, Compose and the nodes (Cosmos SDK 0.50) are real. Two other validators have most of the
 voting power and no agent: a single one would commit each block before it has sent it, and this one
@@ -13,6 +14,7 @@ import os
 import re
 import shutil
 import subprocess
+import sys
 
 from tests import SOURCE
 from tests.real.driver_hosts import (
@@ -37,6 +39,7 @@ GUIDE = (
 )
 OTHER_VARIABLES = "# the operator's\nSECRET=a b\n"
 PATCH = "simd:patch"
+USES_HOOK = "--hook" in sys.argv
 
 
 class UnequalNet(VotingNet):
@@ -112,11 +115,14 @@ def check_up_changes_nothing(host: ComposeHost, image_id: str, after: str) -> No
     engine = host.supervisors.engine
     before = engine.container(host.container)
     assert before["Image"] == image_id, before["Config"]["Image"]
-    assert (
-        host.folder / ".env"
-    ).read_text() == f"{OTHER_VARIABLES}NODE_IMAGE={before['Config']['Image']}\n"
+    if USES_HOOK:
+        variables = f"{OTHER_VARIABLES}NODE_IMAGE={before['Config']['Image']}\n"
+        assert (host.folder / ".env").read_text() == variables
     assert not read_warning(host), read_warning(host)
-    host.compose("up", "-d")
+    if USES_HOOK:
+        host.compose("up", "-d")
+    else:
+        host.run("env", "-C", str(host.folder), *host.program, "-p", host.container, "up", "-d")
     now = engine.container(host.container)
     assert (now["Id"], now["State"]["StartedAt"]) == (before["Id"], before["State"]["StartedAt"]), (
         f"Compose has replaced the container after {after}"
@@ -174,11 +180,16 @@ def main() -> None:
         others, host = [one for one in hosts[:-1] if isinstance(one, DockerHost)], hosts[-1]
         assert isinstance(host, ComposeHost)
         host.set_up("--signs-on=yes", "--attempts=1")
+        assert not read_warning(host), read_warning(host)
+        (host.folder / "compose.override.yaml").unlink()
         assert re.match("warning .*would bring the old image back", read_warning(host)), (
             read_warning(host)
         )
-        follow_guide(host)
-        check_hook_as_service(host)
+        if USES_HOOK:
+            follow_guide(host)
+            check_hook_as_service(host)
+        else:
+            host.set_up()
         host.start_agent()
         await_trial_end(host)
         fail_patch(host)
@@ -191,7 +202,7 @@ def main() -> None:
         check_up_changes_nothing(host, host.build_image(FIRST), "a rollback")
         cross_upgrade(host, others)
         check_up_changes_nothing(host, host.build_image(SECOND), "an upgrade")
-        assert "set `image:" not in host.read_log()
+        assert not USES_HOOK or "set `image:" not in host.read_log()
 
 
 if __name__ == "__main__":
