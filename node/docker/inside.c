@@ -16,6 +16,9 @@
 #define START_TIMEOUT_MS 10000 /* a started node must appear within this time */
 #define OBSERVATION_VALID_MS 30000
 #define REINSPECT_MS 5000
+#define PROBE_PASSED_MS 600000 /* until docker.start is checked again */
+#define PROBE_FAILED_MS 10000
+#define PROBE_LOOKS_MAX 200 /* its exec ends within a few answers of the Engine */
 #define BLANKS " \t"
 #define LINE_ROOM 1024
 
@@ -166,6 +169,74 @@ static void find_node_process(struct docker_inside *inside, const json_t *top)
     }
 }
 
+/* --- the configured command --- */
+
+/* Ends the inspection. A probe without a result has found nothing wrong. */
+static void end_probe(struct docker_inside *inside, bool is_wrong)
+{
+    inside->probe.is_wrong = is_wrong;
+    inside->probe.again_ms = zclock_mono() + (is_wrong ? PROBE_FAILED_MS : PROBE_PASSED_MS);
+    report_done(inside, true, "");
+}
+
+/* Takes the answer to the exec's start, which the Engine refuses in an image without `sh`, and then
+ * those about its state. */
+static void on_probe_answered(void *owner, const struct docker_reply *reply)
+{
+    struct docker_inside *inside = owner;
+    const struct docker_request request = {.owner = inside, .done = on_probe_answered};
+    bool has_ended = reply->ok && inside->probe.looks > 0 && !in_bool(reply->body, "Running");
+    if (!reply->ok || has_ended || inside->probe.looks++ == PROBE_LOOKS_MAX)
+        end_probe(inside, has_ended && in_number(reply->body, "ExitCode") != 0);
+    else
+        docker_send(inside->docker, &inside->call, &request, "/exec/%s/json", inside->probe.exec);
+}
+
+static void on_probe_created(void *owner, const struct docker_reply *reply)
+{
+    struct docker_inside *inside = owner;
+    if (!reply->ok) {
+        end_probe(inside, false);
+        return;
+    }
+    const struct docker_request request = {.method = "POST",
+                                           .body = json_pack("{s:b}", "Detach", true),
+                                           .owner = inside,
+                                           .done = on_probe_answered};
+    (void)snprintf(inside->probe.exec, sizeof inside->probe.exec, "%s", in_text(reply->body, "Id"));
+    inside->probe.looks = 0;
+    docker_send(inside->docker, &inside->call, &request, "/exec/%s/start", inside->probe.exec);
+}
+
+/* Checks docker.start if that is due, and then ends the inspection. A program that is seen to run
+ * in the container needs no probe. */
+static void finish_inspection(struct docker_inside *inside)
+{
+    const json_t *words = json_object_get(inside->how, "Cmd");
+    const char *program = start_command_find_program(words);
+    bool is_used = inside->given && !inside->own && inside->process == DOCKER_PROCESS_RUNS;
+    if (!is_used) {
+        inside->probe.is_wrong = false;
+        inside->probe.again_ms = 0;
+    }
+    if (!is_used || inside->ended || inside->begun || zclock_mono() < inside->probe.again_ms) {
+        report_done(inside, true, "");
+    } else if (start_command_lacks_start(words, inside->name_in_list)) {
+        end_probe(inside, true);
+    } else if (strcmp(program, in_text(inside->container, "Path")) == 0 ||
+               strcmp(program, inside->program) == 0) {
+        end_probe(inside, false);
+    } else {
+        const char *test = strchr(program, '/') ? "test -x \"$0\"" : "command -v \"$0\"";
+        const struct docker_request request = {
+            .method = "POST",
+            .body = json_pack("{s:[s, s, s, s]}", "Cmd", "sh", "-c", test, program),
+            .owner = inside,
+            .done = on_probe_created};
+        docker_send(inside->docker, &inside->call, &request, "/containers/%s/exec", inside->name);
+    }
+}
+
 /* --- how the node was started --- */
 
 /* Returns a new JSON array with the entrypoint and the arguments of an exec. */
@@ -303,8 +374,10 @@ static void on_exec_inspected(void *owner, const struct docker_reply *reply)
         return;
     }
     inside->has_exec = true;
-    bool ok = save_start_request(inside, how, &fault);
-    report_done(inside, ok, fault.text);
+    if (save_start_request(inside, how, &fault))
+        finish_inspection(inside);
+    else
+        report_done(inside, false, fault.text);
 }
 
 /* Requests the details of the container's next exec. Finishes if none is left, or the container's
@@ -319,7 +392,7 @@ static void inspect_next_exec(struct docker_inside *inside)
         return;
     }
     inside->has_exec = inside->has_guess;
-    report_done(inside, true, "");
+    finish_inspection(inside);
 }
 
 /* Updates the state of the node's process from the container's process list, then inspects the
@@ -467,16 +540,21 @@ void docker_inside_reset(struct docker_inside *inside)
     inside->ended = inside->begun = false;
 }
 
-bool docker_inside_lacks_command(const struct docker_inside *inside)
+static bool is_command_unknown(const struct docker_inside *inside)
 {
     return inside->how == NULL && (inside->container_idles || inside->has_exec);
+}
+
+bool docker_inside_lacks_command(const struct docker_inside *inside)
+{
+    return is_command_unknown(inside) || inside->probe.is_wrong;
 }
 
 void docker_inside_copy_state(const struct docker_inside *inside, struct docker_seen *seen)
 {
     int64_t patience_ms = inside->begun ? START_TIMEOUT_MS : inside->grace_ms;
     seen->inside = inside->how != NULL && !inside->own;
-    seen->lost = docker_inside_lacks_command(inside);
+    seen->lost = is_command_unknown(inside); /* a wrong one holds up no rollback and no upgrade */
     seen->process = inside->process;
     seen->ended = inside->ended;
     seen->begun = inside->begun;

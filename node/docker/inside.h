@@ -15,6 +15,8 @@
  * N3 An observed or saved command is repeated only if it does nothing but start the node
  *    (start_command.h). A saved one is erased when a script is seen to have started the node,
  *    since that can have passed other options.
+ * N4 A configured command is checked while the node runs: `sh` looks for its program. It is never
+ *    run for that, since it would start a second node.
  */
 #ifndef STAGGER_NODE_DOCKER_INSIDE_H
 #define STAGGER_NODE_DOCKER_INSIDE_H
@@ -54,6 +56,13 @@ struct docker_inside {
     char program[200];      /* the node's binary, as an entry point would name it; "": not known */
     bool program_unsaved;   /* `program` has changed and is not saved yet */
 
+    struct {              /* of the configured command (N4) */
+        bool is_wrong;    /* it cannot start the node */
+        int64_t again_ms; /* when its program is looked for next, by zclock_mono() */
+        char exec[DOCKER_ID_MAX];
+        int looks; /* at that exec */
+    } probe;
+
     bool ended, begun; /* a stop or a start was sent since docker_inside_reset() */
     int64_t sent_ms;
 };
@@ -75,7 +84,7 @@ void docker_inside_stop_node(struct docker_inside *inside);
 void docker_inside_start_node(struct docker_inside *inside);
 
 /* Returns whether the node would stay down in a restarted container, since an exec has to start it
- * and no command for that is known. */
+ * and no command for that is known, or the configured one is wrong. */
 bool docker_inside_lacks_command(const struct docker_inside *inside);
 /* Copies what is known about the node's process into `seen`, for the driver's next decision. */
 void docker_inside_copy_state(const struct docker_inside *inside, struct docker_seen *seen);

@@ -254,7 +254,7 @@ bool docker_check_inside(const struct docker_seen *seen, struct fault *fault)
            fault_set(
                fault,
                "the container %s does not start the node by itself, and no command is known that "
-               "only starts it: set docker.start to one, such as /scaller start",
+               "only starts it: set docker.start to one that works there, such as /scaller start",
                seen->name);
 }
 

@@ -51,7 +51,7 @@ static void on_processes_inspected(void *owner, bool ok, const char *text)
     const struct docker_request others = {.owner = ready, .done = on_containers_listed};
     struct fault fault;
     docker_inside_copy_state(&ready->inside, &ready->look.seen);
-    ready->lacks_command = ok && ready->look.seen.lost;
+    ready->lacks_command = ok && docker_inside_lacks_command(&ready->inside);
     if (!ok)
         finish_check(ready, false, text);
     else if (!ready->is_forced && !docker_check_inside(&ready->look.seen, &fault))

@@ -120,14 +120,43 @@ static bool is_shell_with_script(const json_t *words)
            option[1] != '-' && strchr(option, 'c') != NULL;
 }
 
+static void join_words(const json_t *words, char line[LINE_ROOM])
+{
+    size_t used = 0;
+    *line = '\0';
+    for (size_t i = 0; i < json_array_size(words) && used < LINE_ROOM; i++)
+        used += (size_t)snprintf(line + used, LINE_ROOM - used, "%s ", in_list(words, i));
+}
+
+const char *start_command_find_program(const json_t *words)
+{
+    char line[LINE_ROOM];
+    join_words(words, line);
+    const char *command = skip_wrappers(line);
+    const size_t length = strcspn(command, BLANKS);
+    for (size_t i = 1; *command == '/' && i < json_array_size(words); i++)
+        if (strlen(in_list(words, i)) == length && strncmp(in_list(words, i), command, length) == 0)
+            return in_list(words, i);
+    return in_list(words, 0);
+}
+
+bool start_command_lacks_start(const json_t *words, const char *node)
+{
+    const char *const binary[] = {launch_base_name(node), NULL};
+    char line[LINE_ROOM];
+    join_words(words, line);
+    const char *command = skip_wrappers(line);
+    bool is_known =
+        start_command_is_scaller(command) || (*node && launch_is_one_of(command, binary));
+    return is_known && !launch_starts_node(command);
+}
+
 json_t *start_command_choose(const json_t *words, const char *node)
 {
-    char line[LINE_ROOM] = "";
-    size_t used = 0;
+    char line[LINE_ROOM];
     if (start_command_is_scaller(in_list(words, 0)) && strcmp(in_list(words, 1), "join") == 0)
         return json_pack("[s, s]", in_list(words, 0), "start");
-    for (size_t i = 0; i < json_array_size(words) && used < sizeof line; i++)
-        used += (size_t)snprintf(line + used, sizeof line - used, "%s ", in_list(words, i));
+    join_words(words, line);
     bool is_plain = is_shell_with_script(words) ? is_plain_script(in_list(words, 2), node)
                                                 : is_plain_start(line, node);
     return is_plain ? json_deep_copy(words) : NULL;

@@ -25,4 +25,11 @@ bool start_command_is_scaller(const char *line);
  * is known. `node` is the node's own command line or binary, or "" if that is not known. */
 json_t *start_command_choose(const json_t *words, const char *node);
 
+/* Returns the word whose program has to exist for these words to start a node. It is the one behind
+ * `env` and the like if that has a full path, since those can change the PATH. */
+const char *start_command_find_program(const json_t *words);
+
+/* Returns whether the words run scaller or the node's binary without a command that starts it. */
+bool start_command_lacks_start(const json_t *words, const char *node);
+
 #endif

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <limits.h>
 #include <sys/stat.h>
@@ -159,9 +160,10 @@ static void on_inside_inspected(void *loop, bool ok, const char *text)
 }
 
 /* Fills `inside` with what the agent has saved and what runs in the container now, and saves
- * nothing. The caller clears it. */
+ * nothing. `start` is a configured command to check, or NULL. The caller clears `inside`. */
 static void inspect_inside_now(const struct settings *settings, const char *socket,
-                               const char *agent_dir, struct docker_inside *inside)
+                               const char *agent_dir, char *const start[],
+                               struct docker_inside *inside)
 {
     const char *name = settings_text(settings, SETTING_DOCKER_CONTAINER);
     struct fault unused;
@@ -172,6 +174,8 @@ static void inspect_inside_now(const struct settings *settings, const char *sock
         docker_inside_load_command(inside, NULL);
     }
     inside->folder = NULL;
+    if (start)
+        docker_inside_load_command(inside, start);
     RIGHTS_AS(0);
     zloop_t *loop = inside->owner = zloop_new();
     assert(loop);
@@ -196,7 +200,7 @@ bool container_find_program(const struct settings *settings, char *program, size
     if (*program)
         return true;
     inspect_inside_now(settings, settings_text(settings, SETTING_DOCKER_SOCKET),
-                       settings_find_agent_dir(settings), &inside);
+                       settings_find_agent_dir(settings), NULL, &inside);
     snprintf(program, room, "%s", inside.program);
     docker_inside_clear(&inside);
     return *program || fault_set(fault, BINARY_COMMAND_NO_PROGRAM, inside.name);
@@ -206,9 +210,12 @@ bool container_check_start(const struct settings *settings, const char *socket,
                            const char *agent_dir, struct fault *fault)
 {
     struct docker_inside inside;
-    if (!runtime_driver(settings)->takes_image || settings_text(settings, SETTING_DOCKER_START))
+    const char *start = settings_text(settings, SETTING_DOCKER_START);
+    if (!runtime_driver(settings)->takes_image)
         return true;
-    inspect_inside_now(settings, socket, agent_dir, &inside);
+    char **words = start ? settings_words(start, NULL) : NULL;
+    inspect_inside_now(settings, socket, agent_dir, words, &inside);
+    free(words);
     const struct docker_seen seen = {.name = inside.name,
                                      .lost = docker_inside_lacks_command(&inside)};
     docker_inside_clear(&inside);

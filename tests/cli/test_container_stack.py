@@ -48,6 +48,16 @@ class Stack(Host):
             self.assertNotIn("abandon", said)
         self.assertNotIn(WARNING, self.run_with_settings("check --json", "start = /boot.sh\n"))
 
+    def test_check_warns_of_a_setting_that_cannot_start_the_node(self) -> None:
+        for command in ("/scaler start", "env GOGC=50 /scaler start", "scaller start", "/sekaid x"):
+            said = self.run_with_settings("check --json", f"start = {command}\n")
+            self.assertRegex(said, f"{WARNING}.*docker.start")
+        for command in ("/scaller start", "env GOGC=50 /sekaid start", "/boot.sh"):
+            said = self.run_with_settings("check --json", f"start = {command}\n")
+            self.assertNotIn(WARNING, said)
+        self.assertEqual({words[0] for words in self.stack.execs}, {"sh"})
+        self.assertTrue(self.stack.words)
+
     def test_setup_warns_too(self) -> None:
         self.stack.containers[0]["Mounts"][0]["Source"] = "/srv/sekai"
 

@@ -39,6 +39,8 @@ class StackEngine(socketserver.ThreadingUnixStreamServer):
         self.words: list[str] | None = words  # of the exec that is the node; None: there is none
         self.node_line = "sekaid start --home /sekai"
         self.execs: list[list[str]] = []  # all that were asked for
+        self.exit_code = 0  # of the latest of those
+        self.programs = {"/scaller", "/sekaid", "/boot.sh"}
         self.images = {"sekai:first": make_image_id("first")}
         self.registry: dict[str, str] = {}  # what can be pulled
         self.security_options: list[str] = []
@@ -97,7 +99,9 @@ class StackEngine(socketserver.ThreadingUnixStreamServer):
 
     def run_exec(self, words: list[str]) -> None:
         """Only the agent's script stops the node, and only `start` starts it."""
-        if words[0] == "sh":
+        if words[0] == "sh" and len(words) == 4:  # it looks for a program
+            self.exit_code = int(words[3] not in self.programs)
+        elif words[0] == "sh":
             self.stop_node()
         elif words[1] == "start":
             self.words = words
@@ -127,6 +131,8 @@ class StackEngine(socketserver.ThreadingUnixStreamServer):
         if path == "/exec/node/json" and self.words:
             config = {"entrypoint": self.words[0], "arguments": self.words[1:]}
             return 200, {"Running": True, "Pid": NODE_PID, "ProcessConfig": config}
+        if path == "/exec/new/json":
+            return 200, {"Running": False, "ExitCode": self.exit_code}
         if path == "/exec/new/start":
             self.run_exec(self.execs[-1])
             return 200, {}
