@@ -5,11 +5,13 @@
 #include "node/agent/desk.h"
 #include "node/agent/internal.h"
 #include "node/agent/restart.h"
+#include "node/backup/backup.h"
 #include "node/base/identity.h"
 #include "node/base/json_value.h"
 #include "node/group/group.h"
 #include "node/guard/boot_bar.h"
 #include "node/guard/guard.h"
+#include "node/guard/health.h"
 #include "node/upgrade/old_version.h"
 #include "node/upgrade/target.h"
 #include "node/upgrade/upgrade.h"
@@ -196,6 +198,28 @@ static json_t *refuse_if_boot_would_start(const struct agent *agent,
                         status_advise_on_boot_bar(agent).text);
 }
 
+/* Refuses a typed patch that would get no backup, although the settings want one. A rollback, and
+ * the repair of a node or a chain that does not work, go ahead without it. */
+static json_t *refuse_patch_without_backup(const struct agent *agent,
+                                           const struct agent_request *request)
+{
+    struct fault why;
+    if (!agent->runtime || request->owner != REQUEST_OF_OPERATOR || request->restore ||
+        request->takes_way_back || agent_names_previous_version(agent, request) ||
+        runtime_is_installed(agent->runtime, request->target) ||
+        backup_check_reach(agent->settings, &why))
+        return NULL;
+    const enum verdict_chain chain = guard_judge_chain(agent);
+    if (health_judge_node(agent).state != HEALTH_WORKS || agent_node_or_chain_is_upgrading(agent) ||
+        runtime_health(agent->runtime) == RUNTIME_DOWN ||
+        (chain != VERDICT_CHAIN_MOVES && chain != VERDICT_CHAIN_IDLES))
+        return NULL;
+    return json_refusal(COMMAND_REFUSED, "target",
+                        "nothing is installed without a backup of the data: %s. Or set "
+                        "process.backups = 0 to do without; then restart the agent",
+                        why.text);
+}
+
 /* Returns the JSON refusal of a request, or NULL if it can go to the core or to restart.c, which
  * might still refuse it. */
 json_t *agent_refusal(const struct agent *agent, const struct agent_request *request)
@@ -220,7 +244,10 @@ json_t *agent_refusal(const struct agent *agent, const struct agent_request *req
         return refusal;
     bool is_busy = !agent_needs_no_chain(agent, request) &&
                    agent_rehearse(agent, COMMAND_REBOOT) != REASON_NONE;
-    return is_busy ? NULL : refuse_if_node_cannot_restart(agent, request);
+    if (is_busy)
+        return NULL;
+    refusal = refuse_if_node_cannot_restart(agent, request);
+    return refusal ? refusal : refuse_patch_without_backup(agent, request);
 }
 
 /* Returns whether this stagger command line would be accepted now, without carrying it out. A line

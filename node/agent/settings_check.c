@@ -510,9 +510,9 @@ static void check_runtime(struct check *check)
         note(check, "process.home: not set, or it cannot be read: two agents, or an agent and "
                     "`stagger backup`, could work on this node at the same time");
     check->topic = TOPIC_BACKUP;
-    if (driver->starts && backup_is_out_of_reach(settings))
-        note(check, "process.home: the agent cannot write there, so new versions are installed "
-                    "without a backup; see `stagger setup --user NAME`");
+    if (backup_is_out_of_reach(settings) && !backup_check_reach(settings, NULL))
+        note(check, "process.home: the agent cannot write there, so it makes no backup, and "
+                    "refuses patches; see `stagger setup --user NAME`");
     struct backup backup;
     uint32_t backups = 0;
     char line[600];

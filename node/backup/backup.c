@@ -24,6 +24,7 @@
 #include "node/backup/outside.h"
 #include "node/backup/reserve.h"
 #include "node/home/places.h"
+#include "proto/base/shown.h"
 #include "node/backup/tree.h"
 #include "node/backup/restore.h"
 #include "node/backup/swap.h"
@@ -134,18 +135,42 @@ bool backup_is_out_of_reach(const struct settings *settings)
     return !backup_named_folder(settings) && !disk_allows(data, W_OK) && !disk_allows(home, W_OK);
 }
 
-bool backup_count(const struct settings *settings, uint32_t *count, struct fault *fault)
+/* Finds how many backups the settings ask for, whether or not they can be made. */
+static bool count_wanted(const struct settings *settings, uint32_t *count, struct fault *fault)
 {
     bool skip = false;
     *count = (uint32_t)settings_whole(settings, SETTING_PROCESS_BACKUPS);
-    if (backup_is_out_of_reach(settings))
-        *count = 0;
     if (!settings_is_default(settings, SETTING_PROCESS_BACKUPS))
         return true;
     if (!cosmovisor_flag("UNSAFE_SKIP_BACKUP", &skip, fault))
         return false;
     *count = skip ? 0 : *count;
     return true;
+}
+
+bool backup_count(const struct settings *settings, uint32_t *count, struct fault *fault)
+{
+    bool is_valid = count_wanted(settings, count, fault);
+    if (backup_is_out_of_reach(settings))
+        *count = 0;
+    return is_valid;
+}
+
+bool backup_check_reach(const struct settings *settings, struct fault *fault)
+{
+    const char *home = place_home(settings);
+    char data[PATH_MAX];
+    uint32_t count = 0;
+    if (!runtime_driver(settings)->starts || runtime_driver(settings)->keeps_tree ||
+        (count_wanted(settings, &count, NULL) && count == 0))
+        return true;
+    if (!home)
+        return fault_set(fault, "process.home is not set; `stagger setup` finds it");
+    if (backup_is_out_of_reach(settings))
+        return fault_set(fault, "the agent cannot read or write in process.home; `stagger setup "
+                                "--user NAME` runs it as the node's user");
+    return disk_allows(text_fit(data, sizeof data, "%s/data", home), F_OK) ||
+           fault_set(fault, "process.home has no folder data; set it to the node's home");
 }
 
 /* --- nobody may run --- */

@@ -69,8 +69,12 @@ MUST_CHECK bool backup_open_home(struct backup *backup, const struct settings *s
 const char *backup_named_folder(const struct settings *settings);
 
 /* Returns whether something else runs the node, and this user cannot read its data or write next to
- * them. Such an agent installs versions without a backup. */
+ * them. Such an agent makes no backup. */
 bool backup_is_out_of_reach(const struct settings *settings);
+
+/* Fails with a remedy if the settings want backups, and the agent cannot find or reach the data of
+ * a node that something else runs. */
+MUST_CHECK bool backup_check_reach(const struct settings *settings, struct fault *fault);
 
 /* How many are kept; 0: none is made. */
 MUST_CHECK bool backup_count(const struct settings *settings, uint32_t *count, struct fault *fault);

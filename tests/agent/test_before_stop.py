@@ -4,7 +4,9 @@ import hashlib
 import json
 import os
 import re
+import shutil
 import signal
+import subprocess
 import threading
 from pathlib import Path
 
@@ -182,7 +184,7 @@ def test_a_restore_in_a_halt_warns(world):
     expect(agent, 0, "warning: .*the chain has halted", "backup restore latest")
 
 
-def test_a_patch_without_a_way_back_warns(world):
+def test_a_patch_needs_a_backup_unless_they_are_off_or_it_is_a_repair(world):
     """The agent runs without root's right to read any folder."""
     home = world.net.home / "closed"
     (home / "data").mkdir(0, parents=True)
@@ -193,8 +195,37 @@ def test_a_patch_without_a_way_back_warns(world):
         agent.words = lambda: ["setpriv", "--bounding-set=-dac_override,-dac_read_search", *words]
     world.ready()
     expect(agent, 0, "", "hold")
-    for line in ("reboot --to v2 --dry-run", "reboot --to v2"):
-        expect(agent, 0, "without a backup.*as command.restore is not set", line)
+    for other_home in (home, None, world.net.home):
+        world.change(process__home=other_home)
+        world.ready()
+        for line in ("reboot --to v2 --dry-run", "reboot --to v2", "reboot --to v2 --force"):
+            expect(agent, 2, r"process\.home.*process\.backups = 0", line)
+        expect(agent, 0, "", "reboot --dry-run")
+    world.change(process__backups="0")
+    world.ready()
+    expect(agent, 0, "command.restore", "reboot --to v2 --dry-run")
+    world.change(process__backups=None)
+    world.ready()
+    for number in (1, 2):
+        world.net.node("stop", number)
+    agent.asked(lambda: agent.command("reboot", "--to", "v2")[0] == 0, "the halt lifts the refusal")
+
+
+def test_a_node_on_a_full_disk_keeps_running(world):
+    hands, data = world.in_its_hands(0), world.net.home_of(0) / "data"
+    files = shutil.copytree(data, world.net.home / "files")
+    mount = ["mount", "-t", "tmpfs", "-o", "size=32m,mode=700", "tmpfs", data]
+    if subprocess.run(mount, check=False).returncode:
+        pytest.skip("no namespaces of one's own here: nothing can be mounted")
+    world.stack.callback(subprocess.run, ["umount", "-l", data], check=False)
+    shutil.copytree(files, data, dirs_exist_ok=True)
+    agent = world.ready(0, hands)
+    world.net.next_blocks(10, 1)
+    expect(agent, 0, "", "reboot --dry-run")
+    (data / "filler").write_bytes(bytes(shutil.disk_usage(data).free - 500_000))
+    expect(agent, 2, "is full", "reboot")
+    (data / "filler").unlink()
+    expect(agent, 0, "", "reboot --dry-run")
 
 
 def test_arguments_in_one_pair_of_quotation_marks_are_named(world):

@@ -51,6 +51,7 @@ class Place:
             out.write(given.read())
             out.write("[charter]\nblock_time = 200ms\njoins_max = 20\nround_blocks = 60\n[agent]\ndir = %s\nexpected = 5s\n[gossip]\noff = yes\n"
                       % self.file("agent"))
+            out.write("[process]\nbackups = 0\n")
             out.write("[limits]\nretry = 200ms\nattempts = 2\n[runtime]\ndriver = command\n[command]\n")
             for step in ("stop", "reinit", "start", "restore"):
                 out.write("%s = %s\n" % (step, self.file("runtime")))

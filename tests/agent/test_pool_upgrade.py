@@ -466,6 +466,21 @@ class Readiness(Prepared):
             agent.command("upgrade", "prepare", "--name", PLAN, "--file", str(program))
         self.assertIn("was not tried", self.wait_for_answer(agents[0], "continues"))
 
+    def test_a_halt_setting_that_stops_the_new_version_ends_readiness(self) -> None:
+        (agent,) = self.start_connected_agents(1)
+        height = self.schedule_upgrade(1000, node=3)
+        self.prepare(agent, NEW)
+        for setting, value, is_ready in (
+            ("halt-height", height + 100, True),
+            ("halt-height", height, False),
+            ("halt-height", 0, True),
+            ("halt-time", int(time.time()) + 600, False),
+        ):
+            (self.home / "config/app.toml").write_text(f"{setting} = {value}\n")
+            time.sleep(10)
+            needs = agent.status()["upgrade"].get("needs") or ""
+            self.assertEqual(setting not in needs, is_ready, needs)
+
 
 class TwoTurns(Prepared):
     validators = 7  # two can be out at once

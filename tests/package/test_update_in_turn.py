@@ -26,6 +26,8 @@ others = {others}
 dir = /var/lib/stagger
 [runtime]
 driver = command
+[process]
+backups = 0
 [command]
 stop = {stagger} devnet node stop 0 --dir {net}
 reinit = sh -c 'while [ ! -e {gate} ]; do sleep 0.1; done'

@@ -46,6 +46,7 @@ class ProxiedHost(test_trial.TrialHost):
         self.conf.write_text(
             f"[chain]\nkind = cosmos\nnode = {self.gateway.url}\n"
             f"[agent]\ndir = {self.agent_dir}\nlog = debug\nexpected = 10s\n"
+            "[process]\nbackups = 0\n"
             "[runtime]\ndriver = command\n[limits]\nretry = 1s\n[command]\n"
             + "".join(
                 f"{step} = {script} {step}\n" for step in ("stop", "start", "reinit", "restore")
