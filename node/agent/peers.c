@@ -6,8 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "node/base/node_options.h"
 #include "node/gossip/key.h"
 #include "node/gossip/transport_zmq.h"
+#include "node/home/places.h"
 #include "node/status/planned.h"
 #include "node/upgrade/halt.h"
 #include "node/upgrade/readiness.h"
@@ -28,6 +30,7 @@ struct agent_peers {
     struct record_network network;
     struct gossip_key key;
     struct wake *beat;
+    int64_t hidden_ms;          /* when it was last decided whether the agent is hidden */
     int64_t due_ms;             /* how long the beat was set to take */
     bool short_of_memory, mute; /* said once */
     char failed[FAULT_MAX];     /* why our record was not made, "" when it was */
@@ -367,11 +370,26 @@ void agent_peers_listen(void *owner)
     wake_set(agent->peers->beat, due_ms);
 }
 
+/* Keeps the agent as hidden as its node. A proxy hides it anyway, and an address that it advertises
+ * is no secret. */
+static void follow_node_into_hiding(struct agent *agent)
+{
+    const char *items[SETTINGS_LIST_MAX];
+    const char *proxy = settings_text(agent->settings, SETTING_GOSSIP_PROXY);
+    agent->peers->hidden_ms = zclock_mono();
+    gossip_set_hidden(agent->gossip,
+                      !(proxy && *proxy) &&
+                          settings_list(agent->settings, SETTING_GOSSIP_ADVERTISE, items) == 0 &&
+                          node_options_has_pex_off(place_home(agent->settings)));
+}
+
 static void on_beat(void *owner)
 {
     struct agent *agent = owner;
     agent->peers->due_ms = REFRESH_MS;
     wake_set(agent->peers->beat, REFRESH_MS);
+    if (agent->gossip && zclock_mono() - agent->peers->hidden_ms >= REFRESH_MS)
+        follow_node_into_hiding(agent);
     agent_peers_tell(agent);
 }
 
@@ -428,6 +446,8 @@ static bool open_state(struct agent *agent, struct fault *fault)
     if (RAND_bytes((unsigned char *)&config.random_seed, sizeof config.random_seed) != 1)
         return fault_set(fault, "the system provides no random numbers");
     agent->gossip = gossip_create(&config, agent_now(), fault);
+    if (agent->gossip)
+        follow_node_into_hiding(agent);
     return agent->gossip != NULL;
 }
 

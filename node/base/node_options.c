@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -23,6 +24,7 @@
 #define LOOK_S 60 /* between two looks at what runs */
 #define VARIABLE_MAX 200
 #define UNSIGNED_MAX 10000
+#define CONFIG_MAX ((size_t)1 << 20)
 
 /* The options that can come from flags and variables. Callers pass `key`; flags and variables use
  * `whole`, which includes the TOML table. Sei and other chains on Tendermint 0.35 use `other`. */
@@ -37,6 +39,7 @@ static const struct {
     {"priv_validator_key_file", "priv_validator_key_file", "priv_validator.key_file", false},
     {"priv_validator_laddr", "priv_validator_laddr", "priv_validator.laddr", false},
     {"statesync.enable", "statesync.enable", NULL, false},
+    {"pex", "p2p.pex", NULL, false},
     {"chain-id", "chain-id", NULL, false},
     {"rpc.laddr", "rpc.laddr", NULL, false},
     {"halt-height", "halt-height", NULL, true},
@@ -448,11 +451,34 @@ bool node_options_find_value(const char *home, const char *key, char value[NODE_
            (i < NAMES && names[i].other && node_config_value(home, names[i].other, value));
 }
 
+bool node_options_has_pex_off(const char *home)
+{
+    char value[NODE_CONFIG_VALUE_MAX];
+    return home && node_options_find_value(home, "pex", value) &&
+           (strcasecmp(value, "false") == 0 || strcmp(value, "0") == 0);
+}
+
+static bool has_agents_check(const char *home)
+{
+    char path[PATH_MAX], error[INPUT_ERROR_MAX], *text;
+    size_t size;
+    snprintf(path, sizeof path, "%s/config/config.toml", home);
+    if (!input_text(path, CONFIG_MAX, true, &text, &size, error))
+        return false;
+    const char *value = node_config_find(text, "double_sign_check_height");
+    bool has =
+        value && strncmp(value, NODE_OPTIONS_AGENTS_CHECK, strlen(NODE_OPTIONS_AGENTS_CHECK)) == 0;
+    free(text);
+    return has;
+}
+
 uint32_t node_options_read_double_sign_check(const char *home)
 {
     char value[NODE_CONFIG_VALUE_MAX];
     uint64_t blocks;
     bool known = node_options_find_value(home, "double_sign_check_height", value) &&
                  input_whole(value, &blocks);
+    if (known && blocks > 0 && has_agents_check(home))
+        known = node_options_find_override(home, "double_sign_check_height", value);
     return known && blocks <= UNSIGNED_MAX ? (uint32_t)blocks : 0;
 }

@@ -76,8 +76,16 @@ bool node_options_find_in_process(int pid, const char *key, char value[NODE_CONF
  * the last minute. */
 void node_options_forget(void);
 
+/* Returns whether the node seeks no peers, as behind sentries. It is false if `home` is NULL. */
+bool node_options_has_pex_off(const char *home);
+
+/* The double_sign_check_height that the agent sets for one start (node/home/signer_check.h). The
+ * number is KEY_CHECK_BLOCKS. */
+#define NODE_OPTIONS_AGENTS_CHECK "8 # stagger: for one start;"
+
 /* Returns the node's double_sign_check_height: it exits at its start if one of that many latest
- * blocks has its signature. Returns 0 if it checks none, or more than anyone would wait for. */
+ * blocks has its signature. Returns 0 if it checks none, or more than anyone would wait for, or if
+ * the agent has set it. */
 uint32_t node_options_read_double_sign_check(const char *home);
 
 #endif

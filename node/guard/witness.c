@@ -92,7 +92,7 @@ static bool has_private_address(const char *peer)
 static void read_private_sentries(struct agent *agent, const char *home)
 {
     char value[NODE_CONFIG_VALUE_MAX], *rest = NULL;
-    if (!node_options_find_value(home, "pex", value) || strcmp(value, "false") != 0 ||
+    if (!node_options_has_pex_off(home) ||
         !node_options_find_value(home, "persistent_peers", value))
         return;
     for (char *peer = strtok_r(value, ", ", &rest); peer; peer = strtok_r(NULL, ", ", &rest))

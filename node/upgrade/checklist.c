@@ -33,6 +33,11 @@ json_t *row_add(json_t *rows, const char *name, enum row_level level, const char
     return row;
 }
 
+void row_set_level(json_t *row, enum row_level level)
+{
+    (void)json_object_set_new(row, "level", json_string(level_names[level]));
+}
+
 void row_add_detail(json_t *row, const char *format, ...)
 {
     va_list arguments;

@@ -163,6 +163,8 @@ static void add_stage_row(const struct checklist_facts *facts, json_t *rows)
 
 /* --- the fallback --- */
 
+#define SEEDS_MIN 2
+
 static json_t *add_missing_fallback(const struct report_power *power, json_t *rows)
 {
     if (power->failed_returns > 0)
@@ -196,6 +198,16 @@ static json_t *add_possible_fallback(const struct upgrade_report *upgrade, int64
                    is_qualified ? "; " : "", is_qualified ? untried.text : "");
 }
 
+/* A hidden agent that loses its last seed hears no other, and counts for none. */
+static void warn_of_few_seeds(uint32_t seeds, json_t *row)
+{
+    row_set_level(row, ROW_TASK);
+    row_add_detail(row,
+                   "with pex = false, this agent gossips only with its seeds, and %s answers: add "
+                   "some to gossip.seeds, or set gossip.proxy",
+                   seeds == 0 ? "none" : "only one");
+}
+
 /* Adds whether the agents can return from a failed upgrade by themselves. A follower hears no one,
  * so it knows only of its own return. */
 static void add_fallback_row(const struct checklist_facts *facts, json_t *rows)
@@ -222,6 +234,8 @@ static void add_fallback_row(const struct checklist_facts *facts, json_t *rows)
     if (row && upgrade->ladder.awaits_consent)
         row_add_detail(row, "this host does not count until you accept the loss: `stagger upgrade "
                             "go --accept-loss`");
+    if (row && facts->is_hidden && facts->seeds < SEEDS_MIN)
+        warn_of_few_seeds(facts->seeds, row);
     if (row && *checksums->named && !checksums->agrees)
         row_add_detail(row, "%s", checksums->text);
 }

@@ -14,6 +14,7 @@ enum row_level {
 __attribute__((format(printf, 5, 6))) json_t *row_add(json_t *rows, const char *name,
                                                       enum row_level level, const char *state,
                                                       const char *format, ...);
+void row_set_level(json_t *row, enum row_level level);
 /* Appends a formatted sentence to the row's details, unless it is empty. */
 __attribute__((format(printf, 2, 3))) void row_add_detail(json_t *row, const char *format, ...);
 /* Gives the row this command, unless it is empty. */

@@ -38,12 +38,6 @@ static uint32_t count_members(const struct agent *agent)
     return view ? view_pulse(view, view_head(view))->members : agent_facts(agent)->record_count;
 }
 
-static bool does_node_seek_peers(const char *home)
-{
-    char value[NODE_CONFIG_VALUE_MAX];
-    return !home || !node_options_find_value(home, "pex", value) || strcmp(value, "false") != 0;
-}
-
 /* A node without peers shows nothing new about them. */
 static void on_peers_listed(void *owner, const struct rpc_answer *answer)
 {
@@ -54,7 +48,7 @@ static void on_peers_listed(void *owner, const struct rpc_answer *answer)
     struct sentry_facts facts = {.peers = (uint32_t)json_array_size(ids),
                                  .knows_validators = agent_facts(agent)->record_count > 0 &&
                                                      !settings_watches_only(agent->settings),
-                                 .seeks_peers = does_node_seek_peers(home)};
+                                 .seeks_peers = !node_options_has_pex_off(home)};
     uint32_t validators = 0;
     watch->ticket = 0;
     if (home)

@@ -139,7 +139,11 @@ struct gossip_stats gossip_stats(const struct gossip *g)
     for (uint32_t i = 0; i < g->peers_end; i++) {
         stats.peers += g->peers[i].used;
         stats.bound += g->peers[i].used && g->peers[i].bound;
+        stats.seeds_bound += g->peers[i].used && g->peers[i].bound && g->peers[i].seed;
     }
+    if (is_silent(g))
+        stats.seeds_bound = 0;
+    stats.is_hidden = g->is_hidden;
     stats.silent_ms = g->clock_ms - g->heard_ms;
     return stats;
 }

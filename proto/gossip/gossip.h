@@ -45,7 +45,8 @@
  * it has GOSSIP_PARTIAL connections, those that came in counted too, and replaces one of them every minute; who
  * cannot be dialled dials more, and hears as much. Seeds are never forgotten: they are dialled until they answer,
  * also when no record names them. A peer is answered on the connection on
- * which it came, so an agent that nobody can dial takes part fully.
+ * which it came, so an agent that nobody can dial takes part fully. A hidden agent dials all its seeds and no one
+ * else, since whomever it dials learns its address.
  *
  * Whom to believe. Signed records are all that is ever taken over, so a peer can only withhold. A frame that no
  * honest peer sends (malformed, forged, too long) ends the connection and bars its CURVE key for a minute; frames
@@ -203,6 +204,9 @@ struct instant gossip_deadline(const struct gossip *gossip);
  * pushed as soon, and who has shown the news meanwhile is not sent it. */
 bool gossip_gathers(const struct gossip *gossip);
 
+/* Says whether this agent is hidden from now on. It is not at first. */
+void gossip_set_hidden(struct gossip *gossip, bool is_hidden);
+
 /* What is to be done now; to be asked after each of the calls above until it returns false. A frame that cannot
  * be sent at once is to be thrown away: what it said is said again. */
 MUST_CHECK bool gossip_next_send(struct gossip *gossip, uint32_t *peer,
@@ -260,6 +264,8 @@ struct gossip_stats {
     uint32_t peers, bound; /* now */
     uint32_t members, known, voids;
     int64_t silent_ms; /* since any bound peer was heard */
+    bool is_hidden;
+    uint32_t seeds_bound; /* among `bound`; 0 while no one is heard */
 };
 struct gossip_stats gossip_stats(const struct gossip *gossip);
 

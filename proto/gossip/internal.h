@@ -249,6 +249,7 @@ struct gossip {
     int64_t room_us; /* limit of newcomers that displace others */
     struct seed seeds[GOSSIP_SEEDS_MAX];
     uint32_t seed_count;
+    bool is_hidden;
     struct gossip_seed dials[8]; /* to be dialled */
     struct barred barred[BARRED];
     uint32_t barred_next;

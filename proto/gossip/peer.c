@@ -317,9 +317,11 @@ static uint32_t dial_between(struct gossip *g, uint32_t from, uint32_t to, uint3
     return most;
 }
 
-/* Up to `most` members, from a random one on. */
+/* Dials up to `most` members, from a random one on. A hidden agent dials none. */
 static void dial_members(struct gossip *g, uint32_t most)
 {
+    if (g->is_hidden)
+        return;
     uint32_t from = g->count > 0 ? random_under(g, g->count) : 0;
     dial_between(g, 0, from, dial_between(g, from, g->count, most));
 }
@@ -445,7 +447,7 @@ static void dial_more(struct gossip *g, const struct links *links)
     uint32_t most = g->peers_max * 2 / 3 < GOSSIP_PARTIAL ? g->peers_max * 2 / 3 : GOSSIP_PARTIAL;
     uint32_t have = links->bound + links->dialled;
     bool mesh = others_known(g) <= GOSSIP_MESH && g->peers_max > GOSSIP_MESH;
-    if (mesh || links->bound < FEW)
+    if (mesh || g->is_hidden || links->bound < FEW)
         dial_seeds(g);
     if (mesh)
         dial_members(g, UINT32_MAX);
@@ -454,7 +456,7 @@ static void dial_more(struct gossip *g, const struct links *links)
     if (g->clock_ms < g->replace_at)
         return;
     g->replace_at = g->clock_ms + jittered(g, REPLACE_MS);
-    if (!mesh && links->bound >= most)
+    if (!mesh && !g->is_hidden && links->bound >= most)
         replace_one(g);
 }
 
@@ -468,6 +470,11 @@ void peers_keep(struct gossip *g)
         seek(g, links.dialled);
     else
         dial_more(g, &links);
+}
+
+void gossip_set_hidden(struct gossip *gossip, bool is_hidden)
+{
+    gossip->is_hidden = is_hidden;
 }
 
 /* --- orders --- */

@@ -148,6 +148,26 @@ static void test_small_mesh(void **state)
     world_end(&w);
 }
 
+static void test_a_hidden_agent_dials_only_its_seed(void **state)
+{
+    (void)state;
+    struct world w;
+    uint32_t hidden = 0;
+    world_begin(&w, 7, 3, 0, 3);
+    while (hidden == 0 || !w.nodes[hidden].deaf_to_dials)
+        hidden++;
+    gossip_set_hidden(w.nodes[hidden].gossip, true);
+    settle(&w, 20000);
+    assert_int_equal(gossip_stats(w.nodes[hidden].gossip).seeds_bound, 1);
+    assert_true(spread_ms(&w, hidden, 2000) < 1000);
+    w.nodes[0].cut = true; /* not even then does it look for others */
+    world_run(&w, 180000);
+    assert_int_equal(gossip_stats(w.nodes[hidden].gossip).seeds_bound, 0);
+    for (uint32_t i = 0; i < w.conn_count; i++)
+        assert_true(w.conns[i].from != hidden || w.conns[i].to == 0);
+    world_end(&w);
+}
+
 /* The numbers of those that an agent is connected with; returns how many they are. */
 static uint32_t neighbours_of(const struct world *w, uint32_t node, bool *which)
 {
@@ -475,6 +495,7 @@ int main(void)
         cmocka_unit_test(test_news_spread),
         cmocka_unit_test(test_news_spread_with_losses),
         cmocka_unit_test(test_small_mesh),
+        cmocka_unit_test(test_a_hidden_agent_dials_only_its_seed),
         cmocka_unit_test(test_partial_view),
         cmocka_unit_test(test_news_is_cheap),
         cmocka_unit_test(test_idle_traffic),
