@@ -385,6 +385,7 @@ add_library(stagger_node STATIC
     guard/guard.c
     guard/health.c
     guard/key.c
+    guard/key_check.c
     guard/key_note.c
     guard/key_reading.c
     guard/key_record.c
@@ -423,6 +424,7 @@ add_library(stagger_node STATIC
     home/owner.c
     home/places.c
     home/root_command.c
+    home/signer_check.c
     home/signing_state.c
     home/toml_syntax.c
     home/upgrade_info.c

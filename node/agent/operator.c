@@ -87,10 +87,13 @@ static bool is_covered(const struct agent *agent, enum owner_routine routine)
     return owner_covers_routine(&sight, routine);
 }
 
-/* Returns whether a validator's node is down, and no blocks can show whether a spare signs. */
+/* Returns whether a validator's node is down, and neither blocks nor its own check can show whether
+ * a spare signs. */
 static bool is_spare_unchecked(const struct agent *agent)
 {
     if (!agent->guard.key.is_local || agent_is_follower(agent) || status_node_answers(agent))
+        return false;
+    if (guard_will_node_check_key(agent))
         return false;
     const struct key_sight sight = guard_get_key_sight(agent);
     return !sight.has_sources || !(sight.has_answer || sight.is_unasked || sight.is_answer_due) ||

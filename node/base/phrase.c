@@ -56,6 +56,8 @@ static const char *const *const wordings[PHRASE_COUNT] = {
         ANY_OF("round regression", "step regression", "vote: conflicting data"),
     /* Tendermint has used the second wording up to 0.33. */
     [PHRASE_VOTE_NOT_SIGNED] = ANY_OF("failed signing vote", "error signing vote"),
+    [PHRASE_SIGNATURE_FOUND] = ANY_OF("found signature from the same key"),
+    [PHRASE_BEFORE_HEIGHT] = ANY_OF(" height=", "\"height\":"),
     /* These are from Tendermint 0.32 to CometBFT 1, and their forks. */
     [PHRASE_SIGNER_AWAY] = ANY_OF(
         "error with private validator", "failed to start private validator", "can't get pubkey",

@@ -145,6 +145,21 @@ bool reason_read_needed_upgrade(const char *coloured, char *name, size_t room, u
     return true;
 }
 
+bool reason_is_last_word(const char *line)
+{
+    return reason_is_crash(line) || phrase_begins_line(line, PHRASE_COMMAND_ERROR);
+}
+
+bool reason_read_found_signature(const char *coloured, uint64_t *height)
+{
+    char line[LINE_MAX_BYTES];
+    if (!phrase_find(strip_colours(coloured, line), PHRASE_SIGNATURE_FOUND))
+        return false;
+    const char *number = phrase_find_end(line, PHRASE_BEFORE_HEIGHT);
+    *height = number ? strtoull(number + strspn(number, " \""), NULL, 10) : 0;
+    return true;
+}
+
 enum signer_news reason_read_signer_news(const char *coloured, char text[FAILURE_TEXT_MAX])
 {
     char line[LINE_MAX_BYTES];

@@ -34,6 +34,9 @@ void reason_find(char *reason, size_t room, char *text);
  * runtime, or a signal in C code, as in "SIGSEGV: segmentation violation". */
 bool reason_is_crash(const char *line);
 
+/* Returns whether a Go program exits with this line: it begins a crash, or is a command's error. */
+bool reason_is_last_word(const char *line);
+
 /* --- failures that no restart fixes, in the order of how much they explain --- */
 
 enum failure_kind {
@@ -69,6 +72,10 @@ bool failure_read_switch_name(const struct failure_line *failure, char *name, si
 /* Writes the name and height of the upgrade that a node asks for in this line, as in
  * `UPGRADE "v2" NEEDED at height: 51`. Returns false, and writes nothing, for any other line. */
 bool reason_read_needed_upgrade(const char *line, char *name, size_t room, uint64_t *height);
+
+/* Returns whether the line says that double_sign_check_height has found a signature of the node's
+ * key. Writes its height, or 0 if this line does not name it. */
+bool reason_read_found_signature(const char *line, uint64_t *height);
 
 /* --- a remote signer --- */
 

@@ -7,7 +7,6 @@
 #include "node/base/file.h"
 #include "node/base/json_value.h"
 #include "node/base/light_save.h"
-#include "node/base/phrase.h"
 #include "node/guard/evidence.h"
 #include "node/guard/guard.h"
 #include "proto/base/encoding.h"
@@ -87,7 +86,7 @@ static void take_last_words(struct agent *agent, const char *line)
     if (cause->exits == 0 || does_driver_quote_node(agent))
         return;
     reason_follow_node(words, sizeof words, line);
-    if (reason_is_crash(words) || phrase_begins_line(words, PHRASE_COMMAND_ERROR))
+    if (reason_is_last_word(words))
         text_fit(cause->last_exit, sizeof cause->last_exit, "it has exited: %s", words);
 }
 
@@ -100,6 +99,7 @@ static void on_log_line(void *owner, const char *line)
     take_last_words(agent, line);
     guard_take_signer_news(agent, line);
     guard_take_upgrade_news(agent, line);
+    guard_take_key_news(agent, line);
 }
 
 /* Forgets the cause of the node's failure and its exits, and removes the cause's file. */
@@ -293,7 +293,9 @@ bool guard_explain_exit(struct agent *agent)
     struct guard_remote_signer *signer = &agent->guard.cause.signer;
     bool is_tried = guard_is_on_trial(agent) && !agent_is_in_maintenance(agent);
     bool might_lack_signer = is_tried && guard_might_sign_remotely(agent);
-    bool matters = might_lack_signer || (is_tried && guard_might_need_upgrade(agent));
+    const struct key_check *check = &agent->guard.key.check;
+    bool matters =
+        might_lack_signer || check->is_armed || (is_tried && guard_might_need_upgrade(agent));
     if (matters && signer->search == EXIT_NOT_ASKED)
         signer->search = EXIT_ASKED;
     if (matters && signer->search == EXIT_ASKED)
@@ -304,6 +306,7 @@ bool guard_explain_exit(struct agent *agent)
     signer->has_caused_exit = false;
     if (might_lack_signer)
         guard_judge_exit(agent);
+    signer->has_caused_exit |= check->facts.has_hit;
     return true;
 }
 

@@ -188,6 +188,13 @@ void guard_note_key_start(struct agent *agent);
 /* Returns the time after which a node that is down cannot have signed. */
 struct instant guard_get_down_since(const struct agent *agent);
 
+/* --- key_check.c --- */
+
+/* Returns whether the node would look for a second signer itself if it were started now. */
+bool guard_will_node_check_key(const struct agent *agent);
+/* Takes note of what a line of the node's log says about that check. */
+void guard_take_key_news(struct agent *agent, const char *line);
+
 /* --- key_record.c --- */
 
 /* Records that the key's signatures up to this time are accounted for. */

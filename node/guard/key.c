@@ -156,6 +156,22 @@ static void alert_owner(const struct agent *agent)
         wake_set(agent->node.decision, 0);
 }
 
+void key_take_foreign_signature(struct agent *agent, struct key_signature foreign)
+{
+    struct key_evidence *evidence = &agent->guard.key.evidence;
+    char block[40] = "a recent block";
+    if (foreign.point.height > 0)
+        text_fit(block, sizeof block, "block %" PRIu64, foreign.point.height);
+    if (open_evidence(agent))
+        agent_say(agent, LEVEL_UNUSUAL,
+                  "a different host signs with this validator's key: %s has a signature that this "
+                  "node has not made",
+                  block);
+    if (foreign.time.ms >= evidence->signature.time.ms)
+        evidence->signature = foreign;
+    alert_owner(agent);
+}
+
 /* Returns whether an unexplained signature might be older than this process. The folder in /proc is
  * never older than its process, so a mistake leads to a yes. */
 static bool has_signature_before_process(struct key_history history, int pid)
@@ -212,13 +228,7 @@ static void judge_history(struct agent *agent)
         key->history.is_file_unused = true;
         return;
     }
-    if (open_evidence(agent))
-        agent_say(agent, LEVEL_UNUSUAL,
-                  "a different host signs with this validator's key: block %" PRIu64
-                  " has a signature that this node has not made",
-                  foreign.point.height);
-    if (foreign.time.ms >= key->evidence.signature.time.ms)
-        key->evidence.signature = foreign;
+    key_take_foreign_signature(agent, foreign);
 }
 
 void key_bar_starts(struct agent *agent)
@@ -386,6 +396,7 @@ void guard_poll_key(struct agent *agent)
     int64_t now_ms = zclock_mono();
     bool is_current = key_is_node_current(agent);
     bool idles = agent_may_idle(agent) && key->history.latest.node == KEY_NODE_VOTING;
+    key_poll_check(agent);
     if (key->is_unsaved)
         key_save_record(agent);
     key_keep_mark(agent);
@@ -473,8 +484,10 @@ void guard_close_key(struct agent *agent)
     struct guard_key *key = &agent->guard.key;
     if (key->evidence.is_open || key->is_unsaved)
         key_save_record(agent);
-    if (key->scan)
+    if (key->scan) {
         key_keep_note(agent, true);
+        key_remove_check_setting(agent);
+    }
     cancel_reading(agent);
     wake_destroy(&key->wake);
     key_scan_destroy(&key->scan);

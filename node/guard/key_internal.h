@@ -1,6 +1,7 @@
 /* What the files that watch the key call in one another.
  *
  *     key_start.c    what a start has to wait for
+ *     key_check.c    the node's own check at its first start after a maintenance
  *     key.c          which key is watched, when the node is read and the sources are asked, and the verdict
  *     key_reading.c  one look at the signing state and the node
  *     key_scan.h     the key's signatures in the sources' blocks
@@ -23,8 +24,23 @@ bool key_is_node_current(const struct agent *agent);
 void key_ask_sources(struct agent *agent);
 /* Bars the node's starts until the operator releases the key. A node that runs is left alone. */
 void key_bar_starts(struct agent *agent);
+/* Records this signature as one of a different host, and has the node ended. Its height is 0 if
+ * that is not known. */
+void key_take_foreign_signature(struct agent *agent, struct key_signature foreign);
 /* Adds the reading to the history in place of one in progress, and acts on the verdict. */
 void key_end_reading(struct agent *agent, const struct key_reading *reading);
+
+/* --- key_check.c --- */
+
+/* Follows maintenances, judges the node's check, and removes a setting that is not needed. */
+void key_poll_check(struct agent *agent);
+/* Sets the check in config.toml for the start that follows if it is due, and else removes it. */
+void key_prepare_check(struct agent *agent);
+/* Returns whether the node has exited with the check, and its log has yet to be judged. */
+bool key_awaits_check_verdict(const struct agent *agent);
+/* Forgets that a check is owed. The next poll or start removes its setting. */
+void key_end_check(struct agent *agent);
+void key_remove_check_setting(struct agent *agent);
 
 /* --- key_reading.c --- */
 

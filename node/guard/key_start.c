@@ -58,6 +58,7 @@ void guard_add_key_facts(struct agent *agent, struct start_facts *facts)
             key_scan_retry_sources(key->scan);
         facts->awaits_evidence = await_evidence(agent);
     }
+    facts->awaits_evidence |= !guard_signs_elsewhere(agent) && key_awaits_check_verdict(agent);
     facts->signs_elsewhere = guard_signs_elsewhere(agent);
     facts->has_left_its_state = key->is_local && key->is_in_doubt;
 }
@@ -70,6 +71,7 @@ void guard_note_key_start(struct agent *agent)
     reading.is_running = guard_is_node_seen_running(agent);
     key_end_reading(agent, &reading);
     key_note_start(&key->history);
+    key_prepare_check(agent);
     key->gate_since_ms = key->current_ms = 0;
     key->has_seen_node_run = true;
     key->hastes_until_ms = reading.at_ms + AFTER_START_MS;

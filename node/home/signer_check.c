@@ -1,0 +1,88 @@
+#include "node/home/signer_check.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "node/base/node_options.h"
+#include "node/home/config_edit.h"
+#include "proto/base/node_config.h"
+
+#define KEY "double_sign_check_height"
+#define TABLE "consensus"
+#define MARK NODE_OPTIONS_AGENTS_CHECK
+#define LEAST_BLOCKS 2 /* most releases read one block less than the value says */
+
+static size_t find_line_start(const char *text, const char *at)
+{
+    while (at > text && at[-1] != '\n')
+        at--;
+    return (size_t)(at - text);
+}
+
+/* The key keeps its spelling, so the line stays valid for whichever fork of CometBFT reads it. */
+static bool replace_value(const struct config_file *file, const char *value, struct fault *fault)
+{
+    size_t line = find_line_start(file->text, value), from = (size_t)(value - file->text);
+    size_t end = from + strcspn(value, "\r\n"), room = sizeof MARK + 1 + end - line;
+    char *text = malloc(room);
+    assert(text);
+    (void)snprintf(text, room, MARK " %.*s", (int)(end - line), file->text + line);
+    bool good = config_file_replace(file, from, end, text, fault);
+    free(text);
+    return good;
+}
+
+/* Adds the line under the table's heading, or as a dotted key if nothing names that table. A table
+ * that is defined twice would keep the node from starting. */
+static bool add_line(const struct config_file *file, struct fault *fault)
+{
+    bool is_table_named = false;
+    for (const char *line = file->text; *line;) {
+        const char *name = line + strspn(line, " \t[\"'"), *end = line + strcspn(line, "\n");
+        size_t next = (size_t)(end - file->text) + 1;
+        bool is_named = strncmp(name, TABLE, strlen(TABLE)) == 0;
+        const char *rest = is_named ? name + strlen(TABLE) : "";
+        if (*end && rest[strspn(rest, " \t\"'")] == ']')
+            return config_file_replace(file, next, next, KEY " = " MARK "\n", fault);
+        is_table_named |= is_named;
+        line = *end ? end + 1 : end;
+    }
+    if (is_table_named)
+        return fault_set(fault, "%.200s has no " KEY, file->path);
+    return config_file_replace(file, 0, 0, TABLE "." KEY " = " MARK "\n", fault);
+}
+
+bool signer_check_set(const char *home, struct fault *fault)
+{
+    struct config_file file;
+    bool good = config_file_read(home, "config.toml", &file, fault);
+    const char *value = good ? node_config_find(file.text, TABLE "." KEY) : NULL;
+    if (good && !value)
+        good = add_line(&file, fault);
+    else if (good && strtoul(value, NULL, 10) < LEAST_BLOCKS)
+        good = replace_value(&file, value, fault);
+    free(file.text);
+    return good;
+}
+
+bool signer_check_remove(const char *home, struct fault *fault)
+{
+    struct config_file file;
+    bool good = true, is_read = config_file_read(home, "config.toml", &file, NULL);
+    const char *value = is_read ? node_config_find(file.text, TABLE "." KEY) : NULL;
+    if (value && strncmp(value, MARK, strlen(MARK)) == 0) {
+        const char *rest = value + strlen(MARK); /* a blank, or the end of an added line */
+        size_t to = (size_t)(rest - file.text) + (*rest != '\0');
+        good = config_file_replace(&file, find_line_start(file.text, value), to, "", fault);
+    }
+    free(file.text);
+    return good;
+}
+
+const char *signer_check_find_original_line(const char *line)
+{
+    const char *mark = strstr(line, MARK);
+    return mark ? mark + strlen(MARK) : line;
+}

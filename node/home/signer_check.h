@@ -1,0 +1,25 @@
+/* Makes a node look for a second signer before it votes, by setting double_sign_check_height in
+ * HOME/config/config.toml. The node reads that when it starts.
+ *
+ *     double_sign_check_height = 0                                                   # as the operator has it
+ *     double_sign_check_height = 8 # stagger: for one start; double_sign_check_height = 0
+ *
+ * The original line stays in the comment, so anyone can restore it without the agent. If the file
+ * had no such line, nothing follows the semicolon. An edit of the value by the operator wins. The
+ * rest of the file stays as it is, byte for byte. */
+#ifndef STAGGER_NODE_HOME_SIGNER_CHECK_H
+#define STAGGER_NODE_HOME_SIGNER_CHECK_H
+
+#include "proto/base/fault.h"
+
+/* Sets the check in config.toml, unless it is there already or the operator has one that works. */
+MUST_CHECK bool signer_check_set(const char *home, struct fault *fault);
+
+/* Undoes signer_check_set(). Does nothing if the file has no line of the agent's. */
+MUST_CHECK bool signer_check_remove(const char *home, struct fault *fault);
+
+/* Returns the operator's own line within one that signer_check_set() has written, and else
+ * `line`. */
+const char *signer_check_find_original_line(const char *line);
+
+#endif

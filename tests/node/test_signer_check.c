@@ -1,0 +1,124 @@
+/* Tests setting double_sign_check_height in a node's config.toml for one start, and reading what
+ * the node logs about it. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cmocka.h>
+
+#include "coord/key_check.h"
+#include "node/base/file.h"
+#include "node/base/node_options.h"
+#include "node/base/reason.h"
+#include "node/home/config_edit.h"
+#include "node/home/signer_check.h"
+
+static char home[] = "signer-check-XXXXXX", folder[100];
+
+static int create_home(void **state)
+{
+    (void)state;
+    if (!mkdtemp(home))
+        return -1;
+    (void)snprintf(folder, sizeof folder, "%s/config", home);
+    return mkdir(folder, 0700);
+}
+
+static int remove_home(void **state)
+{
+    (void)state;
+    file_remove(folder, "config.toml");
+    return rmdir(folder) | rmdir(home);
+}
+
+static void write_config(const char *text)
+{
+    assert_true(file_save(folder, "config.toml", text, strlen(text), NULL));
+}
+
+static void expect_config(const char *text)
+{
+    struct config_file file;
+    assert_true(config_file_read(home, "config.toml", &file, NULL));
+    assert_string_equal(file.text, text);
+    free(file.text);
+}
+
+static void the_check_is_set_and_leaves_no_trace(void **state)
+{
+    static const char *const configs[] = {
+        "[consensus]\ndouble_sign_check_height = 0\nx = 1\n",
+        "[consensus]\r\n  double-sign-check-height=1 # mine\r\n",
+        "[consensus]\ndouble_sign_check_height = 0",
+        "[ consensus ]\n# double_sign_check_height = 5\n",
+        "moniker = \"consensus\"\n[rpc]\n",
+    };
+    char value[NODE_CONFIG_VALUE_MAX];
+    (void)state;
+    for (size_t i = 0; i < sizeof configs / sizeof *configs; i++) {
+        write_config(configs[i]);
+        assert_true(signer_check_set(home, NULL));
+        assert_true(signer_check_set(home, NULL));
+        assert_true(node_config_value(home, "consensus.double_sign_check_height", value));
+        assert_int_equal(strtol(value, NULL, 10), KEY_CHECK_BLOCKS);
+        assert_int_equal(node_options_read_double_sign_check(home), 0); /* it delays no start */
+        assert_true(signer_check_remove(home, NULL));
+        expect_config(configs[i]);
+    }
+}
+
+static void the_operators_own_check_stays(void **state)
+{
+    static const char own[] = "[consensus]\ndouble_sign_check_height = 8 # mine\n";
+    (void)state;
+    write_config(own);
+    assert_true(signer_check_set(home, NULL));
+    expect_config(own);
+    assert_true(signer_check_remove(home, NULL));
+    expect_config(own);
+    assert_int_equal(node_options_read_double_sign_check(home), 8);
+}
+
+static void no_table_is_defined_twice(void **state)
+{
+    static const char inline_table[] = "consensus = { timeout_commit = \"1s\" }\n";
+    (void)state;
+    write_config(inline_table);
+    assert_false(signer_check_set(home, NULL));
+    expect_config(inline_table);
+}
+
+static void each_logger_shows_the_hit(void **state)
+{
+    static const char *const lines[] = {
+        "I[2024-05-01|10:00:00.000] found signature from the same key module=consensus idx=0 height=51",
+        "\033[32mINF\033[0m Found signature from the same key \033[36mheight=\033[0m51 idx=0",
+        "{\"level\":\"info\",\"height\":51,\"message\":\"found signature from the same key\"}",
+    };
+    uint64_t height;
+    (void)state;
+    for (size_t i = 0; i < sizeof lines / sizeof *lines; i++) {
+        assert_true(reason_read_found_signature(lines[i], &height));
+        assert_int_equal(height, 51);
+    }
+    assert_true(reason_read_found_signature(
+        "panic: Failed to start consensus state: found signature from the same key", &height));
+    assert_int_equal(height, 0);
+    assert_false(reason_read_found_signature("INF committed state height=51", &height));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_check_is_set_and_leaves_no_trace),
+        cmocka_unit_test(the_operators_own_check_stays),
+        cmocka_unit_test(no_table_is_defined_twice),
+        cmocka_unit_test(each_logger_shows_the_hit),
+    };
+    return cmocka_run_group_tests(tests, create_home, remove_home);
+}
