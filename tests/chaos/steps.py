@@ -37,7 +37,7 @@ from .machine.processes import Output
 from .moments import kill_agent_at
 from .network import UPGRADE_NAME, VOTING
 from .skip import follow_skip
-from .spare import fail_over, let_spare_sign
+from .spare import fail_over, let_spare_sign, unpause_next_to_spare
 from .undo import TASKS, compare_dry_runs, roll_back, type_rollback
 from .votes import withdraw_plan
 
@@ -569,6 +569,9 @@ STEPS = {
         let_spare_sign,
         0,
         {"cause": ("crash", "maintenance"), "seconds": (240, 130, 500), "restarts": (False, True)},
+    ),
+    "unpause next to a spare": StepKind(
+        unpause_next_to_spare, 0, {"has_spare": (True, False), "seconds": (90,)}
     ),
     "fill the disk": StepKind(fill_disk_for, 0, {"seconds": (20, 90, 300)}),
     "insist on a version": StepKind(insist_on_version, 0, draws_version=True),

@@ -523,6 +523,22 @@ def draw_spare_story(seed: int) -> Story:
     return Story(general.host | {"others": "yes"}, steps)
 
 
+UNPAUSE_SEEDS = range(4951, 4983)
+
+
+def draw_unpause_story(seed: int) -> Story:
+    """Ends a maintenance without chain.others, with each driver and mostly next to a spare. From
+    the fifth seed on, the agent is killed at some moment after the `unpause`."""
+    number = seed - UNPAUSE_SEEDS.start
+    unpause = {"do": "unpause next to a spare", "after": "time", "wait": 0, "seconds": 90}
+    kill = {"after": "start", "wait": number // 4 % 4}
+    host = {"chain": "cosmos", "driver": tuple(HOST_DIMENSIONS["driver"])[number % 4]}
+    steps = [unpause | {"has_spare": number < 20}]
+    if number >= 4:
+        steps.append(draw_step(random.Random(seed), "cosmos", False, {"kill the agent": 1}) | kill)
+    return Story(host | {"others": "no"}, steps)
+
+
 def draw_restart_story(seed: int) -> Story:
     """Puts `reboot --now` into a general story, a group's, or a switch at a height."""
     chance = random.Random(f"{seed} restart")
@@ -661,6 +677,7 @@ SUBJECTS: dict[range, Callable[[int], Story]] = {
     range(3401, 3405): draw_panic_story,
     range(3405, 3407): draw_failed_rollback_story,
     range(3411, 3413): draw_armed_patch_story,
+    UNPAUSE_SEEDS: draw_unpause_story,
 }
 
 
