@@ -107,7 +107,7 @@ static enum diagnosis_advice advise_on_defect(const struct diagnosis_facts *fact
     bool is_shared = defect == DEFECT_BINARY && facts->course != COURSE_CONTINUES;
     if (is_shared && is_return_held(facts))
         return ADVISE_FIX_OR_LOSE;
-    if (is_shared && facts->way_back == RETURN_CALLED)
+    if (is_shared && facts->way_back == RETURN_CALLED && !facts->is_return)
         return ADVISE_GIVE_UP;
     return defect == DEFECT_DATA ? advise_on_data(facts) : by_cause[defect];
 }
@@ -156,7 +156,9 @@ static enum diagnosis_advice advise_while_waiting(const struct diagnosis_facts *
     bool is_stalled = facts->activity == ACTIVITY_READY && level == DIAGNOSIS_CRITICAL;
     if (is_stalled && is_return_held(facts))
         return ADVISE_FIX_OR_LOSE;
-    return is_stalled && facts->way_back == RETURN_CALLED ? ADVISE_GIVE_UP : ADVISE_LOOK;
+    if (!is_stalled || facts->way_back != RETURN_CALLED)
+        return ADVISE_LOOK;
+    return facts->is_return ? ADVISE_FIX_BINARY : ADVISE_GIVE_UP;
 }
 
 static enum diagnosis_advice choose_advice(const struct diagnosis_facts *facts, enum situation row,

@@ -15,7 +15,7 @@
  *   D3 a snapshot is advised only while the chain continues, and on KIRA only once the upgrade is
  *      final.
  *   D4 giving up is advised only if other agents report a failure too, and never to a host that is
- *      working or only lacks the votes of others. */
+ *      working or only lacks the votes of others. Nor is it in a return, which it would only repeat. */
 #ifndef STAGGER_COORD_DIAGNOSIS_H
 #define STAGGER_COORD_DIAGNOSIS_H
 

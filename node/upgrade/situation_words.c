@@ -265,7 +265,12 @@ static struct advice advise_skip(const struct wording *w)
 
 static struct advice advise_binary(const struct wording *w, const char *before)
 {
-    if (is_in_attempt(w) && w->report->ladder.attempt > 0)
+    bool is_return = is_in_attempt(w) && w->report->ladder.attempt > 0;
+    if (is_return && old_version_can_be_replaced(w->agent, ""))
+        return advise_command(
+            "bring a fixed build of the old version: ", old_version_make_command(w->agent),
+            ", or run `stagger upgrade retry` if you have mended the cause", "");
+    if (is_return)
         return advise_command("if you have mended the cause, ",
                               SHELL_LINE("stagger", "upgrade", "retry"), " starts it again", "");
     return advise_command(before, versions_advise(w->agent, w->report->name),
@@ -398,16 +403,19 @@ static struct advice advise_call(const struct wording *w)
     struct advice advice = {.remedy = SHELL_LINE("stagger", "upgrade", "status")};
     char names[PART_MAX] = "their operators";
     bool can_vouch = halt->policy.vouches && w->report->ladder.state == LADDER_AGREEING;
+    bool waits_for_reports = is_in_attempt(w) && (w->report->ladder.state == LADDER_HALTED ||
+                                                  w->report->ladder.state == LADDER_AGREEING);
+    const char *rest = ", and leave this node as it is";
+    if (can_vouch)
+        rest = "; if you know that this node's genesis is right, run `stagger upgrade trust`";
+    else if (waits_for_reports && w->diagnosis.level == DIAGNOSIS_CRITICAL)
+        rest = "; if they have upgraded by hand, run `stagger upgrade trust`";
     if (!w->facts->is_counted)
         list_awaited_validators(w, names);
     if (w->diagnosis.advice == ADVISE_CHECK_PEERS_AND_CALL)
         text_fit(advice.text, sizeof advice.text, CHECK_PEERS "then call %s", names);
     else
-        text_fit(advice.text, sizeof advice.text, "call %s%s", names,
-                 can_vouch
-                     ? "; if you know that this node's genesis is right, run `stagger upgrade "
-                       "trust`"
-                     : ", and leave this node as it is");
+        text_fit(advice.text, sizeof advice.text, "call %s%s", names, rest);
     return advice;
 }
 

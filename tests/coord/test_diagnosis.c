@@ -109,7 +109,7 @@ static bool is_advice_sound(const struct diagnosis_facts *f, struct diagnosis fo
         return found.advice >= ADVISE_TAKE_RELEASE && found.advice <= ADVISE_COMPARE;
     switch (found.advice) {
     case ADVISE_GIVE_UP:
-        return f->way_back == RETURN_CALLED && f->course == COURSE_UNSEEN &&
+        return f->way_back == RETURN_CALLED && !f->is_return && f->course == COURSE_UNSEEN &&
                found.level == DIAGNOSIS_CRITICAL && found.row != SITUATION_TOO_FEW;
     case ADVISE_FIX_OR_LOSE:
         return (f->way_back == RETURN_HELD || f->way_back == RETURN_OVERDUE) &&
@@ -120,7 +120,7 @@ static bool is_advice_sound(const struct diagnosis_facts *f, struct diagnosis fo
     case ADVISE_RESTORE_BACKUP:
         return f->defect == DEFECT_DATA && f->way_back == RETURN_NEVER;
     case ADVISE_FIX_BINARY:
-        return f->defect == DEFECT_BINARY ||
+        return f->defect == DEFECT_BINARY || (f->is_return && f->way_back == RETURN_CALLED) ||
                (f->defect == DEFECT_STATE && f->way_back != RETURN_NEVER);
     case ADVISE_REPLACE_STATE:
         return f->defect == DEFECT_STATE && f->way_back == RETURN_NEVER;
