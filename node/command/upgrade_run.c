@@ -36,9 +36,9 @@ struct foreground_run {
     char name[200];                   /* of the upgrade; "": none was seen */
     char last_explanation[SHOWN_MAX]; /* the latest explanation */
     bool asked, reads_stdin;
-    bool over;         /* the upgrade has ended, or there is none */
-    bool is_reopening; /* it is final, and the node has to be restarted to accept transactions */
-    bool needs_agent;  /* the present agent has ended, and a new one does that */
+    bool over;        /* the upgrade has ended, or there is none */
+    bool is_final;    /* the node only has to be restarted, so that it accepts transactions */
+    bool needs_agent; /* the present agent has ended, and a new one does that */
 };
 
 /* --- options --- */
@@ -262,7 +262,7 @@ static void on_agent_finished(void *owner)
 {
     struct foreground_run *foreground = owner;
     foreground->needs_agent = find_closed_mempool(foreground).n > 0;
-    foreground->is_reopening = foreground->needs_agent;
+    foreground->is_final = foreground->needs_agent;
     on_upgrade_ended(foreground);
 }
 
@@ -285,45 +285,39 @@ static json_t *read_history_entry(const struct foreground_run *foreground)
     return found;
 }
 
-/* Takes over the reopening that an interrupted command has left, with its upgrade's name. */
-static void resume_reopening(struct foreground_run *foreground)
-{
-    json_t *entry = read_history_entry(foreground);
-    text_fit(foreground->name, sizeof foreground->name, "%s", in_text(entry, "name"));
-    json_decref(entry);
-    foreground->is_reopening = true;
-}
-
-/* Ends the loop once the node accepts transactions. It also ends for a further upgrade, which this
- * command must not install unasked. */
-static void await_reopening(struct foreground_run *foreground, const struct upgrade_report *upgrade)
+/* Explains the wait for the reopening, once. If an interrupted command has left that, the upgrade's
+ * name comes from the history. */
+static void print_reopening_if_new(struct foreground_run *foreground)
 {
     static const char why[] = "In its turn the node is restarted once more, so that it accepts "
                               "transactions again; leave this command running.";
-    bool has_further_upgrade = upgrade->subject != REPORT_NOTHING && *upgrade->name &&
-                               strcmp(upgrade->name, foreground->name) != 0;
-    if (has_further_upgrade || !upgrade_is_reopening(foreground->agent)) {
-        on_upgrade_ended(foreground);
-    } else if (strcmp(why, foreground->last_explanation) != 0) {
-        text_fit(foreground->last_explanation, sizeof foreground->last_explanation, "%s", why);
-        print_with_time("%s", why);
-    }
+    if (strcmp(why, foreground->last_explanation) == 0)
+        return;
+    json_t *entry = read_history_entry(foreground);
+    if (!*foreground->name)
+        text_fit(foreground->name, sizeof foreground->name, "%s", in_text(entry, "name"));
+    json_decref(entry);
+    text_fit(foreground->last_explanation, sizeof foreground->last_explanation, "%s", why);
+    print_with_time("%s", why);
 }
 
 /* Checks the upgrade's state: prints a new step, asks about the genesis, or ends the loop when the
- * upgrade is over. */
+ * upgrade is over and the node accepts transactions. It also ends for a further upgrade, which this
+ * command must not install unasked. */
 static int on_poll_timer(zloop_t *loop, int timer, void *owner)
 {
     struct foreground_run *foreground = owner;
-    (void)loop, (void)timer;
-    bool is_idle = upgrade_is_idle(foreground->agent);
-    if (is_idle && !foreground->is_reopening && upgrade_is_reopening(foreground->agent))
-        resume_reopening(foreground);
     struct upgrade_report upgrade;
+    (void)loop, (void)timer;
     report_collect(foreground->agent, &upgrade);
-    if (foreground->is_reopening) {
-        await_reopening(foreground, &upgrade);
-    } else if (is_idle) {
+    bool is_over = foreground->is_final || upgrade.subject == REPORT_MEMPOOL ||
+                   upgrade_is_idle(foreground->agent);
+    bool has_further_upgrade =
+        (upgrade.subject == REPORT_LADDER || upgrade.subject == REPORT_ROLLING) &&
+        strcmp(upgrade.name, foreground->name) != 0;
+    if (is_over && !has_further_upgrade && upgrade_is_reopening(foreground->agent)) {
+        print_reopening_if_new(foreground);
+    } else if (is_over) {
         on_upgrade_ended(foreground);
     } else if (upgrade.subject != REPORT_NOTHING) {
         text_fit(foreground->name, sizeof foreground->name, "%s", upgrade.name);
