@@ -305,6 +305,7 @@ class Alone(Upgraded):
         ):
             self.assertIn(words, told)
         self.wait_running("alone-2")
+        poll(lambda: not self.agent.status()["upgrade"], "the node is reopened", PATIENCE_S, 0.2)
         poll(
             lambda: "submit-upgrade --back" in self.agent.command("upgrade", "give-up")[1],
             "the chain has told that no plan is left",
@@ -443,7 +444,15 @@ class Alone(Upgraded):
             status, said = foreground.ended()
         self.assertEqual((status, self.is_mempool_closed()), (0, False), said)
         poll(lambda: self.seen()[0], "the node answers")
-        self.tx(self.agent, "submit-upgrade", "--name", "later", "--upgrade-time", "4000000000")
+        self.tx(
+            self.agent,
+            "submit-upgrade",
+            "--name",
+            "later",
+            "--instate",
+            "--upgrade-time",
+            "4000000000",
+        )
 
 
 class Clock(Upgraded):
