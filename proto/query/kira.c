@@ -244,6 +244,7 @@ static bool convert_upgrade_proposal(struct arena *arena, const Kira__Proposal *
     to->reboot_required = from->reboot_required;
     to->skip_handler = from->skip_handler;
     QUERY_NAME(from->name, to->name);
+    QUERY_SAY(from->name, to->unescaped_name);
     QUERY_SAY(from->old_chain_id, to->old_chain_id);
     QUERY_SAY(from->new_chain_id, to->new_chain_id);
     QUERY_SAY(from->rollback_checksum, to->rollback_checksum);
