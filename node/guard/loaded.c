@@ -23,6 +23,7 @@
 #include "node/home/mempool.h"
 #include "node/home/places.h"
 #include "node/home/signer_check.h"
+#include "proto/base/fnv.h"
 #include "proto/base/input.h"
 #include "proto/base/shown.h"
 
@@ -33,8 +34,6 @@
 #define SEARCH_IS_LATE (-1)
 #define PROC_PATH_MAX 32
 #define COMMAND_MAX 4096
-#define FNV_BASIS UINT64_C(14695981039346656037)
-#define FNV_PRIME UINT64_C(1099511628211)
 
 static const char *const part_keys[LOADED_PART_COUNT] = {"config.toml", "app.toml", "arguments",
                                                          "version", "program"};
@@ -45,13 +44,6 @@ const char *loaded_name_halt(enum loaded_halt halt)
 }
 
 /* --- what is on the disk --- */
-
-static uint64_t hash_text(uint64_t hash, const char *text, size_t length)
-{
-    for (size_t i = 0; i < length; i++)
-        hash = (hash ^ (unsigned char)text[i]) * FNV_PRIME;
-    return hash;
-}
 
 static bool is_halt_line(const char *line)
 {
@@ -73,7 +65,7 @@ static uint64_t fingerprint_settings(const char *home, const char *name)
         line = signer_check_find_original_line(line);
         line += strspn(line, " \t");
         if (*line && *line != '#' && !is_halt_line(line))
-            hash = hash_text(hash, line, strlen(line) + 1);
+            hash = fnv_add(hash, line, strlen(line) + 1);
     }
     free(file.text);
     return hash;
@@ -152,7 +144,7 @@ static void read_disk(struct loaded *loaded, const struct settings *settings)
     for (enum loaded_part part = LOADED_CONFIG; part <= LOADED_APP; part++)
         values->parts[part] = fingerprint_settings(place_home(settings), part_keys[part]);
     if (arguments && runtime_driver(settings)->is_parent)
-        values->parts[LOADED_ARGUMENTS] = hash_text(FNV_BASIS, arguments, strlen(arguments));
+        values->parts[LOADED_ARGUMENTS] = fnv_add(FNV_BASIS, arguments, strlen(arguments));
     values->halts[LOADED_HALT_HEIGHT] = halt_settings_read_height(settings);
     values->halts[LOADED_HALT_TIME] = halt_settings_read_time(settings);
 }

@@ -8,23 +8,19 @@
 #include "coord/source.h"
 #include "node/base/json_value.h"
 #include "node/base/node_options.h"
+#include "node/base/recent.h"
 #include "node/rpc/reply_peers.h"
 #include "proto/base/compare.h"
+#include "proto/base/fnv.h"
+#include "proto/base/text.h"
 
 #define HEIGHTS_MAX 512
 #define COUNT_MS 30000        /* between two requests for the number of peers */
 #define COUNT_FRESH_MS 100000 /* for so long that number is shown */
-#define FNV_BASIS UINT64_C(0xcbf29ce484222325)
-#define FNV_PRIME UINT64_C(0x100000001b3)
-
-static bool is_within(int64_t at_ms, int64_t span_ms)
-{
-    return at_ms != 0 && zclock_mono() - at_ms < span_ms;
-}
 
 bool witness_is_fresh(const struct height_report *report)
 {
-    return is_within(report->heard_ms, WITNESS_FRESH_MS);
+    return is_recent(report->heard_ms, WITNESS_FRESH_MS);
 }
 
 void witness_record_height(struct height_report *report, uint64_t height)
@@ -43,11 +39,8 @@ void witness_record_height(struct height_report *report, uint64_t height)
  * spelled. */
 static uint64_t hash_node_id(const char *text)
 {
-    uint64_t hash = FNV_BASIS;
     const struct peer_id id = reply_parse_peer_id(text);
-    for (const char *at = id.text; *at; at++)
-        hash = (hash ^ (unsigned char)*at) * FNV_PRIME;
-    return hash;
+    return text_hash(id.text);
 }
 
 static bool is_own_node(const struct agent_witnesses *all, uint64_t id)
@@ -203,7 +196,7 @@ static void sum_up_outside_peers(struct agent *agent)
     bool is_frozen = are_own_peers_frozen(agent);
     all->outside_count = 0;
     for (const struct outside_peer *one = all->peers; one < all->peers + WITNESS_PEERS_MAX; one++)
-        if (is_within(one->heard_ms, WITNESS_FRESH_MS) && (one->is_by_member || !is_frozen) &&
+        if (is_recent(one->heard_ms, WITNESS_FRESH_MS) && (one->is_by_member || !is_frozen) &&
             !is_own_node(all, one->id))
             heights[all->outside_count++] = one->height;
     record_majority_height(&all->outside, heights, all->outside_count);
@@ -285,8 +278,8 @@ void witness_poll_peer_count(struct agent *agent)
         agent->guard.progress.rose_ms > all->counted_ms &&
         all->count_asked_ms - all->alone_since_ms < COUNT_MS)
         all->counted_ms = all->count_asked_ms = 0;
-    if (all->count_ticket != 0 || is_within(all->counted_ms, COUNT_MS) ||
-        is_within(all->count_asked_ms, COUNT_MS))
+    if (all->count_ticket != 0 || is_recent(all->counted_ms, COUNT_MS) ||
+        is_recent(all->count_asked_ms, COUNT_MS))
         return;
     all->count_asked_ms = zclock_mono();
     all->count_ticket = rpc_call(agent->rpc, "net_info", NULL, 0, on_peers_listed, agent);
@@ -295,7 +288,7 @@ void witness_poll_peer_count(struct agent *agent)
 int64_t witness_count_peers(const struct agent *agent)
 {
     const struct agent_witnesses *all = &agent->witnesses;
-    return is_within(all->counted_ms, COUNT_FRESH_MS) ? (int64_t)all->peer_count : -1;
+    return is_recent(all->counted_ms, COUNT_FRESH_MS) ? (int64_t)all->peer_count : -1;
 }
 
 int64_t witness_measure_alone_ms(const struct agent *agent)
