@@ -1,6 +1,7 @@
 """Tests what the removal of the package prints, with its script moved into a host's tree."""
 
 import os
+import re
 import subprocess
 from pathlib import Path
 
@@ -35,7 +36,7 @@ class Removal(Host):
         return self.run_script("prerm", "remove")
 
     def run_script(self, name, *words):
-        script = (SCRIPTS / name).read_text().replace("/etc/", "etc/").replace("/run/", "run/")
+        script = re.sub("/(etc|run|var)/", r"\1/", (SCRIPTS / name).read_text())
         return subprocess.check_output(
             ["sh", "-c", script, name, *words],
             cwd=self.root,
@@ -83,6 +84,26 @@ class Removal(Host):
         file = self.put(DROPIN, f"{kept}ConditionPathExists=!/\n")
         self.run_script("postinst", "abort-upgrade", "1")
         self.assertEqual(file.read_text(), kept)
+
+    def test_a_purge_takes_only_what_stagger_has_written(self):
+        self.put("userdel", "#!/bin/sh\n", 0o755)
+        self.put("etc/stagger/second.conf", "")
+        own = [self.root / DROPIN] + [
+            self.put(f"var/lib/{name}", "")
+            for name in ("stagger/journal", "stagger/node.log.1", "stagger-second/journal")
+        ]
+        operators = [
+            self.put(path, "mine\n")
+            for path in (
+                "var/lib/stagger/restart.sh",
+                "var/lib/stagger-copy/signing-state.json",
+                "etc/stagger/agent.conf.before-the-move",
+                "etc/systemd/system/stagger.service.d/proxy.conf",
+                "etc/polkit-1/rules.d/50-stagger-hooks.rules",
+            )
+        ]
+        self.run_script("postrm", "purge")
+        self.assertEqual([file for file in own + operators if file.exists()], operators)
 
     def test_without_a_way_back_it_says_why_and_names_no_command_of_the_program(self):
         (self.root / "etc/systemd/system/gaiad.service").unlink()
