@@ -280,6 +280,7 @@ class History:
     refuses_backups: bool = False
     has_other_rpcs: bool = False  # that can be relied on
     expected_s: float = 300  # agent.expected
+    forgiven_blocks: int = 0  # that the validator can miss before its jail; 0: any number
     has_little_room: bool = False
     has_pager: bool = False
     is_calm: bool = False  # it has only planned work, and a pager

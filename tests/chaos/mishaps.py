@@ -6,7 +6,7 @@ from .history import Event, Period
 from .host.driver_command import ScriptedDriver
 from .host.driver_process import TREE
 from .host.host import Host, wait_until
-from .host.outages import OUTAGES
+from .host.outages import OUTAGES, UPGRADE_OUTAGES
 from .machine.clock import now
 from .machine.puppets import write_puppet
 from .undo import type_rollback
@@ -35,7 +35,7 @@ async def afflict_source(host: Host, ailment: str, seconds: float) -> None:
 
 
 async def suffer_outage(host: Host, outage: str, seconds: float) -> None:
-    await OUTAGES[outage](host, seconds)
+    await (OUTAGES | UPGRADE_OUTAGES)[outage](host, seconds)
 
 
 async def lose_signer(host: Host, seconds: float) -> None:

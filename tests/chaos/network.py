@@ -197,6 +197,7 @@ class Network:
         # for which the other nodes migrate at an upgrade's height, without answering
         self.migration_s = 0.0
         self.will_skip = self.has_skipped = False  # the upgrade
+        self.outdated: set[int] = set()  # the other nodes that no one upgrades
         self.full_power = 0
         self.halts = 0
         self.on_height: Callable[[], Awaitable[None]] = lambda: asyncio.sleep(0)
@@ -391,7 +392,7 @@ class Network:
             self.recorder.note(Event.UPGRADE_SKIPPED)
         else:
             self.software = UPGRADE_NAME
-        await self.kill_nodes(tuple(self.nodes))
+        await self.kill_nodes(tuple(node for node in self.nodes if node not in self.outdated))
         if self.migration_s:
             await asyncio.sleep(self.migration_s)
         self.start_nodes()
@@ -409,6 +410,7 @@ def start_network(
     """Starts the process that makes blocks, for a story with one host."""
     shutil.copytree(TEMPLATE / "net", FOLDER, symlinks=True)
     network = Network(chain, processes, recorder, user, VALIDATORS if chain.has_sentry else 0)
+    recorder.history.forgiven_blocks = chain.count_forgiven_blocks()
     user.give_tree(FOLDER)
     network.start_chain()
     return network

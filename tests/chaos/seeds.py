@@ -5,6 +5,7 @@ import random
 from .boot_stories import BOOT_SEEDS, draw_boot_story
 from .catching_up_stories import CATCHING_UP_SEEDS, draw_catching_up_story
 from .handover.story import COPY_SEEDS, HANDOVER_SEEDS, draw_copy_story, draw_hand_over_story
+from .hidden_stories import HIDDEN_SEEDS, draw_hidden_story
 from .idle_stories import IDLE_SEEDS, draw_idle_story
 from .networks.count import COUNT_SEEDS, draw_count_story
 from .networks.leftovers import LEFTOVER_SEEDS, draw_leftover_story
@@ -99,6 +100,8 @@ def draw_any_story(seed: int) -> Story:
         return draw_recurring_story(seed)
     if seed in RELAPSE_SEEDS:
         return draw_relapse_story(seed)
+    if seed in HIDDEN_SEEDS:
+        return draw_hidden_story(seed)
     if seed in PAGED_SEEDS:
         return draw_paged_story(seed)
     if seed in OUTLOOK_SEEDS:

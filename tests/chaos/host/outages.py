@@ -8,8 +8,12 @@ from collections.abc import Iterator
 from ..history import Event, Period
 from ..machine.clock import now
 from ..machine.processes import list_children, send_signal
-from .host import Host
+from ..network import FOLDER, read_node_id
+from .host import Host, wait_until
 from .source import write_peers
+
+
+OUTDATED_NODE = 6  # the chain continues without it and this host
 
 
 @contextlib.contextmanager
@@ -43,6 +47,25 @@ async def cut_node_off(host: Host, seconds: float) -> None:
             host.recorder.note(Event.LINK_JOINED)
 
 
+async def cut_off_at_height(host: Host, seconds: float) -> None:
+    """From an upgrade's height on, the node's only peer keeps the old version, as a sentry can."""
+    network = host.network
+    if not await wait_until(lambda: network.is_upgraded, 600):
+        return
+    with record_outage(host):
+        host.recorder.note(Event.LINK_CUT)
+        network.outdated.add(OUTDATED_NODE)
+        peer = read_node_id(FOLDER / f"node/{OUTDATED_NODE}")
+        (network.own_home / "peers").write_text(f"{network.upgrade_height}\n{peer}\n")
+        try:
+            await asyncio.sleep(seconds)
+        finally:
+            write_peers(network.own_home, "all")
+            host.recorder.note(Event.LINK_JOINED)
+        await network.kill_nodes((OUTDATED_NODE,))
+        network.start_nodes()
+
+
 async def freeze_node(host: Host, seconds: float) -> None:
     """It ends early if the node is killed."""
     nodes = [] if is_in_outage(host) else host.nodes.list_running()
@@ -62,3 +85,4 @@ async def freeze_node(host: Host, seconds: float) -> None:
 
 
 OUTAGES = {"cut off": cut_node_off, "frozen": freeze_node}
+UPGRADE_OUTAGES = {"cut off at the height": cut_off_at_height}  # only for a story with an upgrade

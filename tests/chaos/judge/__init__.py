@@ -19,6 +19,7 @@ from .group import check_group_keeps
 from .handover import check_handed_whole
 from .heights import check_halts_at_height
 from .installs import check_runs_installed
+from .jail import check_paged_before_jail
 from .key import check_key_watched, check_own_is_own
 from .last_word import check_last_word_true
 from .misses import check_misses_page
@@ -73,6 +74,7 @@ INVARIANTS: dict[str, Callable[[History], Violations] | None] = {
     "checked-before-stop": check_checked_before_stop,
     "undone-on-evidence": check_undone_on_evidence,
     "misses-page": check_misses_page,
+    "paged-before-jail": check_paged_before_jail,
     "last-word-true": check_last_word_true,
     "handed-whole": check_handed_whole,
     "turn-or-proof": check_turn_or_proof,
