@@ -32,3 +32,5 @@ endforeach()
 
 stagger_script(chaos_calm sweep 1800)
 stagger_script(chaos_relapses long 1800)
+stagger_script(chaos_hidden long 1800)
+stagger_pytest(test_chaos_released_jail sweep 1800 test_released_jail.py)

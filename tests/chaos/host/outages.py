@@ -12,7 +12,6 @@ from ..network import FOLDER, read_node_id
 from .host import Host, wait_until
 from .source import write_peers
 
-
 OUTDATED_NODE = 6  # the chain continues without it and this host
 
 
