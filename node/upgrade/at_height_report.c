@@ -148,7 +148,12 @@ bool at_height_risks_jail(const struct agent *agent)
     if (!at_height_is_on_trial(agent) || !settings_watches_only(agent->settings) ||
         agent_is_follower(agent) || agent->node.halted || does_other_node_answer(agent))
         return false;
-    return measure_silence_ms(agent) >= (tolerated_ms > 0 ? tolerated_ms / 2 : UNHEARD_MS);
+    int64_t silence_ms = measure_silence_ms(agent);
+    /* If the time to jail pages a moment earlier, that is the same alert. */
+    if (agent->alarm.jail_answer == JAIL_HALF_USED &&
+        silence_ms >= agent->alarm.jail_clock.used_ms / 2)
+        return true;
+    return silence_ms >= (tolerated_ms > 0 ? tolerated_ms / 2 : UNHEARD_MS);
 }
 
 /* --- the sentence --- */
