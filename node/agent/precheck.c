@@ -137,6 +137,16 @@ static bool is_request_checked(const struct agent *agent, const struct agent_req
            !agent_names_previous_version(agent, request) && would_stop_working_node(agent);
 }
 
+/* An agent that has just started has seen no block yet, which shows no halt. */
+bool precheck_can_patch_wait(const struct agent *agent, const struct agent_request *request)
+{
+    const enum verdict_chain chain = guard_judge_chain(agent);
+    bool has_no_blocks = chain == VERDICT_CHAIN_HALTED ||
+                         (chain == VERDICT_CHAIN_UNKNOWN && guard_is_node_stalled(agent));
+    return *request->target && is_request_checked(agent, request) && !has_no_blocks &&
+           !agent_node_or_chain_is_upgrading(agent);
+}
+
 bool precheck_is_turn_forced(const struct agent *agent)
 {
     const struct requests *requests = &agent->owner.requests;
@@ -208,9 +218,7 @@ json_t *precheck_judge_request(struct agent *agent, const struct agent_request *
                             "stops it all the same",
                             finding);
     struct fault why;
-    const enum verdict_chain chain = guard_judge_chain(agent);
-    if (!request->force && is_request_checked(agent, request) && *request->target &&
-        (chain == VERDICT_CHAIN_MOVES || chain == VERDICT_CHAIN_IDLES) &&
+    if (!request->force && precheck_can_patch_wait(agent, request) &&
         !compose_check_patch(agent->settings, request->target, &why))
         return json_refusal(COMMAND_REFUSED, "compose", "%s", why.text);
     findings->holds_turn &= request->dry_run;

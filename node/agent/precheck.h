@@ -24,6 +24,10 @@ const char *precheck_get_finding(const struct agent *agent, const struct agent_r
  * missing or a moved RPC port, if the request would stop a working node; or NULL. */
 json_t *precheck_find_doubt(const struct agent *agent, const struct agent_request *request);
 
+/* Returns whether the request is a typed patch that can be refused for want of a safe way back. A
+ * rollback is not, and neither is the repair of a node or a chain that does not work. */
+bool precheck_can_patch_wait(const struct agent *agent, const struct agent_request *request);
+
 /* Repeats the checks while a request or an upgrade waits. Call it each second. */
 void precheck_poll(struct agent *agent);
 

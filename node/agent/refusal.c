@@ -4,6 +4,7 @@
 
 #include "node/agent/desk.h"
 #include "node/agent/internal.h"
+#include "node/agent/precheck.h"
 #include "node/agent/restart.h"
 #include "node/backup/backup.h"
 #include "node/base/identity.h"
@@ -11,7 +12,6 @@
 #include "node/group/group.h"
 #include "node/guard/boot_bar.h"
 #include "node/guard/guard.h"
-#include "node/guard/health.h"
 #include "node/upgrade/old_version.h"
 #include "node/upgrade/target.h"
 #include "node/upgrade/upgrade.h"
@@ -198,21 +198,13 @@ static json_t *refuse_if_boot_would_start(const struct agent *agent,
                         status_advise_on_boot_bar(agent).text);
 }
 
-/* Refuses a typed patch that would get no backup, although the settings want one. A rollback, and
- * the repair of a node or a chain that does not work, go ahead without it. */
+/* Refuses a typed patch that would get no backup, although the settings want one. */
 static json_t *refuse_patch_without_backup(const struct agent *agent,
                                            const struct agent_request *request)
 {
     struct fault why;
-    if (!agent->runtime || request->owner != REQUEST_OF_OPERATOR || request->restore ||
-        request->takes_way_back || agent_names_previous_version(agent, request) ||
-        runtime_is_installed(agent->runtime, request->target) ||
-        backup_check_reach(agent->settings, &why))
-        return NULL;
-    const enum verdict_chain chain = guard_judge_chain(agent);
-    if (health_judge_node(agent).state != HEALTH_WORKS || agent_node_or_chain_is_upgrading(agent) ||
-        runtime_health(agent->runtime) == RUNTIME_DOWN ||
-        (chain != VERDICT_CHAIN_MOVES && chain != VERDICT_CHAIN_IDLES))
+    if (!agent->runtime || runtime_is_installed(agent->runtime, request->target) ||
+        !precheck_can_patch_wait(agent, request) || backup_check_reach(agent->settings, &why))
         return NULL;
     return json_refusal(COMMAND_REFUSED, "target",
                         "nothing is installed without a backup of the data: %s. Or set "
