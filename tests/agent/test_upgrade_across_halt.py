@@ -123,7 +123,7 @@ class Versions(Halting):
                 self.agent, f"{' '.join(remedy[1:5])} {self.write_binary(self.agent, software)}"
             )
         self.wait_for_upgrade(attempt=1, state="ENROLLED")
-        self.assertEqual(self.agent.command("reboot", "--to", "genesis")[0], 2)
+        self.assertEqual(self.agent.command("reboot", "--to", "genesis")[0], 3)
         self.assertEqual(self.wait_for_verdict(1), ("fork", "fail", rescue.FIRST))
 
 

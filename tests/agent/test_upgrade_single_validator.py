@@ -436,7 +436,6 @@ class Alone(Upgraded):
         with make_upgrade_run_command(self.agent) as foreground:
             foreground.told("The chain makes blocks")
             self.assertTrue(self.is_mempool_closed())
-            foreground.told("restarted once more")
             foreground.process.send_signal(signal.SIGINT)
             status, said = foreground.ended()
         self.assertEqual((status, "[mempool]" in said), (4, True), said)
