@@ -202,6 +202,18 @@ void checklist_add_own_facts(const struct agent *a, struct checklist_facts *fact
     (void)a, (void)facts;
 }
 
+bool situation_does_chain_stand(const struct agent *a)
+{
+    (void)a;
+    return false;
+}
+
+bool at_height_is_stopped_before(const struct agent *a)
+{
+    (void)a;
+    return false;
+}
+
 void report_collect(const struct agent *a, struct upgrade_report *report)
 {
     (void)a;
