@@ -59,6 +59,7 @@ SCRIPTS = {
     "chaos_catching_up": PLAY_SEEDS + "4901-4932",
     "chaos_relapses": PLAY_SEEDS + "4701-4706,4713,4725,4750",
     "chaos_boots": PLAY_SEEDS + "5201-5206",
+    "chaos_unpause": PLAY_SEEDS + "4951-4955,4960",
     "chaos_hidden": PLAY_SEEDS + "5601-5604,5617,5620",
     "chaos_idle": PLAY_SEEDS + "3953,3955,3956,3957,3960",
     "chaos_pace": PLAY_SEEDS + "4601-4632",
