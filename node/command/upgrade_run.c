@@ -35,7 +35,7 @@ struct foreground_run {
     char digest[HEX_TEXT(HASH_SIZE)]; /* of --digest, in upper case; "": not given */
     char name[200];                   /* of the upgrade; "": none was seen */
     char last_explanation[SHOWN_MAX]; /* the latest explanation */
-    bool asked, reads_stdin;
+    bool asked, reads_stdin, has_told_of_reopening;
     bool over;        /* the upgrade has ended, or there is none */
     bool is_final;    /* the node only has to be restarted, so that it accepts transactions */
     bool needs_agent; /* the present agent has ended, and a new one does that */
@@ -289,16 +289,15 @@ static json_t *read_history_entry(const struct foreground_run *foreground)
  * name comes from the history. */
 static void print_reopening_if_new(struct foreground_run *foreground)
 {
-    static const char why[] = "In its turn the node is restarted once more, so that it accepts "
-                              "transactions again; leave this command running.";
-    if (strcmp(why, foreground->last_explanation) == 0)
+    if (foreground->has_told_of_reopening)
         return;
     json_t *entry = read_history_entry(foreground);
     if (!*foreground->name)
         text_fit(foreground->name, sizeof foreground->name, "%s", in_text(entry, "name"));
     json_decref(entry);
-    text_fit(foreground->last_explanation, sizeof foreground->last_explanation, "%s", why);
-    print_with_time("%s", why);
+    foreground->has_told_of_reopening = true;
+    print_with_time("In its turn the node is restarted once more, so that it accepts transactions "
+                    "again; leave this command running.");
 }
 
 /* Checks the upgrade's state: prints a new step, asks about the genesis, or ends the loop when the
