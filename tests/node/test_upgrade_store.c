@@ -412,6 +412,11 @@ static void give_up_works_in_first_half_of_trial(void **state)
     struct ladder_memory *m = enter_upgrade_state(LADDER_ENROLLED, 110);
     (void)attach_chain();
     m->plan.enrolment_ms = 600000;
+    loss_update_policy(&agent->upgrade->halt);
+    assert_int_equal(read_block_wait_ms(), 0); /* nothing shows that a return loses no funds */
+    json_decref(agent->upgrade->notes.all);
+    agent->upgrade->notes.all = json_pack("{s:{s:b}}", "records", "known", 1);
+    loss_update_policy(&agent->upgrade->halt);
     assert_in_range(read_block_wait_ms(), 590000, 600000);
     m->plan.enrolment_ms = 60000;
     assert_in_range(read_block_wait_ms(), 290000, 300000); /* five minutes at least */
