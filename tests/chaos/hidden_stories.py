@@ -4,10 +4,11 @@
 import random
 from typing import Any
 
+from .network import EARLY_JAIL
 from .story import HOST_DIMENSIONS, Story
 
 HIDDEN_SEEDS = range(5601, 5633)
-HIDDEN_S = 9 * 60  # three quarters of the time to jail
+HIDDEN_S = 5 * 60  # most of the time to jail
 WAYS = ("cut off", "migrates")
 SOURCES = ("one that ails", "no")  # no one upgrades the former, so it stands at the height
 
@@ -16,7 +17,7 @@ def draw_hidden_story(seed: int) -> Story:
     """Ways, sources and drivers take turns. From the seventeenth seed on, the agent restarts."""
     chance, number = random.Random(f"{seed} hidden"), seed - HIDDEN_SEEDS.start
     host = {
-        "chain": "cosmos",
+        "chain": EARLY_JAIL,
         "driver": tuple(HOST_DIMENSIONS["driver"])[number // 4 % 4],
         "others": SOURCES[number // 2 % 2],
         "link": "can fail",
@@ -38,6 +39,6 @@ def draw_hidden_story(seed: int) -> Story:
         outage = {"outage": "cut off at the height", "seconds": HIDDEN_S}
         steps.append({"do": "suffer an outage", "after": "time", "wait": 0, **outage})
     if number >= 16:
-        wait = chance.randrange(30, 300)
+        wait = chance.randrange(30, 150)
         steps.append({"do": "restart the agent", "after": "stop", "wait": wait, "seconds": 5})
     return Story(host, steps)

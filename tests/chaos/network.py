@@ -83,6 +83,8 @@ CHAINS[LATE_JAIL] = replace(CHAINS["cosmos"], options=("--signed-blocks-window",
 YOUNG, NEAR_TURN = "cosmos, too young for turns", "cosmos, just before a turn"
 CHAINS[YOUNG] = replace(CHAINS[LATE_JAIL], first_turn_height=30)
 CHAINS[NEAR_TURN] = replace(CHAINS[LATE_JAIL], first_turn_height=550)
+EARLY_JAIL = "cosmos, early jail"  # after six minutes, which is too soon for a halt's diagnosis
+CHAINS[EARLY_JAIL] = replace(CHAINS[YOUNG], options=("--signed-blocks-window", "120"))
 VOTING = "kira, with time to vote"
 VOTE_OPTIONS = ("--proposal-time", "42s", "--enactment-time", "6s")
 CHAINS[VOTING] = replace(CHAINS["kira"], options=VOTE_OPTIONS)
