@@ -183,15 +183,12 @@ static json_t *refuse_if_migrating(const struct agent *agent, const struct agent
 }
 
 /* Returns a JSON refusal if a maintenance would stop the node until `unpause`, and a boot would
- * start it again. A node that is down, a halted chain and a failed upgrade cannot wait for that. */
+ * start it again. The repair of a failed upgrade cannot wait for `setup`. */
 static json_t *refuse_if_boot_would_start(const struct agent *agent,
                                           const struct agent_request *request)
 {
-    bool stops = request->question == ASK_PAUSE && !request->until_boot &&
-                 (request->stop || boot_bar_is_stop_implied(agent));
-    if (!stops || !boot_bar_is_unheeded(agent) || !guard_is_node_seen_running(agent) ||
-        agent->node.halted || guard_judge_chain(agent) == VERDICT_CHAIN_HALTED ||
-        target_has_upgrade_failed(agent))
+    if (request->question != ASK_PAUSE || request->until_boot ||
+        !boot_bar_forbids_pause(agent, request->stop) || target_has_upgrade_failed(agent))
         return NULL;
     return json_refusal(COMMAND_REFUSED, "boot-starts-node",
                         "a boot would start the node during the maintenance: %s",

@@ -30,7 +30,9 @@ static bool is_supervised_by(const struct agent *agent, enum runtime_keeper kind
 
 /* --- when the bar is up --- */
 
-bool boot_bar_is_stop_implied(const struct agent *agent)
+/* Returns whether any maintenance stops the node. On a chain with a pause, only `pause --stop` and
+ * a group make the agent do that. */
+static bool is_stop_implied(const struct agent *agent)
 {
     return settings_watches_only(agent->settings) || agent_is_follower(agent) || agent->group;
 }
@@ -43,7 +45,7 @@ static bool is_stopped_until_unpause(const struct agent *agent)
     bool is_in_maintenance = turn ? coord_in_maintenance(turn) : agent->turn.kept.is_in_maintenance;
     bool is_lent = agent->owner.is_lent && !(turn && turn->step == STEP_STOP);
     bool awaits_turn = agent->node.lapsed_ms != 0;
-    return is_in_maintenance && (boot_bar_is_stop_implied(agent) || agent->turn.kept.stops_node) &&
+    return is_in_maintenance && (is_stop_implied(agent) || agent->turn.kept.stops_node) &&
            !awaits_turn && !*agent->turn.until_boot && !is_lent;
 }
 
@@ -219,6 +221,13 @@ bool boot_bar_is_unheeded(const struct agent *agent)
                       boot_bar_has_dropin(agent->settings);
     return !has_dropin &&
            !boot_bar_is_file_of(runtime_get_bar_file(agent->runtime), agent_dir(agent));
+}
+
+bool boot_bar_forbids_pause(const struct agent *agent, bool has_stop)
+{
+    return (has_stop || is_stop_implied(agent)) && boot_bar_is_unheeded(agent) &&
+           guard_is_node_seen_running(agent) && !agent->node.halted &&
+           guard_judge_chain(agent) != VERDICT_CHAIN_HALTED;
 }
 
 bool boot_bar_is_up(const struct agent *agent)

@@ -25,9 +25,9 @@ bool boot_bar_update(struct agent *agent);
 /* Lifts the bar for a start that has passed the gate. */
 void boot_bar_lift(struct agent *agent);
 
-/* Returns whether a maintenance would stop the node. On a chain with a pause, only `pause --stop`
- * and a group make the agent do that. */
-bool boot_bar_is_stop_implied(const struct agent *agent);
+/* Returns whether a maintenance has to wait for `setup`: it would stop a running node that a boot
+ * starts again. `has_stop` is the option --stop. On a halted chain nothing waits. */
+bool boot_bar_forbids_pause(const struct agent *agent, bool has_stop);
 /* Returns whether the node has a unit that would start although the bar is up. */
 bool boot_bar_is_unheeded(const struct agent *agent);
 bool boot_bar_is_up(const struct agent *agent);

@@ -41,6 +41,7 @@ def list_halt_steps() -> Steps:
 def draw_boot_story(seed: int) -> Story:
     occasion, driver = divmod(seed - BOOT_SEEDS.start, 2)
     host = {"chain": "cosmos", "driver": ("systemd", "docker")[driver]}
+    host |= {"container": "always restarts"} if driver else {}
     if occasion == 0:
         return Story(host, list_maintenance_steps())
     if occasion == 1:

@@ -129,6 +129,12 @@ if(NOT CMAKE_INTERPROCEDURAL_OPTIMIZATION) # the clock is set forward by wrappin
     endforeach()
     # Its stand-ins win over the library's functions, even if their file is linked for another one.
     target_link_options(test_agent_store PRIVATE -Wl,--allow-multiple-definition)
+    stagger_test(test_boot_bar SOURCES test_boot_bar.c LIBS stagger_node)
+    foreach(name IN ITEMS guard_has_previous_version guard_is_node_seen_running guard_judge_chain guard_signs_elsewhere
+            keeper_forget keeper_get_facts keeper_look keeper_set_policy runtime_get_bar_file runtime_is_starting
+            runtime_waits_at_gate zclock_mono)
+        target_link_options(test_boot_bar PRIVATE "-Wl,--wrap=${name}")
+    endforeach()
     stagger_test(test_agreed_agent SOURCES test_agreed_agent.c LIBS stagger_node)
     foreach(name IN ITEMS keeper_get_facts node_height_estimate_head rpc_call runtime_can_switch runtime_falls runtime_has_exited
             runtime_health runtime_installed runtime_pid runtime_sees_node runtime_traits runtime_version zclock_mono)

@@ -74,6 +74,7 @@ foreach(patch IN ITEMS good panics drops_peer)
     stagger_script(real_group_order_${patch} real 4200 ${with_peers})
 endforeach()
 stagger_script(real_containers real 1800 ${with_peers}) # needs root and docker.io
+stagger_script(real_boots real 1800 ${with_peers}) # needs root, docker.io and mmdebstrap
 stagger_script(real_compose real 1200 ${with_peers}) # needs root, docker.io and Compose 2
 stagger_script(real_compose_hook real 1200 ${with_peers}) # needs root, docker.io and Compose 2
 stagger_script(real_rollback real 2400 ${with_peers}) # needs root and docker.io

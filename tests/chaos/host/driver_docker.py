@@ -139,6 +139,8 @@ class Container:
 
 
 class DockerDriver(Driver):
+    policy = "unless-stopped"  # as DOCKER.md advises
+
     async def install(self, first: Version) -> str:
         self.images: list[str] = []
         self.tags: dict[str, str] = {}  # further names of images
@@ -206,7 +208,7 @@ class DockerDriver(Driver):
             "NetworkMode": "host",
             "AutoRemove": False,
             "Binds": ["/srv:/srv"],
-            "RestartPolicy": {"Name": "always"},
+            "RestartPolicy": {"Name": self.policy},
         }
         self.containers.append(Container(self, NAME, {"Image": target, "HostConfig": host_config}))
 
@@ -399,3 +401,7 @@ class DockerDriver(Driver):
             self.recorder.log("docker", f"refuses '{action}' at {now():.1f}")
             return 409, {"message": f"cannot {action} the container {container.name}"}
         return 204, b""
+
+
+class AlwaysDockerDriver(DockerDriver):
+    policy = "always"

@@ -54,7 +54,7 @@ from .disks import (
 )
 from .driver_command import VERSIONS, CommandDriver
 from .driver_cosmovisor import CosmovisorDriver
-from .driver_docker import DockerDriver, make_id
+from .driver_docker import AlwaysDockerDriver, DockerDriver, make_id
 from .driver_process import TREE, ProcessDriver
 from .driver_systemd import SystemdDriver
 from .dry_runs import has_dry_run, run_dry, try_before
@@ -160,6 +160,8 @@ class Host:
         return Nodes(self.disks, self.network, self.clock, self.processes, self.recorder)
 
     def create_driver(self) -> Driver:
+        if (self.drawn["driver"], self.drawn["container"]) == ("docker", "always restarts"):
+            return AlwaysDockerDriver(self.nodes, self.puppets, self.recorder)
         has_cosmovisor = (self.drawn["driver"], self.drawn["container"]) == ("docker", "cosmovisor")
         return (CosmovisorDriver if has_cosmovisor else DRIVERS[self.drawn["driver"]])(
             self.nodes, self.puppets, self.recorder
