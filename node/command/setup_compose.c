@@ -5,8 +5,6 @@
 
 #include "node/base/shell.h"
 #include "node/command/setup.h"
-#include "node/docker/compose_file.h"
-#include "node/docker/query.h"
 #include "node/driver/compose_risk.h"
 #include "node/setup/install.h"
 #include "proto/base/shown.h"
@@ -45,18 +43,6 @@ static bool can_keep_override(const struct setup *setup, const char *folder)
                setup->user.uid == 0 && setup->user_is_missing ? &nobody : &setup->user, X_OK);
 }
 
-/* Returns whether Compose's files are known to have the image that runs. An earlier patch can have
- * left them behind. */
-static bool do_files_have_image(const struct setup *setup, const char *socket,
-                                const json_t *container)
-{
-    struct compose_file file;
-    if (setup->host.root_fd >= 0 || !compose_file_find(container, &file))
-        return false;
-    compose_file_read(socket, container, &file);
-    return strcmp(file.written, file.running) == 0;
-}
-
 static bool create_override(struct setup *setup, const char *path, const char *text,
                             struct fault *fault)
 {
@@ -75,14 +61,13 @@ bool setup_keep_compose_image(struct setup *setup, bool writes, struct fault *fa
 {
     const char *name = settings_text(setup->after, SETTING_DOCKER_CONTAINER);
     const struct conf_owner owner = {setup->user.uid, setup->user.gid, 0644, 0};
-    char socket[HOST_PATH_MAX], folder[HOST_PATH_MAX], text[COMPOSE_OVERRIDE_TEXT_MAX];
+    char socket[HOST_PATH_MAX], folder[HOST_PATH_MAX];
     if (!setup->node || !*setup->node->service || !name ||
         runtime_driver(setup->after)->keeper != KEEPER_CONTAINER)
         return true;
     host_resolve_path(&setup->host, settings_text(setup->after, SETTING_DOCKER_SOCKET), socket);
-    json_auto_t *container = docker_query_container(socket, name);
-    const struct compose_override found = compose_override_find(container, setup->host.root);
-    if (found.state == COMPOSE_OVERRIDE_OURS) {
+    const struct compose_draft found = compose_draft_override(socket, name, setup->host.root);
+    if (found.exists) {
         if (writes && !install_user_has_access(&setup->host, found.path, &setup->user, W_OK) &&
             install_set_rights(&setup->host, found.path, &owner))
             setup_add_line(setup->changes, "%s: belongs to %s", found.path, setup->user.name);
@@ -91,7 +76,7 @@ bool setup_keep_compose_image(struct setup *setup, bool writes, struct fault *fa
     if (compose_does_hook_write_image(setup->after))
         return true;
     host_split_path(found.path, folder);
-    if (found.state == COMPOSE_OVERRIDE_UNREAD || !can_keep_override(setup, folder)) {
+    if (!*found.text || !can_keep_override(setup, folder)) {
         note_hook(setup, name);
         return true;
     }
@@ -99,6 +84,5 @@ bool setup_keep_compose_image(struct setup *setup, bool writes, struct fault *fa
         setup_add_line(setup->notes, "%s: would be written", found.path);
         return true;
     }
-    compose_override_format(container, !do_files_have_image(setup, socket, container), text);
-    return create_override(setup, found.path, text, fault);
+    return create_override(setup, found.path, found.text, fault);
 }

@@ -170,6 +170,22 @@ bool compose_has_image_hook(const struct settings *settings)
     return is_found;
 }
 
+struct compose_draft compose_draft_override(const char *socket, const char *name, const char *root)
+{
+    struct compose_file file = {.written = ""};
+    json_auto_t *container = docker_query_container(socket, name);
+    const struct compose_override found = compose_override_find(container, root);
+    struct compose_draft draft = {.exists = found.state == COMPOSE_OVERRIDE_OURS};
+    memcpy(draft.path, found.path, sizeof draft.path);
+    if (found.state != COMPOSE_OVERRIDE_MISSING)
+        return draft;
+    if (!*root && compose_file_find(container, &file))
+        compose_file_read(socket, container, &file);
+    bool has_image = *file.written && strcmp(file.written, file.running) == 0;
+    compose_override_format(container, !has_image, draft.text);
+    return draft;
+}
+
 bool compose_check_patch(const struct settings *settings, const char *image, struct fault *why)
 {
     RIGHTS_AS(0);

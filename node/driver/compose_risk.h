@@ -2,6 +2,7 @@
 #ifndef STAGGER_NODE_DRIVER_COMPOSE_RISK_H
 #define STAGGER_NODE_DRIVER_COMPOSE_RISK_H
 
+#include "node/docker/compose_override.h"
 #include "node/settings/settings.h"
 
 enum compose_risk {
@@ -25,5 +26,16 @@ bool compose_does_hook_write_image(const struct settings *settings);
 /* Returns whether `post_start` writes the image into a project's .env among its arguments, like the
  * guide's hook. It asks neither Compose nor the Engine. */
 bool compose_has_image_hook(const struct settings *settings);
+
+/* What `setup` needs to know of a project's override file. */
+struct compose_draft {
+    bool exists; /* and `setup` has written it */
+    char path[PATH_MAX];
+    char text[COMPOSE_OVERRIDE_TEXT_MAX]; /* to create it with; "": none is to be created */
+};
+
+/* Drafts the override file for this container. It overrules nothing yet if Compose's files are
+ * known to have the image that runs. `root` is that of a tree of files, or "". */
+struct compose_draft compose_draft_override(const char *socket, const char *name, const char *root);
 
 #endif
