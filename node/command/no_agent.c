@@ -10,6 +10,7 @@
 #include <systemd/sd-bus.h>
 #include <unistd.h>
 
+#include "node/base/stderr.h"
 #include "node/driver/remedy.h"
 #include "node/base/rights.h"
 #include "node/setup/dropin.h"
@@ -282,6 +283,8 @@ void no_agent_explain_error(const struct settings *settings, const char *command
     if (*left.text && strlen(fault->text) + strlen(left.text) + 3 < sizeof fault->text)
         snprintf(fault->text + strlen(fault->text), sizeof fault->text - strlen(fault->text),
                  "; %.380s", left.text);
+    else if (*left.text) /* long paths leave no room for it */
+        stderr_say(command, "note: %s", left.text);
 }
 
 void no_agent_explain_age(const struct settings *settings, struct fault *fault)

@@ -164,7 +164,7 @@ def check_lift_without_agent(host: BootingHost) -> None:
     host.type(*PAUSE)
     command = host.read_status()["runtime"]["lift_boot_bar"]
     host.stop_agent()
-    assert find_advised_command(host.ask("status").stderr) == command
+    assert f"`{command}`" in host.ask("status").stderr
     host.run("sh", "-ec", command)
     assert host.is_node_started()
     host.resume_agent()

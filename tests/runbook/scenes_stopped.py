@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 import re
+from pathlib import Path
 
 from tests.runbook.world import Acts, World, scene
+from tests.support.agent_case import Agent
 from tests.support.strays import (
+    NodeUnit,
     OldUnit,
     begin_maintenance,
     start_stray_node,
@@ -57,3 +60,44 @@ def old_unit_retries(world: World) -> None:
     """The unit that ran the node before the agent has been started from habit."""
     world.devnet()
     world.ready(0, world.in_its_hands(systemd__bus=OldUnit(world).bus_address))
+
+
+def find_bar_file(agent: Agent) -> Path:
+    return Path(agent.dir, "stays-down")
+
+
+@scene(
+    "check_boot_bar",
+    "a boot would start the node",
+    chains=("cosmos",),
+    in_real_time=True,
+)
+def unit_lacks_boot_condition(world: World) -> Acts:
+    """The agent is updated in a maintenance that an earlier release has begun."""
+    world.devnet()
+    unit = NodeUnit(world)
+    agent = world.agent(0, unit.settings)
+    unit.condition = str(find_bar_file(agent))
+    begin_maintenance(world.ready())
+    unit.condition = ""
+    world.change()
+
+    def add_line_and_return() -> None:
+        unit.condition = str(find_bar_file(agent))
+        agent.asked(lambda: agent.command("unpause")[0] == 0, "the unpause")
+
+    return {"add the line": add_line_and_return}
+
+
+@scene(
+    "check_boot_bar",
+    "boot_bar_get_trouble",
+    "keeps the node from starting, and cannot be removed",
+    chains=("cosmos",),
+    in_real_time=True,
+)
+def boot_bar_cannot_be_lifted(world: World) -> Acts:
+    world.devnet()
+    bar = find_bar_file(world.ready(0, NodeUnit(world).settings))
+    bar.mkdir()
+    return {"cannot be removed": bar.rmdir}

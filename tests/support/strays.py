@@ -78,3 +78,37 @@ class OldUnit:
         assert call.member == "ListUnitsByPatterns", call
         unit = ("old.service", "", "loaded", "activating", "auto-restart", "", "/old", 0, "", "/")
         return "a(ssssssouso)", [[] if self.stopped.exists() else [unit]]
+
+
+class NodeUnit:
+    """A systemd whose node.service is node 0. `condition` is the file that bars its start."""
+
+    def __init__(self, world: World) -> None:
+        self.net, self.is_active, self.condition = world.net, True, ""
+        socket = world.net.home / "bus"
+        self.settings = {
+            "runtime.driver": "systemd",
+            "systemd.unit": "node",
+            "systemd.bus": f"unix:path={socket}",
+        }
+        loop = asyncio.new_event_loop()
+        loop.run_until_complete(Bus(self.answer_call).listen(str(socket)))
+        threading.Thread(target=loop.run_forever, daemon=True).start()
+
+    def answer_call(self, call: Call) -> tuple[str, Sequence[Any]]:
+        if call.member in ("StartUnit", "StopUnit"):
+            self.is_active = call.member == "StartUnit"
+            self.net.node("start" if self.is_active else "stop", 0)
+        if call.member in ("LoadUnit", "StartUnit", "StopUnit"):
+            return "o", ["/node"]
+        if call.member == "GetUnitProcesses":
+            return "a(sus)", [[]]
+        if call.member != "GetAll":
+            return "", ()
+        condition = ("ConditionPathExists", False, True, self.condition, 0)
+        properties = {
+            "LoadState": ("s", "loaded"),
+            "ActiveState": ("s", "active" if self.is_active else "inactive"),
+            "Conditions": ("a(sbbsi)", [condition] if self.condition else []),
+        }
+        return "a{sv}", [properties.items()]
