@@ -136,6 +136,28 @@ class Kira(outlook.Network):
         self.assertIn("only if every agent is running", views.get_row("fallback")["reason"])
         self.assertIn("only if all of them are running", self.agent.status()["upgrade"]["text"])
 
+    def test_an_agent_behind_sentries_that_hangs_on_one_seed(self) -> None:
+        config = self.home / "config/config.toml"
+        config.write_text(config.read_text().replace("[p2p]\n", "[p2p]\npex = false\n"))
+        seeds = [agent.command("gossip-key")[1].split()[0] for agent in self.agents[1:3]]
+        for agent in self.agents:
+            agent.write(gossip__seeds=",".join(seeds))
+        self.agent.write(gossip__advertise=None, gossip__listen=None)
+        self.start_agents()
+        self.schedule("--name", "next", "--new-chain-id", "alone-2", ahead_s=900)
+
+        def find_fallback(status, warns):
+            return [
+                row
+                for row in (status["checklist"] or {}).get("rows", [])
+                if row["name"] == "fallback" and ("gossip.seeds" in str(row["details"])) == warns
+            ]
+
+        self.wait_for(lambda status: find_fallback(status, False))
+        self.agents[1].stop()
+        row = self.wait_for(lambda status: find_fallback(status, True))[0]
+        self.assertEqual(row["level"], "task")
+
     def test_what_is_over_is_not_shown(self) -> None:
         self.start_agents()
         patch = self.write_binary(self.agent, GOOD)
