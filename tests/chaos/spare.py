@@ -14,7 +14,6 @@ from pathlib import Path
 
 from .history import FOREVER, Event, Period
 from .host.host import Host, wait_until
-from .host.node import NODE_SETTINGS
 from .host.outages import OUTAGES
 from .host.source import copy_home, write_peers
 from .machine.clock import now
@@ -25,7 +24,6 @@ HOME = Path("/run/spare")
 NUMBER = 30
 NOTICE_S = 30  # until the operator has seen an outage
 AWAY_S = 120
-SIGNS_S = 100  # more than ten blocks
 
 
 def prepare_home(host: Host) -> None:
@@ -108,27 +106,6 @@ async def let_spare_sign(host: Host, cause: str, seconds: float, restarts: bool)
         await asyncio.sleep(AWAY_S)
         if not is_taken_back(host, began_at):
             await sign_for(host, seconds)
-
-
-async def unpause_next_to_spare(host: Host, has_spare: bool, seconds: float) -> None:
-    """The operator ends a maintenance, and may have forgotten that his spare runs. After so many
-    seconds he stops it, and insists."""
-    settings = NODE_SETTINGS.read_text()
-    if not await take_node_down(host, "maintenance"):
-        return
-    prepare_home(host)
-    write_peers(HOME, "all")
-    with start_spare(host) if has_spare else contextlib.nullcontext():
-        await asyncio.sleep(SIGNS_S)
-        began_at = now()
-        await host.type("stagger unpause")
-        await asyncio.sleep(seconds)
-    if has_spare:
-        host.history.unpauses_next_to_spare.append(Period(began_at, now()))
-        await host.type("stagger unpause --force")
-    await asyncio.sleep(seconds)
-    if NODE_SETTINGS.read_text() != settings:
-        host.history.checks_left_behind.append(now())
 
 
 async def fail_over(host: Host, outage: str, seconds: float, overlap_s: float) -> None:

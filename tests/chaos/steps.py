@@ -37,8 +37,9 @@ from .machine.processes import Output
 from .moments import kill_agent_at
 from .network import UPGRADE_NAME, VOTING
 from .skip import follow_skip
-from .spare import fail_over, let_spare_sign, unpause_next_to_spare
+from .spare import fail_over, let_spare_sign
 from .undo import TASKS, compare_dry_runs, roll_back, type_rollback
+from .unpause_steps import unpause_next_to_spare
 from .votes import withdraw_plan
 
 Drawn = dict[str, Any]
