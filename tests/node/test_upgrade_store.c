@@ -556,7 +556,9 @@ static void mempool_is_closed_during_trial(void **state)
     assert_int_equal(mkdir(folder, 0700), 0);
     snprintf(agent->upgrade->halt.home, sizeof agent->upgrade->halt.home, "%s", home);
     write_mempool_size(home, "5000");
-    expect_mempool_closed_until(home, 0, 0, "taken by this node"); /* two of three make no blocks */
+    expect_mempool_closed_until(/* although two of three make no blocks */
+                                home, 0, 161,
+                                "refused until block 161, but perhaps not by the 2 of 3 validators without an agent");
     set_voters(4);
     expect_mempool_closed_until(
         home, 0, 161,
