@@ -74,7 +74,7 @@ stagger_pytest(test_help command 600 test_help.py)
 # --- what was released, where $STAGGER_SHARED has it ---
 
 stagger_pytest(test_released command 300 test_released.py EXCEPT GoingOn Situations Consumer)
-stagger_pytest(released_situations long 1800 test_released.py ONLY Situations)
+stagger_pytest(released_situations long 1800 test_released.py ONLY Situations PROPERTIES ${network})
 stagger_pytest(released_goes_on long 900 test_released.py ONLY GoingOn Consumer PROPERTIES ${devnet_ports})
 stagger_pytest(test_check run 900 test_check.py)
 stagger_pytest(test_check_files command 300 test_check_files.py)

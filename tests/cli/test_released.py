@@ -239,12 +239,27 @@ class Situations(Case):
     """Agents continue from what each release has stored in a trial, a halt, a restore and so on.
     The script that comes with the data judges that, in namespaces of its own."""
 
+    def copy_without_key_mark(self, release):
+        """Returns a copy of the release's data without the file `signs-elsewhere`. The script would
+        remove that file, which releases no key. Without it, the script types `unpause`."""
+        copy = self.folder / release.name
+        copy.mkdir()
+        with (
+            tarfile.open(release / "stored.tar.gz") as stored,
+            tarfile.open(copy / "stored.tar.gz", "w:gz", compresslevel=1) as kept,
+        ):
+            for member in stored:
+                if not member.name.endswith("/signs-elsewhere"):
+                    kept.addfile(member, stored.extractfile(member) if member.isfile() else None)
+        return copy
+
     @unittest.skipIf(os.geteuid(), "only root can make the namespaces")
     def test_each_goes_on(self):
         for release in RELEASES:
             top = release.parents[1]
             with self.subTest(release=release.parent.name):
-                words = ["python3", "-B", top / "opens.py", STAGGER, release.parent]
+                data = self.copy_without_key_mark(release.parent)
+                words = ["python3", "-B", top / "opens.py", STAGGER, data]
                 done = run_command(top / "compare/ns", *words)
                 self.assertEqual(done.returncode, 0, done.stdout)
 
