@@ -10,6 +10,7 @@
 #include "proto/base/input.h"
 #include "proto/base/utc.h"
 #include "proto/base/stranger.h"
+#include "proto/base/utf8.h"
 
 #define PATH_MAX_SIZE 160
 #define SHOWN_MAX 40 /* characters of a wrong value that are repeated in the fault */
@@ -185,12 +186,7 @@ bool field_text(const struct field *object, const char *name, char *text, size_t
 /* How much of UTF-8 text fits, without half a character at its end. */
 static size_t whole_characters(const char *text, size_t length, size_t room)
 {
-    if (length < room)
-        return length;
-    length = room - 1;
-    while (length > 0 && ((unsigned char)text[length] & 0xc0) == 0x80)
-        length--;
-    return length;
+    return length < room ? length : utf8_find_character_start(text, room - 1);
 }
 
 bool field_text_cut(const struct field *object, const char *name, char *text, size_t room)

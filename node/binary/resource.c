@@ -13,6 +13,7 @@
 /* --- the use of each resource --- */
 #include "node/base/name_text.h"
 #include "node/base/shell.h"
+#include "proto/base/word.h"
 
 static const char *const uses[] = {
     [RESOURCE_PROGRAM] = "program", [RESOURCE_SERVICE] = "service", [RESOURCE_IGNORED] = "ignored"};
@@ -153,11 +154,6 @@ bool resource_check_install_methods(const struct settings *settings, struct faul
 
 /* --- the form of a URL --- */
 
-static bool has_prefix(const char *text, const char *with)
-{
-    return strncasecmp(text, with, strlen(with)) == 0;
-}
-
 /* Returns whether the URL is that of a git repository, as "https://github.com/KiraCore/sekai"
  * is. */
 static bool is_repository(const char *url)
@@ -165,15 +161,16 @@ static bool is_repository(const char *url)
     static const char *const hosts[] = {"https://github.com/", "https://gitlab.com/",
                                         "https://codeberg.org/", "https://bitbucket.org/"};
     for (size_t i = 0; i < sizeof hosts / sizeof *hosts; i++) {
-        if (!has_prefix(url, hosts[i]))
+        if (!word_has_prefix(url, hosts[i]))
             continue;
         const char *path = url + strlen(hosts[i]);
         size_t owner = strcspn(path, "/"), name = path[owner] ? strcspn(path + owner + 1, "/") : 0;
         return name > 0 && strlen(path) <= owner + 1 + name + 1;
     }
     const char *ending = strrchr(url, '.');
-    return (ending && strcasecmp(ending, ".git") == 0) || has_prefix(url, "git@") ||
-           has_prefix(url, "git:") || has_prefix(url, "github.com/") || has_prefix(url, "ssh://");
+    return (ending && strcasecmp(ending, ".git") == 0) || word_has_prefix(url, "git@") ||
+           word_has_prefix(url, "git:") || word_has_prefix(url, "github.com/") ||
+           word_has_prefix(url, "ssh://");
 }
 
 enum resource_form resource_classify_url(const char *url)
@@ -199,7 +196,7 @@ static bool choose_checksum(const struct query_resource *from, const struct sett
     const char *const words[] = {sources ? from->version : "", from->checksum, own ? own : ""};
     for (size_t i = 0; i < sizeof words / sizeof *words; i++)
         if (normalize_checksum(words[i], found->checksum) &&
-            (!sources || has_prefix(found->checksum, "sha1:")))
+            (!sources || word_has_prefix(found->checksum, "sha1:")))
             return true;
     found->checksum[0] = '\0';
     if (is_checksum_waived(own))
@@ -248,7 +245,7 @@ static bool pin_image_digest(const struct query_resource *from, const struct set
 static bool can_build_sources(const struct settings *settings, bool uses_images)
 {
     const char *build = settings_text(settings, SETTING_UPGRADE_BUILD);
-    return build && (!uses_images || has_prefix(build, RESOURCE_DOCKER_BUILD));
+    return build && (!uses_images || word_has_prefix(build, RESOURCE_DOCKER_BUILD));
 }
 
 /* Fills `found` from the plan's resource, and returns whether it suits the driver and can be
@@ -345,8 +342,8 @@ static void format_service_image(const struct query_resource *from, char image[S
     static const char legal[] =
         "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_./:@";
     char checksum[RESOURCE_CHECKSUM_MAX];
-    bool digest = normalize_checksum(from->checksum, checksum) && has_prefix(checksum, "sha256:") &&
-                  !strchr(from->url, '@');
+    bool digest = normalize_checksum(from->checksum, checksum) &&
+                  word_has_prefix(checksum, "sha256:") && !strchr(from->url, '@');
     *image = '\0';
     if (resource_classify_url(from->url) == RESOURCE_IMAGE && strlen(from->url) <= 180 &&
         from->url[strspn(from->url, legal)] == '\0')
@@ -368,7 +365,7 @@ static void choose_service_commit(const struct query_resource *from,
     service->commit[0] = '\0';
     for (size_t i = 0; sources && i < sizeof words / sizeof *words; i++)
         if (!*service->commit && normalize_checksum(words[i], checksum) &&
-            has_prefix(checksum, "sha1:")) {
+            word_has_prefix(checksum, "sha1:")) {
             snprintf(service->commit, sizeof service->commit, "%.79s", checksum);
             service->built = true;
         }

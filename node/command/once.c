@@ -11,6 +11,7 @@
 #include "node/notify/brief.h"
 #include "proto/base/shown.h"
 #include "proto/base/text.h"
+#include "proto/base/word.h"
 
 #define WORDS_MIN 3         /* fewer only introduce what follows, as "its last line" does */
 #define JOINT 2             /* bytes of ": ", "; " and ". " */
@@ -34,15 +35,10 @@ static void append_text(char *text, size_t size, const char *more)
     append_span(text, size, (struct span){more, strlen(more)});
 }
 
-static bool has_prefix(const char *text, const char *prefix)
-{
-    return strncasecmp(text, prefix, strlen(prefix)) == 0;
-}
-
 /* Returns whether the text begins with one of the openings, whose list ends with NULL. */
 static bool has_opening(const char *text, const char *const *openings)
 {
-    while (*openings && !has_prefix(text, *openings))
+    while (*openings && !word_has_prefix(text, *openings))
         openings++;
     return *openings != NULL;
 }
@@ -102,7 +98,7 @@ static size_t measure_time_stamp(struct span span, const char *at)
 {
     size_t length = strcspn(at, " "), before = strcspn(at, ":");
     bool is_line = (size_t)(at - span.text) >= strlen(LAST_LINE) &&
-                   has_prefix(at - strlen(LAST_LINE), LAST_LINE);
+                   word_has_prefix(at - strlen(LAST_LINE), LAST_LINE);
     return is_line && before < length && isdigit((unsigned char)at[before + 1]) ? length : 0;
 }
 
@@ -288,7 +284,7 @@ static void write_news(struct once *once, struct span clause, bool is_first,
 /* Returns the first word of a command, or the one or two words after "stagger". */
 static struct span name_command(const char *command)
 {
-    const char *name = command + (has_prefix(command, "stagger ") ? strlen("stagger ") : 0);
+    const char *name = command + (word_has_prefix(command, "stagger ") ? strlen("stagger ") : 0);
     size_t length = strcspn(name, " `");
     if (name != command && name[length] == ' ' && islower((unsigned char)name[length + 1]))
         length += 1 + strcspn(name + length + 1, " `");
@@ -415,7 +411,7 @@ static void print_clause(struct once *once, const char **label, struct span clau
                          bool is_quoted)
 {
     char news[ONCE_LINE_MAX];
-    if (has_prefix(clause.text, DETAILS))
+    if (word_has_prefix(clause.text, DETAILS))
         clause = (struct span){clause.text + strlen(DETAILS), clause.length - strlen(DETAILS)};
     write_news(once, clause, is_first, news);
     if (!has_content(once, news))
@@ -471,7 +467,7 @@ static void print_advice(struct once *once, const char *text)
         int left = (int)clause.length - (int)strlen(quoted);
         bool is_subject =
             remedy == text && (left == 0 || (text[strlen(quoted)] == ' ' &&
-                                             !has_prefix(text + strlen(quoted), " or ")));
+                                             !word_has_prefix(text + strlen(quoted), " or ")));
         if (!is_subject)
             print_clause(once, &label, clause, false, false);
         if (!remedy || remedy >= text + clause.length)
@@ -510,7 +506,7 @@ static const char *find_advice(const char *text)
 void once_print_problem(struct once *once, const char *text)
 {
     char front[ONCE_LINE_MAX], cause[ONCE_LINE_MAX] = "";
-    const char *details = has_prefix(text, DETAILS) ? text : strstr(text, ". " DETAILS);
+    const char *details = word_has_prefix(text, DETAILS) ? text : strstr(text, ". " DETAILS);
     text_fit(front, sizeof front, "%.*s", details ? (int)(details - text) : (int)strlen(text),
              text);
     if (details)

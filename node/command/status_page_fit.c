@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "node/command/status_page.h"
+#include "proto/base/utf8.h"
 
 #define LABEL_COLUMNS 11
 #define ROWS_MAX 3    /* terminal rows that a line can take */
@@ -19,7 +20,7 @@ static int find_line_end(const char *text, int room, int skipped)
         end--;
     if (text[end] != ' ')
         end = room;
-    while (end > 1 && ((unsigned char)text[end] & 0xC0) == 0x80)
+    while (end > 1 && utf8_is_continuation(text[end]))
         end--;
     return end;
 }

@@ -19,6 +19,7 @@
 #include "proto/base/input.h"
 #include "node/home/cosmovisor.h"
 #include "node/home/upgrade_info.h"
+#include "proto/base/text.h"
 
 #define SKIP "--unsafe-skip-upgrades"
 
@@ -163,8 +164,8 @@ bool halt_settings_have_stopped_node(const struct settings *settings, uint64_t s
 /* Returns the offset of the file's first line: a mark of UTF-8 has to stay before it. */
 static size_t skip_encoding_mark(const struct config_file *file)
 {
-    static const char mark[] = "\xef\xbb\xbf";
-    return strncmp(file->text, mark, strlen(mark)) == 0 ? strlen(mark) : 0;
+    size_t mark;
+    return text_mark(file->text, strlen(file->text), &mark) == TEXT_UTF8 ? mark : 0;
 }
 
 /* Finds the value of halt-height, with its quotes, as a range of the file's text. The node reads it

@@ -7,25 +7,21 @@
 #include "node/keys/hd.h"
 #include "node/keys/mnemonic.h"
 #include "proto/base/encoding.h"
+#include "proto/base/text.h"
 
 #define ARMOUR "-----BEGIN"
-
-static bool begins(const char *text, const char *with)
-{
-    return strncmp(text, with, strlen(with)) == 0;
-}
 
 /* What people have at hand that looks like a key. */
 static bool foreign_refuse(const char *text, struct fault *fault)
 {
     if (!*text)
         return fault_set(fault, "the key: is empty; expected a mnemonic or 64 hex digits");
-    if (begins(text, ARMOUR))
+    if (text_starts_with(text, ARMOUR))
         return fault_set(
             fault,
             "the key: is an armoured export in an encrypted format; export it with `sekaid keys "
             "export NAME --unarmored-hex --unsafe` (on DCL with dcld) and import what that prints");
-    if (begins(text, "{"))
+    if (text_starts_with(text, "{"))
         return fault_set(fault,
                          "the key: is JSON; expected a mnemonic or 64 hex digits of an account key "
                          "(a node's priv_validator_key.json holds a different kind of key)");
@@ -35,7 +31,7 @@ static bool foreign_refuse(const char *text, struct fault *fault)
 static bool raw_read(const char *text, struct secret_key *key, struct fault *fault)
 {
     uint8_t public_key[ACCOUNT_PUBLIC_SIZE];
-    bool marked = begins(text, "0x") || begins(text, "0X");
+    bool marked = text_starts_with(text, "0x") || text_starts_with(text, "0X");
     const char *digits = text + (marked ? 2 : 0);
     size_t count = strlen(digits);
     for (size_t i = 0; i < count; i++)

@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "proto/base/utf8.h"
+
 /* What jansson and malloc take, rounded up. */
 #define OBJECT_BYTES 232
 #define LIST_BYTES 136
@@ -31,7 +33,7 @@ static bool is_listed(const struct sieve *sieve, const char *const *names)
 static bool can_cut_before(const struct sieve *sieve, char byte)
 {
     return !sieve->is_after_backslash && sieve->digits_left == 0 && byte != '\\' &&
-           ((unsigned char)byte & 0xc0) != 0x80;
+           !utf8_is_continuation(byte);
 }
 
 static void follow_escapes(struct sieve *sieve, char byte)

@@ -11,6 +11,7 @@
 #include "node/base/disk.h"
 #include "node/base/launch.h"
 #include "node/base/spawn.h"
+#include "proto/base/word.h"
 
 #define SCRIPT_MAX 65536
 #define BLANKS " \t\n"
@@ -55,13 +56,6 @@ static void blank_out_inert_text(char *text)
     }
 }
 
-static bool is_one_of(const char *word, const char *const list[])
-{
-    while (*list && strcmp(word, *list) != 0)
-        list++;
-    return *list != NULL;
-}
-
 /* Judges shell text, which is overwritten. A use is certain only in a plain list of commands: as
  * the last one, whose status is the script's, or on its own after `set -e`. */
 static struct sudo_finding judge_shell_text(char *text)
@@ -82,8 +76,8 @@ static struct sudo_finding judge_shell_text(char *text)
         const char *word = strtok_r(command, BLANKS, &rest);
         if (!word)
             continue;
-        is_plain = is_plain && !is_one_of(word, branches);
-        if (is_one_of(word, prefixes))
+        is_plain = is_plain && !word_is_one_of(word, branches);
+        if (word_is_one_of(word, prefixes))
             word = strtok_r(NULL, BLANKS, &rest);
         const char *found = word ? recognise_sudo(word) : NULL;
         const char *option =
@@ -123,7 +117,7 @@ static struct sudo_finding judge_script(const char *name, bool is_given_to_shell
 struct sudo_finding hook_sudo_find(char *const *words)
 {
     static const char *const wrappers[] = {"env", "nice", "nohup", "timeout", NULL};
-    while (words[1] && is_one_of(launch_base_name(*words), wrappers)) {
+    while (words[1] && word_is_one_of(launch_base_name(*words), wrappers)) {
         words++;
         while (words[1] && (strchr(*words, '=') || isdigit((unsigned char)**words)))
             words++;

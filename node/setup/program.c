@@ -12,17 +12,10 @@
 #include "node/setup/unit.h"
 #include "node/setup/access.h"
 #include "node/setup/shell_words.h"
+#include "proto/base/word.h"
 
 #define COSMOVISOR "cosmovisor"
 #define DEPTH_MAX 4 /* scripts that start or read scripts */
-
-static bool is_one_of(const char *word, const char *const list[])
-{
-    for (; *list; list++)
-        if (strcmp(word, *list) == 0)
-            return true;
-    return false;
-}
 
 static bool is_stagger(const char *name)
 {
@@ -36,7 +29,7 @@ static bool is_non_node_program(const char *name)
 {
     static const char *const others[] = {"docker",  "podman",         "systemctl", "service", "lxc",
                                          "kubectl", "docker-compose", "scaller",   NULL};
-    return is_one_of(name, others) || is_stagger(name);
+    return word_is_one_of(name, others) || is_stagger(name);
 }
 
 static bool is_cosmovisor(const char *word)
@@ -181,12 +174,12 @@ static json_t *strip_shell_syntax(const json_t *words)
     assert(command);
     for (size_t i = 0; i < json_array_size(words); i++) {
         const char *word = in_list(words, i);
-        bool ends_here = is_one_of(word, ends) || strpbrk(word, "<>");
+        bool ends_here = word_is_one_of(word, ends) || strpbrk(word, "<>");
         if (ends_here && i > start)
             break;
         if (ends_here)
             (void)json_array_clear(command);
-        else if (!is_one_of(word, left_out))
+        else if (!word_is_one_of(word, left_out))
             words_add(command, word);
     }
     return command;
@@ -300,7 +293,7 @@ static bool interpret_script_command(const struct host *host, json_t *command, j
     size_t first = strcmp(in_list(words, 0), "export") == 0;
     size_t verb = strcmp(in_list(words, 0), "then") == 0;
     bool found = false;
-    if (is_one_of(in_list(words, verb), sources)) {
+    if (word_is_one_of(in_list(words, verb), sources)) {
         found = follow_sourced_file(host, in_list(words, verb + 1), environment, node, depth);
     } else if (words_assign(environment, in_list(words, first)) && !find_start_subcommand(words)) {
         for (size_t i = first + 1; i < json_array_size(words); i++)
@@ -355,7 +348,7 @@ bool program_guess_node(const struct host *host, const json_t *words, json_t *en
 {
     static const char *const subcommands[] = {"node", "serve", "server", "daemon", NULL};
     size_t start = 1;
-    while (start < json_array_size(words) && !is_one_of(in_list(words, start), subcommands))
+    while (start < json_array_size(words) && !word_is_one_of(in_list(words, start), subcommands))
         start++;
     return start < json_array_size(words) && !launch_is_shell(in_list(words, 0)) &&
            parse_node_command(host, words, start, environment, node);

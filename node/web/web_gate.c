@@ -6,12 +6,12 @@
 #include <netdb.h>
 #include <netinet/in.h>
 #include <openssl/crypto.h>
-#include <openssl/evp.h>
 #include <string.h>
 #include <strings.h>
 
 #include "node/base/secret.h"
 #include "proto/base/encoding.h"
+#include "proto/base/sha256.h"
 
 #define HOST_MAX 256
 #define CREDENTIALS_MAX (WEB_TOKEN_MAX + 256) /* a user's name before the token */
@@ -66,12 +66,6 @@ static bool parse_listen_address(struct web_gate *gate, const char *text)
 
 /* --- the token --- */
 
-static void compute_sha256(const char *text, size_t size, uint8_t out[HASH_SIZE])
-{
-    int ok = EVP_Digest(text, size, out, NULL, EVP_sha256(), NULL);
-    assert(ok == 1);
-}
-
 /* Reads the token from the first line of a file, checks its length, and keeps only its hash. */
 static bool load_token(struct web_gate *gate, const char *path, struct fault *fault)
 {
@@ -85,7 +79,7 @@ static bool load_token(struct web_gate *gate, const char *path, struct fault *fa
             "web.token_file: its first line has %zu characters; expected %d to %d, as `openssl "
             "rand -hex 16` makes them",
             size, WEB_TOKEN_MIN, WEB_TOKEN_MAX);
-    compute_sha256(token.bytes, size, gate->token);
+    sha256_compute(token.bytes, size, gate->token);
     gate->has_token = true;
     return true;
 }
@@ -164,7 +158,7 @@ bool web_gate_accepts_token(const struct web_gate *gate, const char *authorizati
     } else if (scheme != 6 || strncasecmp(authorization, "bearer", scheme) != 0) {
         return false;
     }
-    compute_sha256(value, size, given);
+    sha256_compute(value, size, given);
     OPENSSL_cleanse(password, sizeof password);
     return CRYPTO_memcmp(given, gate->token, HASH_SIZE) == 0;
 }

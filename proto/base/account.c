@@ -7,17 +7,13 @@
 #include <openssl/evp.h>
 #include <secp256k1.h>
 
-static void sha256(const void *data, size_t size, uint8_t hash[HASH_SIZE])
-{
-    bool done = EVP_Digest(data, size, hash, NULL, EVP_sha256(), NULL) == 1;
-    assert(done);
-}
+#include "proto/base/sha256.h"
 
 void account_address(const uint8_t public_key[ACCOUNT_PUBLIC_SIZE],
                      uint8_t address[ACCOUNT_ADDRESS_SIZE])
 {
     uint8_t hash[HASH_SIZE];
-    sha256(public_key, ACCOUNT_PUBLIC_SIZE, hash);
+    sha256_compute(public_key, ACCOUNT_PUBLIC_SIZE, hash);
     bool done = EVP_Digest(hash, sizeof hash, address, NULL, EVP_ripemd160(), NULL) == 1;
     assert(done);
 }
@@ -47,7 +43,7 @@ bool account_sign(const uint8_t key[ACCOUNT_KEY_SIZE], const uint8_t *message, s
                   uint8_t signature[ACCOUNT_SIGNATURE_SIZE])
 {
     uint8_t hash[HASH_SIZE];
-    sha256(message, size, hash);
+    sha256_compute(message, size, hash);
     secp256k1_context *context = secp256k1_context_create(SECP256K1_CONTEXT_NONE);
     secp256k1_ecdsa_signature signed_hash;
     /* the library's own nonces are those of RFC 6979, and its signatures have s in the lower half */
@@ -67,7 +63,7 @@ bool account_verify(const uint8_t public_key[ACCOUNT_PUBLIC_SIZE], const uint8_t
     uint8_t hash[HASH_SIZE];
     secp256k1_pubkey point;
     secp256k1_ecdsa_signature given;
-    sha256(message, size, hash);
+    sha256_compute(message, size, hash);
     return secp256k1_ec_pubkey_parse(secp256k1_context_static, &point, public_key,
                                      ACCOUNT_PUBLIC_SIZE) == 1 &&
            secp256k1_ecdsa_signature_parse_compact(secp256k1_context_static, &given, signature) ==

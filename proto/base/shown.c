@@ -13,6 +13,7 @@
 #include "proto/base/stranger.h"
 #include "proto/base/text.h"
 #include "proto/base/url_secret.h"
+#include "proto/base/utf8.h"
 
 #define REPLACEMENT "\xef\xbf\xbd"
 
@@ -54,9 +55,7 @@ void text_mark_cut(char *text, size_t size)
 {
     static const char mark[] = "...";
     assert(size >= sizeof mark);
-    size_t at = strnlen(text, size - sizeof mark);
-    while (at > 0 && ((uint8_t)text[at] & 0xc0) == 0x80)
-        at--;
+    size_t at = utf8_find_character_start(text, strnlen(text, size - sizeof mark));
     memcpy(text + at, mark, sizeof mark);
 }
 
@@ -81,7 +80,7 @@ struct text_brief text_brief(const char *path)
     struct text_brief brief;
     size_t length = strlen(path), room = sizeof brief.text - sizeof "...";
     size_t from = length < sizeof brief.text ? 0 : length - room;
-    while (from > 0 && ((uint8_t)path[from] & 0xc0) == 0x80)
+    while (from > 0 && utf8_is_continuation(path[from]))
         from++;
     (void)snprintf(brief.text, sizeof brief.text, "%s%s", from ? "..." : "", path + from);
     stranger_disarm_text(brief.text);

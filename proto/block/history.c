@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "proto/base/account.h"
+#include "proto/base/array.h"
 #include "proto/base/compare.h"
 
 #define HALT_BLOCKS 3
@@ -17,18 +18,6 @@
 #define OPEN_ROUNDS 2 /* allowed for after the latest block, and for clocks that differ */
 
 /* --- memory --- */
-
-/* Returns the array, reallocated if needed so that it holds one more element. *room is its
- * capacity. */
-static void *grow_array_if_full(void *list, uint32_t count, uint32_t *room, size_t size)
-{
-    if (count < *room)
-        return list;
-    *room = *room ? 2 * *room : 64;
-    list = realloc(list, *room * size);
-    assert(list);
-    return list;
-}
 
 static void free_block_arrays(struct history_block *block)
 {
@@ -67,7 +56,7 @@ static struct history_block *find_or_add_block(struct block_history *history, in
                         BLOCK_HISTORY_MAX);
         return NULL;
     }
-    history->blocks = grow_array_if_full(history->blocks, history->block_count,
+    history->blocks = array_grow_if_full(history->blocks, history->block_count,
                                          &history->block_room, sizeof *history->blocks);
     history->blocks[history->block_count] = (struct history_block){.height = height};
     return &history->blocks[history->block_count++];
@@ -126,7 +115,7 @@ bool history_add_commit(struct block_history *history, const struct commit *comm
 struct history_validator *history_add_name(struct block_history *history,
                                            const uint8_t address[ADDRESS_SIZE], const char *name)
 {
-    history->names = grow_array_if_full(history->names, history->name_count, &history->name_room,
+    history->names = array_grow_if_full(history->names, history->name_count, &history->name_room,
                                         sizeof *history->names);
     struct history_validator *one = &history->names[history->name_count++];
     *one = (struct history_validator){.power = 0};
@@ -143,7 +132,7 @@ static uint32_t find_or_add_validator(struct block_history *history, const struc
            memcmp(history->validators[i].address, member->address, ADDRESS_SIZE) != 0)
         i++;
     if (i == history->validator_count) {
-        history->validators = grow_array_if_full(history->validators, i, &history->validator_room,
+        history->validators = array_grow_if_full(history->validators, i, &history->validator_room,
                                                  sizeof *history->validators);
         history->validators[i] = (struct history_validator){.power = 0};
         memcpy(history->validators[i].address, member->address, ADDRESS_SIZE);
@@ -167,7 +156,7 @@ bool history_add_set(struct block_history *history, int64_t height, const struct
     (void)addresses_sort(set.members, count, sizeof *members);
     for (uint32_t i = 0; i < count; i++)
         set.numbers[i] = find_or_add_validator(history, &set.members[i]);
-    history->sets = grow_array_if_full(history->sets, history->set_count, &history->set_room,
+    history->sets = array_grow_if_full(history->sets, history->set_count, &history->set_room,
                                        sizeof *history->sets);
     history->sets[history->set_count++] = set;
     return true;

@@ -2,8 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include <openssl/evp.h>
-
+#include "proto/base/sha256.h"
 #include "proto/tx/internal.h"
 
 /* Enough for the largest transaction and its copies at each level. Only one with countless tiny messages needs more. */
@@ -112,8 +111,7 @@ void tx_decoded_destroy(struct tx_decoded *tx)
 
 void tx_hash(const uint8_t *bytes, size_t size, uint8_t hash[HASH_SIZE])
 {
-    bool done = EVP_Digest(bytes, size, hash, NULL, EVP_sha256(), NULL) == 1;
-    assert(done);
+    sha256_compute(bytes, size, hash);
 }
 
 bool tx_verify(const struct tx_decoded *tx, const char *chain_id, uint64_t account_number)

@@ -6,6 +6,8 @@
 #include <string.h>
 #include <time.h>
 
+#include "proto/base/array.h"
+
 int64_t clock_ns(void)
 {
     struct timespec now = {0, 0};
@@ -36,10 +38,5 @@ void memory_clear(struct memory *m)
 
 void *list_room(void *list, uint32_t count, uint32_t *room, size_t size)
 {
-    if (count < *room)
-        return list;
-    *room = *room ? 2 * *room : 64;
-    list = realloc(list, *room * size);
-    assert(list);
-    return list;
+    return array_grow_if_full(list, count, room, size);
 }
