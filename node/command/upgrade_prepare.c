@@ -367,20 +367,24 @@ static void write_next_step(const json_t *status, const char *name, char *text, 
 
 /* Asks a running agent which upgrade the operator's version could be for, while the command can
  * still reach its socket. Most upgrades are not named like their release. The agent's own calls
- * have a name, and neither a file nor an image. */
+ * have a name, and neither a file nor an image. An agent that is to get a height is always asked,
+ * since it is refused if it is too old. */
 static int compare_with_pending_upgrade(struct command_call *call)
 {
     struct prepare_wishes *args = call->wishes;
     char word[SHELL_TEXT_MAX];
     struct fault fault;
     json_t *status = NULL;
-    if (call->command == &patch_placing || (args->name && !args->file && !args->image))
+    bool is_compared = !args->name || args->file || args->image;
+    if (call->command == &patch_placing || (!is_compared && args->height == 0))
         return COMMAND_DONE;
     enum control_heard heard = control_status(call->settings, COMMAND, &status, &fault);
     if (heard == CONTROL_TOO_OLD)
         return command_fail(call, COMMAND_NO_NETWORK, "%s", fault.text);
-    if (heard != CONTROL_HEARD)
+    if (heard != CONTROL_HEARD || !is_compared) {
+        json_decref(status);
         return COMMAND_DONE;
+    }
     const char *other = args->name ? find_other_pending_name(status, args->name) : "";
     args->is_rescue = !*other && in_bool(json_object_get(status, "upgrade"), "stands");
     write_next_step(status, args->name, args->next, sizeof args->next);

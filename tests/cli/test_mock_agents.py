@@ -68,6 +68,7 @@ class Age(MockCase):
             "pause --reason disk --config",
             "upgrade status --config",
             "upgrade prepare --name v2 --file /bin/true --process-home . --config",
+            "upgrade prepare --name v2 --height 900 --config",
             "check --config",
             "host pause --reason disk",
         ):
