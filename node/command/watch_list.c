@@ -11,6 +11,7 @@
 #include "node/base/stderr.h"
 #include "proto/base/input.h"
 #include "proto/base/shown.h"
+#include "proto/base/text.h"
 
 #define FILE_MAX ((size_t)4 << 20)
 #define CELL_BREAK '\f' /* replaces a line break within a quoted cell */
@@ -178,12 +179,17 @@ static bool is_address(const char *field)
 }
 
 /* Returns whether an address has a scheme other than http or https, as "s3://bucket" and
- * "mailto:anna@example.org" do. Those of the form "host:26680" and "x:TOKEN@host" have none. */
+ * "mailto:anna@example.org" do, also in brackets. Those of the form "host:26680" and "x:TOKEN@host"
+ * have none. */
 static bool has_other_scheme(const char *address)
 {
+    address += strspn(address, "<(");
+    if (strncasecmp(address, "http:", 5) == 0 || strncasecmp(address, "https:", 6) == 0)
+        return false;
+    if (text_starts_with(address + strspn(address, LETTERS DIGITS "+-."), "://"))
+        return isalpha((unsigned char)*address);
     size_t length = strspn(address, LETTERS DIGITS "+-");
-    if (length < 2 || address[length] != ':' || strncasecmp(address, "http:", 5) == 0 ||
-        strncasecmp(address, "https:", 6) == 0)
+    if (length < 2 || address[length] != ':')
         return false;
     return address[length + 1] == '/' || !isdigit((unsigned char)strrchr(address, ':')[1]);
 }
@@ -503,7 +509,7 @@ static void print_note(const char *path, const struct column *column, enum doubt
         [DOUBT_UNREAD] = "an address is left out, since Agent is not the title of",
         [DOUBT_SCHEME] = "an address is left out, since it is not http or https, in",
         [DOUBT_COMMENT] = "left out as a comment, although an address follows",
-        [DOUBT_SEVERAL] = "no column is called Agent, so each address is watched, also that in"};
+        [DOUBT_SEVERAL] = "this is no table with titles, so each address is watched, also that in"};
     const struct noted_lines *lines = &column->doubts[doubt];
     char list[LINES_NAMED * 20 + 32] = "", note[NOTE_MAX], shown[NOTE_MAX];
     size_t used = 0, kept = strlen(notes->text);

@@ -140,7 +140,7 @@ class Lists(Case):
             (f"{a}\n#2;b;{token}\n", "line 2: left out as a comment", [a]),
             (f"{a}\nftp://x:SECRET@127.0.0.1:1\n", "line 2: an address is left out", [a]),
             (f'Name,Agent\n"b,{token}\nrack 19",{a}\n', "line 2: an address is left out", [a]),
-            (f"a b,{a},{token}\n", "line 1: no column is called Agent", [a, b]),
+            (f"a b,{a},{token}\n", "line 1: this is no table with titles", [a, b]),
         ):
             self.file.write_text(content)
             with self.subTest(content=content):
@@ -155,7 +155,7 @@ class Lists(Case):
         a, b = self.mocks.add(answer("a")), self.mocks.add(answer("b"))
         read = [(title, b) for title in ("Spare", "sentry 2", "Backup URL", "Agent 2")]
         unread = [(title, b) for title in ("Maintainer", "Validator", "URL", "Agent's manual")]
-        unread += [("Backup", f"{scheme}://127.0.0.1:1") for scheme in ("s3", "tcp")]
+        unread += [("Backup", f"{scheme}://127.0.0.1:1") for scheme in ("s3", "tcp", "a.b", "<s3")]
         for title, cell in read + unread:
             self.file.write_text(f"Name,Agent,{title}\na,{a},{cell}\n")
             with self.subTest(title=title, cell=cell):
