@@ -149,6 +149,22 @@ static void read_disk(struct loaded *loaded, const struct settings *settings)
     values->halts[LOADED_HALT_TIME] = halt_settings_read_time(settings);
 }
 
+/* Notes when the contents of config.toml have last changed. The agent takes its own lines out of
+ * that file while the node starts, which must not count. */
+static void follow_config(struct loaded_config *config, const struct settings *settings)
+{
+    char path[PATH_MAX];
+    (void)find_file(settings, 0, LOADED_CONFIG, path);
+    const int64_t written_ns = read_change_ns(path);
+    if (written_ns == config->written_ns)
+        return;
+    uint64_t fingerprint = fingerprint_settings(place_home(settings), part_keys[LOADED_CONFIG]);
+    if (fingerprint != config->fingerprint)
+        config->changed_ms = written_ns / 1000000;
+    config->fingerprint = fingerprint;
+    config->written_ns = written_ns;
+}
+
 /* --- what a process has loaded --- */
 
 /* Returns whether the file of a part can be a different one than at this Unix time. */
@@ -176,10 +192,13 @@ static void take_process(struct loaded *loaded, const struct settings *settings)
     char path[PROC_PATH_MAX], value[NODE_CONFIG_VALUE_MAX];
     node_options_forget(); /* it has the flags of the previous process */
     read_disk(loaded, settings);
+    follow_config(&loaded->config, settings); /* the search for the process has taken time */
     *running = loaded->on_disk;
     text_fit(path, sizeof path, "/proc/%d/exe", pid);
     for (enum loaded_part part = 0; part < LOADED_PART_COUNT; part++) {
-        if (!is_file_newer(settings, pid, part, loaded_ms))
+        bool is_newer = part == LOADED_CONFIG ? loaded->config.changed_ms > loaded_ms
+                                              : is_file_newer(settings, pid, part, loaded_ms);
+        if (!is_newer)
             continue;
         running->parts[part] = part >= LOADED_VERSION ? fingerprint_read_file(path) : 0;
         /* `setup` can create cosmovisor's folders after the start, so their age says nothing. */
@@ -296,7 +315,9 @@ void loaded_poll(struct loaded *loaded, const struct settings *settings, const c
         return;
     }
     int64_t searched_ms = answers && loaded->process.pid == 0 ? loaded->searched_ms : 0;
-    *loaded = (struct loaded){.has_read_record = true, .searched_ms = searched_ms};
+    *loaded = (struct loaded){
+        .config = loaded->config, .has_read_record = true, .searched_ms = searched_ms};
+    follow_config(&loaded->config, settings);
     if (!answers || (searched_ms != 0 && zclock_mono() - searched_ms < SEARCH_MS))
         return;
     const int pid = find_node_process(home, first_pid);

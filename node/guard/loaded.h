@@ -6,7 +6,8 @@
  *
  * Contents are compared, so a file that was only touched is no change. Comments do not count, nor
  * does the mempool's size that an upgrade sets for a while. A file that was written between the
- * node's start and the agent's first look at that process counts as changed.
+ * node's start and the agent's first look at that process counts as changed, except for a
+ * config.toml that the agent has seen with the same contents before the start.
  *
  * A node whose process the agent cannot see, as from a different container, is not compared. */
 #ifndef STAGGER_NODE_GUARD_LOADED_H
@@ -33,10 +34,18 @@ struct loaded_values {
     uint64_t halts[LOADED_HALT_COUNT]; /* 0: none */
 };
 
+/* What the agent has seen of config.toml while it knew no process. */
+struct loaded_config {
+    uint64_t fingerprint;
+    int64_t written_ns; /* the file's latest write; Unix time */
+    int64_t changed_ms; /* the latest write that has changed the fingerprint; Unix time */
+};
+
 /* All zero: nothing was looked at yet. */
 struct loaded {
     struct identity process; /* pid 0: none is known, and the values are all zero */
     struct loaded_values running, on_disk;
+    struct loaded_config config;
     uint64_t stamp;  /* of the settings files, when `on_disk` was read */
     int64_t read_ms; /* of that; zclock_mono() */
     int64_t searched_ms;

@@ -1,5 +1,5 @@
 /* Tests that a replaced binary is noticed by an agent that cannot look into the node's process, as
- * when the two have different users. */
+ * when the two have different users. It must not take its own lines in config.toml for a change. */
 #include <fcntl.h>
 #include <linux/capability.h>
 #include <setjmp.h>
@@ -18,7 +18,11 @@
 #include "node/base/disk.h"
 #include "node/base/file.h"
 #include "node/guard/loaded.h"
+#include "node/home/signer_check.h"
 #include "tests/node/desk_world.h"
+
+#define LATE_START_S 3 /* an edit is then too late for the node to have read it */
+#define CONFIG "[consensus]\ndouble_sign_check_height = 0\n"
 
 static void replace_file(const char *path, const char *source)
 {
@@ -92,9 +96,60 @@ static void only_other_contents_are_a_change(void **state)
     assert_true(after_other);
 }
 
+static void write_text(const char *path, const char *text)
+{
+    FILE *STREAMED file = fopen(path, "we");
+    assert_true(file && fputs(text, file) >= 0);
+}
+
+/* Returns whether config.toml counts as changed if the node answers only now. `earlier` is what the
+ * agent has seen before the node's start. */
+static bool has_config_changed(struct loaded earlier, pid_t pid)
+{
+    loaded_poll(&earlier, desk_agent->settings, agent_dir(desk_agent), pid, true);
+    assert_int_equal(earlier.process.pid, pid);
+    assert_true(file_remove(agent_dir(desk_agent), "loaded"));
+    return loaded_has_changed(&earlier, LOADED_CONFIG);
+}
+
+static void the_check_for_a_spare_is_no_change(void **state)
+{
+    struct settings *settings = (struct settings *)desk_agent->settings;
+    const char *home = agent_dir(desk_agent);
+    char program[] = "/bin/sleep", seconds[] = "600", *words[] = {program, seconds, NULL};
+    char folder[PATH_MAX], path[PATH_MAX];
+    struct loaded earlier = {.stamp = 0};
+    struct fault fault;
+    pid_t pid;
+    (void)state;
+    assert_true(settings_read_flag(settings, SETTING_PROCESS_HOME, home, &fault));
+    snprintf(folder, sizeof folder, "%s/config", home);
+    snprintf(path, sizeof path, "%s/config/config.toml", home);
+    assert_int_equal(mkdir(folder, S_IRWXU), 0);
+    write_text(path, CONFIG);
+    assert_true(signer_check_set(home, &fault));
+    loaded_poll(&earlier, settings, home, 0, false);
+    assert_int_equal(posix_spawn(&pid, program, NULL, NULL, words, environ), 0);
+    sleep(LATE_START_S); /* the kernel dates both the process and the file */
+
+    bool is_removed = signer_check_remove(home, &fault);
+    bool after_removal = has_config_changed(earlier, pid);
+    write_text(path, CONFIG "timeout_commit = \"9s\"\n");
+    bool after_edit = has_config_changed(earlier, pid);
+
+    assert_true(kill(pid, SIGKILL) == 0 && waitpid(pid, NULL, 0) == pid);
+    assert_true(unlink(path) == 0 && rmdir(folder) == 0 && is_removed);
+    assert_false(after_removal);
+    assert_true(after_edit);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test_setup_teardown(
-        only_other_contents_are_a_change, desk_begin_open, desk_end)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(only_other_contents_are_a_change, desk_begin_open,
+                                        desk_end),
+        cmocka_unit_test_setup_teardown(the_check_for_a_spare_is_no_change, desk_begin_open,
+                                        desk_end),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
