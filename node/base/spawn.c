@@ -216,6 +216,13 @@ static bool among(const char *variable, char *const *list)
     return false;
 }
 
+/* The variables of [notify] can hold tokens, which neither the node nor a hook needs. */
+static bool is_of_receivers(const char *variable)
+{
+    static const char prefix[] = "STAGGER_NOTIFY_";
+    return strncmp(variable, prefix, strlen(prefix)) == 0;
+}
+
 char **spawn_environment(char *const *extra)
 {
     static char *const ours_alone[] = {"NOTIFY_SOCKET=",
@@ -237,7 +244,8 @@ char **spawn_environment(char *const *extra)
     if (!all)
         return NULL;
     for (char **at = environ; at && *at; at++)
-        if (!among(*at, ours_alone) && !among(*at, of_user) && !among(*at, extra))
+        if (!among(*at, ours_alone) && !is_of_receivers(*at) && !among(*at, of_user) &&
+            !among(*at, extra))
             all[used++] = *at;
     for (char *const *at = of_user; *at; at++)
         if (!among(*at, extra))

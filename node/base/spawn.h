@@ -41,7 +41,8 @@ bool spawn_find(const char *name, char path[PATH_MAX]);
 int spawn_run(const struct spawn *spawn, struct identity *identity);
 
 /* Our environment with these "NAME=value" in place of their namesakes, without what systemd meant for us alone
- * (NOTIFY_SOCKET and its like). One allocation (free) that points into both; NULL: memory. */
+ * (NOTIFY_SOCKET and its like) and STAGGER_NOTIFY_*.
+ * One allocation (free) that points into both; NULL: memory. */
 char **spawn_environment(char *const *extra);
 
 /* A file that takes what a process prints: appended to; moved to PATH.1 first when it has grown beyond max_bytes. -1 with

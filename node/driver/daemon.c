@@ -267,20 +267,6 @@ static bool name_write(void *owner, const struct identity *identity)
     return identity_write(identity, *(const int *)owner);
 }
 
-/* Takes the variables of [notify] out of the list, which can be NULL. They can hold tokens, and the
- * node talks to strangers. */
-static void remove_receivers_secrets(char **environment)
-{
-    static const char prefix[] = "STAGGER_NOTIFY_";
-    size_t kept = 0;
-    if (!environment)
-        return;
-    for (char **at = environment; *at; at++)
-        if (strncmp(*at, prefix, strlen(prefix)) != 0)
-            environment[kept++] = *at;
-    environment[kept] = NULL;
-}
-
 static bool start_locked(struct daemon *daemon, char *const *argv, char *const *extra, int lock,
                          struct fault *fault)
 {
@@ -290,7 +276,6 @@ static bool start_locked(struct daemon *daemon, char *const *argv, char *const *
         return false;
 
     char **environment = spawn_environment(extra);
-    remove_receivers_secrets(environment);
     struct spawn spawn = {.argv = argv,
                           .environment = environment,
                           .output = output,

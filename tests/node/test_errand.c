@@ -271,6 +271,10 @@ static void test_environment(void **state)
     assert_string_equal(world->lines[0], "STAGGER_TEST=short");
     run(world, extra, "variable", "WATCHDOG_USEC");
     assert_string_equal(world->lines[0], "WATCHDOG_USEC=(none)");
+    setenv("STAGGER_NOTIFY_TELEGRAM", "a token", 1);
+    run(world, extra, "variable", "STAGGER_NOTIFY_TELEGRAM");
+    assert_string_equal(world->lines[0], "STAGGER_NOTIFY_TELEGRAM=(none)");
+    unsetenv("STAGGER_NOTIFY_TELEGRAM");
     run(world, NULL, "variable", "STAGGER_TEST_A");
     assert_string_equal(world->lines[0], "STAGGER_TEST_A=old");
     unsetenv("STAGGER_TEST_A");
