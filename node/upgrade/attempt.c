@@ -38,6 +38,7 @@
 #define FIXED "fixed"
 #define EXPORTED "exported"
 #define KEEP "keep"
+#define BY_HAND "by-hand-%d"
 #define KEPT_DIGITS 8 /* of the plan's id, in the name of a folder that is kept */
 #define STORE_END "-upgrade"
 #define GENESIS "genesis.json"
@@ -600,22 +601,28 @@ static bool is_attempt_installed(const struct attempt_work *work)
     return read_attempt_number(work->attempt->plan, work->data) == (int)work->attempt->rung.attempt;
 }
 
-/* Fails if the node has databases that someone else has put in place of the attempt's, as from a
- * snapshot. */
-static bool check_data_can_go(const struct attempt_work *work)
+/* Returns whether the node has databases that someone else has put in place of an attempt's, as from
+ * a snapshot. */
+static bool has_operators_data(const struct attempt_work *work)
 {
     char path[COSMOVISOR_PATH_MAX];
-    snprintf(path, sizeof path, "%s/application.db", work->data);
-    return work->attempt->is_fresh || access(path, F_OK) != 0 ||
-           fault_set(work->fault,
-                     "%.200s has been replaced by hand; `stagger upgrade retry` removes it, "
-                     "and starts from the genesis",
-                     work->data);
+    return are_halt_data_aside(work) && read_attempt_number(work->attempt->plan, work->data) < 0 &&
+           access(text_fit(path, sizeof path, "%s/application.db", work->data), F_OK) == 0;
+}
+
+/* Returns how many folders with the operator's data have been put aside. */
+static int count_operators_folders(const struct attempt_work *work)
+{
+    char path[COSMOVISOR_PATH_MAX];
+    int count = 0;
+    while (access(text_fit(path, sizeof path, "%s/" BY_HAND, work->store, count + 1), F_OK) == 0)
+        count++;
+    return count;
 }
 
 /* Adds the steps that replace the node's data by those in the attempt's `folder`, which are made
- * again if they have been used. The chain's original data stay as halt/; those of an attempt are
- * removed. */
+ * again if they have been used. The chain's original data stay as halt/, and the operator's as
+ * by-hand-N/; those of an attempt are removed. */
 static bool plan_data(const struct attempt_work *work, const char *folder, struct swap *swap)
 {
     char data[COSMOVISOR_PATH_MAX], aside[COSMOVISOR_PATH_MAX];
@@ -626,8 +633,15 @@ static bool plan_data(const struct attempt_work *work, const char *folder, struc
     bool is_used = read_attempt_number(work->attempt->plan, data) < 0;
     bool is_replaced = is_used && are_halt_data_aside(work) &&
                        read_attempt_number(work->attempt->plan, work->data) < 0;
-    if (is_replaced && !check_data_can_go(work))
-        return false;
+    if (has_operators_data(work)) {
+        if (is_used && !work->attempt->is_fresh)
+            return fault_set(work->fault,
+                             "%.200s has been replaced by hand; `stagger upgrade retry` puts it "
+                             "aside, and starts from the genesis",
+                             work->data);
+        text_fit(aside, sizeof aside, "%s/" BY_HAND, work->store,
+                 count_operators_folders(work) + 1);
+    }
     if (is_used && (!remove_from_upgrade_folder(work, data + strlen(work->store) + 1) ||
                     !build_attempt_data(work, folder)))
         return false;
@@ -690,6 +704,18 @@ static bool swap_attempt_in(const struct attempt_work *work)
     return false;
 }
 
+/* Removes the signing states of all data that are put aside (A2). */
+static bool remove_old_signing_states(const struct attempt_work *work)
+{
+    char name[64];
+    for (int i = count_operators_folders(work); i > 0; i--)
+        if (!remove_from_upgrade_folder(work, text_fit(name, sizeof name, BY_HAND "/" STATE, i)) ||
+            !remove_from_upgrade_folder(work, text_fit(name, sizeof name, BY_HAND "/" HELD, i)))
+            return false;
+    return remove_from_upgrade_folder(work, "halt/" STATE) &&
+           remove_from_upgrade_folder(work, "halt/" HELD);
+}
+
 bool attempt_install(const struct attempt *attempt, const char *scratch, struct fault *fault)
 {
     struct attempt_work work = {.attempt = attempt, .scratch = scratch, .fault = fault};
@@ -700,7 +726,5 @@ bool attempt_install(const struct attempt *attempt, const char *scratch, struct 
     if (lock < 0)
         return is_attempt_installed(&work) || fault_set(fault, "%s", runs.text);
     return swap_attempt_in(&work) && raise_signing_state(&work, work.data, &attempt->own) &&
-           remove_from_upgrade_folder(&work, "left") &&
-           remove_from_upgrade_folder(&work, "halt/" STATE) &&
-           remove_from_upgrade_folder(&work, "halt/" HELD);
+           remove_from_upgrade_folder(&work, "left") && remove_old_signing_states(&work);
 }

@@ -8,6 +8,7 @@
  *         plan                   the upgrade of this folder, and the version that ran before it
  *         genesis.json           the chain's original genesis
  *         halt/                  the data of the halt, once an attempt has replaced them; read only
+ *         by-hand-1/             data that the operator had put in place of an attempt's
  *         0/data, genesis.json   made for attempt 0, with `export`, the state that it was made from
  *         0/digests              of that genesis as it was built: with the version that it names, and without
  *         0/fix                  the version that it names instead, since a fixed binary has come

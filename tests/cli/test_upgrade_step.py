@@ -264,6 +264,23 @@ class Step(unittest.TestCase):
             ["17", "17"],
         )
 
+    def test_data_that_were_placed_by_hand_are_put_aside(self) -> None:
+        self.done("make", SWITCH, 0, f"{LAST}/0/3")
+        self.done("install", SWITCH, 0, f"{LAST}/0/3")
+        data = self.home / "data"
+        for number in (1, 2):
+            for entry in data.iterdir():
+                entry.unlink()
+            (data / "application.db").write_text(f"snapshot {number}")
+            (data / STATE).write_text(json.dumps({"height": "50", "round": 0, "step": 3}))
+            self.assertNotEqual(self.step("install", SWITCH, 0, f"{LAST}/0/3").returncode, 0)
+            self.done("install --fresh", SWITCH, 0, f"{LAST}/0/3")
+            self.assertEqual(((data / "state").read_text(), self.signed()), ("17", (50, 0, 3)))
+        (data / "application.db").write_text("the attempt's own")
+        self.done("install --fresh", SWITCH, 0, f"{LAST}/0/3")
+        kept = sorted(self.home.glob("data-upgrade/by-hand-*/*"))
+        self.assertEqual([file.read_text() for file in kept], ["snapshot 1", "snapshot 2"])
+
     def test_a_genesis_that_links_to_a_different_disk(self) -> None:
         original = (
             Path(self.enterContext(tempfile.TemporaryDirectory(dir="/dev/shm"))) / "kira.json"
