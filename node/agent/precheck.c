@@ -7,6 +7,7 @@
 #include "node/base/disk.h"
 #include "node/base/json_value.h"
 #include "node/driver/compose_risk.h"
+#include "node/driver/container.h"
 #include "node/guard/guard.h"
 #include "node/guard/health.h"
 #include "node/home/binary_check.h"
@@ -138,13 +139,18 @@ static bool is_request_checked(const struct agent *agent, const struct agent_req
 }
 
 /* An agent that has just started has seen no block yet, which shows no halt. */
-bool precheck_can_patch_wait(const struct agent *agent, const struct agent_request *request)
+static bool can_request_wait(const struct agent *agent, const struct agent_request *request)
 {
     const enum verdict_chain chain = guard_judge_chain(agent);
     bool has_no_blocks = chain == VERDICT_CHAIN_HALTED ||
                          (chain == VERDICT_CHAIN_UNKNOWN && guard_is_node_stalled(agent));
-    return *request->target && is_request_checked(agent, request) && !has_no_blocks &&
+    return is_request_checked(agent, request) && !has_no_blocks &&
            !agent_node_or_chain_is_upgrading(agent);
+}
+
+bool precheck_can_patch_wait(const struct agent *agent, const struct agent_request *request)
+{
+    return *request->target && can_request_wait(agent, request);
 }
 
 bool precheck_is_turn_forced(const struct agent *agent)
@@ -218,6 +224,10 @@ json_t *precheck_judge_request(struct agent *agent, const struct agent_request *
                             "stops it all the same",
                             finding);
     struct fault why;
+    /* A plain restart replaces the container too. */
+    if (!request->force && can_request_wait(agent, request) &&
+        !container_check_keeps_home(agent->settings, &why))
+        return json_refusal(COMMAND_REFUSED, "cannot-start", "%s", why.text);
     if (!request->force && precheck_can_patch_wait(agent, request) &&
         !compose_check_patch(agent->settings, request->target, &why))
         return json_refusal(COMMAND_REFUSED, "compose", "%s", why.text);

@@ -29,7 +29,7 @@ static const char script[] =
 /* Writes the image that `docker compose config OPTION` shows for the service in these labels, or
  * "". */
 static void ask_for_image(const char *socket, const json_t *labels, const char *option,
-                          char image[DOCKER_IMAGE_MAX])
+                          int64_t patience_ms, char image[DOCKER_IMAGE_MAX])
 {
     static const char *const names[] = {LABEL "project", LABEL "project.working_dir",
                                         LABEL "project.config_files",
@@ -40,7 +40,7 @@ static void ask_for_image(const char *socket, const json_t *labels, const char *
     for (size_t i = 0; i < sizeof names / sizeof *names; i++)
         words[7 + i] = in_text(labels, names[i]);
     struct filter filter = {.argv = (char *const *)words,
-                            .timeout_ms = ANSWER_MS,
+                            .timeout_ms = patience_ms,
                             .output = malloc(CONFIG_MAX),
                             .room = CONFIG_MAX};
     struct fault unused;
@@ -77,7 +77,14 @@ void compose_file_read(const char *socket, const json_t *container, struct compo
     if (file->override.state == COMPOSE_OVERRIDE_OURS && !strchr(files, ','))
         json_set(labels, LABEL "project.config_files",
                  json_sprintf("%s,%s", files, file->override.path));
-    ask_for_image(socket, labels, "", file->written);
+    ask_for_image(socket, labels, "", ANSWER_MS, file->written);
     if (*file->written)
-        ask_for_image(socket, labels, "--no-interpolate", file->unexpanded);
+        ask_for_image(socket, labels, "--no-interpolate", ANSWER_MS, file->unexpanded);
+}
+
+void compose_file_read_unexpanded(const char *socket, const json_t *container, int64_t patience_ms,
+                                  struct compose_file *file)
+{
+    RIGHTS_AS(0);
+    ask_for_image(socket, get_labels(container), "--no-interpolate", patience_ms, file->unexpanded);
 }

@@ -24,4 +24,9 @@ bool compose_file_find(const json_t *container, struct compose_file *file);
 /* Fills in the rest, with the rights of the calling user, and waits for Compose. */
 void compose_file_read(const char *socket, const json_t *container, struct compose_file *file);
 
+/* Fills in only `unexpanded`, for a project without our override file. It stays "" if Compose takes
+ * longer than this. */
+void compose_file_read_unexpanded(const char *socket, const json_t *container, int64_t patience_ms,
+                                  struct compose_file *file);
+
 #endif

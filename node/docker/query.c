@@ -8,8 +8,6 @@
 #include "node/docker/docker.h"
 #include "node/docker/look.h"
 
-#define ANSWER_MS 10000
-
 struct query {
     zloop_t *loop;
     json_t *body;
@@ -22,14 +20,14 @@ static void on_replied(void *owner, const struct docker_reply *reply)
     zloop_timer(query->loop, 1, 1, loop_end, NULL);
 }
 
-json_t *docker_query_path(const char *socket, const char *path)
+static json_t *query_path(const char *socket, const char *path, int64_t patience_ms)
 {
     struct query query = {.loop = zloop_new()};
     const struct docker_request request = {.owner = &query, .done = on_replied};
     struct docker_call *call = NULL;
     struct fault unused;
     assert(query.loop);
-    struct docker *docker = docker_create(query.loop, socket, ANSWER_MS, &unused);
+    struct docker *docker = docker_create(query.loop, socket, patience_ms, &unused);
     if (docker) {
         docker_send(docker, &call, &request, "%s", path);
         zloop_start(query.loop);
@@ -39,11 +37,21 @@ json_t *docker_query_path(const char *socket, const char *path)
     return query.body;
 }
 
+json_t *docker_query_path(const char *socket, const char *path)
+{
+    return query_path(socket, path, DOCKER_COMMAND_PATIENCE_MS);
+}
+
 json_t *docker_query_container(const char *socket, const char *name)
+{
+    return docker_query_container_within(socket, name, DOCKER_COMMAND_PATIENCE_MS);
+}
+
+json_t *docker_query_container_within(const char *socket, const char *name, int64_t patience_ms)
 {
     char path[DOCKER_PATH_MAX];
     if (!docker_name_is_valid(name))
         return NULL;
     (void)snprintf(path, sizeof path, "/containers/%s/json", name);
-    return docker_query_path(socket, path);
+    return query_path(socket, path, patience_ms);
 }

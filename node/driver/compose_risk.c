@@ -142,11 +142,12 @@ static char **split_hook(const struct settings *settings)
 }
 
 /* Returns the Engine's description of the node's container, or NULL. */
-static json_t *query_node_container(const struct settings *settings)
+static json_t *query_node_container(const struct settings *settings, int64_t patience_ms)
 {
     const char *name = settings_text(settings, SETTING_DOCKER_CONTAINER);
     return runtime_driver(settings)->keeper == KEEPER_CONTAINER && name
-               ? docker_query_container(settings_text(settings, SETTING_DOCKER_SOCKET), name)
+               ? docker_query_container_within(settings_text(settings, SETTING_DOCKER_SOCKET), name,
+                                               patience_ms)
                : NULL;
 }
 
@@ -190,12 +191,13 @@ bool compose_check_patch(const struct settings *settings, const char *image, str
 {
     RIGHTS_AS(0);
     struct compose_file file;
-    json_auto_t *container = query_node_container(settings);
+    json_auto_t *container = query_node_container(settings, DOCKER_AGENT_PATIENCE_MS);
     if (!compose_file_find(container, &file) || strcmp(image, file.running) == 0)
         return true;
     char **hook = split_hook(settings);
     if (file.override.state != COMPOSE_OVERRIDE_OURS && does_hook_write_image(hook))
-        compose_file_read(settings_text(settings, SETTING_DOCKER_SOCKET), container, &file);
+        compose_file_read_unexpanded(settings_text(settings, SETTING_DOCKER_SOCKET), container,
+                                     DOCKER_AGENT_PATIENCE_MS, &file);
     bool is_kept = check_image_is_kept(&file, hook, why);
     free(hook);
     return is_kept;
@@ -205,7 +207,7 @@ enum compose_risk compose_judge_risk(const struct settings *settings, struct fau
 {
     RIGHTS_AS(0);
     struct compose_file file;
-    json_auto_t *container = query_node_container(settings);
+    json_auto_t *container = query_node_container(settings, DOCKER_COMMAND_PATIENCE_MS);
     if (!compose_file_find(container, &file))
         return COMPOSE_NO_RISK;
     compose_file_read(settings_text(settings, SETTING_DOCKER_SOCKET), container, &file);

@@ -15,8 +15,8 @@ enum compose_risk {
  * Explains any risk in `why`. */
 enum compose_risk compose_judge_risk(const struct settings *settings, struct fault *why);
 
-/* Checks that `docker compose up` would keep this image once the agent has installed it. It waits for
- * the Engine, and for Compose if that depends on a hook. */
+/* Checks that `docker compose up` would keep this image once the agent has installed it. It waits
+ * briefly for the Engine, and for Compose if that depends on a hook. */
 MUST_CHECK bool compose_check_patch(const struct settings *settings, const char *image,
                                     struct fault *why);
 

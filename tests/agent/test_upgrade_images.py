@@ -26,7 +26,7 @@ def setUpModule() -> None:
 
 
 class Images(unittest.TestCase):
-    def start(self, *words: str) -> None:
+    def start(self, *words: str, knows_home: bool = True) -> None:
         times = ("--block-time", "1s", "--proposal-time", "20s", "--enactment-time", "1s")
         self.net = self.enterContext(Devnet("kira", 4, *times))
         folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
@@ -38,8 +38,7 @@ class Images(unittest.TestCase):
             "runtime.driver": "docker",
             "docker.container": NAME,
             "docker.socket": self.engine.socket_path,
-            "process.home": self.net.home_of(0),
-        }
+        } | ({"process.home": self.net.home_of(0)} if knows_home else {"process.backups": "0"})
         path = f"{folder}:{os.environ['PATH']}"
         self.addCleanup(os.environ.update, PATH=os.environ["PATH"])
         os.environ["PATH"] = path
@@ -179,8 +178,13 @@ class Images(unittest.TestCase):
         self.assertRegex(self.wait_for_row("binary", "ok", "ahead")["reason"], "runs here: v9$")
         self.assertNotRegex("\n".join(self.agent.lines()), "not confirmed|your confirmation")
 
+    def wait_until_patch_could_skip_turn(self) -> None:
+        line = ("reboot", "--to", "own", "--now", "--dry-run")
+        self.agent.asked(lambda: self.agent.command(*line)[0] == 0, "the others are seen to sign")
+
     def test_a_patch_is_refused_until_compose_would_keep_it(self) -> None:
         self.start("/scaller", "start")
+        self.wait_until_patch_could_skip_turn()
         folder = self.engine.folder
         labels = {"project": "p", "service": "sekai", "project.working_dir": str(folder)}
         labels["project.config_files"] = str(folder / "compose.yml")
@@ -205,6 +209,19 @@ class Images(unittest.TestCase):
             lambda: self.agent.command("reboot", "--to", "own", "--dry-run")[0] == 0,
             "a node that is down can be patched",
         )
+
+    def test_a_container_is_not_replaced_if_its_home_would_stay_behind(self) -> None:
+        self.start("/scaller", "start", knows_home=False)
+        container = self.engine.containers[0]
+        self.wait_until_patch_could_skip_turn()
+        container["Args"] = ["wait", "--home=/sekai/node"]
+        self.type("reboot", "--to", "own", "--dry-run")
+        for change in ({"Args": ["wait", "--home", "/node"]}, {"Args": ["wait"], "Mounts": []}):
+            container |= change
+            for options in ((), ("--to", "own"), ("--to", "own", "--now")):
+                status, said = self.agent.command("reboot", "--json", *options)
+                self.assertEqual((status, '"cannot-start"' in said), (2, True), said)
+        self.type("reboot", "--force", "--dry-run")
 
     def test_without_a_safe_command_only_a_forced_restart_stops_the_node(self) -> None:
         self.start("/boot.sh")
