@@ -213,6 +213,8 @@ static bool find_copy_of_key(struct setup *setup, bool *is_second_agent)
 {
     struct copy_search search = {
         .setup = setup, .home = get_own_home(setup), .is_new_agent = !setup->same_node};
+    if (place_home(setup->after)) /* The options can describe a node that was not found. */
+        search.home = place_home(setup->after);
     if (!search.home || !*search.home || setup->role.kind == FOUND_FOLLOWER)
         return false;
     bool has_agent = find_agent_with_key(&search);

@@ -349,6 +349,13 @@ class StoppedNodeHasKey(Moving):
         self.assertNotIn("obstacle", self.setup_host(*refusal.split("`")[1].split()[2:]))
         self.assertEqual((self.list_agents(), self.conf()["process.home"]), (["agent.conf"], NEW))
 
+    def test_nor_does_one_whose_node_only_its_options_describe(self):
+        options = ["--config", "/etc/stagger/second.conf", "--chain", "cosmos"]
+        options += ["--node", "http://127.0.0.1:2", "--process-home", NEW, "--runtime", "command"]
+        options += ["--command-stop", "true", "--command-start", "true"]
+        self.assertIn("same validator key", self.setup_host(*options, status=1).err)
+        self.assertEqual(self.list_agents(), ["agent.conf"])
+
     def test_a_key_that_was_moved(self):
         self.path(f"{OLD}/{KEY}").unlink()
         self.assertNotIn("obstacle", self.setup_host(*self.SECOND))
