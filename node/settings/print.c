@@ -63,7 +63,8 @@ bool settings_is_command_plain(const char *command)
     bool is_plain = words && words[0] && !strstr(words[0], "sshpass");
     for (size_t i = 1; is_plain && words[i]; i++) {
         bool is_path = *words[i] == '/';
-        is_plain = is_path || !has_random_run(words[i]);
+        bool is_login = *words[i - 1] == '-' && strchr(words[i], ':'); /* as in -u NAME:PASSWORD */
+        is_plain = is_path || (!is_login && !has_random_run(words[i]));
         for (size_t j = 0; is_plain && !is_path && hints[j]; j++)
             is_plain = !strcasestr(words[i], hints[j]);
     }

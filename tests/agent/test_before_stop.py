@@ -1,6 +1,8 @@
 """Tests the checks before a stop, and the commands that stop a node without a wait."""
 
+import functools
 import hashlib
+import http.server
 import json
 import os
 import re
@@ -59,7 +61,7 @@ def test_a_request_waits_for_the_repair_and_force_insists(world):
     assert read_version(world) == "genesis"
 
 
-def test_a_dry_run_prints_no_argument_of_a_command(world):
+def test_a_dry_run_prints_no_argument_of_a_command(world, tmp_path):
     agent = start_agent(
         world, "v2", hooks__pre_stop="true hunter2", hooks__post_start="true -x=hunter2"
     )
@@ -67,6 +69,20 @@ def test_a_dry_run_prints_no_argument_of_a_command(world):
         status, said = agent.command(*line.split(), "--dry-run")
         assert status == 0 and "hooks.pre_stop: true" in said, said
         assert "hunter2" not in said and "--home" not in said, said
+    key = "3f9a0c71b2d84e553f9a0c71b2d84e55"
+    (tmp_path / key).mkdir()
+    binary = Path(shutil.copy(world.program_of(0), tmp_path / key / "node"))
+    checksum = f"--checksum=sha256:{hashlib.sha256(binary.read_bytes()).hexdigest()}"
+    handler = functools.partial(http.server.SimpleHTTPRequestHandler, directory=tmp_path)
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), handler) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        for line in ("reboot --to v3 --force", "upgrade prepare --name v3"):
+            for name in ("node", "missing"):
+                url = f"http://anna:hunter2@127.0.0.1:{server.server_port}/{key}/{name}?t=hunter2"
+                status, said = agent.command(*line.split(), "--file", url, checksum, "--dry-run")
+                assert (status == 0) == (name == "node") and f"/{name}" in said, said
+                assert "hunter2" not in said and key not in said, said
+        server.shutdown()
 
 
 def test_a_turn_is_given_back_after_the_pause():

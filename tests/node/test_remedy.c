@@ -82,9 +82,26 @@ static void advice_names_node_left_running(void **state)
         "`systemctl disable --now gaiad`");
 }
 
+static void advice_repeats_no_command_with_a_secret(void **state)
+{
+    static const char *const commands[] = {
+        "curl https://example.org/start", "start --token=abc", "start 3f9a0c71b2d84e55",
+        "sshpass -p abc ssh host start", "curl -u anna:abc example.org"};
+    const char *head = "[runtime]\ndriver = command\n[command]\nstart = ";
+    char conf[200];
+    (void)state;
+    for (size_t i = 0; i < sizeof commands / sizeof *commands; i++) {
+        snprintf(conf, sizeof conf, "%s%s\n", head, commands[i]);
+        assert_advice(remedy_advise_start, conf, "start it");
+    }
+    snprintf(conf, sizeof conf, "%ssupervisorctl start chain:node\n", head);
+    assert_advice(remedy_advise_start, conf, "`supervisorctl start chain:node`");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(advice_names_the_right_log),
-                                       cmocka_unit_test(advice_names_node_left_running)};
+                                       cmocka_unit_test(advice_names_node_left_running),
+                                       cmocka_unit_test(advice_repeats_no_command_with_a_secret)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
