@@ -132,6 +132,12 @@ RUNTIME_ANSWERS(uint64_t, runtime_falls, 0)
 RUNTIME_ANSWERS(bool, runtime_has_exited, false)
 RUNTIME_ANSWERS(bool, runtime_sees_node, night.chain.node.up || night.process_runs)
 
+STAND_IN(bool, runtime_is_installed, const struct runtime *runtime, const char *target)
+{
+    (void)runtime;
+    return !*target || strcmp(target, night.installed) == 0;
+}
+
 STAND_IN(const char *, services_find_obstacle, const struct services *services)
 {
     (void)services;
