@@ -74,6 +74,8 @@ bool key_identify(struct agent *agent)
     hex_encode_upper(target.address, ADDRESS_SIZE, address);
     if (strcmp(address, key->address) == 0 && strcmp(target.chain_id, key->chain_id) == 0)
         return false;
+    if (key->check.is_armed && strcmp(address, key->address) != 0)
+        key_end_check(agent); /* what it has found is about the previous key */
     memcpy(key->address, address, sizeof address);
     snprintf(key->chain_id, sizeof key->chain_id, "%s", target.chain_id);
     key->history = (struct key_history){.settled_until = key->history.settled_until,

@@ -120,6 +120,15 @@ class Process(Case):
         self.await_original_settings()
         self.assertEqual(read_signed_height(self.home), signed)
 
+    def test_a_hit_bars_no_other_key(self):
+        self.expect_bar_next_to_spare()
+        starts, key = self.count_starts(), self.home / "config/priv_validator_key.json"
+        key.write_text(key.read_text().replace(self.net.address(0), "AB" * 20))
+        self.agent.asked(lambda: self.count_starts() > starts, "the node starts")
+        self.net.next_blocks(6, 1)
+        record = json.loads((self.agent.dir / "key.json").read_text())
+        self.assertEqual(record["elsewhere"]["key"], self.net.address(0))
+
 
 class QuietLog(Case):
     """The node does not log the height of its hit."""
