@@ -189,10 +189,11 @@ static int64_t on_stop(void *owner)
     return is_bar_ready ? agent->node.lapsed_ms : LOOK_POLL_MS;
 }
 
+/* The guard sets the node's check for a spare, which has to be there before a boot can start it. */
 static void note_start(void *owner)
 {
-    boot_bar_lift(owner);
     guard_note_start(owner);
+    boot_bar_lift(owner);
 }
 
 static void add_start_facts(void *owner, struct start_facts *facts)

@@ -81,14 +81,16 @@ void key_remove_check_setting(struct agent *agent)
 }
 
 /* Returns whether a start could come that does not pass the gate, or the node that was started
- * might not have read its settings yet. A late answer can be from the run before an exit. */
+ * might not have read its settings yet. A late answer can be from the run before an exit. A new
+ * agent leaves what the previous one has set, since the supervisor does not wait for it. */
 static bool is_setting_needed(const struct agent *agent)
 {
     const struct key_check *check = &agent->guard.key.check;
-    if (!check->is_armed || (guard_signs_elsewhere(agent) && guard_is_node_down(agent)))
+    if (check->due.ms == 0 || agent_is_in_maintenance(agent) ||
+        (guard_signs_elsewhere(agent) && guard_is_node_down(agent)))
         return false;
-    return !runtime_driver(agent->settings)->is_parent || check->starts > 1 ||
-           check->facts.shown_height == 0;
+    return !runtime_driver(agent->settings)->is_parent ||
+           (check->is_armed && (check->starts > 1 || check->facts.shown_height == 0));
 }
 
 /* Sets the check for the starts from now on, or ends the debt if it is not due or cannot be set. */

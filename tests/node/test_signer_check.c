@@ -15,6 +15,7 @@
 #include "node/base/file.h"
 #include "node/base/node_options.h"
 #include "node/base/reason.h"
+#include "node/guard/key_internal.h"
 #include "node/home/config_edit.h"
 #include "node/home/signer_check.h"
 
@@ -93,6 +94,37 @@ static void no_table_is_defined_twice(void **state)
     expect_config(inline_table);
 }
 
+/* Returns whether a killed agent's setting outlasts the first poll of the next one, which has not
+ * heard from the node yet. */
+static bool does_new_agent_keep_setting(const char *driver, bool is_owed)
+{
+    char text[200], value[NODE_CONFIG_VALUE_MAX];
+    struct settings *settings = settings_create();
+    struct agent *agent = calloc(1, sizeof *agent);
+    assert_non_null(agent);
+    (void)snprintf(text, sizeof text, "[runtime]\ndriver = %s\n[process]\nhome = %s\n", driver,
+                   home);
+    assert_true(settings_read_text(settings, "test", text, strlen(text), NULL));
+    agent->settings = settings;
+    agent->guard.key.check.due.ms = is_owed;
+    write_config("[consensus]\ndouble_sign_check_height = 0\n");
+    assert_true(signer_check_set(home, NULL));
+    key_poll_check(agent);
+    free(agent);
+    settings_destroy(&settings);
+    assert_true(node_config_value(home, "consensus.double_sign_check_height", value));
+    return strcmp(value, "0") != 0;
+}
+
+static void an_owed_check_stays_for_a_supervisors_start(void **state)
+{
+    (void)state;
+    assert_true(does_new_agent_keep_setting("systemd", true));
+    assert_true(does_new_agent_keep_setting("docker", true));
+    assert_false(does_new_agent_keep_setting("systemd", false));
+    assert_false(does_new_agent_keep_setting("process", true));
+}
+
 static void each_logger_shows_the_hit(void **state)
 {
     static const char *const lines[] = {
@@ -118,6 +150,7 @@ int main(void)
         cmocka_unit_test(the_check_is_set_and_leaves_no_trace),
         cmocka_unit_test(the_operators_own_check_stays),
         cmocka_unit_test(no_table_is_defined_twice),
+        cmocka_unit_test(an_owed_check_stays_for_a_supervisors_start),
         cmocka_unit_test(each_logger_shows_the_hit),
     };
     return cmocka_run_group_tests(tests, create_home, remove_home);
