@@ -147,6 +147,9 @@ struct ladder_policy {
     bool has_unexported_records;
     /* A genesis would lose funds, or that is not known, and the operator has not accepted it. */
     bool guards_funds;
+    /* A fixed old version has come after a vote in this return, so only the next attempt has a
+     * genesis that names its release. */
+    bool has_late_fix;
 };
 
 struct ladder_policy ladder_policy_default(void);

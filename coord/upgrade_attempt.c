@@ -335,11 +335,13 @@ static bool (*const state_checks[LADDER_STATE_COUNT])(struct attempt_step *) = {
 };
 
 /* Returns whether the node's exits are a reason to report STALLED. Those of a return are not: the
- * next attempt would give the same version the same state. */
+ * next attempt would give the same version the same state, unless a fix has come too late for this
+ * one. */
 static bool has_version_failed(const struct ladder *l)
 {
     return is_started(&l->memory) && l->memory.ends >= STARTS_MAX &&
-           ladder_here(l).form != FORM_RETURNED && !ladder_awaits_fix(l);
+           (ladder_here(l).form != FORM_RETURNED || l->policy->has_late_fix) &&
+           !ladder_awaits_fix(l);
 }
 
 /* Starts or stops reporting STALLED for the current attempt. */

@@ -9,6 +9,7 @@
 #include "node/home/places.h"
 #include "node/upgrade/hindrance.h"
 #include "node/upgrade/internal.h"
+#include "node/upgrade/old_version.h"
 #include "proto/base/encoding.h"
 
 #define HOME_MS 10000  /* between two checks of the node's home */
@@ -153,6 +154,7 @@ static void adapt_policy(struct halt *halt)
     const int64_t waited_ms = since.ms > 0 && since.ms < now.ms ? now.ms - since.ms : 0;
     const int64_t began_ms = zclock_mono() - waited_ms;
     loss_update_policy(halt);
+    halt->policy.has_late_fix = old_version_has_come_late(halt->agent);
     halt->policy.is_follower = agent_is_follower(halt->agent);
     halt->policy.has_version = ready_get_state(halt->program->ready) == READY_OK;
     halt->policy.agree_ms =

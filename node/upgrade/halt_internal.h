@@ -243,6 +243,8 @@ bool halt_is_launched(const struct halt *halt);
  * node's file can have been reset during an attempt. */
 struct ladder_signed halt_raise_to_copy(const struct halt *halt, const char *chain_id,
                                         struct ladder_signed own);
+/* Returns whether this validator might have voted in the present attempt. */
+bool halt_might_have_voted(const struct halt *halt);
 /* Returns a sentence on why `retry` cannot give the genesis of a fork without a block the version
  * of a fixed binary, or "" if it can or need not. */
 const char *halt_explain_kept_genesis(const struct halt *halt);

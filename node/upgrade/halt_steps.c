@@ -100,12 +100,17 @@ static bool has_signed_nothing(const struct halt *halt, const struct ladder_rung
     return known.height.n < attempt->first.n && shows_no_vote(halt, attempt);
 }
 
+bool halt_might_have_voted(const struct halt *halt)
+{
+    const struct ladder_rung attempt = halt_get_attempt(halt);
+    return halt->core.memory.launched && !has_signed_nothing(halt, &attempt);
+}
+
 const char *halt_explain_kept_genesis(const struct halt *halt)
 {
     const struct ladder_memory *m = &halt->core.memory;
     const struct ladder_rung attempt = halt_get_attempt(halt);
-    if (attempt.form != FORM_UPDATED || !m->launched || m->seen.n > 0 ||
-        has_signed_nothing(halt, &attempt))
+    if (attempt.form != FORM_UPDATED || m->seen.n > 0 || !halt_might_have_voted(halt))
         return "";
     return m->blind ? "the remote signer might have signed in this attempt, so the genesis keeps "
                       "its version, and a fix must accept that"

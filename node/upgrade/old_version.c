@@ -12,13 +12,22 @@
 
 #define STILL_MS 40000 /* a version that works has a block by then */
 
+/* Returns the note on the fixed build that the present upgrade has got, or NULL. */
+static const json_t *find_fix_note(const struct agent *agent)
+{
+    char plan[HEX_TEXT(HASH_SIZE)];
+    hex_encode(agent->upgrade->halt.core.memory.plan.id, HASH_SIZE, plan);
+    const json_t *note = plan_notes_get(&agent->upgrade->notes, "previous");
+    return strcmp(in_text(note, "plan"), plan) == 0 ? note : NULL;
+}
+
 void old_version_get(const struct agent *agent, char before[RUNTIME_TARGET_MAX])
 {
     const struct halt *halt = &agent->upgrade->halt;
     char plan[HEX_TEXT(HASH_SIZE)];
     hex_encode(halt->core.memory.plan.id, HASH_SIZE, plan);
-    const json_t *mended = plan_notes_get(&agent->upgrade->notes, "previous");
-    if (strcmp(in_text(mended, "plan"), plan) == 0)
+    const json_t *mended = find_fix_note(agent);
+    if (mended)
         snprintf(before, RUNTIME_TARGET_MAX, "%s", in_text(mended, "version"));
     else if (!attempt_read_previous_version(halt->home, plan, before))
         snprintf(before, RUNTIME_TARGET_MAX, "%s", runtime_way_back(agent->runtime));
@@ -80,6 +89,8 @@ bool old_version_replace(struct agent *agent, const char *version, struct fault 
     char plan[HEX_TEXT(HASH_SIZE)];
     hex_encode(halt->core.memory.plan.id, HASH_SIZE, plan);
     json_t *note = json_pack("{s:s, s:s}", "plan", plan, "version", version);
+    if (halt_might_have_voted(halt))
+        json_set(note, "voted_in", json_integer(halt->core.memory.attempt));
     if (!plan_notes_put(&agent->upgrade->notes, "previous", note, fault)) {
         plan_notes_put(&agent->upgrade->notes, "previous", NULL, NULL); /* it was refused */
         return false;
@@ -92,6 +103,12 @@ bool old_version_replace(struct agent *agent, const char *version, struct fault 
     if (state != LADDER_STOPPING && state != LADDER_FAILED) /* there the next attempt takes it */
         halt->event(halt, (struct ladder_event){.kind = LADDER_OPERATOR, .command = LADDER_RETRY});
     return true;
+}
+
+bool old_version_has_come_late(const struct agent *agent)
+{
+    uint32_t attempt = agent->upgrade->halt.core.memory.attempt;
+    return attempt > 0 && in_number(find_fix_note(agent), "voted_in") == attempt;
 }
 
 struct shell_line old_version_make_command(const struct agent *agent)

@@ -17,6 +17,10 @@ bool old_version_can_be_replaced(const struct agent *agent, const char *version)
 /* Saves that `version` is the old version of this upgrade, and has the attempt repeated. */
 MUST_CHECK bool old_version_replace(struct agent *agent, const char *version, struct fault *fault);
 
+/* Returns whether the fixed build has come after a vote in the present return. The genesis then
+ * keeps the release that it names, and sekaid refuses that of a different one. */
+bool old_version_has_come_late(const struct agent *agent);
+
 /* Returns the command that brings a fixed build, with a placeholder for that. */
 struct shell_line old_version_make_command(const struct agent *agent);
 

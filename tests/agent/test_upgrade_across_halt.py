@@ -15,11 +15,13 @@ from tests.agent import test_upgrade_outlook as outlook
 from tests.agent import test_upgrade_rescue as rescue
 from tests.agent.test_upgrade_single_validator import BAD, GOOD, OLD
 from tests.support.agent_case import Agent
+from tests.support.spare import STATE
 
 FORK = ("--new-chain-id", "alone-2")
 LATER = "v0.4.16"
 AHEAD_S = 60
 DAY_S = 86400
+ENROLMENT_MIN_S = 300
 STATE_SYNC = "\n[statesync]\nenable = true # since the join\ntrust_height = 5\n"
 
 pytestmark = outlook.pytestmark
@@ -124,6 +126,25 @@ class Versions(Halting):
             )
         self.wait_for_upgrade(attempt=1, state="ENROLLED")
         self.assertEqual(self.agent.command("reboot", "--to", "genesis")[0], 3)
+        self.assertEqual(self.wait_for_verdict(1), ("fork", "fail", rescue.FIRST))
+
+    def test_a_fix_that_refuses_the_genesis_of_a_vote_gets_the_next_attempt(self) -> None:
+        """The old version votes in the return before it exits, so the genesis keeps its release."""
+        program = self.home / "cosmovisor/genesis/bin/node"
+        head, _, rest = program.read_text().partition("\n")
+        refusal = f'[ "$1" = start ] && [ -e {self.home}/data-upgrade ] && exit 2'
+        program.write_text(f"{head}\n{refusal}\n{rest}")
+        self.start_agents()
+        self.schedule("--name", BAD, *FORK, ahead_s=AHEAD_S)
+        remedy = self.wait_for_concern("the old version does not work here")["remedy_words"]
+        vote = {"height": str(self.agent.status()["upgrade"]["first"]), "round": 0, "step": 2}
+        (self.home / STATE).write_text(json.dumps(vote))
+        began = time.monotonic()
+        self.type(
+            self.agent, f"{' '.join(remedy[1:5])} {self.write_binary(self.agent, rescue.FIRST)}"
+        )
+        self.wait_for_upgrade(attempt=2, state="ENROLLED")
+        self.assertLess(time.monotonic() - began, ENROLMENT_MIN_S)
         self.assertEqual(self.wait_for_verdict(1), ("fork", "fail", rescue.FIRST))
 
 
