@@ -255,6 +255,9 @@ struct coord_node {
     bool final;   /* it runs after an upgrade's height: the previous one cannot return */
     bool
         is_upgrading; /* it does not answer, and an upgrade starts it: that counts as catching up */
+    /* It runs although a rollback between turns has failed. The journals of agents that repeated
+     * each such rollback never have this, so they replay as they were. */
+    bool might_be_repaired;
 };
 
 struct coord_plan {

@@ -94,6 +94,8 @@ void change_back(struct step *s);  /* the previous version returns, with its dat
 
 /* Its node follows the chain, the validator is in the set, and the blocks lack its signature. */
 bool change_is_mute(const struct step *s);
+/* Drops or puts off a failed rollback whose node seems repaired. Returns whether it has. */
+bool change_yields_to_repair(struct step *s);
 /* The node neither signs nor is about to: what the operator asks for begins at once. */
 bool change_is_useless(const struct step *s);
 void change_begin(struct step *s);

@@ -263,15 +263,6 @@ void step_say_refusal(struct step *s)
              s->event->refused.code);
 }
 
-/* Returns whether a rollback has failed, and the node is in step all the same, as after a repair by
- * hand. Repeating the rollback would stop it without a turn. A turn's own states do the same. */
-static bool is_rollback_overtaken(const struct step *s)
-{
-    const struct coord_memory *m = &s->c->memory;
-    return m->step == STEP_RESTORE && coord_between_turns(m->state) &&
-           turn_node_in_step(s->c, s->view);
-}
-
 static void on_time(struct step *s)
 {
     struct coord *c = s->c;
@@ -280,12 +271,8 @@ static void on_time(struct step *s)
     if (s->event->now.ms < c->again.ms)
         return;
     c->again = INSTANT_NEVER;
-    if (is_rollback_overtaken(s)) {
-        c->memory.attempts = 0;
-        step_runtime_over(s);
-    } else if (c->memory.step != STEP_NONE) {
+    if (c->memory.step != STEP_NONE && !change_yields_to_repair(s))
         step_runtime(s, c->memory.step);
-    }
 }
 
 static void on_operator(struct step *s)

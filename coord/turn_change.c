@@ -336,6 +336,23 @@ bool change_is_mute(const struct step *s)
            (!c->policy->heeds_node || has_had_time_to_sign(s));
 }
 
+/* Between turns, repeating a rollback would stop a repaired node without a turn. Being in step is
+ * no repair yet: a mute version is in step too if the rollback has failed to stop it. */
+bool change_yields_to_repair(struct step *s)
+{
+    struct coord *c = s->c;
+    if (c->memory.step != STEP_RESTORE || !coord_between_turns(c->memory.state) ||
+        !c->node.might_be_repaired || !turn_node_in_step(c, s->view) || has_had_time_to_sign(s))
+        return false;
+    if (c->mute.ms != INSTANT_NEVER.ms) { /* the next blocks tell */
+        c->again = instant_after(s->event->now, c->policy->retry_ms);
+        return true;
+    }
+    c->memory.attempts = 0;
+    step_runtime_over(s);
+    return true;
+}
+
 /* Returns whether the node is not in sync and does not sign. Both are checked because a node
  * that is slow for a moment, or has not been queried yet, can still sign. After a lost journal only
  * the node's own answer counts, since a forgotten unpause can have put it back into the set. */

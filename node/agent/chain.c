@@ -141,7 +141,8 @@ static bool same_node(const struct coord_node *a, const struct coord_node *b)
            a->catching_up == b->catching_up && a->key_matches == b->key_matches &&
            (a->lag <= 2) == (b->lag <= 2) && (a->new_blocks > 0) == (b->new_blocks > 0) &&
            a->stalled == b->stalled && a->halted == b->halted && a->young == b->young &&
-           a->overdue == b->overdue && a->unproven == b->unproven && a->final == b->final;
+           a->overdue == b->overdue && a->unproven == b->unproven && a->final == b->final &&
+           a->might_be_repaired == b->might_be_repaired;
 }
 
 /* The validator cannot return by then. */

@@ -104,6 +104,13 @@ static bool is_maintenance_a_repair(const struct agent *agent)
            (!coord_is_missed(&agent->core, agent_view(agent)) || is_mute_on_idle_chain(agent));
 }
 
+static bool has_rollback_failed_between_turns(const struct agent *agent)
+{
+    const struct coord_memory *memory = &agent->core.memory;
+    return memory->step == STEP_RESTORE && memory->attempts > 0 &&
+           coord_between_turns(memory->state);
+}
+
 /* Returns whether a node that gives no answer has signed at the chain's pace since the latest step
  * began, and is not known to be down. */
 static bool is_seen_to_vote(const struct agent *agent)
@@ -123,9 +130,9 @@ void agent_judge_trial(struct agent *agent, struct coord_node *node)
         node->reachable = node->catching_up = node->key_matches = true;
     /* It repeats a failed rollback unless the node is in step. One that votes at the chain's pace
      * is, however late its answers come. */
-    if (agent->core.memory.step == STEP_RESTORE && agent->node.step == STEP_NONE &&
-        coord_between_turns(agent->core.memory.state) && is_seen_to_vote(agent)) {
-        node->reachable = node->key_matches = true;
+    if (has_rollback_failed_between_turns(agent) && agent->node.step == STEP_NONE &&
+        is_seen_to_vote(agent)) {
+        node->reachable = node->key_matches = node->might_be_repaired = true;
         node->catching_up = false;
         node->lag = 0;
         node->new_blocks = 1;
@@ -261,5 +268,6 @@ struct coord_node agent_derive_node_state(struct agent *agent)
         .key_matches = matches_validator_key(agent, answer.address),
         .lag = height_before(answer.head, answer.latest.n).n,
         .new_blocks = count_new_blocks(agent, (uint32_t)height_before(answer.latest, since->n).n),
+        .might_be_repaired = has_rollback_failed_between_turns(agent),
     };
 }

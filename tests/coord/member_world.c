@@ -363,6 +363,7 @@ void world_tell_node(struct member_world *w)
     event.node.stalled = w->node.stalled;
     event.node.halted = w->node.halted;
     event.node.young = w->node.young;
+    event.node.might_be_repaired = w->node.might_be_repaired;
     give(w, &event);
 }
 

@@ -310,7 +310,7 @@ static void a_repaired_node_is_not_restored(void **state)
     assert_int_equal(coord_memory(&w->core)->step, STEP_RESTORE);
     const uint32_t tries = coord_memory(&w->core)->attempts;
     assert_true(tries > 1);
-    w->node.up = w->node.catching_up = true;
+    w->node.up = w->node.catching_up = w->node.might_be_repaired = true;
     world_tell_node(w);
     world_wait(w, 2 * MINUTE_MS);
     assert_true(coord_memory(&w->core)->attempts > tries);
@@ -322,6 +322,46 @@ static void a_repaired_node_is_not_restored(void **state)
     world_story(w, "");
     assert_int_equal(coord_memory(&w->core)->step, STEP_NONE);
     assert_true(coord_memory(&w->core)->failed);
+}
+
+/* Lets a rollback after the turn fail while the node keeps following the chain. */
+static struct member_world *fail_rollback_of_running_node(bool signs)
+{
+    struct member_world *w = finish_turn_with_trial_open(&world);
+    world_fail_step(w, STEP_RESTORE, 1);
+    w->silent[US] = !signs;
+    world_blocks(w, 2);
+    w->node.stalled = true;
+    world_tell_node(w);
+    world_answer(w);
+    assert_int_equal(coord_memory(&w->core)->attempts, 1);
+    w->node.stalled = false;
+    world_forget(w);
+    return w;
+}
+
+/* A mute version is in step too. Its rollback waits for the blocks that prove that, and no longer. */
+static void a_failed_rollback_of_a_mute_version_is_repeated(void **state)
+{
+    (void)state;
+    struct member_world *w = fail_rollback_of_running_node(false);
+    w->node.might_be_repaired = true;
+    world_tell_node(w);
+    world_wait(w, WORLD_BLOCK_MS);
+    assert_false(world_told(w, "run restore"));
+    assert_int_equal(coord_memory(&w->core)->step, STEP_RESTORE);
+    world_blocks(w, 5);
+    world_wait(w, WORLD_BLOCK_MS);
+    assert_true(world_told(w, "step done: restore"));
+}
+
+/* The events in a journal of 0.7.0 lead to the steps that its agent has taken. */
+static void an_older_agent_has_repeated_each_rollback(void **state)
+{
+    (void)state;
+    struct member_world *w = fail_rollback_of_running_node(true);
+    world_wait(w, WORLD_BLOCK_MS);
+    assert_true(world_told(w, "step done: restore"));
 }
 
 static void unpause_cancels_a_queued_pause_during_a_rollback(void **state)
@@ -705,6 +745,8 @@ int main(void)
         TEST(it_is_never_elected),
         TEST(nothing_is_restored_under_his_hands),
         TEST(a_repaired_node_is_not_restored),
+        TEST(a_failed_rollback_of_a_mute_version_is_repeated),
+        TEST(an_older_agent_has_repeated_each_rollback),
         TEST(unpause_cancels_a_queued_pause_during_a_rollback),
         TEST(an_upgrade_ends_it),
         TEST(the_next_turn_ends_it),
