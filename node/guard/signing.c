@@ -190,8 +190,10 @@ static bool return_to_operators_file(struct agent *agent, const json_t *fallback
     bool is_replaced = is_read && signing_is_lower(file.point, s->copy.point) &&
                        progress->answers && guard_is_node_stalled(agent);
     /* The state that the node has read is in its way only if it lies beyond the latest block. Any
-     * other node can vote, although it does not while the chain rests. */
-    bool can_vote = progress->height > 0 && s->copy.point.height <= progress->height;
+     * other node can vote, although it does not while the chain rests. A height from before its
+     * start can be of a network that has restarted since. */
+    bool can_vote = progress->height > 0 && s->copy.point.height <= progress->height &&
+                    progress->shown_ms > agent->alarm.node_started_ms;
     signing_state_clear(&file);
     if ((has_copy || is_missing) &&
         !signing_state_write(s->path, has_copy && s->replaced ? s->replaced : fallback, fault))
