@@ -185,9 +185,9 @@ static enum control_heard ask_status_once(struct control_wait wait, const char *
                                                     : CONTROL_ENDED;
 }
 
-/* Returns how long a question waits for a silent agent. A person reads the note, and can interrupt
- * the wait. A monitor or a script has to get its failure. */
-static int64_t choose_patience_for_question_ms(void)
+/* A person reads the note, and can interrupt the wait. A monitor or a script has to get its
+ * failure. */
+int64_t control_choose_question_patience_ms(void)
 {
     return isatty(STDERR_FILENO) ? CONTROL_SILENCE_MS : CONTROL_ANSWER_MS;
 }
@@ -195,8 +195,9 @@ static int64_t choose_patience_for_question_ms(void)
 enum control_heard control_status(const struct settings *settings, const char *command,
                                   json_t **status, struct fault *fault)
 {
-    const struct control_wait wait = {
-        .settings = settings, .command = command, .limit_ms = choose_patience_for_question_ms()};
+    const struct control_wait wait = {.settings = settings,
+                                      .command = command,
+                                      .limit_ms = control_choose_question_patience_ms()};
     return ask_status_once(wait, command, status, fault);
 }
 
@@ -405,7 +406,7 @@ static int64_t choose_patience_ms(const struct control_talk *talk, const json_t 
     if (given_ms > 0)
         return given_ms > CONTROL_ANSWER_MS ? given_ms : CONTROL_ANSWER_MS;
     return control_is_question(request) && strcmp(in_text(request, "command"), "wait") != 0
-               ? choose_patience_for_question_ms()
+               ? control_choose_question_patience_ms()
                : CONTROL_SILENCE_MS;
 }
 

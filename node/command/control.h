@@ -37,6 +37,9 @@ struct control_talk {
  * of another validator than the settings name. */
 enum command_status control_talk(const struct control_talk *talk, json_t *request);
 
+/* Returns how long a question waits for a silent agent. */
+int64_t control_choose_question_patience_ms(void);
+
 /* What the agent of these settings says of itself (json_decref). The fault says what to type; CONTROL_TIMEOUT: it hangs.
  * It waits for a slow agent, and says so. */
 enum control_heard control_status(const struct settings *settings, const char *command,

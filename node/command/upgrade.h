@@ -16,7 +16,7 @@ extern const struct command upgrade_cancel, upgrade_give_up, upgrade_go, upgrade
 struct upgrade_agreement {
     const char *name; /* NULL: not given */
     uint64_t height;
-    bool stays_down;
+    bool stays_down, is_dry_run;
     int (*install)(struct command_call *call); /* for patch_stage(); NULL: no version is given */
 };
 

@@ -42,7 +42,8 @@ static json_t *send_plan(struct command_call *call, const struct upgrade_agreeme
     struct control_wait wait = {.settings = call->settings,
                                 .path = path,
                                 .command = COMMAND,
-                                .limit_ms = CONTROL_SILENCE_MS};
+                                .limit_ms = wish->is_dry_run ? control_choose_question_patience_ms()
+                                                             : CONTROL_SILENCE_MS};
     json_t *request = json_pack("{s:s, s:o, s:I, s:b, s:b}", "command", "agree", "name",
                                 json_text(wish->name), "height", (json_int_t)wish->height,
                                 "stays_down", wish->stays_down, "check", only_checks);

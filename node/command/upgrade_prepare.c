@@ -417,6 +417,7 @@ static int run_upgrade_prepare(struct command_call *call)
     const struct upgrade_agreement wish = {.name = args->name,
                                            .height = args->height,
                                            .stays_down = args->stays_down,
+                                           .is_dry_run = args->dry_run,
                                            .install = has_source ? put_version_without_root : NULL};
     int status = upgrade_check_agreement(call, &wish);
     if (status != COMMAND_DONE)

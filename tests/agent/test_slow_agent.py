@@ -94,7 +94,8 @@ def test_only_a_terminal_or_a_request_waits_for_a_frozen_agent(world):
     os.close(terminal)
     world.stack.callback(person.kill)
     patient = [start_command(world, *line.split()) for line in ("hold", "rollback --yes")]
-    for line in ("status --json", "ok-to-stop", "explain", "upgrade status", "reboot --dry-run"):
+    dry_runs = ("reboot --dry-run", "upgrade prepare --name v2 --height 9000 --dry-run")
+    for line in ("status --json", "ok-to-stop", "explain", "upgrade status", *dry_runs):
         began = time.monotonic()
         status, said = finish(start_command(world, *line.split()))
         assert status == NO_ANSWER and 12 <= time.monotonic() - began < 20, said
