@@ -60,10 +60,20 @@ static bool is_timed_out(const struct host_member *member)
     return member->until_ms != 0 && zclock_mono() >= member->until_ms;
 }
 
+/* From now on other members can be out, so a long --timeout must not let a silent agent keep them
+ * waiting. */
+static void limit_silences(struct host_pause *pause)
+{
+    for (struct host_member *one = pause->members; one < pause->members + pause->count; one++)
+        one->holds_up_others = pause->count > 1;
+}
+
 /* Sends the member a request, which it takes, and waits for a silent agent up to --timeout. */
 static json_t *send_to_member(const struct host_member *member, json_t *request, int64_t extra_ms)
 {
     int64_t left_ms = member->until_ms != 0 ? member->until_ms - zclock_mono() : CONTROL_SILENCE_MS;
+    if (member->holds_up_others && left_ms > CONTROL_SILENCE_MS)
+        left_ms = CONTROL_SILENCE_MS;
     return host_agent_ask(member->config, request, extra_ms, left_ms > 0 ? left_ms : 1);
 }
 
@@ -226,6 +236,7 @@ enum command_status host_pause_return_all(struct host_pause *pause, bool waits)
 {
     struct host_member *const end = pause->members + pause->count;
     begin_timeout(pause);
+    limit_silences(pause);
     for (struct host_member *one = pause->members; one < end; one++)
         one->is_asked = true;
     enum command_status result = unpause_members(pause, false) ? COMMAND_DONE : COMMAND_FAILED;
@@ -464,6 +475,7 @@ enum command_status host_pause_take_all_out(struct host_pause *pause)
     }
     if (!is_possible)
         return COMMAND_REFUSED;
+    limit_silences(pause);
     enum command_status status = await_all_out(pause);
     if (status != COMMAND_DONE)
         host_pause_undo(pause);

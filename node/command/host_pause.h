@@ -33,6 +33,7 @@ struct host_member {
     bool is_asked;   /* this command has sent it a pause */
     enum host_wave wave;
     bool is_out;
+    bool holds_up_others;
     int64_t until_ms; /* when --timeout ends the wait for its agent, by zclock_mono(); 0: never */
     char told[2 * FAULT_MAX]; /* its latest line, so that none is printed twice in a row */
 };
