@@ -138,6 +138,16 @@ class TwoChains(unittest.TestCase):
         self.assertIn("has no turn within 3s (--patience)", self.said.read_text())
         self.assert_all_return()
 
+    def test_a_long_timeout_lets_no_frozen_agent_keep_another_chain_out(self):
+        process = self.start_with_kira_out("--timeout", "5h", "--patience", "30s")
+        self.cosmos.signal(signal.SIGSTOP)
+        try:
+            poll(lambda: "(--patience)" in self.said.read_text(), "it gives up", WAIT_S + 60, 5)
+        finally:
+            self.cosmos.signal(signal.SIGCONT)
+        self.assertEqual(process.wait(WAIT_S), 4)
+        self.assert_all_return()
+
     def test_ctrl_c_returns_the_chain_that_is_out(self):
         process = self.start_with_kira_out()
         os.killpg(process.pid, signal.SIGINT)
