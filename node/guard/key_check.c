@@ -16,14 +16,15 @@
 
 /* --- the debt --- */
 
-/* Returns whether the agent starts a validator's node that signs by its own files, and can read
- * why it exits. */
+/* Returns whether the agent starts a validator's node that signs by its own files, and sees that
+ * node's exits. Otherwise it could not take the check out after a hit on the node's own signature. */
 static bool can_node_check(const struct agent *agent)
 {
     const struct guard_key *key = &agent->guard.key;
     return key->is_local && key->history.latest.has_file && !key->history.is_file_unused &&
            runtime_driver(agent->settings)->starts && !agent->instance.suspended &&
-           node_log_is_available(&agent->guard.cause.log);
+           (node_log_is_available(&agent->guard.cause.log) ||
+            settings_given(agent->settings, SETTING_COMMAND_HEALTH));
 }
 
 /* Returns whether the validator is in the set, so that a spare would sign in its blocks. */

@@ -3,9 +3,11 @@ devnet and without chain.others."""
 
 import json
 import shutil
+import subprocess
 import time
 
 from tests.agent import test_second_signer as second_signer
+from tests.support.net import STAGGER
 from tests.support.spare import STATE, read_signed_height
 
 AFTER_BLOCKS = 12
@@ -134,6 +136,37 @@ class QuietLog(Case):
     """The node does not log the height of its hit."""
 
     log_level = "error"
+
+    def test_the_node_does_not_vote_next_to_a_spare(self):
+        self.expect_bar_next_to_spare()
+
+    def test_it_returns_to_a_chain_that_waits(self):
+        self.expect_return_to_waiting_chain()
+
+
+class CommandsWithoutLog(Case):
+    """The driver `command` as setup configures it: only command.health shows the node's exits."""
+
+    def choose_settings(self):
+        lock, program = self.net.home / "runs", self.world.program_of(0)
+        scripts = {
+            "start": f"setsid -f flock {lock} {program} start --home {self.home} >/dev/null 2>&1",
+            "stop": f"{STAGGER} devnet node stop 0 --dir {self.net.dir}; flock {lock} true",
+            "health": f"! flock -n {lock} true",
+        }
+        for name, line in scripts.items():
+            (self.net.home / name).write_text(f"#!/bin/sh\n{line}\n")
+            (self.net.home / name).chmod(0o755)
+        return {
+            **super().choose_settings(),
+            **dict.fromkeys(("process.name", "process.args", "process.restart")),
+            **{f"command.{name}": str(self.net.home / name) for name in scripts},
+            "runtime.driver": "command",
+        }
+
+    def begin(self):
+        super().begin()
+        subprocess.run([self.net.home / "start"], check=True)
 
     def test_the_node_does_not_vote_next_to_a_spare(self):
         self.expect_bar_next_to_spare()

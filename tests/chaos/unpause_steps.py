@@ -3,9 +3,7 @@
 import asyncio
 import contextlib
 
-from .catching_up import configure_agent
 from .history import Period
-from .host.driver_command import CommandDriver
 from .host.host import Host
 from .host.node import NODE_SETTINGS
 from .host.source import write_peers
@@ -23,8 +21,6 @@ async def unpause_next_to_spare(host: Host, has_spare: bool, seconds: float) -> 
     """The operator ends a maintenance, and may have forgotten that his spare runs. After so many
     seconds he stops it, and insists. Until then the node's answers are late, so that the agent
     cannot kill it before its first vote."""
-    if isinstance(host.driver, CommandDriver):
-        await configure_agent(host, switches=False)  # its check needs process.log
     proxy = LateProxy(BASE_PORT + host.network.own_number)
     await connect_agent_to_proxy(host, proxy)
     settings = NODE_SETTINGS.read_text()
