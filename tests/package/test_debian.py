@@ -69,7 +69,7 @@ class Debian(unittest.TestCase):
             root.run("id", "stagger", status=1)
 
     def test_what_an_agent_wrote_goes(self):
-        """A purge removes every file of agent.dir that the manual lists."""
+        """A purge removes every file of agent.dir that the manual lists, unless a bar is up."""
         table = (
             (SOURCE / "node/guide/AGENT.md")
             .read_text()
@@ -82,6 +82,7 @@ class Debian(unittest.TestCase):
             for name in re.findall(r"`(.+?)`", row)
         ]
         self.assertIn("upgrades.json", names)
+        names.remove("stays-down")
         names.append(".draft-967b1820e9e01e27")  # which a power cut leaves
         with Scratch() as root:
             root.run("dpkg", "-i", self.deb)
@@ -98,6 +99,14 @@ class Debian(unittest.TestCase):
             root.run("dpkg", "-P", "stagger")
             self.assertEqual(list_leftover_files(root), [])
             root.run("id", "stagger", status=1)
+
+    def test_a_boot_bar_that_is_up_stays(self):
+        bar = ["/var/lib/stagger/restart-policy", "/var/lib/stagger/stays-down"]
+        with Scratch() as root:
+            root.run("dpkg", "-i", self.deb)
+            root.run("runuser", "-u", "stagger", "--", "touch", *bar)
+            root.run("dpkg", "-P", "stagger")
+            self.assertEqual(list_leftover_files(root), bar)
 
     def test_what_an_operator_wrote_stays(self):
         with Scratch() as root:
