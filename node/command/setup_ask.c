@@ -135,7 +135,7 @@ bool setup_ask_settings(struct setup *setup, struct fault *fault)
 
 void setup_ask_all_units(struct setup *setup)
 {
-    char answer[SETUP_ANSWER_MAX];
+    char answer[SETUP_ANSWER_MAX] = "";
     struct fault no_terminal;
     setup->allows_all_units =
         !setup->yes && !setup->dry_run &&

@@ -198,7 +198,8 @@ static void finish_build_task(struct network *net, uint32_t host_id)
     bool ok = !network_has_trouble(net, host_id, TROUBLE_DISK);
     if (rung->new_program && !host->prepared)
         ok &= host->prepared = can_download_binary(net, host_id);
-    struct ladder_event event = {.kind = LADDER_BUILT, .built = {rung->attempt, ok, false, {0}}};
+    struct ladder_event event = {.kind = LADDER_BUILT,
+                                 .built = {.attempt = rung->attempt, .ok = ok}};
     if (ok) {
         check_data(net, host_id, &host->task);
         host->has_backup = true;

@@ -134,7 +134,8 @@ static void hear_of_halt(uint32_t count, enum roll_word word)
 static void build_after_vote(bool has_votes)
 {
     tell_ladder((struct ladder_event){.kind = LADDER_STOPPED, .ok = true});
-    tell_ladder((struct ladder_event){.kind = LADDER_SIGNED, .signing = {true, {{{LAST + 1}}}}});
+    tell_ladder((struct ladder_event){.kind = LADDER_SIGNED,
+                                      .signing = {.known = true, .own = {{.height = {LAST + 1}}}}});
     tell_ladder(
         (struct ladder_event){.kind = LADDER_BUILT, .built = {.ok = true, .has_votes = has_votes}});
 }

@@ -266,10 +266,12 @@ static bool a_slow_block_is_no_halt(void)
 {
     static const struct world_setup setup = {.kind = LADDER_SWITCH, .count = 4, .trial = 8};
     world_plan(&w, &setup);
-    world_step(
-        &w, 0,
-        (struct ladder_event){.kind = LADDER_NODE,
-                              .node = {{LAST_BLOCK - 1}, {LAST_BLOCK - 2}, {DUE_MS - 1}, {6}}});
+    world_step(&w, 0,
+               (struct ladder_event){.kind = LADDER_NODE,
+                                     .node = {.stored = {LAST_BLOCK - 1},
+                                              .applied = {LAST_BLOCK - 2},
+                                              .time = {DUE_MS - 1},
+                                              .hash = {6}}});
     advance_time(0, MINUTE_MS);
     return upgrade_state_of(0) == LADDER_READY;
 }
@@ -298,7 +300,10 @@ static bool who_is_behind_borrows(void)
     world_plan(&w, &setup);
     world_step(&w, 0,
                (struct ladder_event){.kind = LADDER_NODE,
-                                     .node = {{LAST_BLOCK - 9}, {LAST_BLOCK - 9}, {0}, {7}}});
+                                     .node = {.stored = {LAST_BLOCK - 9},
+                                              .applied = {LAST_BLOCK - 9},
+                                              .time = {0},
+                                              .hash = {7}}});
     deliver_record(1, &other);
     advance_time(0, 2 * MINUTE_MS);
     bool alone = upgrade_state_of(0) == LADDER_READY;
@@ -317,7 +322,10 @@ static bool who_forgets_what_is_proven_runs_on(void)
     proven.word = ROLL_PROVEN;
     proven.seen = height_at(1 + setup.trial);
     world_plan(&w, &setup);
-    world_step(&w, 0, (struct ladder_event){.kind = LADDER_NODE, .node = {{5}, {5}, {0}, {7}}});
+    world_step(
+        &w, 0,
+        (struct ladder_event){.kind = LADDER_NODE,
+                              .node = {.stored = {5}, .applied = {5}, .time = {0}, .hash = {7}}});
     world_step(&w, 0, (struct ladder_event){.kind = LADDER_BLOCK, .block = {0, {5}}});
     deliver_record(1, &proven);
     deliver_record(2, &proven);

@@ -211,7 +211,8 @@ static void build_attempt_data(struct world *w, uint32_t who)
         if (is_later_signature(h->order.node.own, h->file))
             h->file = h->order.node.own;
     }
-    struct ladder_event event = {.kind = LADDER_BUILT, .built = {rung->attempt, true, false, {0}}};
+    struct ladder_event event = {.kind = LADDER_BUILT,
+                                 .built = {.attempt = rung->attempt, .ok = true}};
     memset(event.built.genesis, 1 + (int)rung->attempt, HASH_SIZE);
     world_step(w, who, event);
 }
@@ -551,8 +552,10 @@ void world_plan(struct world *world, const struct world_setup *setup)
                             .policy = ladder_policy_default(),
                             .now = {NOON}};
     world->policy.trial = setup->trial;
-    struct ladder_event node = {.kind = LADDER_NODE,
-                                .node = {{LAST_BLOCK}, {LAST_BLOCK - 1}, {DUE_MS}, {7}}};
+    struct ladder_event node = {
+        .kind = LADDER_NODE,
+        .node = {
+            .stored = {LAST_BLOCK}, .applied = {LAST_BLOCK - 1}, .time = {DUE_MS}, .hash = {7}}};
     for (uint32_t i = 0; i < world_honest(world); i++) {
         struct host *h = &world->hosts[i];
         h->file.height.n = h->head.n = LAST_BLOCK;
