@@ -91,6 +91,13 @@ NOT_TYPED = {
         "stagger gossip-key",
         "BINARY tx slashing unjail",
     ],
+    "tests/real/boots.py types it with the names that status prints": [
+        "rm /var/lib/stagger/stays-down",
+        "docker update --restart",
+    ],
+    "it needs a failed switch, in which tests/real/outlook.py types it": [
+        "stagger upgrade go --accept-loss"
+    ],
     "it needs the operator's own program": ["printf %s $body"],
 }
 EXCUSED = tuple(start for starts in NOT_TYPED.values() for start in starts)
