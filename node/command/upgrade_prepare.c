@@ -379,7 +379,8 @@ static int compare_with_pending_upgrade(struct command_call *call)
     if (call->command == &patch_placing || (!is_compared && args->height == 0))
         return COMMAND_DONE;
     enum control_heard heard = control_status(call->settings, COMMAND, &status, &fault);
-    if (heard == CONTROL_TOO_OLD)
+    /* A dry run with a height is a question to the agent, and waits for it only once. */
+    if (heard == CONTROL_TOO_OLD || (heard == CONTROL_TIMEOUT && args->dry_run && args->height > 0))
         return command_fail(call, COMMAND_NO_NETWORK, "%s", fault.text);
     if (heard != CONTROL_HEARD || !is_compared) {
         json_decref(status);
