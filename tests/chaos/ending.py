@@ -167,7 +167,11 @@ async def ask_for_good_version(host: Host) -> None:
         and host.network.is_upgraded
         and host.history.statuses[-1].answer.get("upgrade")
     ):
+        installed = host.history.versions.get(host.driver.find_installed())
         await host.type(fill_in(host, f"stagger upgrade prepare --name {UPGRADE_NAME} --file FILE"))
+        if installed and installed.behaviour == "spins":
+            # The hotfix waits, since the agent cannot tell a busy hang from a migration.
+            await host.type("stagger reboot --now")
     else:
         await host.type(fill_in(host, "stagger reboot --to NAME --expected 1m"))
 
