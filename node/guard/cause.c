@@ -118,6 +118,8 @@ void guard_forget_failure_cause(struct agent *agent)
 {
     struct guard_cause *cause = &agent->guard.cause;
     clear_cause(agent);
+    if (agent->runtime) /* an exit that is not counted yet belongs to the earlier run too */
+        cause->falls = runtime_falls(agent->runtime);
     guard_forget_needed_upgrade(agent);
     node_log_close(&cause->log);
     cause->signer = (struct guard_remote_signer){.search = EXIT_NOT_ASKED};
