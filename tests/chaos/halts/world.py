@@ -160,6 +160,9 @@ class HaltHost(NetworkHost):
             truths.add("behind")
         if cluster.has_skipped and cluster.is_continuing():
             truths.add("skipped")
+        typed = self.history.find_commands(0, FOREVER, "pause", "unpause")
+        if typed and typed[-1].is_a("pause"):  # also a maintenance that status has advised
+            truths.add("unmanaged")
         return frozenset(truths)
 
 
