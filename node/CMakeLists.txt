@@ -228,7 +228,6 @@ add_library(stagger_node STATIC
     command/keys_new.c
     command/no_agent.c
     command/notify.c
-    command/once.c
     command/operator.c
     command/examples.c
     command/patch.c
@@ -260,7 +259,6 @@ add_library(stagger_node STATIC
     command/status_page.c
     command/status_page_fit.c
     command/status_problems.c
-    command/status_verdict.c
     command/takeover_chain.c
     command/takeover_facts.c
     command/takeover_steps.c
@@ -578,14 +576,19 @@ add_library(stagger_node STATIC
     status/planned.c
     status/status.c
     status/symptoms.c
+    status/verdict.c
     "${example_table}"
     "${page_table}"
     history/download.c
     history/saved.c
     history/history.c
     history/parse.c
+    problem/advice.c
+    problem/problem.c
+    problem/problem_json.c
+    problem/problem_text.c
+    problem/table.c
     notify/alerts.c
-    notify/brief.c
     notify/delivery.c
     notify/heartbeat.c
     web/page_state.c
@@ -624,6 +627,7 @@ add_library(stagger_node STATIC
     upgrade/situation_cause.c
     upgrade/situation_facts.c
     upgrade/situation_watch.c
+    upgrade/situation_steps.c
     upgrade/situation_words.c
     upgrade/undone.c
     upgrade/node_height.c

@@ -14,13 +14,13 @@
 #include "node/status/concern.h"
 
 /* Returns whether the node is a validator's, and the chain had stopped when it was last seen. A
- * halt for an upgrade does not count; its concern is about the upgrade's name. */
+ * halt for an upgrade does not count. */
 static bool is_signer_in_halt(const struct agent *agent)
 {
-    const char *about = concern_find_recent(agent, MESSAGE_HALTED);
+    bool has_stopped = concern_find_recent(agent, MESSAGE_HALTED) == PROBLEM_CHAIN_STOPPED;
     enum verdict_chain chain = guard_judge_chain(agent);
     return !agent_is_follower(agent) && !agent->follow.halted &&
-           (chain == VERDICT_CHAIN_HALTED || (chain != VERDICT_CHAIN_MOVES && about && !*about));
+           (chain == VERDICT_CHAIN_HALTED || (chain != VERDICT_CHAIN_MOVES && has_stopped));
 }
 
 const char *const check_variables[] = {"COSMOVISOR_CUSTOM_PREUPGRADE",

@@ -23,11 +23,11 @@ json_t *agent_refuse_while_key_is_held(const struct agent *agent,
         return json_refusal(COMMAND_REFUSED, CODE,
                             "a restart could make the node a second signer: %s. Once no other "
                             "host signs with this key, `stagger unpause` allows restarts again",
-                            status_advise_on_key(agent).text);
+                            problem_describe(status_explain_present_key(agent)).text);
     if (!would_start || request->owner != REQUEST_OF_OPERATOR || !guard_awaits_key_release(agent))
         return NULL;
     return json_refusal(COMMAND_REFUSED, CODE, "this does not start the node: %s",
-                        status_advise_on_key(agent).text);
+                        problem_describe(status_explain_present_key(agent)).text);
 }
 
 static enum key_release judge_release(const struct agent *agent, bool is_forced)
@@ -39,7 +39,7 @@ static enum key_release judge_release(const struct agent *agent, bool is_forced)
 static json_t *refuse_release(const struct agent *agent, enum key_release release)
 {
     return json_refusal(COMMAND_REFUSED, CODE, "the node is not started: %s",
-                        status_explain_key(agent, release).text);
+                        problem_describe(status_explain_key(agent, release)).text);
 }
 
 json_t *agent_refuse_key_release(const struct agent *agent, const struct agent_request *request)

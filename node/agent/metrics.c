@@ -208,7 +208,7 @@ static void write_upgrade_power_metrics(struct metrics *metrics,
  * ready. */
 static void write_upgrade_metrics(struct metrics *metrics, const struct agent *agent)
 {
-    struct advice vote;
+    struct problem vote;
     struct upgrade_report upgrade;
     report_collect(agent, &upgrade);
     const struct chain_facts *facts = agent_facts(agent);
@@ -216,7 +216,7 @@ static void write_upgrade_metrics(struct metrics *metrics, const struct agent *a
     bool lacks = *upgrade.needs || upgrade.asks || upgrade.lacks_binary;
     metrics_write_gauge(metrics, "stagger_vote_missing",
                         "1: an upgrade comes, and this validator has not voted YES.",
-                        agent->turn.started && advise_vote(agent, &vote));
+                        agent->turn.started && status_explain_vote(agent, &vote));
     metrics_write_gauge(metrics, "stagger_upgrade_needs_operator",
                         "1: this node lacks something for the upgrade that comes.", lacks);
     if (plan && plan->height > 0)

@@ -25,11 +25,14 @@ static void log_new_warnings(struct agent *agent, const struct concerns *all)
     log->warned_ms = zclock_mono();
     for (uint32_t i = 0; i < all->count; i++) {
         const struct concern *concern = &all->list[i];
-        uint32_t gist = text_gist(concern->text);
-        if (concern->level <= MESSAGE_INFO || was_warned(log, gist))
+        if (concern->level <= MESSAGE_INFO)
+            continue;
+        const struct problem_text said = problem_describe(concern->problem);
+        uint32_t gist = text_gist(said.text);
+        if (was_warned(log, gist))
             continue;
         log->warned[log->warned_count++ % AGENT_WARNED_MAX] = gist;
-        agent_say(agent, LEVEL_UNUSUAL, "%s", concern->text);
+        agent_say(agent, LEVEL_UNUSUAL, "%s", said.text);
     }
 }
 

@@ -163,7 +163,7 @@ json_t *agent_list_force_risks(const struct agent *agent, const struct agent_req
 static json_t *refuse_for_core(const struct agent *agent, enum coord_reason reason)
 {
     return json_refusal(COMMAND_REFUSED, coord_reason_code(reason), "%s",
-                        advise_on_core_reason(agent, reason).text);
+                        problem_describe(status_explain_reason(agent, reason)).text);
 }
 
 /* Returns how to stop the node if a `pause` leaves that to the operator, and it is time; or NULL. */
@@ -175,7 +175,7 @@ static json_t *advise_after_pause(const struct agent *agent, const struct agent_
                            runtime_pid(agent->runtime) > 0;
     return request->question == ASK_PAUSE && agent_is_in_maintenance(agent) && is_by_hand &&
                    is_agents_child
-               ? json_string(advise_stop_by_hand(agent).text)
+               ? json_string(advise_stop_by_hand(agent).sentence)
                : NULL;
 }
 

@@ -211,15 +211,15 @@ static bool can_cancel_queued_turn(const struct coord_memory *m)
 
 void agent_say_outdated(struct agent *agent, const struct request *request)
 {
-    char text[MESSAGE_TEXT_MAX];
-    text_fit(text, sizeof text,
-             "%.80s is not installed, since an upgrade has come before its turn: request it again "
-             "with `stagger reboot --to` if it fits the upgraded chain",
-             *request->version ? request->version : "the previous version");
-    agent_say(agent, LEVEL_UNUSUAL, "%s", text);
+    struct problem problem = problem_make_about(
+        PROBLEM_REQUEST_OUTDATED, *request->version ? request->version : "the previous version");
+    problem_advise(&problem,
+                   advice_say("request it again with `stagger reboot --to` if it fits the "
+                              "upgraded chain"));
+    agent_say(agent, LEVEL_UNUSUAL, "%s", problem_describe(problem).text);
     if (agent->messages && request->owner == REQUEST_OF_OPERATOR)
         message_queue_report_event(agent->messages, agent->self.moniker, agent->self.chain_id,
-                                   text);
+                                   &problem);
 }
 
 /* Ends the queued installs of an earlier era. Their turn is cancelled, or else only restarts the

@@ -257,7 +257,7 @@ static json_t *make_page_state(struct agent *agent)
                          "still", status.still || agent->follow.halted, "mine",
                          make_own_validator_json(agent, &status), "said", make_log_json(agent),
                          "upgrade", make_upgrade_json(&upgrade), "plan",
-                         agent->chain ? page_build_plan_json(agent->chain) : NULL, "verdict",
+                         agent->chain ? page_build_plan_json(agent->chain) : NULL, "outcome",
                          make_upgrade_outcome_json(agent)));
     status_add_upgrade(agent, all, &upgrade, state);
     if (agent_is_ready(agent))

@@ -192,7 +192,7 @@ static json_t *refuse_if_boot_would_start(const struct agent *agent,
         return NULL;
     return json_refusal(COMMAND_REFUSED, "boot-starts-node",
                         "a boot would start the node during the maintenance: %s",
-                        status_advise_on_boot_bar(agent).text);
+                        advice_describe(status_advise_on_boot_bar(agent)).text);
 }
 
 /* Refuses a typed patch that would get no backup, although the settings want one. */

@@ -253,7 +253,7 @@ static void on_outside_state_fetched(void *owner, const struct fault *trouble)
         agent_connect(agent);
         return;
     }
-    const struct advice outside = advise_outside_set(agent);
+    const struct problem_text outside = problem_describe(status_explain_outside_set(agent));
     agent_wait_for(agent, "%s", trouble ? trouble->text : outside.text);
     agent_blind_start_if_node_down(agent);
     wake_set(agent->follow.again, OUTSIDE_RETRY_MS);
@@ -279,7 +279,7 @@ static void on_chain_facts_fetched(void *owner, const struct fault *trouble)
         return;
     }
     if (trouble && status_is_node_starting(agent))
-        agent_report_progress(agent, "%s", advise_on_starting_node(agent).text);
+        agent_report_progress(agent, "%s", problem_describe(status_explain_start(agent)).text);
     else
         agent_wait_for(agent, "%s",
                        trouble ? obstacle_explain_trouble(agent->chain, trouble->text)

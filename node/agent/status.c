@@ -226,15 +226,16 @@ static json_t *runtime_json(const struct agent *agent, const char *target)
 static json_t *node_json(const struct agent *agent)
 {
     const struct feed_own *own = agent_get_own_node(agent);
-    struct advice advice;
-    bool down = status_explain_node_down(agent, true, &advice);
+    struct problem problem;
+    bool down = status_explain_node_down(agent, true, &problem);
     int64_t peers = witness_count_peers(agent);
     if (!agent->feed && !down)
         return NULL;
     return json_pack("{s:b, s:o?, s:b, s:b, s:o, s:o?, s:o?}", "answers", own->answers, "head",
                      number_if(own->ours, own->latest.n), "catching_up",
                      own->ours && own->catching_up, "conflict", own->ours && own->conflict, "text",
-                     json_some(own->why), "down", down ? json_text(advice.text) : NULL, "peers",
+                     json_some(own->why), "down",
+                     down ? json_text(problem_describe(problem).text) : NULL, "peers",
                      number_if(peers >= 0, (uint64_t)peers));
 }
 
@@ -347,9 +348,8 @@ static json_t *warnings_json(const struct concerns *all, const struct agent_reas
 {
     json_t *lines = json_array();
     for (uint32_t i = 0; i < all->count; i++)
-        if (all->list[i].level > MESSAGE_INFO &&
-            !(why->code && strcmp(all->list[i].text, why->sentence) == 0))
-            json_array_append_new(lines, json_text(all->list[i].text));
+        if (all->list[i].level > MESSAGE_INFO && all->list[i].problem.code != why->problem)
+            json_array_append_new(lines, json_text(problem_describe(all->list[i].problem).text));
     return lines;
 }
 

@@ -94,8 +94,9 @@ void agent_add_reason(json_t *reasons, const struct agent_reason why)
 void agent_add_core(const struct agent *agent, json_t *reasons, enum coord_reason reason)
 {
     if (reason != REASON_NONE)
-        agent_add_reason(reasons, reason_format(coord_reason_code(reason), true, "%s",
-                                                advise_on_core_reason(agent, reason).text));
+        agent_add_reason(
+            reasons, reason_format(coord_reason_code(reason), true, "%s",
+                                   problem_describe(status_explain_reason(agent, reason)).text));
 }
 
 /* What the draw has left beside the permits that it gave, for one of our weight. */

@@ -37,7 +37,8 @@ static void say(struct agent *agent, const struct coord_say *what)
     char text[300];
     enum verdict verdict = agent->guard.trial.verdict;
     if (what->reason == REASON_JAILED && settings_watches_only(agent->settings)) {
-        agent_say(agent, what->level, "%s", advise_on_core_reason(agent, what->reason).text);
+        agent_say(agent, what->level, "%s",
+                  problem_describe(status_explain_reason(agent, what->reason)).text);
         return;
     }
     if (guard_is_plain_restart(agent) && say_of_plain_restart(agent, what))
@@ -55,7 +56,7 @@ static void say(struct agent *agent, const struct coord_say *what)
         agent_say(agent, what->level, "restoring the previous version and its data");
     else if (what->line == SAY_MAINTENANCE)
         agent_say(agent, what->level, "block %" PRId64 ": %s", what->number[0],
-                  advise_stop_by_hand(agent).text);
+                  advise_stop_by_hand(agent).sentence);
     else if (what->line == SAY_SYNCING) /* the node might never have stopped, or still be down */
         agent_say(agent, what->level, "waiting until the node is in sync with the chain");
     else if (what->line == SAY_FORCED && agent->core.memory.errand == ERRAND_REBOOT)

@@ -34,7 +34,8 @@ static json_t *barred(const struct agent *agent)
     enum coord_state state = agent->core.memory.state;
     bool stuck = told == REASON_JAILED || told == REASON_TRUSTEES ||
                  ((told == REASON_BY_HAND || told == REASON_BY_UPGRADE) && state == COORD_IDLE);
-    return stuck ? failed("barred", advise_on_core_reason(agent, told).text) : NULL;
+    return stuck ? failed("barred", problem_describe(status_explain_reason(agent, told)).text)
+                 : NULL;
 }
 
 /* Answers for a validator that is out of the set, with its node stopped. A spare signs only once it
@@ -60,7 +61,7 @@ static json_t *judge_out(const struct agent *agent, const struct agent_waiter *w
     if (by_hand && stopped_get_verdict(agent) == STOPPED_EXITING)
         return NULL;
     if (by_hand && status_deny_stop(agent))
-        return failed("node", status_explain_running_node(agent).text);
+        return failed("node", problem_describe(status_explain_running_node(agent)).text);
     if (agent_is_away(agent) && agent_is_follower(agent) && (by_hand || !waiter->commanded))
         return reached("out", status_compute(agent).sentence);
     if (agent_is_away(agent) && by_hand && agent->turn.kept.stops_node &&
@@ -70,12 +71,13 @@ static json_t *judge_out(const struct agent *agent, const struct agent_waiter *w
         return reached(
             "out",
             !settings_watches_only(agent->settings) && !agent->group && !agent->turn.kept.stops_node
-                ? advise_stop_by_hand(agent).text
+                ? advise_stop_by_hand(agent).sentence
             : m->step == STEP_NONE
                 ? "the node is stopped; `stagger unpause` starts it"
                 : "its turn: stop the node now; `stagger unpause` when it is running again");
     if (waiter->commanded && !by_hand && waiter->own == COMMAND_FORCE && why != REASON_NONE)
-        return failed(coord_reason_code(why), advise_on_core_reason(agent, why).text);
+        return failed(coord_reason_code(why),
+                      problem_describe(status_explain_reason(agent, why)).text);
     if (waiter->commanded && !by_hand)
         return failed("called-off", "the pause was cancelled");
     return agent_is_away(agent) ? reached("out", "out of the set: the agent is working on the node")
@@ -101,7 +103,8 @@ static json_t *judge_back(const struct agent *agent, const struct agent_waiter *
         return reached("back", "done: the validator is in the set");
     json_t *stuck = barred(agent);
     if (!stuck && stays_outside(agent, waiter))
-        return failed("barred", advise_on_core_reason(agent, REASON_NOT_MEMBER).text);
+        return failed("barred",
+                      problem_describe(status_explain_reason(agent, REASON_NOT_MEMBER)).text);
     return stuck;
 }
 
@@ -117,7 +120,7 @@ static json_t *answer_restart_outside_set(const struct agent *agent)
 {
     char text[ADVICE_MAX + 20];
     snprintf(text, sizeof text, "restarted; %s",
-             advise_on_core_reason(agent, REASON_NOT_MEMBER).text);
+             problem_describe(status_explain_reason(agent, REASON_NOT_MEMBER)).text);
     return reached("done", text);
 }
 
@@ -184,7 +187,7 @@ static json_t *judge_goal(const struct agent *agent, const struct agent_waiter *
         return NULL; /* agent_resume_key_releases() answers it */
     if (waiter->commanded && waiter->goal == GOAL_BACK && guard_signs_elsewhere(agent))
         return json_refusal(COMMAND_FAILED, "signs-elsewhere", "the node is kept down: %s",
-                            status_advise_on_key(agent).text);
+                            problem_describe(status_explain_present_key(agent)).text);
     if (waiter->awaits_restart)
         return restart_judge_outcome(agent);
     if (waiter->goal == GOAL_BACK && agent->follow.blind && !agent_is_follower(agent) &&

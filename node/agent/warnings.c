@@ -101,7 +101,8 @@ json_t *warnings_list_for_request(const struct agent *agent, const struct agent_
         warn_of_no_way_back(agent, list);
     }
     if (request->question == ASK_PAUSE && *stopped_get_old_unit(agent))
-        json_array_append_new(list, json_text(status_explain_old_unit(agent).text));
+        json_array_append_new(list,
+                              json_text(problem_describe(status_explain_old_unit(agent)).text));
     return list;
 }
 

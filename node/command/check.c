@@ -74,21 +74,21 @@ __attribute__((format(printf, 4, 5))) static void add_finding(struct host_check 
 
 static enum check_topic find_topic(const json_t *concern)
 {
-    const char *about = in_text(concern, "about");
-    if (strcmp(in_text(concern, "whose"), "upgrade") == 0 ||
-        strcmp(in_text(concern, "kind"), "proposal") == 0)
+    static const enum check_topic by_topic[] = {[PROBLEM_OF_KEY] = TOPIC_KEY,
+                                                [PROBLEM_OF_ALERTS] = TOPIC_ALERTS,
+                                                [PROBLEM_OF_DISK] = TOPIC_DISK,
+                                                [PROBLEM_OF_GROUP] = TOPIC_GROUP,
+                                                [PROBLEM_OF_AGENT] = TOPIC_AGENT};
+    char subject[PROBLEM_SUBJECT_MAX];
+    const struct problem_row *row = problem_get_row(problem_find_by_case(
+        message_parse_kind(in_text(concern, "kind")), in_text(concern, "about"), subject));
+    if (strcmp(in_text(concern, "whose"), "upgrade") == 0 || row->kind == MESSAGE_PROPOSAL)
         return TOPIC_UPGRADE;
-    if (strcmp(about, "key") == 0 || strcmp(about, "elsewhere") == 0)
-        return TOPIC_KEY;
-    if (strcmp(about, "notify") == 0)
-        return TOPIC_ALERTS;
-    if (strcmp(about, "disk") == 0)
-        return TOPIC_DISK;
-    if (strcmp(about, "group") == 0)
-        return TOPIC_GROUP;
-    if (strcmp(about, "journal") == 0 || strcmp(in_text(concern, "kind"), "care") == 0)
+    if (row->topic != PROBLEM_OF_ANY)
+        return by_topic[row->topic];
+    if (row->kind == MESSAGE_CARE)
         return TOPIC_AGENT;
-    return strcmp(in_text(concern, "whose"), "network") == 0 ? TOPIC_PEERS : TOPIC_NODE;
+    return row->whose == PROBLEM_OF_NETWORK ? TOPIC_PEERS : TOPIC_NODE;
 }
 
 static void check_concerns(struct host_check *check, const json_t *concerns)
@@ -248,7 +248,8 @@ static void report_silent_node(struct host_check *check, const struct settings *
         return;
     }
     add_finding(check, TOPIC_NODE, RESULT_FAILED, "it does not answer: %s; %s", why,
-                agent ? "`stagger status` shows why" : remedy_advise_log(settings).text);
+                agent ? "`stagger status` shows why"
+                      : advice_describe(remedy_advise_log(settings)).text);
     struct finding *finding = &check->findings[TOPIC_NODE];
     size_t length = strlen(finding->text);
     uint16_t port = check_find_other_rpc_port(settings);
@@ -336,9 +337,11 @@ static void check_unit_heeds_boot_bar(struct host_check *check, const struct set
     if (!config || runtime_driver(settings)->keeper != KEEPER_UNIT ||
         settings_given(settings, SETTING_SYSTEMD_BUS) || boot_bar_has_dropin(settings))
         return;
-    add_finding(check, TOPIC_SETTINGS, RESULT_WARNING,
-                "a boot would start the node in a maintenance, or next to a spare: %s",
-                remedy_advise(remedy_make_setup_command(config, "--yes"), " prevents that").text);
+    add_finding(
+        check, TOPIC_SETTINGS, RESULT_WARNING,
+        "a boot would start the node in a maintenance, or next to a spare: %s",
+        advice_describe(advice_offer(remedy_make_setup_command(config, "--yes"), "prevent that"))
+            .text);
 }
 
 static void check_room(struct host_check *check, const struct settings *settings)

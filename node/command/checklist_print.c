@@ -68,35 +68,6 @@ const char *checklist_format_title(const json_t *checklist, char text[CHECKLIST_
                     strcmp(phase, "proposed") == 0 ? ", if its proposal takes effect" : "");
 }
 
-const char *checklist_point_to_command(const char *text, const char *command,
-                                       char line[ONCE_LINE_MAX])
-{
-    char quoted[ONCE_LINE_MAX];
-    text_fit(quoted, sizeof quoted, "`%s`", command);
-    if (!*command || !strstr(text, quoted) || strlen(text) >= ONCE_LINE_MAX - ONCE_LINE_MAX / 8)
-        return text; /* the longer words must not push its end out of the line */
-    struct once once = {.out = fmemopen(line, ONCE_LINE_MAX, "w"), .remedy = command};
-    if (!once.out)
-        return text;
-    once_print_fact(&once, NULL, "%s", text);
-    if (fclose(once.out) != 0)
-        return text;
-    line[strcspn(line, "\n")] = '\0';
-    return line;
-}
-
-/* Writes the reason without the roll call's summary, since the whole roll call follows. */
-static const char *omit_roll_call(const char *reason, const json_t *roll_call,
-                                  char line[LINE_BYTES])
-{
-    char summary[ROLLCALL_SUMMARY_MAX];
-    const char *at = strstr(reason, rollcall_summarize(roll_call, summary));
-    if (!*summary || !at || at < reason + strlen(": ") || !strchr(":;", at[-2]))
-        return reason;
-    return text_fit(line, LINE_BYTES, "%.*s%s", (int)(at - 2 - reason), reason,
-                    at + strlen(summary));
-}
-
 struct table {
     FILE *out;
     int state_columns, columns;
@@ -115,7 +86,7 @@ static void print_cells(const struct table *table, const char *name, const char 
                                                                             : INT_MAX);
 }
 
-void checklist_print_rows(FILE *out, const json_t *checklist, const json_t *roll_call, int columns)
+void checklist_print_rows(FILE *out, const json_t *checklist, int columns)
 {
     const json_t *rows = json_object_get(checklist, "rows");
     struct table table = {out, STATE_COLUMNS, columns};
@@ -126,10 +97,7 @@ void checklist_print_rows(FILE *out, const json_t *checklist, const json_t *roll
     const struct table unwrapped = {out, table.state_columns, 0};
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const json_t *row = json_array_get(rows, i), *details = json_object_get(row, "details");
-        char shorter[LINE_BYTES], line[ONCE_LINE_MAX];
-        const char *reason = omit_roll_call(in_text(row, "reason"), roll_call, shorter);
-        print_cells(&table, in_text(row, "name"), in_text(row, "state"),
-                    checklist_point_to_command(reason, in_text(row, "command"), line));
+        print_cells(&table, in_text(row, "name"), in_text(row, "state"), in_text(row, "reason"));
         for (size_t at = 0; at < json_array_size(details); at++)
             print_cells(&table, "", "", in_list(details, at));
         if (*in_text(row, "command"))

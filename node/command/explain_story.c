@@ -5,13 +5,13 @@
 #include <string.h>
 
 #include "node/command/control.h"
-#include "node/command/once.h"
+#include "node/command/status_problems.h"
 #include "node/command/status_page.h"
-#include "node/notify/brief.h"
 #include "node/state/request_line.h"
 #include "proto/base/shown.h"
 #include "proto/base/text.h"
 
+#define LINE_BYTES 2048
 #define STEPS_FIRST 12 /* of a long story, these are told, */
 #define STEPS_LAST 12  /* and these */
 #define DAY_CHARS 10   /* "2026-11-21" */
@@ -105,20 +105,20 @@ static const char *skip_position(const char *line)
 }
 
 /* Copies a line of an upgrade with the version that it means in place of "attempt N". */
-static void name_attempts(const char *line, char text[ONCE_LINE_MAX])
+static void name_attempts(const char *line, char text[LINE_BYTES])
 {
     const char *at = strstr(line, "attempt ");
     const char *number = at ? at + strlen("attempt ") : "";
     if (isdigit((unsigned char)*number))
-        text_fit(text, ONCE_LINE_MAX, "%.*s%s%s", (int)(at - line), line,
+        text_fit(text, LINE_BYTES, "%.*s%s%s", (int)(at - line), line,
                  *number == '0' ? "the new version" : "the return to the old version",
                  number + strspn(number, "0123456789"));
     else
-        text_fit(text, ONCE_LINE_MAX, "%s", line);
+        text_fit(text, LINE_BYTES, "%s", line);
 }
 
 /* Writes a line of the log in the operator's words, or "" if the story does without it. */
-static void reword_line(const json_t *entry, char text[ONCE_LINE_MAX])
+static void reword_line(const json_t *entry, char text[LINE_BYTES])
 {
     static const char *const wordings[][2] = {
         {"step done: ", ""}, /* the driver has said what it has done */
@@ -140,11 +140,11 @@ static void reword_line(const json_t *entry, char text[ONCE_LINE_MAX])
         return; /* a node that is stopped does not answer */
     for (size_t i = 0; i < COUNT_OF(wordings); i++)
         if (text_starts_with(line, wordings[i][0])) {
-            text_fit(text, ONCE_LINE_MAX, "%s", wordings[i][1]);
+            text_fit(text, LINE_BYTES, "%s", wordings[i][1]);
             return;
         }
     if (text_starts_with(line, "current is ")) {
-        text_fit(text, ONCE_LINE_MAX, "the version is %s", line + strlen("current is "));
+        text_fit(text, LINE_BYTES, "the version is %s", line + strlen("current is "));
         return;
     }
     bool is_of_upgrade = text_starts_with(line, "upgrade ") && after_name &&
@@ -152,13 +152,13 @@ static void reword_line(const json_t *entry, char text[ONCE_LINE_MAX])
     if (is_of_upgrade)
         name_attempts(after_name + strlen(": "), text);
     else
-        text_fit(text, ONCE_LINE_MAX, "%s", line);
+        text_fit(text, LINE_BYTES, "%s", line);
 }
 
 /* Returns whether the line has the cause, or begins with it at a different time of the node's. */
 static bool has_cause(const char *line, const char *cause)
 {
-    char front[ONCE_LINE_MAX];
+    char front[LINE_BYTES];
     text_fit(front, sizeof front, "%.*s", (int)strlen(cause), line);
     return *cause && (strstr(line, cause) || text_gist(front) == text_gist(cause));
 }
@@ -178,14 +178,11 @@ static const char *find_version_name(const char *at)
     return at;
 }
 
-/* Returns whether the lines differ only in numbers, and not in the name of a version. In the node's
- * own words, every word with a digit counts as a number. */
+/* Returns whether the lines differ only in numbers, and not in the name of a version. */
 static bool is_alike(const char *one, const char *other)
 {
     if (text_gist(one) != text_gist(other))
         return false;
-    if (brief_find_quotation_end(one) != one)
-        return true;
     for (;; one += strcspn(one, " "), other += strcspn(other, " ")) {
         one = find_version_name(one);
         other = find_version_name(other);
@@ -201,7 +198,7 @@ static json_t *list_steps(const json_t *said, size_t first, const char *cause)
 {
     json_t *steps = json_array();
     size_t since = 0;
-    char text[ONCE_LINE_MAX];
+    char text[LINE_BYTES];
     for (size_t i = first; i < json_array_size(said); i++) {
         const json_t *entry = json_array_get(said, i);
         size_t same = since;
@@ -224,14 +221,14 @@ static json_t *list_steps(const json_t *said, size_t first, const char *cause)
 }
 
 /* Prints the steps with their times, and with their date if that is not the one of `day`. */
-static void print_steps(struct once *once, const json_t *steps, const char *day)
+static void print_steps(FILE *out, const json_t *steps, const char *day)
 {
     size_t count = json_array_size(steps);
-    char clock[16], text[ONCE_LINE_MAX];
+    char clock[16], text[LINE_BYTES];
     for (size_t i = 0; i < count; i++) {
         if (i == STEPS_FIRST && count > STEPS_FIRST + STEPS_LAST + 1) {
             i = count - STEPS_LAST;
-            once_print_fact(once, "", "(%zu more lines with --json)", i - STEPS_FIRST);
+            status_print_line(out, "", "(%zu more lines with --json)", i - STEPS_FIRST);
         }
         const json_t *step = json_array_get(steps, i);
         const char *line = in_text(step, "text");
@@ -240,27 +237,27 @@ static void print_steps(struct once *once, const json_t *steps, const char *day)
                             (int)in_number(step, "count") - 1);
         if (strncmp(in_text(step, "time"), day, DAY_CHARS) != 0) {
             day = in_text(step, "time");
-            once_print_fact(once, "on", "%.*s", DAY_CHARS, day);
+            status_print_line(out, "on", "%.*s", DAY_CHARS, day);
         }
         status_page_format_clock(in_text(step, "time"), clock);
         clock[strcspn(clock, " ")] = '\0';
-        once_print_clauses(once, clock, line);
+        status_print_line(out, clock, "%s", line);
     }
 }
 
 /* Prints what the story is about, and when it began. */
-static void print_request(struct once *once, struct story story)
+static void print_request(FILE *out, struct story story)
 {
     const char *line = in_text(story.opening, "text"), *time = in_text(story.opening, "time");
     const char *upgrade = story.upgrade;
     if (text_starts_with(line, REQUEST_LINE))
-        once_print_quote(once, "asked", line + strlen(REQUEST_LINE));
+        status_print_line(out, "asked", "%s", line + strlen(REQUEST_LINE));
     else if (upgrade)
-        once_print_fact(once, "asked", "upgrade %.*s", (int)strcspn(upgrade, " :"), upgrade);
+        status_print_line(out, "asked", "upgrade %.*s", (int)strcspn(upgrade, " :"), upgrade);
     else
-        once_print_fact(once, "asked", "no turn or upgrade that the agent still remembers");
+        status_print_line(out, "asked", "no turn or upgrade that the agent still remembers");
     if (story.opening)
-        once_print_fact(once, "when", "%.10s %.8s UTC", time, strlen(time) > 11 ? time + 11 : "");
+        status_print_line(out, "when", "%.10s %.8s UTC", time, strlen(time) > 11 ? time + 11 : "");
 }
 
 /* Returns whether a step or a version has failed from line `first` on. */
@@ -303,27 +300,23 @@ static const char *describe_result(const json_t *said, struct story story)
 
 void explain_print_story(FILE *out, const json_t *answer)
 {
-    struct once once = {.out = out};
     const json_t *said = json_object_get(answer, "said");
     const char *failure = in_text(answer, "failure"), *state = in_text(answer, "state_sentence");
     const char *why = in_text(json_object_get(answer, "why"), "sentence");
     const struct story story = find_last_story(said);
     const char *day = in_text(story.opening, "time"), *result = describe_result(said, story);
-    once_count_as_said(&once, "`stagger explain` shows why"); /* an alert's words, which led here */
-    print_request(&once, story);
+    print_request(out, story);
     if (story.upgrade || !has_failed_step(said, story.first))
         failure = ""; /* it is that of an earlier turn */
     if (*failure) {
-        once_print_fact(&once, "result", "the turn has failed");
-        once_print_clauses(&once, "why", failure);
+        status_print_line(out, "result", "the turn has failed");
+        status_print_line(out, "why", "%s", failure);
     } else if (result) {
-        once_print_fact(&once, "result", "%s", result);
+        status_print_line(out, "result", "%s", result);
     }
     json_t *steps = list_steps(said, story.first, failure);
-    once.tells_events = true;
-    print_steps(&once, steps, day);
-    once.tells_events = false;
+    print_steps(out, steps, day);
     json_decref(steps);
-    once_print_fact(&once, "now", "%s", state);
-    once_print_clauses(&once, "", why);
+    status_print_line(out, "now", "%s", state);
+    status_print_line(out, "", "%s", why);
 }

@@ -276,10 +276,10 @@ static void explain_connect_error(const struct settings *settings, const char *c
 void no_agent_explain_error(const struct settings *settings, const char *command, int why,
                             struct fault *fault)
 {
-    struct advice left = {.text = ""};
+    struct advice_text left = {""};
     explain_connect_error(settings, command, why, fault);
     if (strcmp(command, "status") == 0 && (why == ENOENT || why == ECONNREFUSED))
-        left = remedy_warn_node_outlives_agent(settings);
+        left = advice_describe(remedy_warn_node_outlives_agent(settings));
     if (*left.text && strlen(fault->text) + strlen(left.text) + 3 < sizeof fault->text)
         snprintf(fault->text + strlen(fault->text), sizeof fault->text - strlen(fault->text),
                  "; %.380s", left.text);

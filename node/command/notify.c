@@ -89,11 +89,14 @@ static void on_delivery_finished(void *owner, enum receiver_type type,
                answer->text);
 }
 
+/* The caller frees the message's problem. */
 static void build_test_message(struct message *message)
 {
     char host[MESSAGE_MONIKER_MAX - 12] = "";
     (void)gethostname(host, sizeof host - 1);
-    *message = (struct message){.kind = MESSAGE_TEST, .time_ms = zclock_time()};
+    const struct problem test = problem_make(PROBLEM_TEST);
+    *message = (struct message){
+        .problem = problem_build_json(&test), .kind = MESSAGE_TEST, .time_ms = zclock_time()};
     snprintf(message->id, sizeof message->id, "test-%lld", (long long)message->time_ms);
     memcpy(message->began, message->id, sizeof message->began);
     snprintf(message->moniker, sizeof message->moniker, "stagger on %s", host);
@@ -126,6 +129,7 @@ static void send_test_messages(struct notify_run *run, zloop_t *loop,
         sender_start_delivery(run->sender, RECEIVER_PAGERDUTY, &run->message);
     sender_wait_until_idle(run->sender, DELIVERY_TIMEOUT_MS);
     sender_destroy(&run->sender);
+    json_decref(run->message.problem);
 }
 
 static int run_notify(struct command_call *call)

@@ -9,6 +9,7 @@
 #include "node/base/packages.h"
 #include "node/command/control.h"
 #include "node/runtime/runtime.h"
+#include "node/problem/problem.h"
 #include "proto/base/value.h"
 #include "proto/base/shown.h"
 #include "proto/base/text.h"
@@ -17,7 +18,6 @@
 #include "node/binary/plan_info.h"
 #include "node/command/checksum.h"
 #include "node/command/dry_run.h"
-#include "node/command/once.h"
 #include "node/command/patch.h"
 #include "node/command/receipt.h"
 #include "node/home/cosmovisor.h"
@@ -147,7 +147,6 @@ struct teller {
     bool waits;           /* it prints one line for each step */
     bool tells_failure;   /* its answer says so if the turn fails */
     char step[FAULT_MAX]; /* the one that was told last */
-    struct once said;     /* the agent's unusual sentences so far */
 };
 
 /* By more than whoever waits would mind. */
@@ -185,15 +184,16 @@ static bool is_repetition(const json_t *object, const char *sentence)
     return clause && strcmp(clause + 2, in_text(object, "text")) == 0;
 }
 
-/* Prints a sentence of the agent without the causes that were told before. An alert's "last turn" is the one that is watched. */
+/* Prints a sentence of the agent unless it was told before. An alert's "last turn" is the one that is watched. */
 static void tell_event(struct teller *teller, const char *lead, const char *sentence)
 {
     static const char last_turn[] = "its last turn ";
-    char text[ONCE_LINE_MAX];
+    char text[2 * PROBLEM_TEXT_MAX];
     bool is_of_turn = teller->waits && strncmp(sentence, last_turn, strlen(last_turn)) == 0;
     text_fit(text, sizeof text, "%s%s%s", lead, is_of_turn ? "the turn has " : "",
              sentence + (is_of_turn ? strlen(last_turn) : 0));
-    (void)once_print_news(&teller->said, NULL, text);
+    if (note_obstacle(teller, text))
+        print_line(stdout, "%s", text);
 }
 
 /* Returns whether other lines tell this in the operator's words: a failed step has its cause and its obstacle,
@@ -437,7 +437,6 @@ static int say(struct command_call *call)
     bool turn = command->bit & (PAUSE | REBOOT | ROLLBACK | WAIT),
          boots = wishes->until_boot && wishes->wait;
     struct teller teller = {.command = command->name,
-                            .said = {.out = stdout, .tells_events = true},
                             .receipt = {.request = wishes->cancel ? "cancel" : command->name,
                                         .target = wishes->to,
                                         .restores = wishes->restore},

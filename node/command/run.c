@@ -238,7 +238,8 @@ static bool is_set_up(const struct settings *settings, struct fault *fault)
 /* `systemctl stop` itself prints nothing; `systemctl status` shows the last lines. */
 static void say_what_is_left(struct run *run)
 {
-    const struct advice left = remedy_warn_node_outlives_agent(run->settings[run->version]);
+    const struct advice_text left =
+        advice_describe(remedy_warn_node_outlives_agent(run->settings[run->version]));
     if (*left.text)
         on_say(run, LEVEL_INFO, left.text);
 }

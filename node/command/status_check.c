@@ -62,7 +62,7 @@ static enum check_level print_check_line(FILE *out, const json_t *status, const 
     enum check_level worst = get_concern_level(json_array_get(list, 0)); /* none is info */
     const char *name = in_text(status, "moniker");
     fprintf(out, "%s: ", words[worst]);
-    if (*name && !strstr(in_text(json_array_get(list, 0), "text"), name)) {
+    if (*name) {
         print_check_text(out, name);
         fputs(": ", out);
     }

@@ -6,7 +6,6 @@
 
 #include "node/command/checklist_print.h"
 #include "node/command/control.h"
-#include "node/command/once.h"
 #include "node/command/rollcall_print.h"
 #include "node/command/status_problems.h"
 #include "node/feed/turns.h"
@@ -18,11 +17,10 @@
 #define LINE_MAX_BYTES 2048
 #define NAMED_MAX 12 /* validators of a list that are named; the others are counted */
 
-/* Prints what is new in the string `object[key]` as a labeled line. */
-static void print_field_if_set(struct once *out, const char *label, const json_t *object,
-                               const char *key)
+/* Prints the string `object[key]` as a labeled line, unless it is empty. */
+static void print_field_if_set(FILE *out, const char *label, const json_t *object, const char *key)
 {
-    (void)once_print_news(out, label, in_text(object, key));
+    status_print_line(out, label, "%s", in_text(object, key));
 }
 
 /* Returns the validator's moniker, or else the start of its address, in `text`. */
@@ -77,33 +75,23 @@ static bool is_node_down(const json_t *status_json)
            strcmp(in_text(json_object_get(status_json, "runtime"), "health"), "down") == 0;
 }
 
-/* Returns whether a current problem is about this subject. */
-static bool has_concern_about(const json_t *status_json, const char *about)
-{
-    const json_t *list = json_object_get(status_json, "concerns");
-    for (size_t i = 0; i < json_array_size(list); i++)
-        if (strcmp(in_text(json_array_get(list, i), "about"), about) == 0)
-            return true;
-    return false;
-}
-
 /* --- this validator's state and its reason --- */
 
 /* Prints this validator's position in the queue for planned downtime, if it has one. It prints
  * nothing on an ordinary Cosmos SDK chain, where the reason for the state gives the position. */
-static void print_queue_position(struct once *out, const json_t *status_json)
+static void print_queue_position(FILE *out, const json_t *status_json)
 {
     const json_t *draw = json_object_get(status_json, "draw");
     int64_t place = in_number(status_json, "place");
     /* for an open draw it is in the reason */
     if (place > 0 && json_is_object(draw) && !json_object_get(status_json, "open_draw"))
-        once_print_fact(out, "place", "%" PRId64 " of %" PRId64 " in the queue%s", place,
-                        in_number(draw, "candidates"),
-                        in_bool(status_json, "permit") ? ", with a permit" : "");
+        status_print_line(out, "place", "%" PRId64 " of %" PRId64 " in the queue%s", place,
+                          in_number(draw, "candidates"),
+                          in_bool(status_json, "permit") ? ", with a permit" : "");
 }
 
 /* Prints when the turn or the return is expected. */
-static void print_when(struct once *out, const json_t *status_json)
+static void print_when(FILE *out, const json_t *status_json)
 {
     char text[LINE_MAX_BYTES] = "";
     FILE *line = fmemopen(text, sizeof text - 1, "w");
@@ -112,50 +100,54 @@ static void print_when(struct once *out, const json_t *status_json)
     print_estimate(line, "", status_json);
     (void)fclose(line);
     if (*text)
-        once_print_fact(out, "when", "%.*s", (int)strcspn(text, "\n"), text);
+        status_print_line(out, "when", "%.*s", (int)strcspn(text, "\n"), text);
 }
 
-/* Returns whether the reason for the state is only that the node is down or its RPC closed, while a
- * problem says why the node is not up. Its advice to start the node could contradict that
+/* Returns whether a problem says the same as the reason for the state, or why the node is not up
+ * while that reason is only that it is down. Its advice to start the node could contradict the
  * problem's. */
-static bool is_reason_a_symptom(const json_t *status_json)
+static bool is_reason_told(const json_t *status_json)
 {
     const char *health = in_text(json_object_get(status_json, "runtime"), "health");
-    const char *reason = in_text(json_object_get(status_json, "why"), "sentence");
     const json_t *worst = json_array_get(json_object_get(status_json, "concerns"), 0);
     bool is_about_node =
         strcmp(in_text(worst, "kind"), "node") == 0 && !is_turn_requested(status_json);
     bool is_up_without_answer = strcmp(health, "up") == 0 && is_node_down(status_json);
+    if (status_has_code(status_json, in_text(json_object_get(status_json, "why"), "problem")))
+        return true;
     return (strcmp(health, "down") == 0 || strcmp(health, "starting") == 0 ||
             is_up_without_answer) &&
            strcmp(in_text(worst, "level"), "critical") == 0 &&
-           (is_about_node || strstr(reason, "; start it, or "));
+           (is_about_node || has_reason_code(status_json, "agent"));
 }
 
 /* Prints this validator's name, state and its reason, queue position and estimated wait. */
-static void print_validator_state(struct once *out, const json_t *status_json)
+static void print_validator_state(FILE *out, const json_t *status_json)
 {
     const char *purpose =
         strcmp(in_text(status_json, "errand"), "reboot") == 0 ? " (a restart)" : " (a maintenance)";
     const json_t *why = json_object_get(status_json, "why");
     if (is_follower(status_json))
-        once_print_fact(out, "role", "%s on %s is not a validator",
-                        *in_text(status_json, "moniker") ? in_text(status_json, "moniker")
-                                                         : "this node",
-                        in_text(status_json, "chain_id"));
+        status_print_line(out, "role", "%s on %s is not a validator",
+                          *in_text(status_json, "moniker") ? in_text(status_json, "moniker")
+                                                           : "this node",
+                          in_text(status_json, "chain_id"));
     else if (*in_text(status_json, "address") && !*in_text(status_json, "moniker"))
-        once_print_fact(out, "validator", "%.8s on %s", in_text(status_json, "address"),
-                        in_text(status_json, "chain_id"));
+        status_print_line(out, "validator", "%.8s on %s", in_text(status_json, "address"),
+                          in_text(status_json, "chain_id"));
     else if (*in_text(status_json, "address"))
-        once_print_fact(out, "validator", "%s (%.8s) on %s", in_text(status_json, "moniker"),
-                        in_text(status_json, "address"), in_text(status_json, "chain_id"));
-    bool is_named = text_starts_with(in_text(status_json, "state_sentence"), "a rollback ");
-    status_print_state(out, status_json,
-                       is_turn_requested(status_json) && !is_named ? purpose : "");
+        status_print_line(out, "validator", "%s (%.8s) on %s", in_text(status_json, "moniker"),
+                          in_text(status_json, "address"), in_text(status_json, "chain_id"));
+    const json_t *verdict = json_object_get(status_json, "verdict");
+    const char *state = in_text(status_json, "state_sentence");
+    if (!is_turn_requested(status_json) || strcmp(in_text(verdict, "work"), "rollback") == 0)
+        purpose = "";
+    if (*purpose || strcmp(state, in_text(verdict, "sentence")) != 0)
+        status_print_line(out, "state", "%s%s", state, purpose);
     if (*in_text(status_json, "operator_reason"))
-        once_print_quote(out, "reason", in_text(status_json, "operator_reason"));
+        status_print_line(out, "reason", "%s", in_text(status_json, "operator_reason"));
     if (strcmp(in_text(why, "sentence"), in_text(status_json, "state_sentence")) != 0 &&
-        !is_reason_a_symptom(status_json))
+        !is_reason_told(status_json))
         print_field_if_set(out, "why", why, "sentence");
     print_queue_position(out, status_json);
     print_when(out, status_json);
@@ -165,27 +157,28 @@ static void print_validator_state(struct once *out, const json_t *status_json)
 
 /* Prints a line for each of these that applies: the operator has put planned downtime on hold, the
  * last one failed, the present one was forced, or the agent's journal cannot be written. */
-static void print_holds_and_failures(struct once *out, const json_t *status_json)
+static void print_holds_and_failures(FILE *out, const json_t *status_json)
 {
     const json_t *journal = json_object_get(status_json, "journal");
     if (in_bool(status_json, "held") && !has_reason_code(status_json, "hold"))
-        once_print_fact(out, "hold", "turns are on hold until `stagger unhold`");
-    if (!in_bool(status_json, "gave_up") && !in_bool(status_json, "failure_past"))
-        once_print_clauses(out, "failed", in_text(status_json, "failure"));
+        status_print_line(out, "hold", "turns are on hold until `stagger unhold`");
+    if (!in_bool(status_json, "gave_up") && !in_bool(status_json, "failure_past") &&
+        !status_has_problem(status_json, PROBLEM_STEP_FAILED) &&
+        !status_has_problem(status_json, PROBLEM_TURN_FAILED))
+        status_print_line(out, "failed", "%s", in_text(status_json, "failure"));
     if (in_bool(status_json, "forced"))
-        once_print_fact(out, "forced", "the operator has forced this turn, without a wait");
+        status_print_line(out, "forced", "the operator has forced this turn, without a wait");
     print_field_if_set(out, "journal", journal, "text");
     if (in_bool(journal, "gap"))
-        once_print_fact(out, "journal",
-                        "the disk was full: events until the next start are not saved");
+        status_print_line(out, "journal",
+                          "the disk was full: events until the next start are not saved");
 }
 
 /* --- the chain --- */
 
 /* Prints a labeled line with the first validators of `list`, each formatted by `format_one`, and
  * how many more of `count` there are. */
-static void print_validator_list(struct once *out, const char *label, const json_t *list,
-                                 int64_t count,
+static void print_validator_list(FILE *out, const char *label, const json_t *list, int64_t count,
                                  void (*format_one)(const json_t *validator, char *text,
                                                     size_t size))
 {
@@ -200,7 +193,7 @@ static void print_validator_list(struct once *out, const char *label, const json
     }
     if (count > (int64_t)shown)
         snprintf(text + used, sizeof text - used, " and %" PRId64 " more", count - (int64_t)shown);
-    once_print_quote(out, label, count > 0 ? text : "nobody");
+    status_print_line(out, label, "%s", count > 0 ? text : "nobody");
 }
 
 /* Writes the name of a validator that is permitted to pause, and whether it is this one or has
@@ -242,24 +235,24 @@ static void format_down_validator(const json_t *v, char *text, size_t size)
 
 /* Prints the current epoch's draw, which selects the validators that can go down: its limits and
  * who is permitted to. `wanted` means that this validator requests downtime. */
-static void print_draw(struct once *out, const json_t *d, bool wanted)
+static void print_draw(FILE *out, const json_t *d, bool wanted)
 {
     if (!json_is_object(d)) {
-        once_print_fact(out, "draw", "none yet");
+        status_print_line(out, "draw", "none yet");
         return;
     }
-    once_print_fact(out, "draw",
-                    "epoch %" PRId64 " (blocks %" PRId64 " to %" PRId64 "): budget %" PRId64
-                    ", floor %" PRId64 ", reserve %" PRId64 "; %" PRId64 " in the queue, %" PRId64
-                    " with a permit%s%s",
-                    in_number(d, "epoch"), in_number(d, "boundary") + 1,
-                    in_number(d, "next_boundary"), in_number(d, "budget"), in_number(d, "floor"),
-                    in_number(d, "reserve"), in_number(d, "candidates"),
-                    in_number(d, "permit_count"), in_bool(d, "by_power") ? "; in voting power" : "",
-                    in_bool(d, "complete") ? "" : "; NOT COMPLETE: blocks are missing");
-    once_print_fact(out, "",
-                    "the budget is how many more can go down now, the floor how many must stay "
-                    "live, and the reserve covers sudden failures");
+    status_print_line(
+        out, "draw",
+        "epoch %" PRId64 " (blocks %" PRId64 " to %" PRId64 "): budget %" PRId64 ", floor %" PRId64
+        ", reserve %" PRId64 "; %" PRId64 " in the queue, %" PRId64 " with a permit%s%s",
+        in_number(d, "epoch"), in_number(d, "boundary") + 1, in_number(d, "next_boundary"),
+        in_number(d, "budget"), in_number(d, "floor"), in_number(d, "reserve"),
+        in_number(d, "candidates"), in_number(d, "permit_count"),
+        in_bool(d, "by_power") ? "; in voting power" : "",
+        in_bool(d, "complete") ? "" : "; NOT COMPLETE: blocks are missing");
+    status_print_line(out, "",
+                      "the budget is how many more can go down now, the floor how many must stay "
+                      "live, and the reserve covers sudden failures");
     if (in_number(d, "permit_count") > 0)
         print_validator_list(out, "turn of", json_object_get(d, "permits"),
                              in_number(d, "permit_count"),
@@ -267,47 +260,38 @@ static void print_draw(struct once *out, const json_t *d, bool wanted)
 }
 
 /* Returns whether a problem has told what this row of the checklist is about. */
-static bool is_row_told(const struct once *out, const json_t *status_json, const json_t *row)
+static bool is_row_told(const json_t *status_json, const json_t *row)
 {
-    const char *name = in_text(row, "name");
-    if (strcmp(in_text(row, "level"), "ok") == 0)
-        return false;
-    return (strcmp(name, "vote") == 0 && status_has_upgrade_problem(status_json, MESSAGE_VOTE)) ||
-           (strcmp(name, "network") == 0 && checklist_is_task(row) &&
-            status_has_upgrade_problem(status_json, MESSAGE_FEW_READY)) ||
-           once_has_clauses(out, in_text(row, "reason"));
+    return status_has_code(status_json, in_text(row, "problem"));
 }
 
-/* Prints a row that needs the operator, without what a problem has said. */
-static void print_task(struct once *out, const json_t *status_json, const json_t *task)
+/* Prints a row that needs the operator, unless a problem has told of it. */
+static void print_task(struct status_printer *printer, const json_t *task)
 {
-    const char *command = in_text(task, "command");
-    bool is_command_new = *command && !once_has_command(out, command);
-    char name[LINE_MAX_BYTES];
-    if (!is_command_new && is_row_told(out, status_json, task))
-        return;
-    text_fit(name, sizeof name, "%s %s", in_text(task, "name"), in_text(task, "state"));
-    once_print_named_cause(out, "to do", name, in_text(task, "reason"));
-    if (*command && !once_has_command(out, command))
-        once_print_fact(out, "", "`%s`", command);
+    if (!is_row_told(printer->status, task))
+        status_print_line(printer->out, "to do", "%s %s: %s", in_text(task, "name"),
+                          in_text(task, "state"), in_text(task, "reason"));
+    if (status_take_command(printer, in_text(task, "command")))
+        status_print_line(printer->out, is_row_told(printer->status, task) ? "to do" : "", "`%s`",
+                          in_text(task, "command"));
 }
 
 /* Prints a row that needs nothing from the operator now. */
-static void print_row(struct once *out, const json_t *status_json, const json_t *row)
+static void print_row(FILE *out, const json_t *status_json, const json_t *row)
 {
-    const char *reason = in_text(row, "reason");
-    char text[LINE_MAX_BYTES];
-    bool needs_state = strcmp(in_text(row, "level"), "ok") != 0 && !once_has_cause(out, reason);
-    text_fit(text, sizeof text, "%s%s%s", needs_state ? in_text(row, "state") : "",
-             needs_state ? ": " : "", reason);
-    if (!is_row_told(out, status_json, row))
-        (void)once_print_news(out, in_text(row, "name"), text);
+    bool needs_state = strcmp(in_text(row, "level"), "ok") != 0;
+    if (!is_row_told(status_json, row))
+        status_print_line(out, in_text(row, "name"), "%s%s%s",
+                          needs_state ? in_text(row, "state") : "", needs_state ? ": " : "",
+                          in_text(row, "reason"));
 }
 
 /* Prints the upgrade's title, each row that needs the operator, and the few rows that tell what
  * happens without one. */
-static void print_checklist(struct once *out, const json_t *status_json)
+static void print_checklist(struct status_printer *printer)
 {
+    FILE *out = printer->out;
+    const json_t *status_json = printer->status;
     static const char *const names[] = {"host", "arming", "vote", "install", "network"};
     const json_t *checklist = json_object_get(status_json, CHECKLIST_KEY),
                  *rows = json_object_get(checklist, "rows");
@@ -315,11 +299,11 @@ static void print_checklist(struct once *out, const json_t *status_json)
     bool is_ready = in_bool(checklist, "ready") && strcmp(install, "failed") != 0 &&
                     strcmp(in_text(checklist, "phase"), "over") != 0;
     char title[CHECKLIST_TITLE_MAX];
-    once_print_fact(out, "upgrade", "%s%s", checklist_format_title(checklist, title),
-                    is_ready ? ": the node is ready for it" : "");
+    status_print_line(out, "upgrade", "%s%s", checklist_format_title(checklist, title),
+                      is_ready ? ": the node is ready for it" : "");
     for (size_t i = 0; i < json_array_size(rows); i++)
         if (checklist_is_task(json_array_get(rows, i)))
-            print_task(out, status_json, json_array_get(rows, i));
+            print_task(printer, json_array_get(rows, i));
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
         const json_t *row = checklist_find_row(checklist, names[i]);
         if (row && !checklist_is_task(row))
@@ -329,8 +313,10 @@ static void print_checklist(struct once *out, const json_t *status_json)
 
 /* Prints the upgrade in progress, or the pending plan with this validator's vote, and any warning
  * about it. */
-static void print_upgrade(struct once *out, const json_t *status_json)
+static void print_upgrade(struct status_printer *printer)
 {
+    FILE *out = printer->out;
+    const json_t *status_json = printer->status;
     const json_t *plan = json_object_get(status_json, "plan"),
                  *upgrade = json_object_get(status_json, "upgrade");
     const char *time = in_text(plan, "upgrade_time"); /* these strings sort by time */
@@ -339,85 +325,43 @@ static void print_upgrade(struct once *out, const json_t *status_json)
     /* A checklist that begins with the progress has the upgrade's sentence as its reason. */
     const json_t *first = json_array_get(json_object_get(checklist, "rows"), 0);
     bool has_rows = first && first != checklist_find_row(checklist, "progress");
+    char title[CHECKLIST_TITLE_MAX];
     /* Only KIRA's plans have a time, and only there does the agent know of a validator's vote. */
     bool has_vote = *time && !is_follower(status_json) &&
                     !json_is_null(json_object_get(status_json, "account"));
     if (*time)
         due = strcmp(time, in_text(status_json, "head_time")) > 0 ? ", at " : ", due since ";
     if (has_rows)
-        print_checklist(out, status_json);
+        print_checklist(printer);
+    else if (is_row_told(status_json, first))
+        status_print_line(out, "upgrade", "%s", checklist_format_title(checklist, title));
     else if (json_is_object(upgrade))
-        once_print_clauses(out, "upgrade", in_text(upgrade, "text"));
+        status_print_line(out, "upgrade", "%s", in_text(upgrade, "text"));
     else if (json_is_object(plan) && !*time && *proposed)
-        once_print_fact(out, "upgrade",
-                        "pending: %s is being voted on; `stagger chain plan` shows it", proposed);
+        status_print_line(out, "upgrade",
+                          "pending: %s is being voted on; `stagger chain plan` shows it", proposed);
     else if (json_is_object(plan) && !has_vote)
-        once_print_fact(out, "upgrade", "pending%s%s; `stagger chain plan` shows it", due, time);
+        status_print_line(out, "upgrade", "pending%s%s; `stagger chain plan` shows it", due, time);
     else if (json_is_object(plan))
-        once_print_fact(out, "upgrade", "pending%s%s; %s", due, time,
-                        in_bool(plan, "voted_yes")
-                            ? "voted YES"
-                            : "this validator has NOT voted YES and takes no turn until it has");
+        status_print_line(out, "upgrade", "pending%s%s; %s", due, time,
+                          in_bool(plan, "voted_yes")
+                              ? "voted YES"
+                              : "this validator has NOT voted YES and takes no turn until it has");
     if (!has_rows)
         print_field_if_set(out, "network", json_object_get(upgrade, "readiness"), "text");
     print_field_if_set(out, "doubt", upgrade, "doubt");
-    static const char *const keys[] = {"outlook", "loss"};
-    for (size_t i = has_rows ? 1 : 0; i < sizeof keys / sizeof *keys; i++)
-        print_field_if_set(out, keys[i], json_object_get(status_json, keys[i]), "text");
+    if (!has_rows)
+        print_field_if_set(out, "outlook", json_object_get(status_json, "outlook"), "text");
+    if (!status_has_problem(status_json, PROBLEM_LOSS_AHEAD))
+        print_field_if_set(out, "loss", json_object_get(status_json, "loss"), "text");
     const json_t *lost = json_object_get(status_json, "lost");
     for (size_t i = 0; i < json_array_size(lost); i++)
         print_field_if_set(out, "lost", json_array_get(lost, i), "text");
 }
 
-/* Returns whether a problem or a note has these words. */
-static bool has_concern_with(const json_t *status_json, const char *words)
-{
-    const json_t *list = json_object_get(status_json, "concerns");
-    for (size_t i = 0; i < json_array_size(list); i++)
-        if (strstr(in_text(json_array_get(list, i), "text"), words))
-            return true;
-    return false;
-}
-
-/* Prints what a roll call has beyond its summary: the missing validators that the summary only
- * counts, and the doubts. */
-static void print_rest_of_roll_call(struct once *out, const json_t *report)
-{
-    json_t *rest = json_deep_copy(json_object_get(report, "missing"));
-    for (size_t i = 0; i < ROLLCALL_CALLED_MAX; i++)
-        (void)json_array_remove(rest, 0);
-    if (json_array_size(rest) > 0)
-        rollcall_print_validators(out->out, "", "missing", rest,
-                                  in_number(report, "missing_count") - ROLLCALL_CALLED_MAX,
-                                  in_number(report, "total"), NAMED_MAX);
-    json_decref(rest);
-    rollcall_print_doubts(out->out, "", "roll call", report);
-}
-
-/* Prints the roll call, without what a problem has said. With details, or if the problem has given
- * only the share that is back, it has the count and all rows. */
-static void print_roll_call(struct once *out, const json_t *status_json, bool wants_details)
-{
-    const json_t *report = json_object_get(status_json, ROLLCALL_KEY);
-    char summary[ROLLCALL_SUMMARY_MAX];
-    if (!wants_details && *rollcall_summarize(report, summary) &&
-        has_concern_with(status_json, summary)) {
-        print_rest_of_roll_call(out, report);
-        return;
-    }
-    const char *text = in_text(report, "text"), *rest = strchr(text, ';');
-    json_t *shown = json_deep_copy(report);
-    if (rollcall_is_counted(report) && rest && once_has_words(out, text, strcspn(text, "(")))
-        json_set(shown, "text",
-                 json_sprintf("%" PRId64 " of %" PRId64 " are back%s", in_number(report, "back"),
-                              in_number(report, "total"), rest));
-    rollcall_print(out->out, "", shown, NAMED_MAX);
-    json_decref(shown);
-}
-
 /* Prints the latest block, how many validators are live, and which are down. Prints nothing before
  * the agent knows a block. */
-static void print_chain(struct once *out, const json_t *status_json)
+static void print_chain(FILE *out, const json_t *status_json)
 {
     char time[MOMENT_MAX], pace[64] = "none since";
     /* The latest blocks still count this validator as live for a moment after its node has
@@ -432,15 +376,16 @@ static void print_chain(struct once *out, const json_t *status_json)
     else if (!still)
         snprintf(pace, sizeof pace, "a block every %.1f s",
                  (double)in_number(status_json, "block_ms") / 1000);
-    once_print_fact(out, "chain",
-                    "block %" PRId64 " of %s, %s; %" PRId64 " of %" PRId64 " validators %s live%s",
-                    in_number(status_json, "head"),
-                    status_format_moment(status_json, in_text(status_json, "head_time"), time),
-                    pace, in_number(status_json, "live"), in_number(status_json, "members"),
-                    still || is_outdated ? "were" : "are",
-                    in_bool(status_json, "in_set") || is_follower(status_json)
-                        ? ""
-                        : "; this validator is not in the set");
+    status_print_line(out, "chain",
+                      "block %" PRId64 " of %s, %s; %" PRId64 " of %" PRId64
+                      " validators %s live%s",
+                      in_number(status_json, "head"),
+                      status_format_moment(status_json, in_text(status_json, "head_time"), time),
+                      pace, in_number(status_json, "live"), in_number(status_json, "members"),
+                      still || is_outdated ? "were" : "are",
+                      in_bool(status_json, "in_set") || is_follower(status_json)
+                          ? ""
+                          : "; this validator is not in the set");
     bool has_roll_call = rollcall_is_counted(json_object_get(status_json, ROLLCALL_KEY));
     if (in_number(status_json, "down_count") > 0 ? !still || !has_roll_call
                                                  : !still && !is_outdated)
@@ -460,14 +405,14 @@ static bool is_draw_the_reason(const json_t *status_json)
 }
 
 /* Prints how many validators can go down now, by the draw that this chain uses. */
-static void print_chain_draw(struct once *out, const json_t *status_json)
+static void print_chain_draw(FILE *out, const json_t *status_json)
 {
     const json_t *open = json_object_get(status_json, "open_draw");
     char text[TURNS_OPEN_MAX];
     if (is_follower(status_json) || !json_is_integer(json_object_get(status_json, "head")))
         return;
     if (json_is_object(open))
-        once_print_fact(out, "draw", "%s", turns_open_line(open, text));
+        status_print_line(out, "draw", "%s", turns_open_line(open, text));
     else
         print_draw(out, open ? NULL : json_object_get(status_json, "draw"),
                    is_turn_requested(status_json));
@@ -489,7 +434,7 @@ static const char *describe_health(const json_t *status_json)
 
 /* Prints how the node is run, its health and version, the step in progress, and any trouble with
  * its RPC. A node that is not up has neither that trouble nor peers. */
-static void print_runtime(struct once *out, const json_t *status_json)
+static void print_runtime(FILE *out, const json_t *status_json)
 {
     static const char *const steps[] = {"reinitialise", "install", NULL};
     const json_t *r = json_object_get(status_json, "runtime"),
@@ -497,47 +442,48 @@ static void print_runtime(struct once *out, const json_t *status_json)
     char percent[16] = "", retry[40] = "";
     bool by_hand = strcmp(in_text(r, "driver"), "none") == 0;
     if (by_hand)
-        once_print_fact(out, "node", "run by hand (no runtime.driver)%s",
-                        in_bool(node, "answers") ? "; it answers" : "");
+        status_print_line(out, "node", "run by hand (no runtime.driver)%s",
+                          in_bool(node, "answers") ? "; it answers" : "");
     else if (json_is_object(r))
-        once_print_fact(out, "node", "%s, %s%s%s%s%s", in_text(r, "driver"),
-                        describe_health(status_json), *in_text(r, "installed") ? ", version " : "",
-                        in_text(r, "installed"), *in_text(r, "target") ? ", to install " : "",
-                        in_text(r, "target"));
+        status_print_line(out, "node", "%s, %s%s%s%s%s", in_text(r, "driver"),
+                          describe_health(status_json),
+                          *in_text(r, "installed") ? ", version " : "", in_text(r, "installed"),
+                          *in_text(r, "target") ? ", to install " : "", in_text(r, "target"));
     if (*in_text(r, "lift_boot_bar"))
-        once_print_fact(out, "boot", "does not start the node; without an agent, `%s` does",
-                        in_text(r, "lift_boot_bar"));
+        status_print_line(out, "boot", "does not start the node; without an agent, `%s` does",
+                          in_text(r, "lift_boot_bar"));
     if (json_is_integer(json_object_get(r, "percent")))
         snprintf(percent, sizeof percent, " %" PRId64 " %%", in_number(r, "percent"));
     if (in_number(r, "attempts") > 0)
         snprintf(retry, sizeof retry, ", try %" PRId64, in_number(r, "attempts") + 1);
     if (json_is_object(r) && strcmp(in_text(r, "step"), "none") != 0) {
-        once_print_fact(out, "step", "%s%s%s", translate_value(in_text(r, "step"), steps), percent,
-                        retry);
+        status_print_line(out, "step", "%s%s%s", translate_value(in_text(r, "step"), steps),
+                          percent, retry);
         print_field_if_set(out, "", r, "text");
     }
     if (strcmp(in_text(r, "health"), "down") != 0 && strcmp(in_text(r, "health"), "starting") != 0)
         print_field_if_set(out, "rpc", node, "text");
     if (json_is_integer(json_object_get(node, "peers")) && !is_node_down(status_json))
-        once_print_fact(out, "peers", "%" PRId64, in_number(node, "peers"));
+        status_print_line(out, "peers", "%" PRId64, in_number(node, "peers"));
 }
 
-static void print_own_version(struct once *out, const json_t *runtime)
+static void print_own_version(FILE *out, const json_t *runtime)
 {
     const char *installed = in_text(runtime, "installed"), *replaced = in_text(runtime, "replaced");
     if (!in_bool(runtime, "by_hand"))
         return;
     if (*replaced && strcmp(installed, replaced) == 0)
-        once_print_fact(out, "by hand", "the binary of %s was replaced outside a turn", installed);
+        status_print_line(out, "by hand", "the binary of %s was replaced outside a turn",
+                          installed);
     else
-        once_print_fact(out, "by hand", "%s was installed outside a turn%s%s",
-                        *installed ? installed : "the version that runs",
-                        *replaced ? ", in place of " : "", replaced);
+        status_print_line(out, "by hand", "%s was installed outside a turn%s%s",
+                          *installed ? installed : "the version that runs",
+                          *replaced ? ", in place of " : "", replaced);
 }
 
 /* Prints what a newly installed version still has to do before it is final. Prints nothing if
  * `trial` is no object, because no version is on probation. */
-static void print_trial(struct once *out, const json_t *trial)
+static void print_trial(FILE *out, const json_t *trial)
 {
     char budget[100] = "";
     if (!json_is_object(trial))
@@ -546,12 +492,12 @@ static void print_trial(struct once *out, const json_t *trial)
         snprintf(budget, sizeof budget,
                  "; it has missed %" PRId64 " of its budget of %" PRId64 " blocks",
                  in_number(trial, "missed"), in_number(trial, "budget"));
-    once_print_fact(out, "trial", "%s is on trial: %s%s%s",
-                    *in_text(trial, "version") ? in_text(trial, "version") : "the new version",
-                    in_text(trial, "needs"), budget,
-                    in_bool(trial, "can_return")
-                        ? ""
-                        : "; after an upgrade's height the previous one does not return");
+    status_print_line(out, "trial", "%s is on trial: %s%s%s",
+                      *in_text(trial, "version") ? in_text(trial, "version") : "the new version",
+                      in_text(trial, "needs"), budget,
+                      in_bool(trial, "can_return")
+                          ? ""
+                          : "; after an upgrade's height the previous one does not return");
 }
 
 static void format_validator_name(const json_t *v, char *text, size_t size)
@@ -561,29 +507,29 @@ static void format_validator_name(const json_t *v, char *text, size_t size)
 }
 
 /* Prints how many members of the node's group are healthy, and a line for each that is not, unless
- * `why` has said that. */
-static void print_group(struct once *out, const json_t *group, const char *why)
+ * it `is_the_reason` of a wait, whose line has said that. */
+static void print_group(FILE *out, const json_t *group, bool is_the_reason)
 {
     const json_t *members = json_object_get(group, "members"), *member;
     size_t index;
     if (!json_is_object(group))
         return;
-    once_print_fact(out, "group", "%" PRId64 " of %zu members are healthy; it keeps %" PRId64,
-                    in_number(group, "healthy"), json_array_size(members),
-                    in_number(group, "keep"));
+    status_print_line(out, "group", "%" PRId64 " of %zu members are healthy; it keeps %" PRId64,
+                      in_number(group, "healthy"), json_array_size(members),
+                      in_number(group, "keep"));
     json_array_foreach(members, index, member)
     {
-        bool is_reason = strcmp(in_text(member, "url"), in_text(group, "waits_for")) == 0 &&
-                         strstr(why, in_text(member, "text"));
+        bool is_reason =
+            strcmp(in_text(member, "url"), in_text(group, "waits_for")) == 0 && is_the_reason;
         if (strcmp(in_text(member, "state"), "healthy") != 0 && !is_reason)
-            once_print_fact(out, "", "%s%s %s",
-                            in_text(member, *in_text(member, "name") ? "name" : "url"),
-                            in_bool(member, "me") ? ", this node," : "", in_text(member, "text"));
+            status_print_line(out, "", "%s%s %s",
+                              in_text(member, *in_text(member, "name") ? "name" : "url"),
+                              in_bool(member, "me") ? ", this node," : "", in_text(member, "text"));
     }
     if (in_bool(group, "versions_alike"))
-        once_print_fact(out, "",
-                        "the new version cannot be told from the old one over RPC, "
-                        "so a rollback on a different member can go unnoticed");
+        status_print_line(out, "",
+                          "the new version cannot be told from the old one over RPC, "
+                          "so a rollback on a different member can go unnoticed");
 }
 
 /* Returns whether gossip explains something: the agents wait for each other in a halt, their news
@@ -596,7 +542,7 @@ static bool is_gossip_the_reason(const json_t *status_json)
         return false;
     return in_bool(json_object_get(status_json, "upgrade"), "stands") ||
            strncmp(code, "peers-", strlen("peers-")) == 0 ||
-           has_concern_about(status_json, "gossip") ||
+           status_has_problem(status_json, PROBLEM_GOSSIP_ALONE) ||
            json_array_size(json_object_get(g, "equivocators")) > 0 ||
            json_array_size(json_object_get(g, "other_charters")) > 0 ||
            strcmp(in_text(g, "double"), "void") == 0;
@@ -604,18 +550,18 @@ static bool is_gossip_the_reason(const json_t *status_json)
 
 /* Prints the state of the connections to other agents, and the validators whose messages or shared
  * settings conflict. */
-static void print_gossip(struct once *out, const json_t *g)
+static void print_gossip(FILE *out, const json_t *g)
 {
     const json_t *void_ones = json_object_get(g, "equivocators");
     const json_t *others = json_object_get(g, "other_charters");
     if (strcmp(in_text(g, "level"), "off") == 0) {
-        once_print_fact(out, "gossip", "off");
+        status_print_line(out, "gossip", "off");
         return;
     }
-    once_print_fact(out, "gossip",
-                    "connections to other agents: %" PRId64 "; news from %" PRId64 " of %" PRId64
-                    " validators",
-                    in_number(g, "bound"), in_number(g, "heard"), in_number(g, "members"));
+    status_print_line(out, "gossip",
+                      "connections to other agents: %" PRId64 "; news from %" PRId64 " of %" PRId64
+                      " validators",
+                      in_number(g, "bound"), in_number(g, "heard"), in_number(g, "members"));
     if (json_array_size(void_ones) > 0)
         print_validator_list(out, "conflicting", void_ones, (int64_t)json_array_size(void_ones),
                              format_validator_name);
@@ -623,31 +569,31 @@ static void print_gossip(struct once *out, const json_t *g)
         print_validator_list(out, "charters", others, (int64_t)json_array_size(others),
                              format_validator_name);
     if (strcmp(in_text(g, "double"), "void") == 0)
-        once_print_fact(
+        status_print_line(
             out, "double",
             "a second agent uses this agent's gossip key: stop it, then create a new key");
 }
 
-static void print_page(FILE *file, const json_t *status, bool wants_details)
+static void print_page(FILE *out, const json_t *status, bool wants_details)
 {
-    struct once page = {.out = file}, *out = &page;
-    status_print_problems(out, status, wants_details);
+    struct status_printer printer = {out, status, json_object()};
+    status_print_problems(&printer);
     print_validator_state(out, status);
-    status_print_notes(out, status);
+    status_print_notes(&printer);
     print_holds_and_failures(out, status);
-    print_upgrade(out, status);
-    print_roll_call(out, status, wants_details);
+    print_upgrade(&printer);
+    rollcall_print(out, "", json_object_get(status, ROLLCALL_KEY), NAMED_MAX);
     print_chain(out, status);
     if (wants_details || is_draw_the_reason(status))
         print_chain_draw(out, status);
     print_runtime(out, status);
     print_own_version(out, json_object_get(status, "runtime"));
     print_trial(out, json_object_get(status, "trial"));
-    print_group(out, json_object_get(status, "group"),
-                in_text(json_object_get(status, "why"), "sentence"));
+    print_group(out, json_object_get(status, "group"), has_reason_code(status, "group"));
     if (!is_follower(status) && (wants_details || is_gossip_the_reason(status)))
         print_gossip(out, json_object_get(status, "gossip"));
     status_print_past(out, status, wants_details);
+    json_decref(printer.commands);
 }
 
 void status_page(FILE *out, const json_t *status)

@@ -1,35 +1,56 @@
-/* Prints the lines of `stagger status` that depend on its verdict: what is wrong, expected or
- * over. Each function takes the agent's JSON status. */
+/* Prints the lines of `stagger status` that show its verdict and its problems.
+ *
+ *     verdict    CRITICAL: this node is down
+ *     why        the driver reports "simd has exited"
+ *     to do      start it
+ *     to type    systemctl restart simd
+ *
+ * Each line is one field of the agent's JSON. A problem without fields, as from an agent of 0.7.0,
+ * is printed as its whole text. */
 #ifndef STAGGER_NODE_COMMAND_STATUS_PROBLEMS_H
 #define STAGGER_NODE_COMMAND_STATUS_PROBLEMS_H
 
 #include <jansson.h>
+#include <stdbool.h>
+#include <stdio.h>
 
-#include "node/command/once.h"
-#include "node/notify/message.h"
+#include "node/problem/table.h"
 
 #define MOMENT_MAX 32
+
+struct status_printer {
+    FILE *out;
+    const json_t *status;
+    json_t *commands; /* those that were printed, as its keys */
+};
+
+/* Prints a line with a label in its first column. */
+__attribute__((format(printf, 3, 4))) void status_print_line(FILE *out, const char *label,
+                                                             const char *format, ...);
+
+/* Notes that the command is printed now. Returns false if it is empty, or was printed before. */
+bool status_take_command(struct status_printer *printer, const char *command);
 
 /* Writes the time of day of a timestamp, after its date unless that is the day of the status. */
 const char *status_format_moment(const json_t *status_json, const char *time,
                                  char text[MOMENT_MAX]);
 
-/* Prints the verdict, and right below it the rest of the sentence that it begins. Then it prints
- * the other problems. */
-void status_print_problems(struct once *out, const json_t *status_json, bool wants_details);
+/* Prints the verdict with the problem that it names, and then the other problems. */
+void status_print_problems(struct status_printer *printer);
 
 /* Prints the expected events, which need no one. */
-void status_print_notes(struct once *out, const json_t *status_json);
+void status_print_notes(struct status_printer *printer);
 
 /* Prints what is over. Without details that is one line: a turn that has failed, or else the
  * problem that has ended last. */
-void status_print_past(struct once *out, const json_t *status_json, bool wants_details);
+void status_print_past(FILE *out, const json_t *status_json, bool wants_details);
 
-/* Prints the state, unless a verdict without a problem ends with it. */
-void status_print_state(struct once *out, const json_t *status_json, const char *purpose);
+/* Returns whether the status lists a problem with this code, which can be "". */
+bool status_has_code(const json_t *status_json, const char *code);
 
-/* Returns whether status_print_problems() prints a problem of this kind that names the checklist's
- * upgrade. */
-bool status_has_upgrade_problem(const json_t *status_json, enum message_kind kind);
+static inline bool status_has_problem(const json_t *status_json, enum problem_code code)
+{
+    return status_has_code(status_json, problem_get_row(code)->code);
+}
 
 #endif

@@ -191,7 +191,7 @@ static void print_status_body(FILE *out, const json_t *status, const json_t *che
 {
     const json_t *lost = json_object_get(status, "lost");
     if (json_is_object(checklist))
-        checklist_print_rows(out, checklist, json_object_get(status, ROLLCALL_KEY),
+        checklist_print_rows(out, checklist,
                              isatty(STDOUT_FILENO) ? status_page_measure_terminal().ws_col : 0);
     else
         print_plain_status(out, status);

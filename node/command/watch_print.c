@@ -15,8 +15,7 @@
 
 #define CELL_BYTES 600
 #define LINE_BYTES 4096
-#define INDENT "          "   /* below the column of names */
-#define DETAILS ". Details: " /* of brief_move_command_up() */
+#define INDENT "          " /* below the column of names */
 #define GAP 2
 #define CELL_COLUMNS_MIN 5
 
@@ -46,17 +45,17 @@ static const json_t *find_problem(const json_t *row)
                                          : NULL;
 }
 
-/* Writes the row's problem, or else its headline. An alert has its command early, for a pager, and
- * its cause after "Details"; here the cause follows the first clause again. */
+/* Writes the row's verdict, and the fields of its problem apart from the command to type. An agent
+ * of 0.7.0 has only a text. */
 static const char *describe_state(const json_t *row, char line[LINE_BYTES])
 {
-    const json_t *problem = find_problem(row);
-    const char *text = problem ? in_text(problem, "text") : in_text(row, "headline");
-    const char *advice = strstr(text, "; "), *details = advice ? strstr(advice, DETAILS) : NULL;
-    if (!details)
-        return text_fit(line, LINE_BYTES, "%s", text);
-    return text_fit(line, LINE_BYTES, "%.*s: %s%.*s", (int)(advice - text), text,
-                    details + strlen(DETAILS), (int)(details - advice), advice);
+    const json_t *problem = find_problem(row), *verdict = json_object_get(row, "verdict");
+    const char *summary = in_text(problem, "summary");
+    if (!verdict)
+        return text_fit(line, LINE_BYTES, "%s",
+                        problem ? in_text(problem, "text") : in_text(row, "headline"));
+    return text_fit(line, LINE_BYTES, "%s%s%s", in_text(verdict, "sentence"), *summary ? ": " : "",
+                    summary);
 }
 
 /* Returns whether a text is one of the commands that agents advise, and that take nothing from it:
@@ -169,36 +168,20 @@ static void describe_upgrade(const json_t *row, char text[LINE_BYTES])
              in_bool(upgrade, "stands") ? "in progress" : due, clock, name_readiness(row, words));
 }
 
-/* Returns the part of the progress that follows the clauses with which `state` begins too. Both
- * are made from the same sentence. */
-static const char *skip_shared_clauses(const char *progress, const char *state)
-{
-    const char *news = progress;
-    for (size_t i = 1; progress[i - 1] && progress[i - 1] == state[i - 1]; i++) {
-        if (!strchr(":;", state[i]))
-            continue; /* the end of `state` is found too */
-        if (!progress[i])
-            return "see above";
-        if (strchr(":;", progress[i]) && progress[i + 1] == ' ')
-            news = progress + i + strlen(": ");
-    }
-    return news;
-}
-
-/* Prints the checklist, without the words of `state` and the command that stand above it. */
-static void print_checklist_lines(const json_t *row, const char *state, FILE *out)
+/* Prints the checklist, without the problem and the command that stand above it. */
+static void print_checklist_lines(const json_t *row, FILE *out)
 {
     const json_t *items = get_checklist_rows(row);
+    const char *told = in_text(find_problem(row), "code");
     char line[LINE_BYTES];
     for (size_t i = 0; i < json_array_size(items); i++) {
         const json_t *item = json_array_get(items, i);
-        const char *reason = in_text(item, "reason"), *command = in_text(item, "command");
-        if (strcmp(in_text(item, "name"), "progress") == 0)
-            reason = skip_shared_clauses(reason, state);
+        const char *command = in_text(item, "command");
+        bool is_told = *told && strcmp(in_text(item, "problem"), told) == 0;
         if (strcmp(command, get_shown_remedy(row)) == 0)
             command = "";
         print_line(out, "%-8s   %-12s  %-9s  %s", "", in_text(item, "name"), in_text(item, "state"),
-                   checklist_point_to_command(reason, command, line));
+                   is_told ? "see above" : in_text(item, "reason"));
         if (*describe_remedy(command, LINE_BYTES, line))
             print_line(out, "%-8s   %-12s  %-9s  %s", "", "", "", line);
     }
@@ -206,7 +189,7 @@ static void print_checklist_lines(const json_t *row, const char *state, FILE *ou
 
 void watch_print_lines(const json_t *rows, FILE *out)
 {
-    char upgrade[LINE_BYTES], line[LINE_BYTES], state[LINE_BYTES], shown[ONCE_LINE_MAX];
+    char upgrade[LINE_BYTES], line[LINE_BYTES], state[LINE_BYTES];
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const json_t *row = json_array_get(rows, i);
         const char *url = in_text(row, "url"), *chain = in_text(row, "chain_id");
@@ -215,13 +198,12 @@ void watch_print_lines(const json_t *rows, FILE *out)
         describe_upgrade(row, upgrade);
         describe_state(row, state);
         print_line(out, "%-8s %s%s%s: %s [%s; version %s%s; %s]", name_state(row),
-                   get_text_or(row, "moniker", url), *chain ? " on " : "", chain,
-                   checklist_point_to_command(state, get_shown_remedy(row), shown), url,
+                   get_text_or(row, "moniker", url), *chain ? " on " : "", chain, state, url,
                    get_text_or(row, "version", "unknown"),
                    in_bool(row, "on_trial") ? ", on trial" : "", upgrade);
         if (*remedy)
             print_line(out, "%-8s %s", "", remedy);
-        print_checklist_lines(row, state, out);
+        print_checklist_lines(row, out);
     }
 }
 
@@ -392,7 +374,7 @@ void watch_print_screen(const json_t *rows, uint32_t columns, uint32_t lines, FI
     bool has_upgrade = false;
     uint32_t widths[COLUMN_COUNT] = {0};
     struct cells cells;
-    char problem[LINE_BYTES], remedy[LINE_BYTES], state[LINE_BYTES], shown[ONCE_LINE_MAX];
+    char problem[LINE_BYTES], remedy[LINE_BYTES], state[LINE_BYTES];
     widen_columns(&headings, widths);
     for (size_t i = 0; i < count; i++) {
         fill_cells(json_array_get(rows, i), &cells);
@@ -410,9 +392,7 @@ void watch_print_screen(const json_t *rows, uint32_t columns, uint32_t lines, FI
         fill_cells(row, &cells);
         print_cells(out, &cells, widths, columns);
         bool has_remedy = *find_fitting_remedy(row, columns, remedy);
-        const char *below = has_remedy ? get_shown_remedy(row) : "";
-        text_shown(checklist_point_to_command(describe_state(row, state), below, shown), problem,
-                   sizeof problem);
+        text_shown(describe_state(row, state), problem, sizeof problem);
         if (get_level(row) > MESSAGE_INFO)
             spare_lines -= print_detail(out, problem, columns, spare_lines);
         if (spare_lines > 0 && *summarize_checklist(row, problem))

@@ -62,6 +62,8 @@ static void set_worst_concern(json_t *row, const json_t *worst, size_t count)
     copy_name(concern, worst, "whose");
     copy_name(concern, worst, "level");
     copy_name(concern, worst, "since");
+    copy_name(concern, worst, "code");
+    set_text(concern, "summary", in_text(worst, "summary"), MESSAGE_TEXT_MAX);
     set_text(concern, "text", in_text(worst, "text"), MESSAGE_TEXT_MAX);
     if (strlen(in_text(worst, "remedy")) < MESSAGE_TEXT_MAX)
         set_text(concern, "remedy", in_text(worst, "remedy"), MESSAGE_TEXT_MAX);
@@ -102,6 +104,7 @@ static json_t *copy_checklist_row(const json_t *from)
     copy_name(row, from, "name");
     copy_name(row, from, "state");
     copy_name(row, from, "level");
+    copy_name(row, from, "problem");
     set_text(row, "reason", in_text(from, "reason"), CHECKLIST_REASON_MAX);
     if (watch_row_is_plain_call(command) && strlen(command) < COMMAND_BYTES)
         set_text(row, "command", command, COMMAND_BYTES);
@@ -127,6 +130,17 @@ static void copy_checklist(json_t *row, const json_t *checklist)
                        json_is_boolean(ready) || json_is_null(ready) ? ready : NULL));
 }
 
+static json_t *copy_verdict(const json_t *from)
+{
+    json_t *verdict = json_pack("{s:b}", "refused", in_bool(from, "refused"));
+    copy_name(verdict, from, "word");
+    copy_name(verdict, from, "problem");
+    copy_name(verdict, from, "work");
+    set_text(verdict, "sentence", in_text(from, "sentence"), MESSAGE_TEXT_MAX);
+    set_text(verdict, "refusal", in_text(from, "refusal"), MESSAGE_TEXT_MAX);
+    return verdict;
+}
+
 json_t *watch_row_read_concerns(const json_t *answer)
 {
     const json_t *concerns = json_object_get(answer, "concerns");
@@ -137,6 +151,8 @@ json_t *watch_row_read_concerns(const json_t *answer)
     copy_name(row, answer, "version");
     copy_name(row, answer, "signs");
     set_text(row, "headline", in_text(answer, "headline"), MESSAGE_TEXT_MAX);
+    if (json_is_object(json_object_get(answer, "verdict")))
+        json_set(row, "verdict", copy_verdict(json_object_get(answer, "verdict")));
     set_worst_concern(row, json_array_get(concerns, 0), json_array_size(concerns));
     if (rollcall_is_counted(json_object_get(answer, ROLLCALL_KEY)))
         json_set(row, ROLLCALL_KEY, rollcall_copy_sums(json_object_get(answer, ROLLCALL_KEY)));

@@ -686,7 +686,7 @@ const struct runtime_driver runtime_docker = {
     .to_start = {true,
                  {"docker", "restart"},
                  SETTING_DOCKER_CONTAINER,
-                 ", and start the node if the container only waits"},
+                 ", and the node too if the container only waits"},
     .to_log = {true, {"docker", "logs", "--tail", "50"}, SETTING_DOCKER_CONTAINER, NULL},
     .to_stop = {true, {"docker", "stop"}, SETTING_DOCKER_CONTAINER, NULL},
     .settings_good = settings_good,

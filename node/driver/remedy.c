@@ -10,15 +10,6 @@
 #include "node/runtime/runtime.h"
 #include "node/settings/print.h"
 
-struct advice remedy_advise(struct shell_line remedy, const char *effect)
-{
-    struct advice advice = {.remedy = remedy};
-    char line[SHELL_TEXT_MAX];
-    snprintf(advice.text, sizeof advice.text, "`%s`%.250s", shell_write_line(&remedy, line),
-             effect);
-    return advice;
-}
-
 struct shell_line remedy_make_setup_command(const char *config, const char *option)
 {
     char installed[SETTINGS_PATH_MAX];
@@ -47,15 +38,14 @@ static void add_command(struct shell_line *words, const char *command)
     free(list);
 }
 
-/* Returns advice to run a driver's command for starting the node, stopping it or showing its log,
- * or the text `otherwise` if its setting is missing. With podman's socket it uses `podman`, since
- * the host might have no `docker`. */
-static struct advice advise_driver_command(const struct settings *settings,
-                                           const struct runtime_line *line, const char *otherwise)
+/* Returns a driver's command for starting the node, stopping it or showing its log. It is empty if
+ * its setting is missing. With podman's socket it uses `podman`, since the host might have no
+ * `docker`. */
+static struct shell_line make_driver_command(const struct settings *settings,
+                                             const struct runtime_line *line)
 {
     const char *socket = settings_text(settings, SETTING_DOCKER_SOCKET);
     const char *value = line->exists ? settings_text(settings, line->setting) : NULL;
-    struct advice plain = {.text = ""};
     struct shell_line words = {.count = 0};
     for (size_t i = 0; line->words[i]; i++) {
         bool is_podman =
@@ -66,34 +56,38 @@ static struct advice advise_driver_command(const struct settings *settings,
         add_command(&words, value);
     else if (value)
         shell_add_word(&words, value);
-    snprintf(plain.text, sizeof plain.text, "%s", otherwise);
-    if (value && shell_has_command(&words))
-        return remedy_advise(words, line->effect ? line->effect : "");
-    return plain;
+    return value && shell_has_command(&words) ? words : (struct shell_line){.count = 0};
 }
 
-struct advice remedy_advise_log(const struct settings *settings)
+struct shell_line remedy_make_log_command(const struct settings *settings)
 {
     const struct runtime_driver *driver = runtime_driver(settings);
     const char *file = settings_text(settings, SETTING_PROCESS_LOG);
     char unit[STDERR_UNIT_MAX], path[PLACE_MAX];
     if (!driver->is_parent)
-        return file ? remedy_advise(SHELL_LINE("tail", "-n", "50", file), "")
-                    : advise_driver_command(settings, &driver->to_log, "see its log");
+        return file ? SHELL_LINE("tail", "-n", "50", file)
+                    : make_driver_command(settings, &driver->to_log);
     if (stderr_is_journal()) {
         stderr_find_unit(unit);
-        return remedy_advise(SHELL_LINE("journalctl", "-n", "50", "-u", unit), "");
+        return SHELL_LINE("journalctl", "-n", "50", "-u", unit);
     }
     snprintf(path, sizeof path, "%s/node.log", settings_text(settings, SETTING_AGENT_DIR));
-    return remedy_advise(SHELL_LINE("tail", path), "");
+    return SHELL_LINE("tail", path);
+}
+
+struct advice remedy_advise_log(const struct settings *settings)
+{
+    return advice_offer(remedy_make_log_command(settings), "see its log");
 }
 
 struct advice remedy_advise_start(const struct settings *settings)
 {
-    if (runtime_driver(settings)->is_parent)
-        return remedy_advise(remedy_advise_log(settings).remedy,
-                             " shows why, and the agent starts it again");
-    return advise_driver_command(settings, &runtime_driver(settings)->to_start, "start it");
+    const struct runtime_driver *driver = runtime_driver(settings);
+    if (driver->is_parent)
+        return advice_offer(remedy_make_log_command(settings),
+                            "the agent starts it again, and its log shows why");
+    return advice_offer(make_driver_command(settings, &driver->to_start), "start it%s",
+                        driver->to_start.effect ? driver->to_start.effect : "");
 }
 
 struct shell_line remedy_make_reboot_command(const struct settings *settings)
@@ -105,40 +99,32 @@ struct shell_line remedy_make_reboot_command(const struct settings *settings)
     return words;
 }
 
-/* Returns how to start a node that its agent has barred. The text is "" if no bar is in force. */
+/* Returns how to start a node that its agent has barred. It is empty if no bar is in force. */
 static struct advice advise_on_left_bar(const struct settings *settings)
 {
     enum runtime_keeper keeper = runtime_driver(settings)->keeper;
     bool is_heeded =
         keeper == KEEPER_CONTAINER || (keeper == KEEPER_UNIT && boot_bar_has_dropin(settings));
-    struct advice left = {.text = ""};
-    char line[SHELL_TEXT_MAX];
     if (!is_heeded || !boot_bar_has_file(settings_text(settings, SETTING_AGENT_DIR)))
-        return left;
-    left.remedy = boot_bar_make_lift_command(settings);
-    snprintf(left.text, sizeof left.text,
-             "the agent has left the node barred, even at a boot: if no other host signs with its "
-             "key and no upgrade is due, `%s` starts it",
-             shell_write_line(&left.remedy, line));
-    return left;
+        return ADVICE_NONE;
+    return advice_mention(boot_bar_make_lift_command(settings),
+                          "the agent has left the node barred, even at a boot: if no other host "
+                          "signs with its key and no upgrade is due, start it");
 }
 
 struct advice remedy_warn_node_outlives_agent(const struct settings *settings)
 {
     const struct runtime_driver *driver = runtime_driver(settings);
     const struct advice bar = advise_on_left_bar(settings);
-    if (*bar.text)
+    if (advice_exists(&bar))
         return bar;
     int pid = driver->is_parent ? daemon_find(place_home(settings)) : 0;
     char number[16];
     snprintf(number, sizeof number, "%d", pid);
-    const struct advice stop = pid > 0 ? remedy_advise(SHELL_LINE("kill", number), "")
-                                       : advise_driver_command(settings, &driver->to_stop, "");
-    struct advice left = {.remedy = stop.remedy};
-    if (*stop.text)
-        snprintf(left.text, sizeof left.text,
-                 "the node %s: before its key is used on a different host, %.610s",
-                 pid > 0 ? "still runs, and might sign" : "does not stop with its agent",
-                 stop.text);
-    return left;
+    const struct shell_line stop =
+        pid > 0 ? SHELL_LINE("kill", number) : make_driver_command(settings, &driver->to_stop);
+    if (!shell_has_command(&stop))
+        return ADVICE_NONE;
+    return advice_mention(stop, "the node %s: before its key is used on a different host, stop it",
+                          pid > 0 ? "still runs, and might sign" : "does not stop with its agent");
 }

@@ -3,19 +3,8 @@
 #ifndef STAGGER_NODE_DRIVER_REMEDY_H
 #define STAGGER_NODE_DRIVER_REMEDY_H
 
-#include "node/base/shell.h"
+#include "node/problem/advice.h"
 #include "node/settings/settings.h"
-
-#define ADVICE_MAX 900
-
-/* A sentence or a part of one, and apart from it the command that it names. */
-struct advice {
-    char text[ADVICE_MAX];
-    struct shell_line remedy;
-};
-
-/* Returns advice whose text is the command between backquotes, followed by `effect`. */
-struct advice remedy_advise(struct shell_line remedy, const char *effect);
 
 /* Returns the command with which an operator reboots the host safely: `stagger pause --until-boot
  * ... --wait`, followed by && and agent.reboot_command. */
@@ -32,11 +21,13 @@ const char *remedy_find_service(const struct settings *settings,
 /* Returns advice on how to start the node, or to see why it does not start. */
 struct advice remedy_advise_start(const struct settings *settings);
 
+/* Returns the command that shows the node's own log, which is empty if none is known. */
+struct shell_line remedy_make_log_command(const struct settings *settings);
 /* Returns advice on how to see the node's own log. */
 struct advice remedy_advise_log(const struct settings *settings);
 
 /* Returns a warning that the node outlives its agent, with the command that stops it: anyone who
- * moves a validator to a different host must know. The text is "" if no node is known to be
+ * moves a validator to a different host must know. It is empty if no node is known to be
  * left. While the boot bar is in force, it has the command that lifts that instead. */
 struct advice remedy_warn_node_outlives_agent(const struct settings *settings);
 

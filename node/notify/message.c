@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "node/base/json_value.h"
 #include "proto/base/shown.h"
 #include "proto/base/utc.h"
 
@@ -84,37 +85,12 @@ enum message_level message_parse_level(const char *name)
     return level;
 }
 
-/* Returns the length of an `about` key, which identifies a problem within its kind, without the
- * trailing '!' that mark urgency. */
-static size_t length_without_urgency(const char *about)
-{
-    size_t length = strlen(about);
-    while (length > 0 && about[length - 1] == '!')
-        length--;
-    return length;
-}
-
-bool message_is_same_case(const char *about, const char *other)
-{
-    size_t length = length_without_urgency(about);
-    return length == length_without_urgency(other) && memcmp(about, other, length) == 0;
-}
-
 const char *message_get_headline(const struct message *message)
 {
     const char *info = message->level == MESSAGE_INFO ? info_headlines[message->kind] : NULL;
     if (message->over)
         return kinds[message->kind].over;
     return info ? info : kinds[message->kind].begins;
-}
-
-size_t message_measure_first_clause(const char *text)
-{
-    size_t length = 0;
-    for (; text[length]; length++)
-        if (strchr(":;.", text[length]) && text[length + 1] == ' ' && memchr(text, ' ', length))
-            break; /* one word alone is the name of a setting */
-    return length;
 }
 
 /* --- cleaning and escaping text --- */
@@ -143,7 +119,9 @@ const char *message_format_line(const struct message *message, char *out, size_t
 {
     char line[LINE_MAX_BYTES];
     const char *moniker = *message->moniker ? message->moniker : "a validator";
-    bool says_it_all = message->kind == MESSAGE_UNREADY && !message->over && *message->text;
+    /* An alert's text begins with a headline of its own, which does not say that it can wait. */
+    bool says_it_all = !message->over && *message->text && message->kind != MESSAGE_CARE &&
+                       message->kind != MESSAGE_TEST;
     const char *headline = says_it_all ? NULL : message_get_headline(message);
     snprintf(line, sizeof line, "%s%s%s%s: %s%s%s", moniker, *message->chain_id ? " (" : "",
              message->chain_id, *message->chain_id ? ")" : "", headline ? headline : "",
@@ -200,14 +178,15 @@ static json_t *make_webhook_body(const struct message *message)
 {
     char time[UTC_TEXT_MAX], line[LINE_MAX_BYTES];
     const char *headline = message_get_headline(message);
-    size_t length = headline ? strlen(headline) : message_measure_first_clause(message->text);
-    return json_pack("{s:i, s:s, s:s, s:s, s:s, s:s, s:s, s:s, s:s, s:s%, s:s, s:s}", "version", 1,
-                     "id", message->id, "began", message->began, "kind", kinds[message->kind].name,
-                     "state", message->over ? "over" : "begins", "level", levels[message->level],
-                     "time", utc_text(message->time_ms, time), "moniker", message->moniker,
-                     "chain_id", message->chain_id, "headline", headline ? headline : message->text,
-                     length, "text", message->text, "line",
-                     message_format_line(message, line, sizeof line));
+    json_t *body = json_pack(
+        "{s:i, s:s, s:s, s:s, s:s, s:s, s:s, s:s, s:s, s:s, s:s, s:s}", "version", 1, "id",
+        message->id, "began", message->began, "kind", kinds[message->kind].name, "state",
+        message->over ? "over" : "begins", "level", levels[message->level], "time",
+        utc_text(message->time_ms, time), "moniker", message->moniker, "chain_id",
+        message->chain_id, "headline", headline ? headline : in_text(message->problem, "headline"),
+        "text", message->text, "line", message_format_line(message, line, sizeof line));
+    (void)json_object_update_missing(body, message->problem);
+    return body;
 }
 
 /* Returns an event for PagerDuty's Events API v2 that triggers an incident, or resolves it if the
@@ -216,13 +195,14 @@ static json_t *make_pagerduty_event(const struct message *message, const char *k
 {
     char time[UTC_TEXT_MAX], line[SUMMARY_MAX];
     const char *source = *message->moniker ? message->moniker : "stagger";
-    return json_pack("{s:s, s:s, s:s, s:s, s:{s:s, s:s, s:s, s:s, s:s, s:s, s:s, s:{s:s}}}",
+    return json_pack("{s:s, s:s, s:s, s:s, s:{s:s, s:s, s:s, s:s, s:s, s:s, s:s, s:{s:s, s:s}}}",
                      "routing_key", key, "event_action", message->over ? "resolve" : "trigger",
                      "dedup_key", message->began, "client", "stagger", "payload", "summary",
                      message_format_line(message, line, sizeof line), "source", source, "severity",
                      levels[message->level], "timestamp", utc_text(message->time_ms, time),
                      "component", "validator", "group", message->chain_id, "class",
-                     kinds[message->kind].name, "custom_details", "text", message->text);
+                     kinds[message->kind].name, "custom_details", "text", message->text, "code",
+                     in_text(message->problem, "code"));
 }
 
 /* Returns the JSON body for this type of receiver, or NULL for the command. */

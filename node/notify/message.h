@@ -24,46 +24,23 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "node/base/shell.h"
+#include "node/problem/problem.h"
 
-#define MESSAGE_TEXT_MAX 1200 /* bytes of text; every service accepts this many */
-#define MESSAGE_ABOUT_MAX 160
+#define MESSAGE_TEXT_MAX PROBLEM_TEXT_MAX
 #define MESSAGE_MONIKER_MAX 120
-#define MESSAGE_ID_MAX 40               /* of an id: the name of the message file, and a number */
-#define MESSAGE_ABOUT_RECEIVER "notify" /* what the concern about a failing receiver is about */
-
-/* The kinds' names, in message.c, are stored in files and settings. Each kind is raised by
- * concern_add() in node/status/, and concern_list.c says whom it concerns. */
-enum message_kind {
-    MESSAGE_VOTE,
-    MESSAGE_UNREADY,
-    MESSAGE_FEW_READY,
-    MESSAGE_FAILED,
-    MESSAGE_AWAY,
-    MESSAGE_FROZEN,
-    MESSAGE_HALTED,
-    MESSAGE_DIGEST,
-    MESSAGE_TRIAL,
-    MESSAGE_VERDICT,
-    MESSAGE_NODE,
-    MESSAGE_SIGNING,
-    MESSAGE_NETWORK,
-    MESSAGE_CARE,
-    MESSAGE_PROPOSAL,
-    MESSAGE_TEST, /* must stay last: it is never raised */
-    MESSAGE_KIND_COUNT,
-};
+#define MESSAGE_ID_MAX 40 /* of an id: the name of the message file, and a number */
 
 enum message_level { MESSAGE_INFO, MESSAGE_WARNING, MESSAGE_ERROR, MESSAGE_CRITICAL };
 
-enum concern_subject { CONCERN_VALIDATOR, CONCERN_UPGRADE, CONCERN_NETWORK };
-
-/* A condition that the operator should know about now (node/status/concern.h). */
+/* A problem that the operator should know about now (node/status/concern.h). */
 struct concern {
-    enum message_kind kind;
-    enum concern_subject whose;
+    struct problem problem;
     enum message_level level;
-    bool once;          /* a single event, whose end is not reported */
+    /* Its case, which is one alert: the row that has it, its kind, and its key within that. It is
+     * the problem's own, unless the concern continues or repeats a different alert. */
+    enum problem_code case_of;
+    enum message_kind kind;
+    char about[PROBLEM_ABOUT_MAX];
     bool is_recovering; /* fixed, but this validator does not sign yet */
     bool is_earlier;    /* seen by a previous agent, and nothing is known since */
     bool is_outage;     /* the node or the validator does not do its job */
@@ -75,23 +52,29 @@ struct concern {
     int64_t since_ms;   /* Unix time */
     int64_t listed_ms;  /* how long it has been in the list */
     int64_t due_ms;     /* Unix time: when the upgrade comes that it is about; 0: none */
-    /* tells one case of a kind from the next: message_is_same_case() */
-    char about[MESSAGE_ABOUT_MAX];
-    char text[MESSAGE_TEXT_MAX];
-    /* The command to run. It is never taken from the text, which can hold anyone's words. */
-    struct shell_line remedy;
 };
 
 #define CONCERNS_MAX 32
 
 struct concerns {
-    struct concern list[CONCERNS_MAX];
+    struct concern list[CONCERNS_MAX + 1]; /* the last takes what a full list has no room for */
     uint32_t count;
     uint32_t known;         /* a bit for each kind whose absence from the list is certain */
     bool is_relapse_likely; /* many of the latest blocks are missed, so no outage is over yet */
 };
 
+static inline const struct problem_row *concern_get_row(const struct concern *concern)
+{
+    return problem_get_row(concern->problem.code);
+}
+
+static inline const struct problem_row *concern_get_case(const struct concern *concern)
+{
+    return problem_get_row(concern->case_of);
+}
+
 struct message {
+    json_t *problem; /* its code and fields (problem_build_json()); the queue owns it */
     enum message_kind kind;
     enum message_level level;
     bool over;               /* reports the end of what an earlier message reported */
@@ -115,16 +98,9 @@ enum message_level message_parse_level(const char *name);
 /* Returns the kind with this name, or MESSAGE_KIND_COUNT. */
 enum message_kind message_parse_kind(const char *name);
 
-/* Returns whether two `about` keys, which identify problems within one kind, mean the same problem.
- * Trailing '!' are ignored: each only makes it more urgent. */
-bool message_is_same_case(const char *about, const char *other);
-
 /* Returns the message's subject in a few words, such as "its turn has failed" or "the failed turn
- * is over". It is NULL if the kind has so many causes that only the text says what is wrong. */
+ * is over". It is NULL if the kind has so many causes that only the problem says what is wrong. */
 const char *message_get_headline(const struct message *message);
-
-/* Returns the length of the text's first clause, which serves as its summary. */
-size_t message_measure_first_clause(const char *text);
 
 enum receiver_type {
     RECEIVER_WEBHOOK,

@@ -15,7 +15,6 @@
 #include "node/notify/sender.h"
 #include "node/notify/queue_file.h"
 #include "proto/base/shown.h"
-#include "node/notify/brief.h"
 
 #define LAST_ANSWER_MS 2000
 #define FAILING_WARN_MS 60000 /* a receiver that fails for this long is worth a warning */
@@ -133,20 +132,11 @@ static void drop_oldest_if_full(struct message_queue *queue)
     queue_file_remove_message(file, place);
 }
 
-/* Returns how many words of a message's line come before its text. */
-static int count_heading_words(const struct message_queue *queue, const struct message *message)
-{
-    struct message heading = {.kind = message->kind, .level = message->level};
-    char line[MESSAGE_TEXT_MAX];
-    text_fit(heading.moniker, sizeof heading.moniker, "%s", queue->moniker);
-    text_fit(heading.chain_id, sizeof heading.chain_id, "%s", queue->chain_id);
-    return brief_count_words(line, strlen(message_format_line(&heading, line, sizeof line)));
-}
-
 /* Gives a message its id, time and sender, and queues it for the receivers `due`, if any. The id of the first message about a problem is kept in `reported`, and later
- * ones refer to it. Returns NULL if no receiver gets it. */
+ * ones refer to it. An end has no `problem`. Returns NULL if no receiver gets it. */
 static struct queued_message *enqueue_message(struct message_queue *queue, struct message *message,
-                                              struct reported_concern *reported, uint32_t due)
+                                              struct reported_concern *reported,
+                                              const struct problem *problem, uint32_t due)
 {
     struct queue_file *file = &queue->file;
     message->time_ms = zclock_time();
@@ -163,21 +153,29 @@ static struct queued_message *enqueue_message(struct message_queue *queue, struc
     struct queued_message *queued = file->queue[file->count++] = malloc(sizeof *queued);
     assert(queued);
     *queued = (struct queued_message){.message = *message, .due = due};
+    queued->message.problem =
+        problem ? problem_build_json(problem) : queue_file_describe_problem(reported);
     return queued;
 }
 
 /* Queues the message about a problem's start for the receivers `due`. A single event also gets its
  * end, but only for a receiver that has opened an incident (N4). */
-static void enqueue_beginning(struct message_queue *queue, struct message *message,
-                              struct reported_concern *reported, uint32_t due)
+static void enqueue_beginning(struct message_queue *queue, const struct problem *problem,
+                              enum message_level level, struct reported_concern *reported,
+                              uint32_t due)
 {
-    (void)enqueue_message(queue, message, reported, due);
+    struct message message = {.kind = reported->kind, .level = level};
+    text_fit(message.text, sizeof message.text, "%s", problem_describe(*problem).text);
+    reported->code = problem->code;
+    reported->stage = problem->stage;
+    memcpy(reported->subject, problem->subject, sizeof reported->subject);
+    (void)enqueue_message(queue, &message, reported, problem, due);
     reported->sent_to |= due;
     uint32_t opened = due & KEEPING_INCIDENTS;
     if (!reported->once || opened == 0)
         return;
-    struct message end = {.kind = message->kind, .level = MESSAGE_INFO, .over = true};
-    (void)enqueue_message(queue, &end, reported, opened);
+    struct message end = {.kind = reported->kind, .level = MESSAGE_INFO, .over = true};
+    (void)enqueue_message(queue, &end, reported, NULL, opened);
 }
 
 /* Returns the oldest queued message that can be sent to this receiver now, or NULL. Lowers *wait_ms
@@ -333,7 +331,7 @@ static struct reported_concern *find_reported(struct queue_file *file,
 {
     for (uint32_t i = 0; i < file->reported_count; i++)
         if (file->reported[i].kind == concern->kind &&
-            message_is_same_case(file->reported[i].about, concern->about))
+            strcmp(file->reported[i].about, concern->about) == 0)
             return &file->reported[i];
     return NULL;
 }
@@ -371,7 +369,7 @@ static uint32_t select_receivers(const struct message_queue *queue, const struct
     for (enum message_kind kind = 0; kind < MESSAGE_KIND_COUNT; kind++)
         if (concern->repeated_kinds >> kind & 1)
             due &= ~queue->receivers.routes[kind];
-    if (concern->kind != MESSAGE_CARE || strcmp(concern->about, MESSAGE_ABOUT_RECEIVER) != 0)
+    if (concern->case_of != PROBLEM_RECEIVER_FAILS)
         return due;
     for (enum receiver_type type = 0; type < RECEIVER_TYPE_COUNT; type++)
         if (queue->channels[type].failing_ms != 0)
@@ -387,7 +385,7 @@ static bool track_worsening(struct reported_concern *reported, const struct conc
         reported->worse_ms = 0;
     else if (reported->worse_ms == 0)
         reported->worse_ms = zclock_mono();
-    return strlen(concern->about) > strlen(reported->about) ||
+    return concern->problem.stage > reported->stage ||
            (reported->worse_ms != 0 && zclock_mono() - reported->worse_ms >= MESSAGE_SETTLE_MS);
 }
 
@@ -400,30 +398,26 @@ static bool report_begin_if_due(struct message_queue *queue, const struct concer
     struct reported_concern *reported = find_reported(file, concern);
     int64_t settle_ms = concern->settle_ms > 0 ? concern->settle_ms : MESSAGE_SETTLE_MS;
     uint32_t due = select_receivers(queue, concern);
+    bool is_event = concern_get_row(concern)->is_event;
     bool is_page =
         reported && reported->level == MESSAGE_CRITICAL && concern->level == MESSAGE_CRITICAL;
     if (reported && !concern->is_recovering && !track_worsening(reported, concern))
         due &= concern->is_outage || is_page ? ~reported->sent_to : 0;
     if (concern->is_recovering || due == 0 || (!reported && file->reported_count == REPORTED_MAX) ||
-        (!concern->once && concern->listed_ms < settle_ms))
+        (!is_event && concern->listed_ms < settle_ms))
         return false;
     if (!reported) {
         reported = &file->reported[file->reported_count++];
         *reported = (struct reported_concern){.kind = concern->kind};
     }
-    reported->once = concern->once;
+    reported->once = is_event;
     reported->relapse_ms = concern->relapse_ms; /* the concern can be gone at the next look */
     reported->is_outage |= concern->is_outage;
     reported->worse_ms = 0;
     if (concern->level > reported->level)
         reported->level = concern->level;
     snprintf(reported->about, sizeof reported->about, "%s", concern->about);
-    struct message message = {.kind = concern->kind, .level = concern->level};
-    text_fit(message.text, sizeof message.text, "%s", concern->text);
-    brief_move_command_up(message.text, &concern->remedy,
-                          BRIEF_WORDS_MAX - count_heading_words(queue, &message),
-                          "`stagger status`");
-    enqueue_beginning(queue, &message, reported, due);
+    enqueue_beginning(queue, &concern->problem, concern->level, reported, due);
     return true;
 }
 
@@ -448,7 +442,7 @@ static void enqueue_end(struct message_queue *queue, struct reported_concern *re
     (void)queue->config.ended(queue->config.owner, reported->kind, reported->about, is_well,
                               message.text);
     struct queued_message *queued =
-        enqueue_message(queue, &message, reported, select_receivers_of_end(queue, reported));
+        enqueue_message(queue, &message, reported, NULL, select_receivers_of_end(queue, reported));
     if (queued)
         queued->is_all_clear = is_well;
 }
@@ -509,14 +503,13 @@ void message_queue_report_changes(struct message_queue *queue, const char *monik
 }
 
 void message_queue_report_event(struct message_queue *queue, const char *moniker,
-                                const char *chain_id, const char *text)
+                                const char *chain_id, const struct problem *problem)
 {
-    struct reported_concern event = {.kind = MESSAGE_CARE, .once = true};
-    struct message message = {.kind = event.kind, .level = MESSAGE_WARNING};
+    struct reported_concern event = {.kind = problem_get_row(problem->code)->kind, .once = true};
+    const struct message message = {.kind = event.kind, .level = MESSAGE_WARNING};
     queue->moniker = moniker;
     queue->chain_id = chain_id;
-    text_fit(message.text, sizeof message.text, "%s", text);
-    enqueue_beginning(queue, &message, &event,
+    enqueue_beginning(queue, problem, message.level, &event,
                       receivers_select_for_message(&queue->receivers, &message));
     save_queue(queue);
     send_due_messages(queue);
@@ -532,9 +525,7 @@ bool message_queue_explain_failure(const struct message_queue *queue, char *text
         const struct channel *channel = &queue->channels[type];
         if (channel->failing_ms == 0 || zclock_mono() - channel->failing_ms < FAILING_WARN_MS)
             continue;
-        snprintf(text, size,
-                 "notify.%s: %s accepts no messages, and some are waiting: %.200s; `stagger notify "
-                 "--test` tries it",
+        snprintf(text, size, "notify.%s: %s accepts no messages, and some are waiting: %.200s",
                  receiver_type_names[type], queue->receivers.list[type].host, channel->why);
         return true;
     }

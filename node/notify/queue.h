@@ -75,9 +75,9 @@ void message_queue_report_changes(struct message_queue *queue, const char *monik
 /* Returns the receivers as they were read when the queue was created. */
 const struct receivers *message_queue_get_receivers(const struct message_queue *queue);
 
-/* Sends one warning of the kind `care` about something that has happened, and leaves no concern. */
+/* Sends one warning about something that has happened, and leaves no concern. */
 void message_queue_report_event(struct message_queue *queue, const char *moniker,
-                                const char *chain_id, const char *text);
+                                const char *chain_id, const struct problem *problem);
 
 /* Returns the delay before a retry: the doubled backoff, or the receiver's `asked_ms` if that is
  * longer. *pause_ms holds the backoff, and is 0 at first. */

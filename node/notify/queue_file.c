@@ -18,17 +18,24 @@
 
 void queue_file_clear(struct queue_file *file)
 {
-    for (uint32_t i = 0; i < file->count; i++)
-        free(file->queue[i]);
-    file->count = 0;
+    while (file->count > 0)
+        queue_file_remove_message(file, file->count - 1);
 }
 
 void queue_file_remove_message(struct queue_file *file, uint32_t place)
 {
+    json_decref(file->queue[place]->message.problem);
     free(file->queue[place]);
     file->count--;
     memmove(&file->queue[place], &file->queue[place + 1],
             (file->count - place) * sizeof file->queue[0]);
+}
+
+json_t *queue_file_describe_problem(const struct reported_concern *reported)
+{
+    struct problem problem = problem_make_about(reported->code, reported->subject);
+    problem.stage = reported->stage;
+    return problem_build_json(&problem);
 }
 
 /* --- reading, which ignores what a later release might add --- */
@@ -68,7 +75,26 @@ static void load_reported_concern(struct queue_file *file, const json_t *object)
     const char *level = in_text(object, "level"); /* earlier releases have not stored it */
     reported->level = *level ? message_parse_level(level) : MESSAGE_CRITICAL;
     copy_string_member(object, "id", reported->id, sizeof reported->id);
-    copy_string_member(object, "about", reported->about, sizeof reported->about);
+    reported->stage = problem_read_stored_case(object, reported->about);
+    reported->code = problem_parse_code(in_text(object, "code"));
+    copy_string_member(object, "subject", reported->subject, sizeof reported->subject);
+    if (reported->code == PROBLEM_NONE)
+        reported->code = problem_find_by_case(kind, reported->about, reported->subject);
+}
+
+/* Returns the problem of a stored message. Earlier releases have stored none, so it is that of the
+ * open alert, or else the first of its kind. */
+static json_t *load_problem(const struct queue_file *file, const json_t *object,
+                            const struct message *message)
+{
+    struct reported_concern unknown = {.kind = message->kind};
+    if (json_is_object(json_object_get(object, "problem")))
+        return json_incref(json_object_get(object, "problem"));
+    for (uint32_t i = 0; i < file->reported_count; i++)
+        if (strcmp(file->reported[i].id, message->began) == 0)
+            return queue_file_describe_problem(&file->reported[i]);
+    unknown.code = problem_find_by_case(message->kind, "", unknown.subject);
+    return queue_file_describe_problem(&unknown);
 }
 
 /* Adds one stored message to the queue, unless its kind is unknown, no receiver still has to get
@@ -96,6 +122,7 @@ static void load_queued_message(struct queue_file *file, const json_t *object)
     copy_string_member(object, "who", message->moniker, sizeof message->moniker);
     copy_string_member(object, "chain_id", message->chain_id, sizeof message->chain_id);
     copy_string_member(object, "text", message->text, sizeof message->text);
+    message->problem = load_problem(file, object, message);
     message_sanitize(message);
 }
 
@@ -163,13 +190,13 @@ static json_t *make_receiver_list(uint32_t bits)
 static json_t *make_queued_message_json(const struct queued_message *queued)
 {
     const struct message *m = &queued->message;
-    return json_pack("{s:s, s:s, s:s, s:s, s:b, s:I, s:s, s:s, s:s, s:o, s:o, s:b, s:b}", "kind",
-                     message_kind_name(m->kind), "id", m->id, "began", m->began, "level",
+    return json_pack("{s:s, s:s, s:s, s:s, s:b, s:I, s:s, s:s, s:s, s:o, s:o, s:b, s:b, s:O*}",
+                     "kind", message_kind_name(m->kind), "id", m->id, "began", m->began, "level",
                      message_level_name(m->level), "over", m->over, "time_ms",
                      (json_int_t)m->time_ms, "who", m->moniker, "chain_id", m->chain_id, "text",
                      m->text, "due", make_receiver_list(queued->due), "begun",
                      make_receiver_list(queued->begun), "arrived", queued->has_arrived, "all_clear",
-                     queued->is_all_clear);
+                     queued->is_all_clear, "problem", m->problem);
 }
 
 static json_t *make_file_json(const struct queue_file *file)
@@ -178,11 +205,13 @@ static json_t *make_file_json(const struct queue_file *file)
     for (uint32_t i = 0; i < file->reported_count; i++) {
         const struct reported_concern *one = &file->reported[i];
         json_array_append_new(reported,
-                              json_pack("{s:s, s:s, s:s, s:b, s:b, s:s, s:o}", "kind",
-                                        message_kind_name(one->kind), "id", one->id, "about",
-                                        one->about, "once", one->once, "outage", one->is_outage,
-                                        "level", message_level_name(one->level), "to",
-                                        make_receiver_list(one->sent_to)));
+                              json_pack("{s:s, s:s, s:s, s:b, s:b, s:s, s:o, s:s, s:s, s:i}",
+                                        "kind", message_kind_name(one->kind), "id", one->id,
+                                        "about", one->about, "once", one->once, "outage",
+                                        one->is_outage, "level", message_level_name(one->level),
+                                        "to", make_receiver_list(one->sent_to), "code",
+                                        problem_get_row(one->code)->code, "subject", one->subject,
+                                        "stage", (int)one->stage));
     }
     for (uint32_t i = 0; i < file->count; i++)
         json_array_append_new(queue, make_queued_message_json(file->queue[i]));

@@ -19,7 +19,11 @@ struct reported_concern {
     int64_t worse_ms;   /* since when its level is higher; 0: it is not; not stored */
     int64_t gone_ms;    /* since when it is absent; 0: it is present; not stored */
     char id[MESSAGE_ID_MAX];
-    char about[MESSAGE_ABOUT_MAX];
+    char about[PROBLEM_ABOUT_MAX];
+    /* These are of the problem that was sent last. */
+    enum problem_code code;
+    uint32_t stage;
+    char subject[PROBLEM_SUBJECT_MAX];
 };
 
 struct queued_message {
@@ -46,6 +50,8 @@ MUST_CHECK bool queue_file_read(struct queue_file *file, const char *dir, struct
 /* Saves the queued messages and the reported problems as JSON in the file "messages" in `dir`. */
 MUST_CHECK bool queue_file_write(const struct queue_file *file, const char *dir,
                                  struct fault *fault);
+/* Returns a new object with the code, subject and stage of a reported problem. */
+json_t *queue_file_describe_problem(const struct reported_concern *reported);
 /* Frees all queued messages. */
 void queue_file_clear(struct queue_file *file);
 /* Removes and frees the queued message at the index `place`. */

@@ -6,8 +6,7 @@ static const struct concern *find_concern(const struct concerns *all,
                                           const struct reported_concern *reported)
 {
     for (uint32_t i = 0; i < all->count; i++)
-        if (all->list[i].kind == reported->kind &&
-            message_is_same_case(all->list[i].about, reported->about))
+        if (all->list[i].kind == reported->kind && strcmp(all->list[i].about, reported->about) == 0)
             return &all->list[i];
     return NULL;
 }

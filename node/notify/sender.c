@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "node/base/json_value.h"
+#include "node/base/json_value.h"
 #include "node/base/wake.h"
 #include "node/rpc/http.h"
 #include "node/base/errand.h"
@@ -357,10 +358,11 @@ static void on_command_not_started(void *owner)
 static void send_through_command(struct sender *sender, struct delivery *delivery,
                                  const struct message *message)
 {
-    char values[10][MESSAGE_TEXT_MAX + 2 * MESSAGE_MONIKER_MAX + 200], time[UTC_TEXT_MAX];
+    char values[11][MESSAGE_TEXT_MAX + 2 * MESSAGE_MONIKER_MAX + 200], time[UTC_TEXT_MAX];
     char line[MESSAGE_TEXT_MAX + 2 * MESSAGE_MONIKER_MAX + 100];
     const char *const pairs[][2] = {
         {"KIND", message_kind_name(message->kind)},
+        {"CODE", in_text(message->problem, "code")},
         {"STATE", message->over ? "over" : "begins"},
         {"LEVEL", message_level_name(message->level)},
         {"TIME", utc_text(message->time_ms, time)},

@@ -202,49 +202,18 @@ bool rollcall_has_no_votes(const json_t *report)
     return strcmp(in_text(report, "state"), "no_votes") == 0;
 }
 
-/* Copies a moniker with commas for the marks that end a clause. A stranger has chosen it, and no
- * piece of it must look like the agent's advice. */
-static void write_plain_moniker(const char *moniker, char *name, size_t size)
-{
-    text_shown(moniker, name, size);
-    for (char *mark = name; (mark = strpbrk(mark, ":;.")) != NULL; mark++)
-        if (mark[1] == ' ')
-            *mark = ',';
-}
-
-/* Appends the names of the first missing validators, and how many more there are. */
-static void append_missing_names(const json_t *report, char text[ROLLCALL_SUMMARY_MAX])
-{
-    const json_t *missing = json_object_get(report, "missing");
-    size_t used = strlen(text), named = 0;
-    for (; named < json_array_size(missing) && named < ROLLCALL_CALLED_MAX; named++) {
-        const json_t *who = json_array_get(missing, named);
-        char name[41];
-        if (in_bool(who, "me"))
-            snprintf(name, sizeof name, "this validator");
-        else if (*in_text(who, "moniker"))
-            write_plain_moniker(in_text(who, "moniker"), name, sizeof name);
-        else
-            snprintf(name, sizeof name, "%.8s", in_text(who, "address"));
-        used += (size_t)snprintf(text + used, ROLLCALL_SUMMARY_MAX - used, "%s%s",
-                                 named > 0 ? ", " : "; missing: ", name);
-    }
-    int64_t more = in_number(report, "missing_count") - (int64_t)named;
-    if (more > 0)
-        snprintf(text + used, ROLLCALL_SUMMARY_MAX - used, " and %" PRId64 " more", more);
-}
-
-const char *rollcall_summarize(const json_t *report, char text[ROLLCALL_SUMMARY_MAX])
+bool rollcall_add_to_problem(const json_t *report, struct problem *problem)
 {
     int64_t total = in_number(report, "total"), lacking = in_number(report, "lacking");
-    *text = '\0';
     if (!rollcall_is_counted(report))
-        return text;
-    snprintf(text, ROLLCALL_SUMMARY_MAX, "%s of the voting power is back, and %s is lacking",
+        return false;
+    text_fit(problem->votes, sizeof problem->votes,
+             "%s of the voting power is back, and %s is lacking",
              rollcall_format_share(in_number(report, "back"), total).text,
              lacking > 0 ? rollcall_format_share(lacking, total).text : "none");
-    append_missing_names(report, text);
-    return text;
+    problem_add_validators(problem, "missing", json_object_get(report, "missing"),
+                           (size_t)in_number(report, "missing_count"));
+    return true;
 }
 
 json_t *rollcall_copy_sums(const json_t *report)

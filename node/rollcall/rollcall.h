@@ -21,12 +21,11 @@
 #include <czmq.h>
 #include <jansson.h>
 
+#include "node/problem/problem.h"
 #include "node/chain/chain.h"
 #include "node/settings/settings.h"
 
 #define ROLLCALL_KEY "roll_call" /* in a status, and in the page's state */
-#define ROLLCALL_CALLED_MAX 5    /* validators that a summary names */
-#define ROLLCALL_SUMMARY_MAX 400
 
 struct rollcall;
 
@@ -91,9 +90,9 @@ bool rollcall_has_no_votes(const json_t *report);
 /* Returns a new object with a report's sums and its first missing validators, for the view of many
  * agents. */
 json_t *rollcall_copy_sums(const json_t *report);
-/* Writes the sums and the first validators to call as clauses of a sentence, or "" if there are no
- * sums. Returns `text`. */
-const char *rollcall_summarize(const json_t *report, char text[ROLLCALL_SUMMARY_MAX]);
+/* Gives a problem the sums of the roll call, and the missing validators. Returns false, and adds
+ * nothing, if the votes are not counted. */
+bool rollcall_add_to_problem(const json_t *report, struct problem *problem);
 
 /* A share of the voting power such as "66.6 %", returned by value. */
 struct rollcall_share {

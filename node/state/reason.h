@@ -2,6 +2,7 @@
 #ifndef STAGGER_NODE_STATE_REASON_H
 #define STAGGER_NODE_STATE_REASON_H
 
+#include "node/problem/table.h"
 #include "node/state/state.h"
 
 struct agent_reason {
@@ -9,6 +10,7 @@ struct agent_reason {
     bool lasts;       /* new blocks alone do not remove it */
     char sentence[FAULT_MAX];
     struct shell_line remedy;
+    enum problem_code problem; /* that says the same; PROBLEM_NONE: there is none */
 };
 
 /* Builds a reason from its code and a formatted sentence, without a remedy. `lasts` means that new

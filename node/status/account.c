@@ -6,15 +6,15 @@
 #include "node/status/status.h"
 #include "proto/base/bech32.h"
 
-/* Fills `advice` with the command that tops the account up to the fees of a whole turn, if its
- * balance is below `fees`, the cost of `what`. Otherwise it returns false and leaves `advice`
+/* Fills `problem` with the command that tops the account up to the fees of a whole turn, if its
+ * balance is below `fees`, the cost of `what`. Otherwise it returns false and leaves `problem`
  * unset. */
 static bool advise_funding(const struct agent *agent, uint64_t fees, const char *what,
-                           struct advice *advice)
+                           enum problem_code code, struct problem *problem)
 {
     const struct chain_facts *facts = chain_facts(agent->chain);
     const char *denom = chain_denom(agent->chain);
-    char account[BECH32_TEXT_MAX], amount[128], fee[128] = "FEE", line[SHELL_TEXT_MAX];
+    char account[BECH32_TEXT_MAX], amount[128], fee[128] = "FEE";
     uint64_t transfer_fee;
     struct fault unknown;
     if (fees <= facts->balance || !denom ||
@@ -28,24 +28,25 @@ static bool advise_funding(const struct agent *agent, uint64_t fees, const char 
         chain_fee(chain_driver_of(agent->chain), TX_DO_JOIN, &facts->properties, &facts->fees,
                   &transfer_fee, &unknown))
         snprintf(fee, sizeof fee, "%" PRIu64 "%.100s", transfer_fee, denom);
-    advice->remedy = SHELL_LINE("sekaid", "tx", "bank", "send", "WALLET", account, amount,
-                                "--chain-id", agent->self.chain_id, "--fees", fee);
-    text_fit(advice->text, sizeof advice->text,
-             "account %s holds %" PRIu64 "%s, and %s costs %" PRIu64
-             "%s: send it coins: `%s` sends what is missing. "
-             "It has worked once `stagger status` no longer shows this",
-             account, facts->balance, denom, what, fees, denom,
-             shell_write_line(&advice->remedy, line));
+    *problem = problem_make(code);
+    problem_explain(problem, "account %s holds %" PRIu64 "%s, and %s costs %" PRIu64 "%s", account,
+                    facts->balance, denom, what, fees, denom);
+    problem_advise(
+        problem, advice_offer(SHELL_LINE("sekaid", "tx", "bank", "send", "WALLET", account, amount,
+                                         "--chain-id", agent->self.chain_id, "--fees", fee),
+                              "send it the coins that are missing"));
+    problem_advise(problem, advice_say("it has worked once status no longer shows this"));
     return true;
 }
 
-bool advise_funds_for_turn(const struct agent *agent, struct advice *advice)
+bool status_explain_funds_for_turn(const struct agent *agent, struct problem *problem)
 {
-    return agent->chain && advise_funding(agent, chain_facts(agent->chain)->turn_fees,
-                                          "a turn (join, pause, unpause, activate)", advice);
+    return agent->chain &&
+           advise_funding(agent, chain_facts(agent->chain)->turn_fees,
+                          "a turn (join, pause, unpause, activate)", PROBLEM_FUNDS_LOW, problem);
 }
 
-bool advise_funds_for_return(const struct agent *agent, struct advice *advice)
+bool status_explain_funds_for_return(const struct agent *agent, struct problem *problem)
 {
     const struct chain_facts *facts = agent_facts(agent);
     struct fault unknown;
@@ -54,7 +55,7 @@ bool advise_funds_for_return(const struct agent *agent, struct advice *advice)
            chain_fee(chain_driver_of(agent->chain),
                      agent->core.own.status == COORD_INACTIVE ? TX_DO_ACTIVATE : TX_DO_UNPAUSE,
                      &facts->properties, &facts->fees, &fee, &unknown) &&
-           advise_funding(agent, fee, "the return to the set", advice);
+           advise_funding(agent, fee, "the return to the set", PROBLEM_CANNOT_PAY_RETURN, problem);
 }
 
 struct shell_line advice_build_vote_command(const struct query_plan *plan)
@@ -64,33 +65,31 @@ struct shell_line advice_build_vote_command(const struct query_plan *plan)
     return SHELL_LINE("stagger", "tx", "vote", "--proposal", proposal, "--option", "yes");
 }
 
-bool advise_vote(const struct agent *agent, struct advice *advice)
+bool status_explain_vote(const struct agent *agent, struct problem *problem)
 {
     const struct chain_ballot *ballot = agent->chain && !agent_is_follower(agent)
                                             ? chain_unvoted(agent->chain, agent->self.account)
                                             : NULL;
-    char time[TURNS_TIME_MAX], *text = advice->text;
-    size_t size = sizeof advice->text;
+    char time[TURNS_TIME_MAX];
     if (!ballot)
         return false;
     const struct query_plan *plan = &ballot->plan;
-    turns_time(chain_upgrade_time(plan), time);
-    bool is_over = ballot->scheduled || plan->vote_over;
-    advice->remedy = is_over ? (struct shell_line){.count = 0} : advice_build_vote_command(plan);
-    if (is_over)
-        snprintf(text, size,
-                 "upgrade %s comes at %s, and voting has ended without this validator's YES: %s",
-                 name_shorten(plan->name).text, time,
-                 agent->core.own.status == COORD_IS_PAUSED && !agent->follow.halted
-                     ? "it is paused, and the agent has to return it before: start its node"
-                     : "it takes no turn before the upgrade, and the chain pauses it then until "
-                       "the upgrade is installed");
+    *problem = problem_make_about(PROBLEM_VOTE_MISSING, plan->name);
+    problem_explain(problem, "it comes at %s", turns_time(chain_upgrade_time(plan), time));
+    if (!ballot->scheduled && !plan->vote_over) {
+        problem_advise(problem, advice_offer(advice_build_vote_command(plan), "vote for it"));
+        problem_warn(problem,
+                     "otherwise it takes no turn before the upgrade, and the chain pauses it then");
+        return true;
+    }
+    problem_explain(problem, "voting has ended without this validator's YES");
+    if (agent->core.own.status == COORD_IS_PAUSED && !agent->follow.halted)
+        problem_advise(problem,
+                       advice_say("it is paused, and the agent has to return it before, so "
+                                  "start its node"));
     else
-        snprintf(text, size,
-                 "upgrade %s comes at %s, and this validator has not voted YES: `stagger tx vote "
-                 "--proposal %" PRIu64
-                 " --option yes`; otherwise it takes no turn before the upgrade, "
-                 "and the chain pauses it then",
-                 name_shorten(plan->name).text, time, plan->proposal);
+        problem_warn(problem,
+                     "it takes no turn before the upgrade, and the chain pauses it then until the "
+                     "upgrade is installed");
     return true;
 }

@@ -30,20 +30,11 @@ bool advice_is_safe(const struct agent *agent, const struct shell_line *remedy)
     return agent->callbacks.accepts(agent, remedy);
 }
 
-struct concern *concern_set_remedy(const struct agent *agent, struct concern *concern,
-                                   struct shell_line remedy)
+/* Returns the step, or none if its command is not safe. */
+static struct advice advise_if_safe(const struct agent *agent, struct shell_line command,
+                                    const char *sentence)
 {
-    if (concern && !shell_has_command(&concern->remedy) && advice_is_safe(agent, &remedy))
-        concern->remedy = remedy;
-    return concern;
-}
-
-/* Returns the remedy with its effect as advice, or empty advice if it is not safe. */
-static struct advice advise_if_safe(const struct agent *agent, struct shell_line remedy,
-                                    const char *effect)
-{
-    return advice_is_safe(agent, &remedy) ? remedy_advise(remedy, effect)
-                                          : (struct advice){.text = ""};
+    return advice_is_safe(agent, &command) ? advice_offer(command, "%s", sentence) : ADVICE_NONE;
 }
 
 /* Advises the version that the node's data need, if it has said that the present one has come too
@@ -58,38 +49,37 @@ static struct advice advise_earlier_version(const struct agent *agent)
     for (size_t i = 0; i < sizeof texts / sizeof *texts && !guard_is_patch_on_trial(agent); i++) {
         const struct shell_line line = versions_advise_earlier(agent, texts[i]);
         if (shell_has_command(&line))
-            return advise_if_safe(agent, line, VERSIONS_EARLIER_EFFECT);
+            return advise_if_safe(agent, line, VERSIONS_EARLIER_STEP);
     }
-    return (struct advice){.text = ""};
+    return ADVICE_NONE;
 }
 
 struct advice advise_on_absence(const struct agent *agent)
 {
     return agent_is_in_maintenance(agent)
-               ? remedy_advise(SHELL_LINE("stagger", "unpause"), " ends the maintenance")
+               ? advice_offer(SHELL_LINE("stagger", "unpause"), "end the maintenance")
                : remedy_advise_log(agent->settings);
 }
 
 struct advice advise_restart(const struct agent *agent)
 {
     const struct advice earlier = advise_earlier_version(agent);
-    if (*earlier.text)
+    const struct shell_line reboot = SHELL_LINE("stagger", "reboot");
+    if (advice_exists(&earlier))
         return earlier;
     if (guard_is_signer_away(agent))
-        return (struct advice){.text = "bring its remote signer back, as no restart helps before"};
+        return advice_say("bring its remote signer back, as no restart helps before");
     if (guard_suspects_spare(agent))
-        return (struct advice){.text = "once no other host signs with its key, run `stagger "
-                                       "unpause`, and then restart it"};
-    struct advice advice = advise_if_safe(agent, SHELL_LINE("stagger", "reboot"), " restarts it");
-    if (*advice.text && agent->alarm.might_migrate_unseen) /* no remedy to type without a look */
-        return (struct advice){
-            .text = "`stagger reboot` restarts it, but wait if its log shows a migration"};
-    if (!*advice.text)
-        snprintf(advice.text, sizeof advice.text, "%s",
-                 runtime_driver(agent->settings)->starts
-                     ? "wait for the agent to finish its work on it"
-                     : "restart it");
-    return advice;
+        return advice_mention(SHELL_LINE("stagger", "unpause"),
+                              "once no other host signs with its key, allow it to sign before you "
+                              "restart it");
+    if (!advice_is_safe(agent, &reboot))
+        return runtime_driver(agent->settings)->starts
+                   ? advice_say("wait for the agent to finish its work on it")
+                   : advice_say("restart it");
+    return agent->alarm.might_migrate_unseen
+               ? advice_mention(reboot, "unless its log shows a migration, restart it")
+               : advice_offer(reboot, "restart it");
 }
 
 /* Writes the command that stops the node in this maintenance. It replaces the request, so it
@@ -114,20 +104,19 @@ static const char *write_stop_command(const struct agent *agent, char line[SHELL
 
 struct advice advise_stop_by_hand(const struct agent *agent)
 {
-    struct advice advice = {
-        .text = "you can stop the node now; run `stagger unpause` when it is running again"};
     int pid = agent->runtime && runtime_traits(agent->runtime)->is_parent
                   ? runtime_pid(agent->runtime)
                   : 0;
     char line[SHELL_TEXT_MAX];
-    if (pid > 0 && agent->core.node.reachable)
-        text_fit(advice.text, sizeof advice.text,
-                 "you can stop the node now, by `%s`; `stagger unpause` starts it again",
-                 write_stop_command(agent, line));
-    else if (pid > 0) /* in a maintenance, the agent stops only a node that answers */
-        snprintf(advice.text, sizeof advice.text,
-                 "you can stop the node now, by `kill %d`; `stagger unpause` starts it again", pid);
-    return advice;
+    if (pid == 0)
+        return advice_say(
+            "you can stop the node now; run `stagger unpause` when it is running again");
+    if (agent->core.node.reachable)
+        return advice_say("you can stop the node now, by `%s`; `stagger unpause` starts it again",
+                          write_stop_command(agent, line));
+    /* In a maintenance, the agent stops only a node that answers. */
+    return advice_say("you can stop the node now, by `kill %d`; `stagger unpause` starts it again",
+                      pid);
 }
 
 bool status_is_version_working(const struct agent *agent)
@@ -162,29 +151,28 @@ struct advice advise_undo(const struct agent *agent)
     bool installs =
         m->state == COORD_OFFLINE && m->errand == ERRAND_REBOOT && !agent->node.facts.at_height;
     bool is_queued = coord_between_turns(m->state) && m->errand != ERRAND_NONE;
-    const char *effect = guard_judge_chain(agent) == VERDICT_CHAIN_HALTED && agent->runtime &&
-                                 runtime_has_backup(agent->runtime)
-                             ? " restores the previous version, but also its WAL: "
-                               "the validator could not sign the rounds of this halt again"
-                             : " restores the previous version";
+    const char *sentence = guard_judge_chain(agent) == VERDICT_CHAIN_HALTED && agent->runtime &&
+                                   runtime_has_backup(agent->runtime)
+                               ? "restore the previous version with its WAL, after which the "
+                                 "validator cannot sign the rounds of this halt again"
+                               : "restore the previous version";
     if (m->step == STEP_RESTORE || agent->owner.life.wants_return || guard_is_signer_away(agent) ||
         !(installs || guard_can_roll_back(agent)))
-        return (struct advice){.text = ""};
+        return ADVICE_NONE;
     if (guard_is_on_trial(agent) && agent->guard.trial.may_migrate_without_backup)
-        return (struct advice){
-            .text =
-                "it is busy and may be converting its data, of which there is "
-                "no backup; if it converts none, `stagger cancel` restores the previous version"};
-    const struct advice cancel = advise_if_safe(agent, SHELL_LINE("stagger", "cancel"), effect);
-    return *cancel.text && !is_queued
+        return advice_mention(SHELL_LINE("stagger", "cancel"),
+                              "it is busy and may be converting its data, of which there is no "
+                              "backup; if it converts none, restore the previous version");
+    const struct advice cancel = advise_if_safe(agent, SHELL_LINE("stagger", "cancel"), sentence);
+    return advice_exists(&cancel) && !is_queued
                ? cancel
-               : advise_if_safe(agent, SHELL_LINE("stagger", "cancel", "--restore"), effect);
+               : advise_if_safe(agent, SHELL_LINE("stagger", "cancel", "--restore"), sentence);
 }
 
 struct advice advise_undo_or_restart(const struct agent *agent)
 {
     const struct advice undo = advise_undo(agent);
-    return *undo.text ? undo : advise_restart(agent);
+    return advice_exists(&undo) ? undo : advise_restart(agent);
 }
 
 /* Returns whether the node was started, or a version on trial has got in sync, too recently to be
@@ -201,23 +189,22 @@ static bool is_just_started(const struct agent *agent)
 struct advice advise_on_no_signature(const struct agent *agent)
 {
     if (agent->core.memory.step == STEP_RESTORE && guard_is_plain_restart(agent))
-        return (struct advice){.text = "it is being started again"};
+        return advice_say("wait, since it is being started again");
     if (agent->core.memory.step == STEP_RESTORE)
-        return (struct advice){.text = "the previous version is being restored"};
+        return advice_say("wait, since the previous version is being restored");
     if (is_just_started(agent))
-        return (struct advice){.text = "it was started a moment ago; wait for its first signature"};
+        return advice_say("it was started a moment ago; wait for its first signature");
     const struct verdict_evidence *evidence = &agent->guard.trial.evidence;
     if (guard_is_on_trial(agent) && evidence->counting.ms != 0 &&
         evidence->run < FIRST_SIGNATURE_BLOCKS)
-        return (struct advice){
-            .text = "it has had too few blocks to sign; wait for its first signature"};
+        return advice_say("it has had too few blocks to sign; wait for its first signature");
     return advise_undo_or_restart(agent);
 }
 
 struct advice advise_start(const struct agent *agent)
 {
     const struct advice earlier = advise_earlier_version(agent);
-    if (*earlier.text)
+    if (advice_exists(&earlier))
         return earlier;
     const char *home = place_home(agent->settings);
     bool needs_check = agent->guard.signing.is_file_lower || (home && swap_is_pending(home)) ||
@@ -225,9 +212,10 @@ struct advice advise_start(const struct agent *agent)
     if (!needs_check || runtime_driver(agent->settings)->is_parent)
         return remedy_advise_start(agent->settings);
     const struct advice reboot =
-        advise_if_safe(agent, SHELL_LINE("stagger", "reboot"), " starts it safely");
-    return *reboot.text && agent->node.step == STEP_NONE ? reboot
-                                                         : remedy_advise_log(agent->settings);
+        advise_if_safe(agent, SHELL_LINE("stagger", "reboot"), "start it safely");
+    return advice_exists(&reboot) && agent->node.step == STEP_NONE
+               ? reboot
+               : remedy_advise_log(agent->settings);
 }
 
 struct candidates {
@@ -258,7 +246,7 @@ static struct advice advise_handing_halt_over(const struct agent *agent, const c
         agent->owner.life.stage == LIFE_FINAL || halt_settings_read_time(agent->settings) > 0 ||
         !halt_settings_read_file(home, &height, NULL) || height == 0 ||
         height != halt_settings_read_height(agent->settings))
-        return (struct advice){.text = ""};
+        return ADVICE_NONE;
     snprintf(number, sizeof number, "%" PRIu64, height);
     struct shell_line line = SHELL_LINE("stagger", "upgrade", "prepare", "--name",
                                         name ? name : "NAME", "--height", number);
@@ -267,7 +255,7 @@ static struct advice advise_handing_halt_over(const struct agent *agent, const c
         shell_add_word(&line, takes_image ? "--image" : "--file");
         shell_add_word(&line, takes_image ? "IMAGE" : "FILE");
     }
-    return remedy_advise(line, " installs it, and removes that setting");
+    return advice_offer(line, "let the agent install the new version, and remove that setting");
 }
 
 struct advice advise_next_version(const struct agent *agent)
@@ -277,8 +265,8 @@ struct advice advise_next_version(const struct agent *agent)
         halt_settings_list_unused_versions(agent->settings, agent->guard.progress.height,
                                            on_unused_version_found, &all);
     const struct advice whole = advise_handing_halt_over(agent, all.count == 1 ? all.name : NULL);
-    if (*whole.text || all.count != 1)
+    if (advice_exists(&whole) || all.count != 1)
         return whole;
     return advise_if_safe(agent, SHELL_LINE("stagger", "reboot", "--to", all.name),
-                          " installs the only new version in cosmovisor/upgrades");
+                          "install the only new version in cosmovisor/upgrades");
 }

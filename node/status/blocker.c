@@ -92,21 +92,6 @@ static bool explain_pause_by_upgrade(const struct agent *agent, char *text, size
     return installed || by_hand;
 }
 
-/* Returns the advice for a validator that DCL's trustees have disabled: the dcld command that
- * enables it once they agree. Stagger's own command cannot overrule them. */
-static struct advice advise_trustees(const struct agent *agent)
-{
-    struct advice advice = {.remedy = SHELL_LINE("dcld", "tx", "validator", "enable-node", "--from",
-                                                 "KEY", "--chain-id", agent->self.chain_id)};
-    char line[SHELL_TEXT_MAX];
-    snprintf(advice.text, sizeof advice.text,
-             "the trustees have disabled this validator, so the agent leaves it out of the set: "
-             "when they agree that it returns, run `%s`. It has worked once `stagger status` "
-             "shows it in the set",
-             shell_write_line(&advice.remedy, line));
-    return advice;
-}
-
 /* Writes why a turn waits before a plan's height. Returns false if the plan has a time. */
 static bool explain_close_height(const struct agent *agent, char *text, size_t size)
 {
@@ -151,33 +136,38 @@ static struct shell_line find_core_remedy(enum coord_reason reason)
     }
 }
 
-/* Returns the sentence and the remedy for a reason of the core, with details where the agent knows
- * more than the core. */
-static struct advice explain_reason(const struct agent *agent, enum coord_reason reason)
+/* Builds a reason from a problem. `lasts` means that new blocks alone do not remove it. */
+static struct agent_reason make_reason_from_problem(const char *code, bool lasts,
+                                                    struct problem problem)
 {
-    struct advice advice = {.text = ""};
-    if (reason == REASON_TRUSTEES)
-        return advise_trustees(agent);
-    if (reason == REASON_JAILED || reason == REASON_NOT_MEMBER)
-        return advise_on_core_reason(agent, reason);
-    if ((reason == REASON_ALERT && alerts_explain_block(agent->alerts, advice.text, FAULT_MAX)) ||
-        (reason == REASON_BY_UPGRADE && explain_pause_by_upgrade(agent, advice.text, FAULT_MAX)) ||
-        (reason == REASON_WINDOW && explain_close_height(agent, advice.text, FAULT_MAX)) ||
-        (reason == REASON_FUNDS && advise_funds_for_turn(agent, &advice)) ||
-        (reason == REASON_NO_YES_VOTE && advise_vote(agent, &advice)))
-        return advice;
-    snprintf(advice.text, sizeof advice.text, "%s", coord_reason_sentence(reason));
-    advice.remedy = find_core_remedy(reason);
-    return advice;
+    struct agent_reason why = {.code = code,
+                               .lasts = lasts,
+                               .problem = problem.code,
+                               .remedy = problem_get_remedy(&problem)};
+    text_fit(why.sentence, sizeof why.sentence, "%s", problem_describe(problem).text);
+    return why;
 }
 
-/* Builds a reason with the advice's text and remedy. `lasts` means that new blocks alone do not
- * remove it. */
-static struct agent_reason make_reason_from_advice(const char *code, bool lasts,
-                                                   const struct advice *advice)
+/* Returns the sentence and the remedy for a reason of the core, with details where the agent knows
+ * more than the core. */
+static struct agent_reason explain_reason(const struct agent *agent, enum coord_reason reason,
+                                          bool lasts)
 {
-    struct agent_reason why = reason_format(code, lasts, "%s", advice->text);
-    why.remedy = advice->remedy;
+    struct agent_reason why = {.code = coord_reason_code(reason), .lasts = lasts};
+    struct problem problem;
+    if (reason == REASON_TRUSTEES)
+        return make_reason_from_problem(why.code, lasts, status_explain_trustees(agent));
+    if (reason == REASON_JAILED || reason == REASON_NOT_MEMBER)
+        return make_reason_from_problem(why.code, lasts, status_explain_reason(agent, reason));
+    if ((reason == REASON_FUNDS && status_explain_funds_for_turn(agent, &problem)) ||
+        (reason == REASON_NO_YES_VOTE && status_explain_vote(agent, &problem)))
+        return make_reason_from_problem(why.code, lasts, problem);
+    if ((reason == REASON_ALERT && alerts_explain_block(agent->alerts, why.sentence, FAULT_MAX)) ||
+        (reason == REASON_BY_UPGRADE && explain_pause_by_upgrade(agent, why.sentence, FAULT_MAX)) ||
+        (reason == REASON_WINDOW && explain_close_height(agent, why.sentence, FAULT_MAX)))
+        return why;
+    snprintf(why.sentence, sizeof why.sentence, "%s", coord_reason_sentence(reason));
+    why.remedy = find_core_remedy(reason);
     return why;
 }
 
@@ -194,8 +184,7 @@ static struct agent_reason explain_core_refusal(const struct agent *agent, enum 
     if (reason == REASON_RECOVERING && agent_get_own_node(agent)->why[0])
         return reason_format(code, lasts, "%.300s; start the node, or correct chain.node",
                              agent_get_own_node(agent)->why);
-    const struct advice advice = explain_reason(agent, reason);
-    return make_reason_from_advice(code, lasts, &advice);
+    return explain_reason(agent, reason, lasts);
 }
 
 /* Returns the reason for waiting while no blocks come: this node's upgrade, a halt for an upgrade,
@@ -400,9 +389,9 @@ static struct agent_reason find_blocker_besides_group(const struct agent *agent,
                                                       const struct validator_status *status)
 {
     enum coord_state state = agent->core.memory.state;
-    struct advice down;
+    struct problem down;
     if (agent->log.waiting_for[0] && status_is_node_starting(agent))
-        return reason_format("agent", true, "%s", advise_on_starting_node(agent).text);
+        return make_reason_from_problem("agent", true, status_explain_start(agent));
     /* No one should start a node that the agent refuses to start. */
     if (agent->log.waiting_for[0] && !status_node_answers(agent) &&
         !start_is_allowed(agent->guard.answer) && !start_is_delayed(agent->guard.answer))
@@ -414,18 +403,19 @@ static struct agent_reason find_blocker_besides_group(const struct agent *agent,
     if (agent->core.store_broken)
         return explain_core_refusal(agent, REASON_STORE);
     if (status_explain_node_down(agent, true, &down))
-        return make_reason_from_advice("node", true, &down);
+        return make_reason_from_problem("node", true, down);
     if (state == COORD_SYNCING || state == COORD_UNPAUSING)
         return explain_return_delay(agent, status);
     if (state == COORD_OFFLINE)
         return explain_step_delay(agent);
     if (agent->core.memory.errand == ERRAND_REBOOT && coord_between_turns(state) &&
         guard_bars_restart(agent)) {
-        const struct advice key = {
-            .text = "the node could not be started again: find out who signs with its key, "
-                    "and then run `stagger unpause`",
-            .remedy = SHELL_LINE("stagger", "unpause")};
-        return make_reason_from_advice("signs-elsewhere", true, &key);
+        struct agent_reason why =
+            reason_format("signs-elsewhere", true,
+                          "the node could not be started again: find out who signs with its key, "
+                          "and then run `stagger unpause`");
+        why.remedy = SHELL_LINE("stagger", "unpause");
+        return why;
     }
     const struct start_findings *found = &agent->node.findings;
     if (found->holds_turn)

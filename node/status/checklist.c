@@ -19,13 +19,49 @@ static const struct concern *find_trouble(const struct concerns *all, enum check
 {
     for (uint32_t i = 0; i < all->count; i++) {
         const struct concern *concern = &all->list[i];
-        bool is_note = concern->kind == MESSAGE_CARE || concern->kind == MESSAGE_VOTE ||
-                       (concern->kind == MESSAGE_VERDICT &&
-                        (phase == CHECKLIST_OVER || !shell_has_command(&concern->remedy)));
-        if (concern->whose == CONCERN_UPGRADE && concern->level > MESSAGE_INFO && !is_note)
+        bool is_note =
+            concern->kind == MESSAGE_CARE || concern->kind == MESSAGE_VOTE ||
+            (concern->kind == MESSAGE_VERDICT &&
+             (phase == CHECKLIST_OVER || problem_get_remedy(&concern->problem).count == 0));
+        if (concern_get_row(concern)->whose == PROBLEM_OF_UPGRADE &&
+            concern->level > MESSAGE_INFO && !is_note)
             return concern;
     }
     return NULL;
+}
+
+/* Returns the worst concern that tells of these rows, or NULL. */
+static const struct concern *find_teller(const struct concerns *all, enum problem_rows rows)
+{
+    for (uint32_t i = 0; i < all->count; i++)
+        if (concern_get_row(&all->list[i])->tells_rows == rows)
+            return &all->list[i];
+    return NULL;
+}
+
+/* Gives each row that is not in order the code of the problem that tells of it. A problem of the
+ * host does that only for the row whose command it has, or if neither has one. */
+static void name_problems(const struct concerns *all, json_t *checklist)
+{
+    static const struct {
+        const char *name;
+        enum problem_rows told_as;
+    } names[] = {{"binary", ROWS_OF_HOST},       {"host", ROWS_OF_HOST},
+                 {"confirmation", ROWS_OF_HOST}, {"rehearsal", ROWS_OF_HOST},
+                 {"arming", ROWS_OF_ARMING},     {"vote", ROWS_OF_VOTE},
+                 {"network", ROWS_OF_NETWORK},   {"progress", ROWS_OF_PROGRESS}};
+    char line[SHELL_TEXT_MAX];
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        json_t *row = (json_t *)checklist_find_row(checklist, names[i].name);
+        const struct concern *teller = find_teller(all, names[i].told_as);
+        if (!row || !teller || strcmp(in_text(row, "level"), "ok") == 0)
+            continue;
+        const struct shell_line remedy = problem_get_remedy(&teller->problem);
+        if (names[i].told_as != ROWS_OF_HOST ||
+            (checklist_is_task(row) &&
+             strcmp(in_text(row, "command"), shell_write_line(&remedy, line)) == 0))
+            json_set(row, "problem", json_string(concern_get_row(teller)->code));
+    }
 }
 
 static bool is_checklist_command(const struct shell_line *command)
@@ -42,17 +78,22 @@ static void add_trouble(const struct concerns *all, struct checklist_facts *fact
     facts->is_stuck = facts->upgrade->tells_halt ? diagnosis->level == DIAGNOSIS_WARNING ||
                                                        diagnosis->level == DIAGNOSIS_CRITICAL
                                                  : trouble != NULL;
-    if (trouble && !is_checklist_command(&trouble->remedy))
-        facts->remedy = trouble->remedy;
+    const struct concern *told = trouble ? trouble : find_teller(all, ROWS_OF_PROGRESS);
+    const struct shell_line remedy = told ? problem_get_remedy(&told->problem) : facts->remedy;
+    if ((trouble || remedy.count > 0) && !is_checklist_command(&remedy))
+        facts->remedy = remedy;
 }
 
 static void add_arming_trouble(const struct agent *agent, struct checklist_facts *facts)
 {
-    struct concerns *found = calloc(1, sizeof *found);
-    assert(found);
+    struct concerns *found = concerns_create();
     concerns_check_agreed(agent, found);
-    text_fit(facts->late_arming, sizeof facts->late_arming, "%s", found->list[0].text);
-    facts->arming.command = found->list[0].remedy;
+    facts->arming.command = (struct shell_line){.count = 0};
+    if (found->count > 0) {
+        text_fit(facts->late_arming, sizeof facts->late_arming, "%s",
+                 problem_summarize(found->list[0].problem).text);
+        facts->arming.command = problem_get_remedy(&found->list[0].problem);
+    }
     free(found);
 }
 
@@ -87,6 +128,7 @@ json_t *status_build_checklist(const struct agent *agent, const struct concerns 
         drop_refused_commands(agent, &facts);
     }
     json_t *checklist = checklist_build(&facts);
+    name_problems(all, checklist);
     json_decref(facts.causes);
     return checklist;
 }

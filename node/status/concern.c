@@ -11,7 +11,8 @@
 #include "node/status/follower.h"
 #include "node/status/draw_wait.h"
 #include "node/status/status.h"
-#include "node/notify/brief.h"
+#include "node/status/verdict.h"
+
 /* --- collecting --- */
 
 /* Sorts the concerns, the most urgent first. Equal concerns stay in the order in which they were
@@ -24,7 +25,8 @@ static void sort_by_urgency(struct concerns *all)
         for (; at > 0; at--) {
             const struct concern *before = &all->list[at - 1];
             if (before->level > moved.level ||
-                (before->level == moved.level && before->whose <= moved.whose))
+                (before->level == moved.level &&
+                 concern_get_row(before)->whose <= concern_get_row(&moved)->whose))
                 break;
             all->list[at] = *before;
         }
@@ -32,10 +34,18 @@ static void sort_by_urgency(struct concerns *all)
     }
 }
 
+struct concerns *concerns_create(void)
+{
+    struct concerns *all = malloc(sizeof *all); /* most of it is never touched */
+    assert(all);
+    all->count = all->known = 0;
+    all->is_relapse_likely = false;
+    return all;
+}
+
 struct concerns *concerns_collect(const struct agent *agent)
 {
-    struct concerns *all = calloc(1, sizeof *all);
-    assert(all);
+    struct concerns *all = concerns_create();
     concerns_check_stopped(agent, all);
     concerns_check_node(agent, all);
     concerns_check_signing_file(agent, all);
@@ -61,44 +71,16 @@ struct concerns *concerns_collect(const struct agent *agent)
 
 /* --- as JSON --- */
 
-/* Writes the one-line summary: the worst concern, or else the validator's status. */
-static void write_headline(const struct agent *agent, const struct concerns *all, char *text,
-                           size_t size)
-{
-    const struct concern *first = all->count > 0 ? &all->list[0] : NULL;
-    bool is_aside =
-        first && (first->whose == CONCERN_NETWORK || strcmp(first->about, CONCERN_CHANGED) == 0);
-    if (first && (first->level > MESSAGE_INFO || !is_aside))
-        snprintf(text, size, "%.*s", (int)message_measure_first_clause(first->text), first->text);
-    else
-        concerns_describe_status(agent, text, size);
-}
-
-/* Adds the remedy to the JSON object, as one line and as a list of words, unless it is empty. */
-static void add_remedy(json_t *object, const struct shell_line *remedy)
-{
-    char line[SHELL_TEXT_MAX];
-    if (!*shell_write_line(remedy, line))
-        return;
-    json_t *words = json_array();
-    for (uint32_t i = 0; i < remedy->count; i++)
-        json_array_append_new(words, json_text(shell_word_at(remedy, i)));
-    json_set(object, "remedy", json_text(line));
-    json_set(object, "remedy_words", words);
-}
-
 static json_t *build_concern_json(const struct concern *concern)
 {
     static const char *const whose[] = {"validator", "upgrade", "network"};
-    char text[MESSAGE_TEXT_MAX];
-    memcpy(text, concern->text, sizeof text);
-    brief_move_command_up(text, &concern->remedy, BRIEF_WORDS_MAX, NULL);
-    json_t *object =
-        json_pack("{s:s, s:s, s:s, s:o, s:o}", "kind", message_kind_name(concern->kind), "whose",
-                  whose[concern->whose], "level", message_level_name(concern->level), "since",
-                  agent_time_json((struct instant){concern->since_ms}), "text", json_text(text));
-    add_remedy(object, &concern->remedy);
-    json_set(object, "about", json_text(concern->about));
+    json_t *object = json_pack(
+        "{s:s, s:s, s:s, s:o, s:o, s:o}", "kind", message_kind_name(concern->kind), "whose",
+        whose[concern_get_row(concern)->whose], "level", message_level_name(concern->level),
+        "since", agent_time_json((struct instant){concern->since_ms}), "text",
+        json_text(problem_describe(concern->problem).text), "about", json_text(concern->about));
+    json_object_update_new(object, problem_build_json(&concern->problem));
+    json_set(object, "summary", json_text(problem_summarize_fields(concern->problem).text));
     return object;
 }
 
@@ -108,8 +90,8 @@ json_t *concerns_json(const struct agent *agent, const struct concerns *all)
     char headline[MESSAGE_TEXT_MAX];
     for (uint32_t i = 0; i < all->count; i++)
         json_array_append_new(list, build_concern_json(&all->list[i]));
-    write_headline(agent, all, headline, sizeof headline);
-    return json_pack("{s:o, s:o, s:o, s:o}", "headline", json_text(headline), "concerns", list,
-                     "past", concerns_past_json(agent), "situation",
-                     concerns_name_situation(agent));
+    verdict_write_headline(agent, all, headline, sizeof headline);
+    return json_pack("{s:o, s:o, s:o, s:o, s:o}", "verdict", verdict_build_json(agent, all),
+                     "headline", json_text(headline), "concerns", list, "past",
+                     concerns_past_json(agent), "situation", concerns_name_situation(agent));
 }

@@ -1,5 +1,5 @@
-/* Computes the concerns: one list of what an operator should know now, worst first. The outputs
- * that show it add nothing.
+/* Computes the concerns: one list of the problems (node/problem/problem.h) that an operator should
+ * know of now, worst first. The outputs that show it add nothing.
  *
  *     a node that should be down   concern_stopped.c   --+
  *     this node and its agent      concern_node.c      --+
@@ -38,19 +38,14 @@
 #include "proto/base/input.h"
 
 #define CONCERNS_PAST 6
-#define CONCERN_ELSEWHERE "elsewhere" /* what the concern about a second signer is about */
-#define CONCERN_JAIL "jail"           /* what the concern about the approach of jail is about */
-#define CONCERN_CHANGED "changed"     /* what the note on changed settings or binaries is about */
-#define CONCERN_BEHIND_BLOCKS 10      /* a node that lags by fewer is only slow */
+#define CONCERN_BEHIND_BLOCKS 10 /* a node that lags by fewer is only slow */
 
 /* The kinds that an outage of this node or validator can have, for concern->same_outage_as. */
 #define CONCERN_OUTAGE_KINDS                                                                       \
     (1u << MESSAGE_NODE | 1u << MESSAGE_AWAY | 1u << MESSAGE_SIGNING | 1u << MESSAGE_FAILED)
 
-/* Values of concern->settle_ms. */
-#define CONCERN_DOWN_SETTLE_MS 30000 /* a restart is not worth reporting */
-#define CONCERN_NEVER_SENT INT64_MAX
-
+/* Returns an empty list, which the caller frees. */
+struct concerns *concerns_create(void);
 /* Returns all present concerns, worst first; at equal urgency the validator's come before the
  * upgrade's, and those before the network's. The caller frees the list. */
 struct concerns *concerns_collect(const struct agent *agent);
@@ -69,14 +64,12 @@ void concerns_destroy(struct agent *agent);
  * which is "" if it did not end recently. */
 const char *concerns_describe_end(void *agent, enum message_kind kind, const char *about,
                                   bool with_status, char text[MESSAGE_TEXT_MAX]);
-/* Returns the `about` key of a remembered concern of this kind that is active, or whose cause was
- * fixed less than a minute ago. Returns NULL if there is none. */
-const char *concern_find_recent(const struct agent *agent, enum message_kind kind);
+/* Returns the case of a remembered concern of this kind that is active, or whose cause was fixed
+ * less than a minute ago. Returns PROBLEM_NONE if there is none. */
+enum problem_code concern_find_recent(const struct agent *agent, enum message_kind kind);
 /* Returns the level of the wait for a first signature after a concern of this kind. After an
  * ordinary start, it is a warning only once the validator is known to miss blocks. */
 enum message_level concern_get_recovery_level(const struct agent *agent, enum message_kind kind);
-/* Advises a jailed validator. If a maintenance keeps its node down, that has to end first. */
-struct advice advise_on_jail(const struct agent *agent);
 
 /* Returns whether the concerns that were remembered last have an outage. */
 bool concerns_have_outage(const struct agent *agent);
@@ -84,7 +77,7 @@ bool concerns_have_outage(const struct agent *agent);
  * answers again is no evidence against such an outage. */
 bool concerns_await_signature(const struct agent *agent);
 
-/* Returns the keys headline, concerns and past, as JSON.md describes them. */
+/* Returns the keys verdict, headline, concerns, past and situation, as JSON.md describes them. */
 json_t *concerns_json(const struct agent *agent, const struct concerns *all);
 
 /* Returns the next upgrade with its time and whether this node is ready for it, as /concerns has
@@ -94,8 +87,7 @@ json_t *concerns_summarize_upgrade(const struct agent *agent);
 /* --- for the files that find and remember concerns --- */
 
 /* Adds to `all` what is wrong with the node or the agent: down, stuck, lagging, a wrong key, a full
- * disk. Call it early: it delays the notification of each concern about the node that is in the
- * list by 30 seconds. */
+ * disk. */
 void concerns_check_node(const struct agent *agent, struct concerns *all);
 /* Adds to `all` that the node's key signs elsewhere. It needs guard_signs_elsewhere(). */
 void concerns_report_key_elsewhere(const struct agent *agent, struct concerns *all);
@@ -108,10 +100,9 @@ void concerns_check_validator(const struct agent *agent, struct concerns *all);
 /* If a concern that kept the validator from signing has just been fixed, reports that its
  * signature is awaited, and returns true. */
 bool concerns_report_awaited_signature(const struct agent *agent, struct concerns *all);
-struct advice;
 /* Returns whether the validator is out of the set and cannot pay the fee for its return. Only then
- * is `advice` set, to how to fund it. */
-bool concerns_lack_funds_for_return(const struct agent *agent, struct advice *advice);
+ * is `problem` set. */
+bool concerns_lack_funds_for_return(const struct agent *agent, struct problem *problem);
 /* Adds to `all` what is not urgent; concerns_check_validator() calls it. */
 void concerns_check_care(const struct agent *agent, struct concerns *all);
 /* Adds to `all` the concerns about the next upgrade: its vote, readiness, halt and outcome. */
@@ -139,9 +130,10 @@ void concerns_check_alarm(const struct agent *agent, struct concerns *all);
 /* Completes the list for the receivers of alerts. Once half of the time to jail is used, those of
  * the kind `signing` are paged, even if notify.rules sends them nothing about the cause. */
 void concerns_add_page_before_jail(const struct agent *agent, struct concerns *all);
-/* Adds a copy of a concern as this case, for the receivers that do not get the original's kind. */
-void concerns_repeat_for_kind(struct concerns *all, struct concern original, enum message_kind kind,
-                              const char *about);
+/* Adds a copy of a concern in the case of the problem `other`, at its first stage, for the receivers
+ * that do not get the original's kind. */
+void concerns_repeat_for_kind(struct concerns *all, struct concern original,
+                              enum problem_code other, const char *subject);
 
 /* Adds to `all` an outage that a repair or a restart of the agent would hide, the last alarm, and a
  * node that keeps dying. Call it after the checks that know causes. */
@@ -150,22 +142,26 @@ void concerns_check_outage(const struct agent *agent, struct concerns *all);
 void concerns_join_outage(const struct agent *agent, struct concerns *all);
 /* Returns the first concern in the list that is an outage, or NULL. */
 struct concern *concerns_find_outage(struct concerns *all);
-/* Removes the concerns of this case, or else the last one if the list is full. */
-void concerns_make_room_for_case(struct concerns *all, enum message_kind kind, const char *about);
+/* Returns the first concern in the case of this problem, whatever its subject is, or NULL. */
+struct concern *concerns_find_case(struct concerns *all, enum problem_code code);
+/* Removes the concerns in the case of this problem, or else the last one if the list is full. */
+void concerns_make_room_for_case(struct concerns *all, enum problem_code code, const char *subject);
 /* Adds to `all` the outage that was listed last, unless it is known to be over. */
 void concerns_add_standing_outage(const struct agent *agent, struct concerns *all);
 /* Returns whether such a concern says that the node or the validator does not do its job. A
  * penalty and a second signer are no symptoms of that, but cases of their own. */
-bool concern_is_outage(enum message_kind kind, const char *about, enum message_level level);
-/* Lets the concern that was just added, which can be NULL, replace a less urgent one of the same
+bool concern_is_outage(enum problem_code case_of, enum message_level level);
+/* Lets the concern that was just added replace a less urgent one of the same
  * case. Returns where it is now. */
 struct concern *concern_raise(struct concerns *all, struct concern *added);
 
-/* Appends a concern and returns it, or NULL if the list is full. The caller can refine it until
- * the next one is added. With since_ms 0, it counts from when it was first listed. */
-__attribute__((format(printf, 6, 7))) struct concern *concern_add(
-    struct concerns *all, enum message_kind kind, enum message_level level, const char *about,
-    int64_t since_ms, const char *format, ...);
+/* Appends a concern, in which no command that the agent would refuse is the one to type. The caller
+ * can refine the result until the next one is added, even if a full list has left it out. Without
+ * since_ms, it counts from when it was first listed. */
+struct concern *concern_add(const struct agent *agent, struct concerns *all,
+                            enum message_level level, struct problem problem);
+/* Puts a concern into the case of this problem and subject. */
+void concern_set_case(struct concern *concern, enum problem_code code, const char *subject);
 /* Formats a duration as roughly as people say it, such as "14m" or "3d". */
 const char *concern_format_duration(int64_t ms, char text[INPUT_DURATION_MAX]);
 /* If `known`, records that concerns of this kind could be checked, so that one that is not in the
@@ -175,10 +171,6 @@ void concern_mark_known(struct concerns *all, enum message_kind kind, bool known
 bool concern_has_error(const struct concerns *all, enum message_kind kind);
 /* Returns whether the list has an error or worse about the node itself. */
 bool concern_has_node_error(const struct concerns *all);
-/* Gives the concern, which can be NULL, this remedy, unless it has one or the remedy is not
- * safe. Returns the concern. */
-struct concern *concern_set_remedy(const struct agent *agent, struct concern *concern,
-                                   struct shell_line remedy);
 /* Returns whether the node has logged a wrong hash at the height at which the chain has halted.
  * Correct nodes log that too, about the proposals of the others. */
 bool status_is_hash_disputed(const struct agent *agent);
@@ -192,6 +184,10 @@ void concerns_add_from_before_restart(const struct agent *agent, struct concerns
 /* Moves concern->since_ms back to the remembered start of the same concern, or sets it to now if
  * neither is known. Sets listed_ms to how long it has been in the list. */
 void concern_restore_start_time(const struct agent *agent, struct concern *concern);
+/* Returns for how long a concern in the case of this problem has been listed, or -1 if the memory
+ * has none. */
+int64_t concern_measure_listed_ms(const struct agent *agent, enum problem_code code,
+                                  const char *subject);
 /* Describes this validator's status in one phrase, whatever is wrong elsewhere. */
 void concerns_describe_status(const struct agent *agent, char *text, size_t size);
 /* Returns the concerns that have ended recently, as a JSON array. */

@@ -4,8 +4,8 @@
 
 #include "node/status/status.h"
 
-/* Returns the next step if the node has run past an agreed height: the new version, and a snapshot
- * if that version has rejected the data. Otherwise the text is empty. */
-struct advice advise_after_missed_height(const struct agent *agent);
+/* Adds the steps for a node that has run past an agreed height. Returns false if it has not, or
+ * needs none. */
+bool advise_after_missed_height(const struct agent *agent, struct problem *problem);
 
 #endif

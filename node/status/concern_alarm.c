@@ -11,27 +11,14 @@
 #include "node/status/status.h"
 #include "node/upgrade/report.h"
 
-#define JAIL_TEXT_MAX 100
 #define FIRST_LOOK_MS 3000 /* in which a node that works shows a new agent a signature */
 
 /* Returns whether the concern says that this node or validator does not work, or why. */
 static bool explains_silence(const struct agent *agent, const struct concern *concern)
 {
-    switch (concern->kind) {
-    case MESSAGE_NODE:
-        return strcmp(concern->about, "journal") != 0;
-    case MESSAGE_AWAY:
-    case MESSAGE_SIGNING:
-    case MESSAGE_FAILED:
-    case MESSAGE_HALTED:
-    case MESSAGE_DIGEST:
-        return true;
-    case MESSAGE_UNREADY:
-    case MESSAGE_FEW_READY:
-        return agent_node_or_chain_is_upgrading(agent);
-    default:
-        return false;
-    }
+    const struct problem_row *row = concern_get_case(concern);
+    return row->explains_silence ||
+           (row->explains_silence_in_upgrade && agent_node_or_chain_is_upgrading(agent));
 }
 
 static struct concern *find_critical_cause(const struct agent *agent, struct concerns *all)
@@ -42,21 +29,19 @@ static struct concern *find_critical_cause(const struct agent *agent, struct con
     return NULL;
 }
 
-/* Writes the clause about jail with its separator, or "" if there is no such risk. */
-static const char *describe_jail(const struct agent *agent, char text[JAIL_TEXT_MAX])
+/* Sets the problem's risk to the time until jail, if there is such a risk. */
+static void add_time_to_jail(const struct agent *agent, struct problem *problem)
 {
     int64_t left_ms = agent->alarm.jail_answer == JAIL_HALF_USED
                           ? jail_clock_measure_left_ms(&agent->alarm.jail_clock)
                           : status_get_time_to_jail_ms(agent);
     const char *deed = settings_watches_only(agent->settings) ? "jails" : "deactivates";
     char left[INPUT_DURATION_MAX];
-    *text = '\0';
     if (left_ms == 0)
-        snprintf(text, JAIL_TEXT_MAX, "; a chain that continues %s the validator by now", deed);
+        problem_warn(problem, "a chain that continues %s the validator by now", deed);
     else if (left_ms > 0 && left_ms < INT64_MAX)
-        snprintf(text, JAIL_TEXT_MAX, "; a chain that continues %s the validator in about %s", deed,
-                 concern_format_duration(left_ms, left));
-    return text;
+        problem_warn(problem, "a chain that continues %s the validator in about %s", deed,
+                     concern_format_duration(left_ms, left));
 }
 
 /* Returns the latest block that others have. In KIRA's upgrade the chain can have begun again, and
@@ -73,35 +58,30 @@ static uint64_t find_others_height(const struct agent *agent)
 }
 
 /* Describes the node as the alarm's own requests show it, and what to do about it. */
-static struct advice advise_on_silent_node(const struct agent *agent)
+static void explain_silent_node(const struct agent *agent, struct problem *problem)
 {
     const struct alarm_sight *sight = &agent->alarm.sight;
-    const struct advice log = remedy_advise_log(agent->settings);
     uint64_t own = sight->block.height, head = find_others_height(agent);
     bool is_busy =
         agent_upgrade_has_node(agent) || agent->alarm.is_loading ||
         status_is_node_starting(agent) ||
         (sight->answers && own + CONCERN_BEHIND_BLOCKS < head && guard_is_node_rising(agent));
-    const struct advice cause =
-        is_busy ? (struct advice){.text = ""} : advise_on_no_signature(agent);
-    struct advice advice = {.remedy = shell_has_command(&cause.remedy) ? cause.remedy : log.remedy};
-    char state[160], peers[STATUS_PEERS_MAX];
     if (!sight->answers)
-        snprintf(state, sizeof state, "does not answer%s",
-                 agent->alarm.is_loading ? ", and is busy, as in a migration" : "");
+        problem_explain(problem, "its node does not answer%s",
+                        agent->alarm.is_loading ? ", and is busy, as in a migration" : "");
     else if (head > own + 1)
-        snprintf(state, sizeof state, "is at block %" PRIu64 ", and others are at %" PRIu64, own,
-                 head);
+        problem_explain(problem, "its node is at block %" PRIu64 ", and others are at %" PRIu64,
+                        own, head);
     else if (guard_is_node_stalled(agent))
-        snprintf(state, sizeof state,
-                 "stays at block %" PRIu64
-                 ", and the agent cannot tell whether it is stuck or the chain has halted",
-                 own);
+        problem_explain(problem,
+                        "its node stays at block %" PRIu64
+                        ", and the agent cannot tell whether it is stuck or the chain has halted",
+                        own);
     else
-        snprintf(state, sizeof state, "is at block %" PRIu64, own);
-    text_fit(advice.text, sizeof advice.text, "its node %s%s; %s%s%s", state,
-             status_describe_peers(agent, peers), cause.text, *cause.text ? "; " : "", log.text);
-    return advice;
+        problem_explain(problem, "its node is at block %" PRIu64, own);
+    status_explain_peers(agent, problem);
+    problem_advise(problem, is_busy ? ADVICE_NONE : advise_on_no_signature(agent));
+    problem_advise(problem, remedy_advise_log(agent->settings));
 }
 
 /* Reports that the evidence is overdue. Until the alarm rings, that is a warning which is not sent,
@@ -109,25 +89,24 @@ static struct advice advise_on_silent_node(const struct agent *agent)
 static void report_overdue_evidence(const struct agent *agent, struct concerns *all)
 {
     bool is_sentry = alarm_watches_sentry(agent), rings = alarm_pages(&agent->alarm);
-    enum message_kind kind = is_sentry && rings ? MESSAGE_NODE : MESSAGE_SIGNING;
-    const char *about = CONCERN_UNPROVEN;
-    struct advice why = {.text = "the agent has just started, and is checking its node"};
+    enum problem_code unproven = is_sentry ? PROBLEM_SYNC_UNPROVEN : PROBLEM_SIGNING_UNPROVEN;
+    struct problem problem = problem_make(rings ? unproven : PROBLEM_NOT_CHECKED_YET);
     int64_t silent_ms = alarm_measure_evidence_ms(agent);
-    char took[INPUT_DURATION_MAX], jail[JAIL_TEXT_MAX] = "";
-    if (rings) {
-        about = is_sentry ? "down!" : "!";
-        why = advise_on_silent_node(agent);
-        describe_jail(agent, jail);
-    }
+    char took[INPUT_DURATION_MAX];
     if (silent_ms == ALARM_NEVER)
         silent_ms = zclock_mono() - agent->alarm.started_ms;
-    concerns_make_room_for_case(all, kind, about);
-    struct concern *concern = concern_add(
-        all, kind, rings ? MESSAGE_CRITICAL : MESSAGE_WARNING, about, agent_now().ms - silent_ms,
-        "nothing has shown for %s that %s: %s%s", concern_format_duration(silent_ms, took),
-        is_sentry ? "this node is in sync" : "this validator signs", why.text, jail);
-    if (concern_set_remedy(agent, concern, why.remedy) && !rings)
-        concern->settle_ms = CONCERN_NEVER_SENT;
+    problem_explain(&problem, "there has been no sign for %s",
+                    concern_format_duration(silent_ms, took));
+    if (rings) {
+        problem.stage = 1;
+        explain_silent_node(agent, &problem);
+        add_time_to_jail(agent, &problem);
+    } else {
+        problem_explain(&problem, "the agent has just started, and is checking its node");
+    }
+    concerns_make_room_for_case(all, problem.code, "");
+    concern_add(agent, all, rings ? MESSAGE_CRITICAL : MESSAGE_WARNING, problem)->since_ms =
+        agent_now().ms - silent_ms;
 }
 
 void concerns_check_first_evidence(const struct agent *agent, struct concerns *all)
@@ -162,7 +141,6 @@ void concerns_check_alarm(const struct agent *agent, struct concerns *all)
     const struct agent_alarm *alarm = &agent->alarm;
     struct concern *cause = find_critical_cause(agent, all);
     bool rings = alarm_pages(alarm);
-    char jail[JAIL_TEXT_MAX];
     if (alarm->answer == ALARM_RECENT && !alarm->is_silent && !agent_is_ready(agent))
         concern_mark_known(all, MESSAGE_SIGNING, true); /* no other check can end it then */
     if (!cause && rings)
@@ -171,9 +149,8 @@ void concerns_check_alarm(const struct agent *agent, struct concerns *all)
         check_unproven_return(agent, all);
     if (!cause || !alarm->is_silent || (!rings && alarm_is_excuse(alarm->answer)))
         return;
-    size_t used = strlen(cause->text);
-    if (!strstr(cause->text, "jail"))
-        snprintf(cause->text + used, sizeof cause->text - used, "%s", describe_jail(agent, jail));
+    if (!cause->problem.tells_jail && !concern_get_case(cause)->is_penalty)
+        add_time_to_jail(agent, &cause->problem);
     if (rings)
         cause->settle_ms = 0;
 }
@@ -186,5 +163,5 @@ void concerns_add_page_before_jail(const struct agent *agent, struct concerns *a
     for (uint32_t i = 0; i < all->count; i++)
         if (all->list[i].kind == MESSAGE_SIGNING && all->list[i].level == MESSAGE_CRITICAL)
             return;
-    concerns_repeat_for_kind(all, *found, MESSAGE_SIGNING, "!");
+    concerns_repeat_for_kind(all, *found, PROBLEM_NOT_SIGNING, "");
 }

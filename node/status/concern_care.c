@@ -17,10 +17,12 @@
 #include "proto/base/input.h"
 #include "proto/base/shown.h"
 
-/* Adds a warning that is not urgent, and returns it. */
-static struct concern *add_minor_concern(struct concerns *all, const char *about, const char *text)
+/* Adds a warning with this last step, and returns it. */
+static struct concern *add_warning(const struct agent *agent, struct problem problem,
+                                   struct advice step, struct concerns *all)
 {
-    return concern_add(all, MESSAGE_CARE, MESSAGE_WARNING, about, 0, "%s", text);
+    problem_advise(&problem, step);
+    return concern_add(agent, all, MESSAGE_WARNING, problem);
 }
 
 static bool is_endpoint_absent(enum chain_verdict verdict)
@@ -68,14 +70,14 @@ static void check_endpoints(const struct agent *agent, struct concerns *all)
             continue;
         if (endpoint > 0 && is_endpoint_absent(witness->verdict) &&
             agent_node_or_chain_is_upgrading(agent)) { /* every node stops for an upgrade */
-            concern_keep_open(agent, all, MESSAGE_CARE, url);
+            concern_keep_open(agent, all, PROBLEM_SOURCE_TROUBLE, url);
             continue;
         }
-        struct concern *concern =
-            concern_add(all, MESSAGE_CARE, MESSAGE_WARNING, url, 0, "%s, %s, has a problem: %s",
-                        url, endpoint > 0 ? "a node of chain.others" : "this validator's own node",
-                        line + (named ? length + 2 : 0));
-        if (concern && endpoint > 0 && is_endpoint_absent(witness->verdict))
+        struct problem problem = problem_make_about(
+            endpoint > 0 ? PROBLEM_SOURCE_TROUBLE : PROBLEM_OWN_SOURCE_TROUBLE, url);
+        problem_explain(&problem, "%s%s%s", named ? "" : url, named ? "" : ": ", line);
+        struct concern *concern = concern_add(agent, all, MESSAGE_WARNING, problem);
+        if (endpoint > 0 && is_endpoint_absent(witness->verdict))
             concern->settle_ms = settings_ms(agent->settings, SETTING_AGENT_EXPECTED);
     }
 }
@@ -86,31 +88,32 @@ static void check_host_clock(const struct agent *agent, struct concerns *all)
     int64_t off_ms = agent->follow.clock_off_ms;
     char by[INPUT_DURATION_MAX];
     if (off_ms == 0 && !agent->follow.is_clock_known)
-        concern_keep_open(agent, all, MESSAGE_CARE, "clock");
-    if (off_ms != 0)
-        concern_set_remedy(
-            agent,
-            concern_add(all, MESSAGE_CARE, MESSAGE_WARNING, "clock", 0,
-                        "this host's clock is %s %s the chain's: `timedatectl set-ntp "
-                        "true` or chrony corrects it; until then this node's votes and the agent's "
-                        "timeouts are off",
-                        concern_format_duration(off_ms < 0 ? -off_ms : off_ms, by),
-                        off_ms < 0 ? "behind" : "ahead of"),
-            SHELL_LINE("timedatectl", "set-ntp", "true"));
+        concern_keep_open(agent, all, PROBLEM_CLOCK_OFF, "");
+    if (off_ms == 0)
+        return;
+    struct problem problem = problem_make(PROBLEM_CLOCK_OFF);
+    problem_explain(&problem, "this host's clock is %s %s the chain's",
+                    concern_format_duration(off_ms < 0 ? -off_ms : off_ms, by),
+                    off_ms < 0 ? "behind" : "ahead of");
+    problem_warn(&problem, "until then this node's votes and the agent's timeouts are off");
+    add_warning(agent, problem,
+                advice_offer(SHELL_LINE("timedatectl", "set-ntp", "true"),
+                             "correct it by chrony, or by systemd"),
+                all);
 }
 
 static void check_damaged_records(const struct agent *agent, struct concerns *all)
 {
     struct damaged_record record;
-    char path[PATH_MAX], line[SHELL_TEXT_MAX];
+    char path[PATH_MAX];
     for (uint32_t place = 0; damage_find_next(agent, &place, &record);) {
+        struct problem problem = problem_make_about(PROBLEM_RECORD_DAMAGED, record.aside);
         text_fit(path, sizeof path, "%s/%s", agent_dir(agent), record.aside);
-        const struct shell_line remove = SHELL_LINE("rm", path);
-        concern_set_remedy(agent,
-                           concern_add(all, MESSAGE_CARE, MESSAGE_WARNING, record.aside, 0,
-                                       "%s; ask again for what is missing, and run `%s`",
-                                       record.text, shell_write_line(&remove, line)),
-                           remove);
+        problem_explain(&problem, "%s", record.text);
+        add_warning(agent, problem,
+                    advice_offer(SHELL_LINE("rm", path),
+                                 "ask again for what is missing, and remove the damaged file"),
+                    all);
     }
 }
 
@@ -122,16 +125,9 @@ static bool is_reported_as_full(const struct agent *agent, const struct concerns
     if (agent->guard.cause.line.kind == FAILURE_DISK_FULL && concern_has_node_error(all))
         return true;
     for (uint32_t i = 0; i < all->count; i++)
-        if (strcmp(all->list[i].about, "journal") == 0)
+        if (problem_is_of_case(all->list[i].case_of, PROBLEM_AGENT_DISK_FULL))
             return stat(agent_dir(agent), &about) == 0 && about.st_dev == space->device;
     return false;
-}
-
-static bool was_disk_filling(const struct agent *agent)
-{
-    struct concern earlier = {.kind = MESSAGE_CARE, .about = "disk", .since_ms = INT64_MAX};
-    concern_restore_start_time(agent, &earlier);
-    return earlier.since_ms != INT64_MAX;
 }
 
 /* Warns of a disk that is filling up. The warning stays when the disk becomes full, since its end
@@ -139,22 +135,20 @@ static bool was_disk_filling(const struct agent *agent)
 static void check_free_space(const struct agent *agent, struct concerns *all)
 {
     struct free_space space;
-    char figures[FAULT_MAX], line[SHELL_TEXT_MAX];
-    bool has_node, was_filling = was_disk_filling(agent);
+    char figures[FAULT_MAX];
+    bool has_node, was_filling = concern_measure_listed_ms(agent, PROBLEM_DISK_FILLING, "") >= 0;
     if (!free_space_find_least(agent->settings, &space, &has_node) ||
         space.limit_percent >= (was_filling ? FREE_SPACE_RELIEF_PERCENT : 100) ||
         (!was_filling && is_reported_as_full(agent, all, &space)))
         return;
     const struct held_room *held = &agent->node.held_room;
-    const struct shell_line show = free_space_make_command(&space);
-    concern_set_remedy(agent,
-                       concern_add(all, MESSAGE_CARE, MESSAGE_WARNING, "disk", 0,
-                                   "a disk is filling up: %s; make room (`%s`), since a node "
-                                   "crashes on a full disk%s",
-                                   free_space_describe(&space, figures),
-                                   shell_write_line(&show, line),
-                                   held->disk == space.device ? held->text : ""),
-                       show);
+    struct problem problem = problem_make(PROBLEM_DISK_FILLING);
+    problem_explain(&problem, "%s%s", free_space_describe(&space, figures),
+                    held->disk == space.device ? held->text : "");
+    add_warning(agent, problem,
+                advice_offer(free_space_make_command(&space),
+                             "make room, since a node crashes on a full disk"),
+                all);
 }
 
 /* Reports a node that cannot sign, while the validator's other nodes hide that. */
@@ -165,36 +159,40 @@ static void check_signing_errors(const struct agent *agent, struct concerns *all
         const struct guard_signing_errors *count = &agent->guard.signing_errors;
         if (settings_bool(agent->settings, SETTING_RUNTIME_SIGNS_ON) &&
             (count->blocks == 0 || count->stretches > 0)) /* no clean stretch was read last */
-            concern_keep_open(agent, all, MESSAGE_CARE, "signer");
+            concern_keep_open(agent, all, PROBLEM_SIGNING_ERRORS, "");
         return;
     }
-    const struct advice log = remedy_advise_log(agent->settings);
-    concern_set_remedy(
-        agent,
-        concern_add(all, MESSAGE_CARE, MESSAGE_WARNING, "signer", 0,
-                    "this node fails to sign every block, so the validator depends on "
-                    "its other nodes: \"%s\"; check its signer before you stop one of "
-                    "those; %s",
-                    error, log.text),
-        log.remedy);
+    struct problem problem = problem_make(PROBLEM_SIGNING_ERRORS);
+    problem_quote(&problem, QUOTE_NODE, error);
+    problem_advise(&problem, advice_say("check its signer before you stop one of those"));
+    add_warning(agent, problem, remedy_advise_log(agent->settings), all);
 }
 
 static void check_held_turn(const struct agent *agent, struct concerns *all)
 {
     const struct start_findings *found = &agent->node.findings;
     if (found->holds_turn)
-        concern_set_remedy(
-            agent,
-            concern_add(all, MESSAGE_CARE, MESSAGE_WARNING, "cannot-start", 0,
-                        "its restart waits, since the node could not start again: %s",
-                        *found->of_host ? found->of_host : found->of_binary.text),
-            SHELL_LINE("stagger", "check"));
+        add_warning(agent,
+                    problem_make_because(PROBLEM_TURN_HELD,
+                                         *found->of_host ? found->of_host : found->of_binary.text),
+                    advice_offer(SHELL_LINE("stagger", "check"), "mend that, and check it again"),
+                    all);
+}
+
+static void check_web_page(const struct agent *agent, struct concerns *all)
+{
+    const char *error = agent->web ? web_get_listen_error(agent->web) : "";
+    if (!*error)
+        return;
+    struct problem problem = problem_make(PROBLEM_WEB_UNSERVED);
+    problem_explain(&problem, "web.listen is %.80s: %s; trying again every few seconds",
+                    settings_text(agent->settings, SETTING_WEB_LISTEN), error);
+    concern_add(agent, all, MESSAGE_WARNING, problem);
 }
 
 void concerns_check_care(const struct agent *agent, struct concerns *all)
 {
-    const char *unseen = agent->web ? web_get_listen_error(agent->web) : "";
-    struct advice funds;
+    struct problem funds;
     concern_mark_known(all, MESSAGE_CARE,
                        agent->turn.started && status_node_answers(agent) &&
                            !agent->instance.suspended);
@@ -203,24 +201,22 @@ void concerns_check_care(const struct agent *agent, struct concerns *all)
     check_damaged_records(agent, all);
     check_held_turn(agent, all);
     check_free_space(agent, all);
-    if (*unseen)
-        concern_add(
-            all, MESSAGE_CARE, MESSAGE_WARNING, "web", 0,
-            "web.listen: the page cannot be served at %.80s: %s; trying again every few seconds",
-            settings_text(agent->settings, SETTING_WEB_LISTEN), unseen);
+    check_web_page(agent, all);
     if (*agent->log.notify_trouble)
-        concern_set_remedy(agent, add_minor_concern(all, "notify", agent->log.notify_trouble),
-                           SHELL_LINE("stagger", "notify", "--test"));
+        add_warning(agent, problem_make_because(PROBLEM_RECEIVER_FAILS, agent->log.notify_trouble),
+                    advice_offer(SHELL_LINE("stagger", "notify", "--test"), "try it"), all);
     if (*agent->log.host_trouble)
-        concern_set_remedy(agent, add_minor_concern(all, "host", agent->log.host_trouble),
-                           remedy_make_reboot_command(agent->settings));
+        add_warning(agent,
+                    problem_make_because(PROBLEM_HOST_REBOOT_TROUBLE, agent->log.host_trouble),
+                    (struct advice){.command = remedy_make_reboot_command(agent->settings)}, all);
     if (!agent->turn.started)
         return;
     check_host_clock(agent, all);
     check_signing_errors(agent, all);
     if (!agent->core.own.known)
-        concern_keep_open(agent, all, MESSAGE_CARE, "funds");
+        concern_keep_open(agent, all, PROBLEM_FUNDS_LOW, "");
     if (agent->core.own.known && !agent->core.own.funded &&
-        !concerns_lack_funds_for_return(agent, &funds) && advise_funds_for_turn(agent, &funds))
-        concern_set_remedy(agent, add_minor_concern(all, "funds", funds.text), funds.remedy);
+        !concerns_lack_funds_for_return(agent, &funds) &&
+        status_explain_funds_for_turn(agent, &funds))
+        concern_add(agent, all, MESSAGE_WARNING, funds);
 }

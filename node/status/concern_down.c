@@ -42,23 +42,19 @@ const char *status_describe_stillness(const struct agent *agent)
                                       : "its node does not answer, so no new blocks are seen";
 }
 
-const char *status_describe_peers(const struct agent *agent, char text[STATUS_PEERS_MAX])
+void status_explain_peers(const struct agent *agent, struct problem *problem)
 {
     int64_t peers = witness_count_peers(agent);
-    *text = '\0';
     if (peers >= 0)
-        snprintf(text, STATUS_PEERS_MAX, "; it has %" PRId64 " peer%s", peers,
-                 peers == 1 ? "" : "s");
-    return text;
+        problem_explain(problem, "it has %" PRId64 " peer%s", peers, peers == 1 ? "" : "s");
 }
 
-struct advice advise_on_starting_node(const struct agent *agent)
+struct problem status_explain_start(const struct agent *agent)
 {
-    const struct advice log = remedy_advise_log(agent->settings);
-    struct advice advice = {.remedy = log.remedy};
-    text_fit(advice.text, sizeof advice.text,
-             "its node is starting, and has not opened its RPC yet: wait for that; %s", log.text);
-    return advice;
+    struct problem problem = problem_make(PROBLEM_NODE_STARTING);
+    problem_advise(&problem,
+                   advice_add_condition("wait for that, or ", remedy_advise_log(agent->settings)));
+    return problem;
 }
 
 /* Returns whether the node has not answered for longer than even a replay of blocks may take. */
@@ -103,91 +99,110 @@ bool status_is_node_worked_on(const struct agent *agent)
     return m->errand != ERRAND_NONE || (m->step != STEP_NONE && m->attempts == 0);
 }
 
-/* Advises on a node that runs, but neither answers nor signs. */
-static struct advice advise_on_hanging_node(const struct agent *agent)
+/* Explains a node that runs, but neither answers nor signs. */
+static struct problem explain_hanging_node(const struct agent *agent)
 {
-    const struct advice mend = advise_undo_or_restart(agent),
-                        log = remedy_advise_log(agent->settings);
-    bool can_mend = shell_has_command(&mend.remedy) && !agent->alarm.is_loading;
-    struct advice advice = {.remedy = can_mend ? mend.remedy : log.remedy};
-    text_fit(advice.text, sizeof advice.text,
-             "its node is running, but %s: if it hangs, %s; it may still be "
-             "loading its data: %s",
-             agent_is_follower(agent) ? "does not answer" : "neither answers nor signs", mend.text,
-             log.text);
-    return advice;
+    struct problem problem =
+        problem_make(agent_is_follower(agent) ? PROBLEM_NODE_SILENT : PROBLEM_NODE_HANGS);
+    if (agent_is_follower(agent))
+        problem_explain(&problem, "it is running");
+    problem_advise(
+        &problem,
+        advice_withhold_if(agent->alarm.is_loading,
+                           advice_add_condition("if it hangs, ", advise_undo_or_restart(agent))));
+    problem_advise(&problem, advice_add_condition("it may still be loading its data, so ",
+                                                  remedy_advise_log(agent->settings)));
+    return problem;
 }
 
-/* Advises on a node that keeps voting without an answer. No rollback is named, since a proxy can be
+/* Explains a node that keeps voting without an answer. No rollback is named, since a proxy can be
  * the cause. */
-static struct advice advise_on_voting_node(const struct agent *agent)
+static struct problem explain_voting_node(const struct agent *agent)
 {
-    const struct advice log = remedy_advise_log(agent->settings);
-    struct advice advice = {.remedy = log.remedy};
-    text_fit(advice.text, sizeof advice.text,
-             "its node keeps voting, but does not answer, so the agent sees no blocks: check "
-             "chain.node, and any proxy before it; %s",
-             log.text);
-    return advice;
+    struct problem problem = problem_make(PROBLEM_NODE_VOTES_UNSEEN);
+    problem_explain(&problem, "the agent sees no blocks");
+    problem_advise(&problem, advice_say("check chain.node, and any proxy before it"));
+    problem_advise(&problem, remedy_advise_log(agent->settings));
+    return problem;
 }
 
 /* Explains that the node is down because of `trouble`, and how to start it. If its own settings
  * have halted it, `trouble` already says what to do. */
-static struct advice advise_on_exited_node(const struct agent *agent, const char *trouble)
+static struct problem explain_exited_node(const struct agent *agent, const char *trouble)
 {
-    const struct advice next =
-        agent->node.halted ? advise_next_version(agent) : advise_start(agent);
-    struct advice advice = {.remedy = next.remedy};
-    const char *cure = situation_advise_on_exit(trouble), *last_exit = agent->guard.cause.last_exit;
-    if (!*cure && guard_is_crashing(agent) && *situation_advise_on_exit(last_exit)) {
+    struct problem problem =
+        problem_make(agent->node.halted ? PROBLEM_NODE_HALTED : PROBLEM_NODE_DOWN);
+    struct advice cure = situation_advise_on_exit(trouble);
+    const char *last_exit = agent->guard.cause.last_exit;
+    const struct advice cure_by_log = situation_advise_on_exit(last_exit);
+    if (!advice_exists(&cure) && guard_is_crashing(agent) && advice_exists(&cure_by_log)) {
         trouble = last_exit; /* only the node's log has its error */
-        cure = situation_advise_on_exit(last_exit);
+        cure = cure_by_log;
     }
-    text_fit(advice.text, sizeof advice.text, "its node is down: %.*s%s%s%s",
-             agent->node.halted ? FAULT_MAX : 250, trouble, cure, *next.text ? "; " : "",
-             next.text);
-    return advice;
+    if (agent->node.halted)
+        problem_explain(&problem, "%s", trouble);
+    else
+        problem_quote(&problem, QUOTE_DRIVER, trouble);
+    problem_advise(&problem, cure);
+    problem_advise(&problem, agent->node.halted ? advise_next_version(agent) : advise_start(agent));
+    return problem;
 }
 
 /* Explains why the start that the agent owes has failed, and how to end its repetitions. */
-static struct advice advise_on_owed_start(const struct agent *agent, const char *trouble)
+static struct problem explain_owed_start(const struct agent *agent, const char *trouble)
 {
-    const struct advice log = remedy_advise_log(agent->settings);
-    struct advice advice = {.remedy = log.remedy};
-    text_fit(advice.text, sizeof advice.text,
-             "its node is down: %.250s%s; its start is owed, and is repeated until it succeeds; "
-             "`stagger pause --reason repair` ends that, and needs no turn; %s",
-             trouble, situation_advise_on_exit(trouble), log.text);
-    return advice;
+    struct problem problem = problem_make(PROBLEM_NODE_DOWN);
+    problem_explain(&problem, "its start is owed, and is repeated until it succeeds");
+    problem_quote(&problem, QUOTE_DRIVER, trouble);
+    problem_advise(&problem, situation_advise_on_exit(trouble));
+    problem_advise(&problem, remedy_advise_log(agent->settings));
+    problem_advise(&problem, advice_mention(SHELL_LINE("stagger", "pause", "--reason", "repair"),
+                                            "to end the repetitions, which needs no turn"));
+    return problem;
 }
 
-/* Advises on a node that does not answer for no known reason. `out` means that a turn has the
+/* Explains a node that does not answer for no known reason. `out` means that a turn has the
  * validator out of the set. */
-static struct advice advise_on_unreachable_node(const struct agent *agent, bool out)
+static struct problem explain_unreachable_node(const struct agent *agent, bool out)
 {
-    const struct advice start = advise_start(agent), restart = advise_restart(agent);
-    struct advice advice = {.remedy =
-                                shell_has_command(&start.remedy) ? start.remedy : restart.remedy};
-    bool can_leave_it = out && is_unanswered_for_long(agent) &&
-                        !settings_watches_only(agent->settings) &&
-                        agent->core.own.status == COORD_IS_PAUSED;
-    text_fit(
-        advice.text, sizeof advice.text, "its node does not answer: %s; if it runs, %s%s",
-        start.text, runtime_driver(agent->settings)->starts ? restart.text : "correct chain.node",
-        can_leave_it ? ", or `stagger tx unpause --force` to return to the set without it" : "");
-    return advice;
+    struct problem problem = problem_make(PROBLEM_NODE_SILENT);
+    problem_advise(&problem, advise_start(agent));
+    problem_advise(&problem,
+                   advice_add_condition("if it runs, ", runtime_driver(agent->settings)->starts
+                                                            ? advise_restart(agent)
+                                                            : advice_say("correct chain.node")));
+    if (out && is_unanswered_for_long(agent) && !settings_watches_only(agent->settings) &&
+        agent->core.own.status == COORD_IS_PAUSED)
+        problem_advise(&problem, advice_mention(SHELL_LINE("stagger", "tx", "unpause", "--force"),
+                                                "or return to the set without it"));
+    return problem;
 }
 
-/* Advises on a node that the agent starts as a user who cannot open its data. Returns false if that
+/* Explains a node that the agent starts as a user who cannot open its data. Returns false if that
  * is not so. */
-static bool advise_on_roots_data(const struct agent *agent, struct advice *advice)
+static bool explain_roots_data(const struct agent *agent, struct problem *problem)
 {
     struct fault why;
+    struct shell_line chown;
     if (!runtime_driver(agent->settings)->is_parent ||
-        !home_explain_roots_data(agent->settings, &why, &advice->remedy))
+        !home_explain_roots_data(agent->settings, &why, &chown))
         return false;
-    text_fit(advice->text, sizeof advice->text, "its node is down: %s", why.text);
+    *problem = problem_make(PROBLEM_NODE_DOWN);
+    problem_explain(problem, "%s", why.text);
+    problem_advise(problem, (struct advice){.command = chown});
     return true;
+}
+
+/* Explains a node that might have halted at the agreed height, where no start is safe. */
+static struct problem explain_unsafe_start(const struct agent *agent)
+{
+    struct problem problem = problem_make(PROBLEM_NODE_MAYBE_HALTED);
+    problem_advise(&problem, remedy_advise_log(agent->settings));
+    problem_advise(&problem, advice_mention(SHELL_LINE("stagger", "upgrade", "go"),
+                                            "if its log ends there, install the new version"));
+    problem_advise(&problem,
+                   advice_mention(SHELL_LINE("stagger", "reboot"), "otherwise start the old one"));
+    return problem;
 }
 
 /* Whatever has the databases while the node answers is that node, however its command reads. */
@@ -205,24 +220,23 @@ bool status_is_node_stray(const struct agent *agent)
     return find_stray_node(agent).pid != 0;
 }
 
-/* Advises on a node that answers and has its databases, although the driver's own has `trouble`.
+/* Explains a node that answers and has its databases, although the driver's own has `trouble`.
  * Returns false if that is not so. An operator who reads "down" might start a spare. */
-static bool advise_on_stray_node(const struct agent *agent, const char *trouble,
-                                 struct advice *advice)
+static bool explain_stray_node(const struct agent *agent, const char *trouble,
+                               struct problem *problem)
 {
     const struct holder holder = find_stray_node(agent);
     if (holder.pid == 0)
         return false;
-    const struct advice log = remedy_advise_log(agent->settings);
-    advice->remedy = log.remedy;
-    text_fit(advice->text, sizeof advice->text,
-             "its node runs, but the driver does not see it: it is %s. If something else has "
-             "started it, stop that; %s. The driver reports: %.250s",
-             holder.text, log.text, trouble);
+    *problem = problem_make(PROBLEM_NODE_STRAY);
+    problem_explain(problem, "it is %s", holder.text);
+    problem_quote(problem, QUOTE_DRIVER, trouble);
+    problem_advise(problem, advice_say("if something else has started it, stop that"));
+    problem_advise(problem, remedy_advise_log(agent->settings));
     return true;
 }
 
-bool status_explain_node_down(const struct agent *agent, bool lasts, struct advice *advice)
+bool status_explain_node_down(const struct agent *agent, bool lasts, struct problem *problem)
 {
     /* The message of the node's last exit stays the cause while it is started again and again. */
     enum coord_state state = agent->core.memory.state;
@@ -237,7 +251,7 @@ bool status_explain_node_down(const struct agent *agent, bool lasts, struct advi
         trouble = agent->guard.cause.last_exit;
     /* A stop does not reach a stray node, so it explains nothing about that. */
     if (!lasts && agent->node.step == STEP_STOP && *agent->node.trouble &&
-        advise_on_stray_node(agent, trouble, advice))
+        explain_stray_node(agent, trouble, problem))
         return true;
     if (!status_is_meant_to_run(agent) || planned_explains_absence(agent) ||
         ((lasts || !*trouble) && !is_node_down(agent)))
@@ -246,27 +260,23 @@ bool status_explain_node_down(const struct agent *agent, bool lasts, struct advi
     if (!*trouble && agent->core.memory.step == STEP_START && !can_runtime_see_node(agent))
         trouble = agent->node.failure;
     if (*trouble && !agent->node.halted &&
-        (advise_on_stray_node(agent, trouble, advice) || advise_on_roots_data(agent, advice)))
+        (explain_stray_node(agent, trouble, problem) || explain_roots_data(agent, problem)))
         return true;
     if (agent->node.agreed.is_start_unsafe)
-        *advice = (struct advice){
-            .text = "its node does not answer, and might have halted at the agreed height: if its "
-                    "log ends there, `stagger upgrade go` installs the new version; "
-                    "otherwise `stagger reboot` starts the old one",
-            .remedy = remedy_advise_log(agent->settings).remedy};
+        *problem = explain_unsafe_start(agent);
     else if (is_owed)
-        *advice = advise_on_owed_start(agent, trouble);
+        *problem = explain_owed_start(agent, trouble);
     else if (*trouble)
-        *advice = advise_on_exited_node(agent, trouble);
+        *problem = explain_exited_node(agent, trouble);
     else if (status_is_node_starting(agent) &&
              (can_runtime_see_node(agent) || !planned_is_overdue(agent)))
-        *advice = advise_on_starting_node(agent);
+        *problem = status_explain_start(agent);
     else if (unseen_is_node_signing(agent))
-        *advice = advise_on_voting_node(agent);
+        *problem = explain_voting_node(agent);
     else if (agent->alarm.is_loading ||
              (can_runtime_see_node(agent) && !out && !is_unanswered_for_long(agent)))
-        *advice = advise_on_hanging_node(agent);
+        *problem = explain_hanging_node(agent);
     else
-        *advice = advise_on_unreachable_node(agent, out);
+        *problem = explain_unreachable_node(agent, out);
     return true;
 }

@@ -9,8 +9,6 @@
 #include "node/status/follower.h"
 #include "node/status/planned.h"
 
-#define SETTLE_MS 30000 /* a short lag is not worth a message */
-
 /* --- its role --- */
 
 /* Returns whether the node has a validator's key, and the agent cannot act for that validator. A
@@ -40,19 +38,24 @@ static void check_follower_role(const struct agent *agent, struct concerns *all)
         [DOUBT_NAMESAKE] = "a validator with its moniker signs nothing",
     };
     bool is_of_account = agent->role.doubt == DOUBT_NAMESAKE && role_find_account_record(agent);
-    if (has_unattended_validator(agent))
-        concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "role", 0,
-                    "its node has a validator's key, but the agent is set up for a node that is "
-                    "not a validator: it cannot restart the node safely; %s",
-                    role_advise_promotion(agent));
-    else if (agent->role.doubt != DOUBT_NONE)
-        concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "role", 0,
-                    "its node signs for no validator, although %s: a node whose "
-                    "priv_validator_key.json is missing invents a new key. If it should validate, "
-                    "check its key and chain.node, and `stagger reboot` once the key is back; if "
-                    "not, set chain.validator = no and restart the agent",
-                    is_of_account ? "its account has a validator that signs nothing"
-                                  : doubts[agent->role.doubt]);
+    if (has_unattended_validator(agent)) {
+        struct problem problem =
+            problem_make_because(PROBLEM_VALIDATOR_UNATTENDED, "it cannot restart the node safely");
+        problem_advise(&problem, advice_say("%s", role_advise_promotion(agent)));
+        concern_add(agent, all, MESSAGE_CRITICAL, problem);
+    } else if (agent->role.doubt != DOUBT_NONE) {
+        struct problem problem = problem_make_because(
+            PROBLEM_NO_VALIDATOR, is_of_account ? "its account has a validator that signs nothing"
+                                                : doubts[agent->role.doubt]);
+        problem_explain(&problem,
+                        "a node whose priv_validator_key.json is missing invents a new key");
+        problem_advise(&problem, advice_mention(SHELL_LINE("stagger", "reboot"),
+                                                "if it should validate, check its key and "
+                                                "chain.node, and restart it once the key is back"));
+        problem_advise(&problem,
+                       advice_say("if not, set chain.validator = no and restart the agent"));
+        concern_add(agent, all, MESSAGE_CRITICAL, problem);
+    }
 }
 
 /* --- its turn --- */
@@ -66,21 +69,16 @@ static void check_follower_turn(const struct agent *agent, struct concerns *all)
     char took[INPUT_DURATION_MAX], meant[INPUT_DURATION_MAX];
     if (!planned_is_overdue(agent) || awaits_stop)
         return;
-    struct advice next = remedy_advise(SHELL_LINE("stagger", "unpause"), " ends it");
-    if (!coord_in_maintenance(m))
-        next = guard_is_node_rising(agent) || status_is_version_young(agent)
-                   ? (struct advice){.text = ""}
-                   : advise_undo(agent);
-    if (!*next.text)
-        next = remedy_advise_log(agent->settings);
-    concern_set_remedy(agent,
-                       concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "turn",
-                                   agent_now().ms - took_ms,
-                                   "its %s is taking longer than the planned %s: %s so far; %s",
-                                   coord_in_maintenance(m) ? "maintenance" : "restart",
-                                   concern_format_duration(agent->alarm.work.expected_ms, meant),
-                                   concern_format_duration(took_ms, took), next.text),
-                       next.remedy);
+    bool can_undo =
+        !coord_in_maintenance(m) && !guard_is_node_rising(agent) && !status_is_version_young(agent);
+    const struct advice undo = can_undo ? advise_undo(agent) : ADVICE_NONE;
+    struct problem problem = problem_make(PROBLEM_FOLLOWER_OVERDUE);
+    problem_explain(&problem, "its %s is taking longer than the planned %s: %s so far",
+                    coord_in_maintenance(m) ? "maintenance" : "restart",
+                    concern_format_duration(agent->alarm.work.expected_ms, meant),
+                    concern_format_duration(took_ms, took));
+    problem_advise(&problem, advice_exists(&undo) ? undo : advise_on_absence(agent));
+    concern_add(agent, all, MESSAGE_CRITICAL, problem)->since_ms = agent_now().ms - took_ms;
 }
 
 /* --- between turns --- */
@@ -89,30 +87,20 @@ static void check_follower_turn(const struct agent *agent, struct concerns *all)
  * but is behind. */
 static void check_follower_sync(const struct agent *agent, struct concerns *all)
 {
-    const struct advice log = remedy_advise_log(agent->settings);
     uint64_t own = agent->guard.progress.height, head = guard_chain_height(agent);
-    char state[100] = "does not answer";
     if (follower_is_in_sync(agent) || planned_explains_absence(agent))
         return;
-    if (status_node_answers(agent) && head > own)
-        snprintf(state, sizeof state, "is at block %" PRIu64 ", %" PRIu64 " behind the chain", own,
-                 head - own);
-    else if (status_node_answers(agent))
-        snprintf(state, sizeof state, "is catching up, at block %" PRIu64, own);
-    struct concern *concern = concern_add(
-        all, MESSAGE_NODE, MESSAGE_WARNING, "sync", 0,
-        "its node %s: if that lasts, check its peers and its disk; %s", state, log.text);
-    if (concern_set_remedy(agent, concern, log.remedy))
-        concern->settle_ms = SETTLE_MS;
-}
-
-/* Returns whether the list already says that the node is down, stuck or behind. */
-static bool is_node_reported_down(const struct concerns *all)
-{
-    for (uint32_t i = 0; i < all->count; i++)
-        if (all->list[i].kind == MESSAGE_NODE && strcmp(all->list[i].about, "down") == 0)
-            return true;
-    return false;
+    struct problem problem = problem_make(PROBLEM_FOLLOWER_BEHIND);
+    if (!status_node_answers(agent))
+        problem_explain(&problem, "its node does not answer");
+    else if (head > own)
+        problem_explain(&problem, "it is at block %" PRIu64 ", %" PRIu64 " behind the chain", own,
+                        head - own);
+    else
+        problem_explain(&problem, "it is catching up, at block %" PRIu64, own);
+    problem_advise(&problem, advice_say("if that lasts, check its peers and its disk"));
+    problem_advise(&problem, remedy_advise_log(agent->settings));
+    concern_add(agent, all, MESSAGE_WARNING, problem);
 }
 
 void concerns_check_follower(const struct agent *agent, struct concerns *all)
@@ -124,7 +112,7 @@ void concerns_check_follower(const struct agent *agent, struct concerns *all)
         return;
     bool is_upgrading = agent_node_or_chain_is_upgrading(agent);
     check_follower_role(agent, all);
-    if (is_upgrading || is_node_reported_down(all))
+    if (is_upgrading || concerns_find_case(all, PROBLEM_NODE_DOWN))
         return;
     if (coord_between_turns(agent->core.memory.state))
         check_follower_sync(agent, all);

@@ -6,6 +6,6 @@ void concerns_check_group(const struct agent *agent, struct concerns *all)
 {
     const struct agent_reason why = group_explain_trouble(agent);
     if (why.code)
-        concern_add(all, MESSAGE_CARE, MESSAGE_WARNING, "group", 0,
-                    "the requested turn cannot begin: %s", why.sentence);
+        concern_add(agent, all, MESSAGE_WARNING,
+                    problem_make_because(PROBLEM_TURN_HELD_BY_GROUP, why.sentence));
 }

@@ -1,5 +1,5 @@
 /* Reports the diagnosis of an upgrade's halt (coord/DIAGNOSIS.md) as one concern. It judges
- * nothing: level, sentence and command are those of the report. */
+ * nothing: level and problem are those of the report. */
 #include "node/status/concern_halt.h"
 
 #include <string.h>
@@ -9,60 +9,13 @@
 
 #define RETRY_MS 30000 /* in which a step that has failed once is tried again */
 
-/* How a situation is notified. Receivers choose by the kind, and a longer key is sent again. */
-struct alert_case {
-    enum message_kind kind;
-    const char *suffix;
-};
-
-/* Returns whether KIRA's new chain has made blocks, and now stands because its version fails. */
-static bool is_new_chain_stuck(const struct agent *agent, const struct upgrade_report *upgrade)
-{
-    const struct ladder *ladder = halt_summarize(agent).ladder;
-    return ladder && ladder->memory.seen.n > 0 && upgrade->facts.course == COURSE_UNSEEN &&
-           upgrade->diagnosis.situation == SITUATION_VERSION_FAILS;
-}
-
-static struct alert_case choose_case(const struct agent *agent,
-                                     const struct upgrade_report *upgrade)
-{
-    const struct diagnosis *diagnosis = &upgrade->diagnosis;
-    const struct diagnosis_facts *facts = &upgrade->facts;
-    bool is_critical = diagnosis->level == DIAGNOSIS_CRITICAL;
-    bool is_hindered = facts->need != NEEDS_NOTHING || facts->defect != DEFECT_NONE;
-    if (diagnosis->situation == SITUATION_DISAGREEMENT && facts->dispute == DISPUTE_GENESIS)
-        return (struct alert_case){MESSAGE_DIGEST, ""};
-    if (diagnosis->situation == SITUATION_BEHIND && facts->dispute == DISPUTE_GENESIS)
-        return (struct alert_case){MESSAGE_DIGEST, "!"}; /* the same case, which has got worse */
-    if (diagnosis->situation == SITUATION_DISAGREEMENT ||
-        diagnosis->situation == SITUATION_CANNOT_VOTE || diagnosis->advice == ADVISE_FIX_OR_LOSE ||
-        is_new_chain_stuck(agent, upgrade))
-        return (struct alert_case){MESSAGE_HALTED, "!"};
-    if (diagnosis->situation == SITUATION_TOO_FEW && facts->absence == ABSENCE_UNBEGUN)
-        return (struct alert_case){MESSAGE_FEW_READY, is_critical ? CONCERN_AFTER_OUTLOOK : ""};
-    if (diagnosis->situation == SITUATION_SKIPPED)
-        return (struct alert_case){MESSAGE_UNREADY, "!!!"};
-    if (is_hindered || facts->risks_jail || facts->course == COURSE_CONTINUES)
-        return (struct alert_case){MESSAGE_UNREADY, is_critical ? "!!" : ""};
-    return (struct alert_case){MESSAGE_HALTED, ""};
-}
-
-/* Returns whether the concern only shows that the node takes or signs no blocks. */
-static bool is_symptom(const struct concern *concern)
-{
-    if (concern->kind == MESSAGE_NODE)
-        return strcmp(concern->about, "down") == 0 || strcmp(concern->about, "sync") == 0;
-    return (concern->kind == MESSAGE_SIGNING || concern->kind == MESSAGE_HALTED) &&
-           *concern->about == '\0';
-}
-
 /* Removes the symptoms, whose advice knows nothing of the upgrade (C1). Missed blocks are still
  * paged (C8). */
 static void remove_symptoms(struct concerns *all)
 {
     uint32_t kept = 0;
     for (uint32_t i = 0; i < all->count; i++)
-        if (!is_symptom(&all->list[i]))
+        if (!concern_get_case(&all->list[i])->is_told_by_halt || all->list[i].problem.stage > 0)
             all->list[kept++] = all->list[i];
     all->count = kept;
 }
@@ -83,23 +36,17 @@ static void report_situation(const struct agent *agent, const struct upgrade_rep
                                                 [DIAGNOSIS_ERROR] = MESSAGE_ERROR,
                                                 [DIAGNOSIS_CRITICAL] = MESSAGE_CRITICAL};
     const struct diagnosis *diagnosis = &upgrade->diagnosis;
-    const struct alert_case alert = choose_case(agent, upgrade);
-    int64_t since_ms = alert.kind == MESSAGE_HALTED ? agent_now().ms - upgrade->facts.halted_ms : 0;
-    char about[MESSAGE_ABOUT_MAX];
-    snprintf(about, sizeof about, "%.100s%s", upgrade->name, alert.suffix);
-    struct concern *concern = concern_add(all, alert.kind, levels[diagnosis->level], about,
-                                          since_ms, "%.*s", MESSAGE_TEXT_MAX - 1, upgrade->text);
-    if (!concern_set_remedy(agent, concern, upgrade->remedy))
-        return;
-    concern->whose = CONCERN_UPGRADE;
+    struct concern *concern = concern_add(agent, all, levels[diagnosis->level], upgrade->problem);
+    if (concern->kind == MESSAGE_HALTED)
+        concern->since_ms = agent_now().ms - upgrade->facts.halted_ms;
     if (diagnosis->advice == ADVISE_MEND_STEP && upgrade->subject == REPORT_LADDER)
         concern->settle_ms = RETRY_MS;
     bool has_failed_before =
         upgrade->facts.known >= SITUATION_LACKING && upgrade->facts.known <= SITUATION_CANNOT_VOTE;
     if (has_failed_before && diagnosis->level == DIAGNOSIS_INFO)
         concern->settle_ms = RETRY_MS; /* each new try begins well */
-    if (alert.kind == MESSAGE_UNREADY && diagnosis->level == DIAGNOSIS_INFO)
-        concern->settle_ms = CONCERN_NEVER_SENT; /* it only finishes later than the others */
+    if (concern->kind == MESSAGE_UNREADY && diagnosis->level == DIAGNOSIS_INFO)
+        concern->settle_ms = PROBLEM_NEVER_SENT; /* it only finishes later than the others */
 }
 
 void concerns_check_halt(const struct agent *agent, struct concerns *all)
@@ -133,18 +80,17 @@ void concerns_add_page_for_halt(const struct agent *agent, struct concerns *all)
     for (const struct concern *one = all->list; one < all->list + all->count; one++) {
         if (one->level == MESSAGE_CRITICAL && one->kind == MESSAGE_HALTED)
             return;
-        if (one->level == MESSAGE_CRITICAL && one->whose == CONCERN_UPGRADE && !page)
+        if (one->level == MESSAGE_CRITICAL && concern_get_row(one)->whose == PROBLEM_OF_UPGRADE &&
+            !page)
             page = one;
     }
     if (!page)
         return;
     struct upgrade_report upgrade;
-    char about[MESSAGE_ABOUT_MAX];
     report_collect(agent, &upgrade);
-    snprintf(about, sizeof about, "%.100s!", upgrade.name);
     if (upgrade.tells_halt && upgrade.facts.course == COURSE_UNSEEN &&
         upgrade.diagnosis.level == DIAGNOSIS_CRITICAL)
-        concerns_repeat_for_kind(all, *page, MESSAGE_HALTED, about);
+        concerns_repeat_for_kind(all, *page, PROBLEM_UPGRADE_WORKING, upgrade.name);
     report_release(&upgrade);
 }
 
@@ -153,7 +99,7 @@ void concerns_put_halt_first(const struct agent *agent, struct concerns *all)
     uint32_t at = 0;
     while (at < all->count && all->list[at].kind == MESSAGE_SIGNING)
         at++;
-    if (at == all->count || all->list[at].whose != CONCERN_UPGRADE ||
+    if (at == all->count || concern_get_row(&all->list[at])->whose != PROBLEM_OF_UPGRADE ||
         all->list[at].level != MESSAGE_CRITICAL || !agent_node_or_chain_is_upgrading(agent))
         return;
     const struct concern diagnosis = all->list[at];

@@ -8,37 +8,48 @@
 #include "node/status/status.h"
 #include "proto/base/shown.h"
 
-struct concern *concern_add(struct concerns *all, enum message_kind kind, enum message_level level,
-                            const char *about, int64_t since_ms, const char *format, ...)
+void concern_set_case(struct concern *concern, enum problem_code code, const char *subject)
 {
-    static const enum concern_subject whose[MESSAGE_KIND_COUNT] = {
-        [MESSAGE_VOTE] = CONCERN_UPGRADE,      [MESSAGE_UNREADY] = CONCERN_UPGRADE,
-        [MESSAGE_FEW_READY] = CONCERN_UPGRADE, [MESSAGE_DIGEST] = CONCERN_UPGRADE,
-        [MESSAGE_TRIAL] = CONCERN_UPGRADE,     [MESSAGE_VERDICT] = CONCERN_UPGRADE,
-        [MESSAGE_HALTED] = CONCERN_NETWORK,    [MESSAGE_FROZEN] = CONCERN_NETWORK,
-        [MESSAGE_NETWORK] = CONCERN_NETWORK,   [MESSAGE_PROPOSAL] = CONCERN_NETWORK,
-    };
-    va_list list;
-    if (all->count == CONCERNS_MAX)
-        return NULL;
-    struct concern *concern = &all->list[all->count++];
-    *concern =
-        (struct concern){.kind = kind, .whose = whose[kind], .level = level, .since_ms = since_ms};
-    text_utf8(about, concern->about, sizeof concern->about); /* as a file gives it back */
-    va_start(list, format);
-    vsnprintf(concern->text, sizeof concern->text, format, list);
-    va_end(list);
-    (void)text_shown(concern->text, concern->text, sizeof concern->text);
+    concern->case_of = code;
+    concern->kind = problem_get_row(code)->kind;
+    problem_name_case(code, subject, concern->about);
+}
+
+/* Lets no command that the agent would refuse be the one to type (C4). */
+static void withhold_refused_commands(const struct agent *agent, struct problem *problem)
+{
+    for (struct advice *step = problem->steps; step < problem->steps + problem->step_count;
+         step++) {
+        if (advice_offers_command(step) && advice_is_safe(agent, &step->command))
+            break;
+        step->is_conditional = true;
+    }
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < problem->step_count; i++) /* a refused command alone says nothing */
+        if (*problem->steps[i].sentence || !problem->steps[i].is_conditional)
+            problem->steps[kept++] = problem->steps[i];
+    problem->step_count = kept;
+}
+
+struct concern *concern_add(const struct agent *agent, struct concerns *all,
+                            enum message_level level, struct problem problem)
+{
+    struct concern *concern = &all->list[all->count];
+    all->count += all->count < CONCERNS_MAX;
+    withhold_refused_commands(agent, &problem);
+    *concern = (struct concern){
+        .problem = problem, .level = level, .settle_ms = problem_get_row(problem.code)->settle_ms};
+    concern_set_case(concern, problem.code, problem.subject);
     return concern;
 }
 
 struct concern *concern_raise(struct concerns *all, struct concern *added)
 {
-    for (struct concern *other = all->list; added && other < added; other++)
+    for (struct concern *other = all->list; other < added; other++)
         if (other->kind == added->kind && other->level < added->level &&
-            message_is_same_case(other->about, added->about)) {
+            strcmp(other->about, added->about) == 0) {
             *other = *added;
-            all->count--;
+            all->count = (uint32_t)(added - all->list);
             return other;
         }
     return added;
@@ -59,10 +70,9 @@ bool concern_has_error(const struct concerns *all, enum message_kind kind)
 
 bool concern_has_node_error(const struct concerns *all)
 {
-    /* A full disk below agent.dir says nothing about the node. */
     for (uint32_t i = 0; i < all->count; i++)
         if (all->list[i].kind == MESSAGE_NODE && all->list[i].level >= MESSAGE_ERROR &&
-            strcmp(all->list[i].about, "journal") != 0)
+            concern_get_case(&all->list[i])->explains_silence)
             return true;
     return false;
 }
@@ -95,7 +105,7 @@ void concerns_describe_status(const struct agent *agent, char *text, size_t size
                                        [SET_SILENT] = "in the set, but not signing",
                                        [SET_SIGNING] = "in the set and signing"};
     const struct validator_status status = status_compute(agent);
-    bool said = status.set == SET_UNKNOWN || strstr(status.sentence, "the set");
+    bool said = status.set == SET_UNKNOWN || status.tells_set;
     if (agent_is_follower(agent))
         snprintf(text, size, "%s", status.sentence);
     else if (status.still && !said) /* who signed the last block signs none now */
@@ -111,16 +121,27 @@ void concerns_describe_status(const struct agent *agent, char *text, size_t size
 struct concern *concerns_find_outage(struct concerns *all)
 {
     for (uint32_t i = 0; i < all->count; i++)
-        if (concern_is_outage(all->list[i].kind, all->list[i].about, all->list[i].level))
+        if (concern_is_outage(all->list[i].case_of, all->list[i].level))
             return &all->list[i];
     return NULL;
 }
 
-void concerns_make_room_for_case(struct concerns *all, enum message_kind kind, const char *about)
+struct concern *concerns_find_case(struct concerns *all, enum problem_code code)
 {
+    for (uint32_t i = 0; i < all->count; i++)
+        if (problem_is_of_case(all->list[i].case_of, code))
+            return &all->list[i];
+    return NULL;
+}
+
+void concerns_make_room_for_case(struct concerns *all, enum problem_code code, const char *subject)
+{
+    char about[PROBLEM_ABOUT_MAX];
     uint32_t kept = 0;
+    problem_name_case(code, subject, about);
     for (uint32_t i = 0; i < all->count && kept < CONCERNS_MAX - 1; i++)
-        if (all->list[i].kind != kind || !message_is_same_case(all->list[i].about, about))
+        if (all->list[i].kind != problem_get_row(code)->kind ||
+            strcmp(all->list[i].about, about) != 0)
             all->list[kept++] = all->list[i];
     all->count = kept;
 }

@@ -49,59 +49,55 @@ static int64_t measure_time_to_halt_ms(const struct agent *agent, enum loaded_ha
 static struct advice advise_restart_before_halt(const struct agent *agent, int64_t left_ms)
 {
     const struct coord_memory *memory = &agent->core.memory;
-    struct advice advice = {.remedy = SHELL_LINE("stagger", "reboot")};
-    if (memory->errand != ERRAND_REBOOT) {
-        text_fit(advice.text, sizeof advice.text,
-                 "`stagger reboot` restarts the node with its settings%s; a restart of the agent "
-                 "does not",
-                 left_ms < SOON_MS ? ", and needs --now if no turn comes in time" : "");
-        return advice;
-    }
+    if (memory->errand != ERRAND_REBOOT)
+        return advice_offer(SHELL_LINE("stagger", "reboot"),
+                            "restart the node with its settings, which a restart of the agent does "
+                            "not do%s",
+                            left_ms < SOON_MS ? ", and add --now if no turn comes in time" : "");
     const struct validator_status status = status_compute(agent);
     const struct status_estimate estimate = status_estimate_wait(agent, &status);
     bool is_in_time = estimate.known ? estimate.in_ms < left_ms : left_ms >= SOON_MS;
     if (is_in_time || !coord_between_turns(memory->state))
-        return (struct advice){.text = "its restart is requested"};
-    advice.remedy = SHELL_LINE("stagger", "reboot", "--now");
-    text_fit(advice.text, sizeof advice.text,
-             "its restart waits for a turn, which %s too late; `stagger reboot --now` restarts the "
-             "node without one, at your own risk",
-             estimate.known ? "is expected" : "can come");
-    return advice;
+        return advice_say("its restart is requested");
+    return advice_offer(
+        SHELL_LINE("stagger", "reboot", "--now"),
+        "its restart waits for a turn, which %s too late; at your own risk, restart "
+        "the node without one",
+        estimate.known ? "is expected" : "can come");
 }
 
-/* Says what follows from a halt that is in the settings, and not in the node. */
-static struct advice advise_on_unloaded_halt(const char *name, uint64_t value, bool is_certain,
-                                             int64_t left_ms, const struct advice *restart)
+/* Explains a halt that is in the settings, and not in the node. */
+static struct problem explain_unloaded_halt(const struct agent *agent, const char *name,
+                                            uint64_t value, bool is_certain, int64_t left_ms)
 {
-    struct advice advice = {.text = ""};
     char left[INPUT_DURATION_MAX], when[INPUT_DURATION_MAX + 20] = "";
+    struct problem problem = problem_make_about(
+        is_certain ? PROBLEM_HALT_NOT_LOADED : PROBLEM_HALT_MAYBE_NOT_LOADED, name);
     if (left_ms == 0) {
-        text_fit(advice.text, sizeof advice.text,
-                 "its node has run past %s %" PRIu64 ", which it had not loaded: take that out of "
-                 "its settings, or it cannot start again; if the network has upgraded there, then "
-                 "install the new version with `stagger reboot --to`",
-                 name, value);
-        return advice;
+        problem.code = PROBLEM_HALT_PASSED;
+        problem_explain(&problem, "it had not loaded %s %" PRIu64, name, value);
+        problem_advise(&problem,
+                       advice_say("take that out of its settings, or it cannot start again"));
+        problem_advise(&problem,
+                       advice_say("if the network has upgraded there, then install the new "
+                                  "version with `stagger reboot --to`"));
+        return problem;
     }
     if (left_ms != NEVER_MS)
         text_fit(when, sizeof when, " in about %s", concern_format_duration(left_ms, left));
-    advice.remedy = restart->remedy;
-    text_fit(advice.text, sizeof advice.text,
-             "its node %s %s %" PRIu64 ", and %s run past it%s: %s",
-             is_certain ? "has not loaded" : "might not have loaded", name, value,
-             is_certain ? "will" : "could", when, restart->text);
-    return advice;
+    problem_explain(&problem, "it %s run past %s %" PRIu64 "%s", is_certain ? "will" : "could",
+                    name, value, when);
+    problem_advise(&problem, advise_restart_before_halt(agent, left_ms));
+    return problem;
 }
 
-static struct advice advise_on_withdrawn_halt(const char *name, uint64_t value,
-                                              const struct advice *restart)
+static struct problem explain_withdrawn_halt(const struct agent *agent, const char *name,
+                                             uint64_t value, int64_t left_ms)
 {
-    struct advice advice = {.remedy = restart->remedy};
-    text_fit(advice.text, sizeof advice.text,
-             "its node still halts at %s %" PRIu64 ", which its settings no longer have: %s", name,
-             value, restart->text);
-    return advice;
+    struct problem problem = problem_make_about(PROBLEM_HALT_WITHDRAWN, name);
+    problem_explain(&problem, "it still halts at %s %" PRIu64, name, value);
+    problem_advise(&problem, advise_restart_before_halt(agent, left_ms));
+    return problem;
 }
 
 /* Says how the agent gets the version that the node needs after a halt which it has loaded. */
@@ -109,18 +105,15 @@ static struct advice advise_on_unprepared_halt(const struct agent *agent, enum l
                                                uint64_t value)
 {
     bool takes_image = runtime_driver(agent->settings)->takes_image;
-    char height[24], line[SHELL_TEXT_MAX];
+    char height[24];
     struct fault unused;
-    struct advice advice = {.text = "install that yourself once the node has halted"};
     if (halt != LOADED_HALT_HEIGHT || !versions_are_switched(agent->settings, &unused))
-        return advice;
+        return advice_say("install that yourself once the node has halted");
     text_fit(height, sizeof height, "%" PRIu64, value);
-    advice.remedy =
-        SHELL_LINE("stagger", "upgrade", "prepare", "--name", "NAME", "--height", height,
-                   takes_image ? "--image" : "--file", takes_image ? "IMAGE" : "FILE");
-    text_fit(advice.text, sizeof advice.text, "`%s` lets the agent install it",
-             shell_write_line(&advice.remedy, line));
-    return advice;
+    return advice_offer(SHELL_LINE("stagger", "upgrade", "prepare", "--name", "NAME", "--height",
+                                   height, takes_image ? "--image" : "--file",
+                                   takes_image ? "IMAGE" : "FILE"),
+                        "let the agent install it");
 }
 
 /* Returns whether the agent knows of an upgrade at this height, which has concerns of its own. */
@@ -145,20 +138,17 @@ static void check_loaded_halt(const struct agent *agent, enum loaded_halt halt, 
         return;
     if (left_ms == 0 || agent->node.halted) {
         if (!guard_is_node_rising(agent))
-            concern_keep_open(agent, all, MESSAGE_UNREADY, name);
+            concern_keep_open(agent, all, PROBLEM_HALT_UNPREPARED, name);
         return;
     }
     if (left_ms != NEVER_MS)
         text_fit(when, sizeof when, " in about %s", concern_format_duration(left_ms, left));
-    const struct advice advice = advise_on_unprepared_halt(agent, halt, value);
-    concern_set_remedy(agent,
-                       concern_add(all, MESSAGE_UNREADY,
-                                   left_ms < SOON_MS ? MESSAGE_CRITICAL : MESSAGE_WARNING, name, 0,
-                                   "its node halts at %s %" PRIu64
-                                   "%s, and no new version is prepared: %s; if no "
-                                   "upgrade comes there, take that out of its settings",
-                                   name, value, when, advice.text),
-                       advice.remedy);
+    struct problem problem = problem_make_about(PROBLEM_HALT_UNPREPARED, name);
+    problem_explain(&problem, "it halts at %s %" PRIu64 "%s", name, value, when);
+    problem_advise(&problem, advise_on_unprepared_halt(agent, halt, value));
+    problem_advise(&problem,
+                   advice_say("if no upgrade comes there, take that out of its settings"));
+    concern_add(agent, all, left_ms < SOON_MS ? MESSAGE_CRITICAL : MESSAGE_WARNING, problem);
 }
 
 /* Reports that the node will not halt where its settings say. The earlier of the two halts decides
@@ -172,7 +162,7 @@ static void check_halt_setting(const struct agent *agent, enum loaded_halt halt,
     bool is_certain = running != LOADED_UNKNOWN;
     bool halts_early = is_certain && running != 0 && (wanted == 0 || running < wanted);
     if (loaded->process.pid == 0) /* a node that restarts shows nothing */
-        concern_keep_open(agent, all, MESSAGE_UNREADY, name);
+        concern_keep_open(agent, all, PROBLEM_HALT_UNPREPARED, name);
     if (running == wanted && wanted != 0)
         check_loaded_halt(agent, halt, wanted, all);
     if (running == wanted || (wanted == 0 && !halts_early))
@@ -181,15 +171,9 @@ static void check_halt_setting(const struct agent *agent, enum loaded_halt halt,
     if (halts_early && (left_ms == 0 || agent->node.halted))
         return; /* it has halted, and a restart might take the old version past that */
     bool is_urgent = left_ms < SOON_MS && (is_certain || left_ms > 0);
-    const struct advice restart = advise_restart_before_halt(agent, left_ms);
-    const struct advice advice =
-        halts_early ? advise_on_withdrawn_halt(name, running, &restart)
-                    : advise_on_unloaded_halt(name, wanted, is_certain, left_ms, &restart);
-    concern_set_remedy(agent,
-                       concern_add(all, MESSAGE_UNREADY,
-                                   is_urgent ? MESSAGE_CRITICAL : MESSAGE_WARNING, name, 0, "%s",
-                                   advice.text),
-                       advice.remedy);
+    concern_add(agent, all, is_urgent ? MESSAGE_CRITICAL : MESSAGE_WARNING,
+                halts_early ? explain_withdrawn_halt(agent, name, running, left_ms)
+                            : explain_unloaded_halt(agent, name, wanted, is_certain, left_ms));
 }
 
 /* --- all else --- */
@@ -214,13 +198,12 @@ static void check_changed_files(const struct agent *agent, struct concerns *all)
         append_name(names, "its binary");
     if (!*names)
         return;
-    struct concern *concern =
-        concern_add(all, MESSAGE_CARE, MESSAGE_INFO, CONCERN_CHANGED, 0,
-                    "its node was started before the latest change of %s: `stagger reboot` "
-                    "restarts the node in its turn; a restart of the agent does not",
-                    names);
-    if (concern_set_remedy(agent, concern, SHELL_LINE("stagger", "reboot")))
-        concern->settle_ms = CONCERN_NEVER_SENT;
+    struct problem problem = problem_make(PROBLEM_FILES_CHANGED);
+    problem_explain(&problem, "it was started before the latest change of %s", names);
+    problem_advise(&problem, advice_offer(SHELL_LINE("stagger", "reboot"),
+                                          "restart the node in its turn, which a restart of the "
+                                          "agent does not do"));
+    concern_add(agent, all, MESSAGE_INFO, problem);
 }
 
 /* The halt-height of an agreed upgrade has concerns of its own. A turn or an upgrade is about to

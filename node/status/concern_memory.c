@@ -21,16 +21,22 @@
 
 static bool is_same_concern(const struct known_concern *known, const struct concern *concern)
 {
-    return known->kind == concern->kind && message_is_same_case(known->about, concern->about);
+    return known->kind == concern->kind && strcmp(known->about, concern->about) == 0;
+}
+
+static const struct known_concern *find_case(const struct concern_memory *memory,
+                                             enum message_kind kind, const char *about)
+{
+    for (uint32_t i = 0; memory && i < memory->count; i++)
+        if (memory->now[i].kind == kind && strcmp(memory->now[i].about, about) == 0)
+            return &memory->now[i];
+    return NULL;
 }
 
 static const struct known_concern *find_remembered_concern(const struct concern_memory *memory,
                                                            const struct concern *concern)
 {
-    for (uint32_t i = 0; memory && i < memory->count; i++)
-        if (is_same_concern(&memory->now[i], concern))
-            return &memory->now[i];
-    return NULL;
+    return find_case(memory, concern->kind, concern->about);
 }
 
 /* Returns since when a concern has been in the list. The warning about a few missed blocks can
@@ -50,8 +56,8 @@ static int64_t find_listed_since_ms(const struct known_concern *known,
  * "will not continue" must not get the time of "not known". */
 static bool has_answer_changed(const struct known_concern *known, const struct concern *concern)
 {
-    return concern->kind == MESSAGE_FEW_READY &&
-           strncmp(known->gist, concern->text, strlen(known->gist)) != 0;
+    return concern->kind == MESSAGE_FEW_READY && known->code != PROBLEM_NONE &&
+           known->code != concern->problem.code;
 }
 
 void concern_restore_start_time(const struct agent *agent, struct concern *concern)
@@ -64,24 +70,52 @@ void concern_restore_start_time(const struct agent *agent, struct concern *conce
     concern->listed_ms = agent_now().ms - find_listed_since_ms(known, concern);
 }
 
+int64_t concern_measure_listed_ms(const struct agent *agent, enum problem_code code,
+                                  const char *subject)
+{
+    const struct known_concern *known = concerns_find_remembered(agent, code, subject);
+    return known ? agent_now().ms - known->listed_ms : -1;
+}
+
+const struct known_concern *concerns_find_remembered(const struct agent *agent,
+                                                     enum problem_code code, const char *subject)
+{
+    char about[PROBLEM_ABOUT_MAX];
+    return find_case(agent->concerns, problem_get_row(code)->kind,
+                     problem_name_case(code, subject, about));
+}
+
+/* Lists a remembered concern again, with this reason and step, and returns it. */
+static struct concern *add_remembered(const struct agent *agent, const struct known_concern *known,
+                                      const char *why, struct advice step, struct concerns *all)
+{
+    struct problem problem =
+        problem_make_about(known->code ? known->code : known->case_of, known->subject);
+    problem.stage = known->stage;
+    problem_explain(&problem, "%s", known->code ? "" : known->gist);
+    problem_explain(&problem, "%s", why);
+    problem_advise(&problem, step);
+    struct concern *concern = concern_add(agent, all, known->level, problem);
+    concern_set_case(concern, known->case_of, known->subject);
+    concern->since_ms = known->since_ms;
+    concern->settle_ms = known->kind == MESSAGE_NODE ? PROBLEM_DOWN_SETTLE_MS : 0;
+    return concern_raise(all, concern);
+}
+
 void concerns_add_standing_outage(const struct agent *agent, struct concerns *all)
 {
     const struct known_concern *known = concerns_find_standing_outage(agent, all);
-    if (!known)
-        return;
-    const struct advice next = advise_on_absence(agent);
-    struct concern *concern = concern_raise(
-        all, concern_add(all, known->kind, known->level, known->about, known->since_ms,
-                         "%s; nothing shows yet that this is over; %s", known->gist, next.text));
-    if (concern_set_remedy(agent, concern, next.remedy) && known->kind == MESSAGE_NODE)
-        concern->settle_ms = CONCERN_DOWN_SETTLE_MS;
+    if (known)
+        (void)add_remembered(agent, known, "nothing shows yet that this is over",
+                             advise_on_absence(agent), all);
 }
 
 void concerns_add_from_before_restart(const struct agent *agent, struct concerns *all)
 {
     const struct concern_memory *memory = agent->concerns;
     for (uint32_t i = 0; i < all->count; i++)
-        if (all->list[i].whose != CONCERN_NETWORK && all->list[i].level >= MESSAGE_CRITICAL)
+        if (concern_get_row(&all->list[i])->whose != PROBLEM_OF_NETWORK &&
+            all->list[i].level >= MESSAGE_CRITICAL)
             return;
     for (uint32_t i = 0; memory && i < memory->count && !agent->instance.suspended; i++) {
         const struct known_concern *known = &memory->now[i];
@@ -89,22 +123,18 @@ void concerns_add_from_before_restart(const struct agent *agent, struct concerns
                        known->kind == MESSAGE_SIGNING;
         /* Evidence of a second signer is stored, so without it the operator has ended that concern.
          * Whether a stopped node runs is looked up, which takes a moment if it still answers. */
-        bool is_known = (all->known >> known->kind & 1) ||
-                        strcmp(known->about, CONCERN_ELSEWHERE) == 0 ||
-                        (strcmp(known->about, CONCERN_RUNS) == 0 &&
-                         stopped_get_verdict(agent) != STOPPED_EXITING);
+        bool is_known =
+            (all->known >> known->kind & 1) ||
+            problem_is_of_case(known->case_of, PROBLEM_KEY_ELSEWHERE) ||
+            (known->case_of == PROBLEM_NODE_RUNS && stopped_get_verdict(agent) != STOPPED_EXITING);
         if (!known->is_earlier || !is_ours || known->level < MESSAGE_CRITICAL || is_known ||
             concern_has_error(all, known->kind))
             continue;
-        struct concern *concern =
-            concern_add(all, known->kind, known->level, known->about, known->since_ms,
-                        "%s; that was before the agent restarted, "
-                        "and it has seen no sign yet that this is over",
-                        known->gist);
-        if (concern && known->kind == MESSAGE_NODE)
-            concern->settle_ms = CONCERN_DOWN_SETTLE_MS;
-        if (concern)
-            concern_raise(all, concern)->is_earlier = true;
+        add_remembered(agent, known,
+                       "that was before the agent restarted, and it has seen no sign yet that this "
+                       "is over",
+                       ADVICE_NONE, all)
+            ->is_earlier = true;
     }
 }
 
@@ -114,14 +144,10 @@ static bool is_upgrade_cancelled(const struct agent *agent, const struct known_c
 {
     const struct chain_facts *facts = agent_facts(agent);
     const struct agreed_record *agreed = agreed_summarize(agent).record;
-    char arming[MESSAGE_ABOUT_MAX];
-    snprintf(arming, sizeof arming, "%.100s, halt-height", agreed->plan.name);
-    if (agreed_is_plan(agreed, &agreed->plan) &&
-        (message_is_same_case(known->about, agreed->plan.name) ||
-         message_is_same_case(known->about, arming)))
+    if (agreed_is_plan(agreed, &agreed->plan) && strcmp(known->subject, agreed->plan.name) == 0)
         return false;
     return known->due_ms > agent_now().ms && facts->plan_at.known &&
-           !(facts->next.present && message_is_same_case(known->about, facts->next.name));
+           !(facts->next.present && strcmp(known->subject, facts->next.name) == 0);
 }
 
 /* Puts the concern first in the list of ended ones, and drops the oldest. */
@@ -144,7 +170,10 @@ static struct known_concern make_memory_entry(const struct concern_memory *memor
                                   .level = concern->level,
                                   .is_earlier = concern->is_earlier,
                                   .is_listed = true,
-                                  .once = concern->once,
+                                  .once = concern_get_row(concern)->is_event,
+                                  .code = concern->problem.code,
+                                  .case_of = concern->case_of,
+                                  .stage = concern->problem.stage,
                                   .since_ms = concern->since_ms,
                                   .due_ms = concern->due_ms,
                                   .listed_ms = find_listed_since_ms(before, concern)};
@@ -153,11 +182,14 @@ static struct known_concern make_memory_entry(const struct concern_memory *memor
     memcpy(known.about, concern->about, sizeof known.about);
     bool is_restarted =
         is_node_starting && concern->is_outage && before && before->level == concern->level;
-    if ((concern->is_recovering || concern->is_earlier || is_restarted) && before)
+    if ((concern->is_recovering || concern->is_earlier || is_restarted) && before) {
+        known.code = before->code;
+        memcpy(known.subject, before->subject, sizeof known.subject);
         memcpy(known.gist, before->gist, sizeof known.gist);
-    else
-        snprintf(known.gist, sizeof known.gist, "%.*s",
-                 (int)message_measure_first_clause(concern->text), concern->text);
+    } else {
+        memcpy(known.subject, concern->problem.subject, sizeof known.subject);
+        problem_write_headline(known.code, known.subject, false, known.gist);
+    }
     return known;
 }
 
@@ -166,8 +198,10 @@ static struct known_concern make_memory_entry(const struct concern_memory *memor
 /* Returns a remembered concern, active or ended, as the JSON object that the file holds. */
 static json_t *build_entry_json(const struct known_concern *known)
 {
-    json_t *object = json_pack("{s:s, s:s, s:o}", "kind", message_kind_name(known->kind), "about",
-                               known->about, "gist", json_text(known->gist));
+    json_t *object = json_pack("{s:s, s:s, s:o, s:s, s:s, s:i}", "kind",
+                               message_kind_name(known->kind), "about", known->about, "gist",
+                               json_text(known->gist), "code", problem_get_row(known->code)->code,
+                               "subject", known->subject, "stage", (int)known->stage);
     json_t *more = known->ended_ms == 0
                        ? json_pack("{s:s, s:b, s:I}", "level", message_level_name(known->level),
                                    "once", known->once, "since_ms", (json_int_t)known->since_ms)
@@ -221,7 +255,11 @@ static bool parse_memory_entry(struct known_concern *known, const json_t *list, 
                                     .since_ms = at_ms - took_ms,
                                     .listed_ms = at_ms,
                                     .ended_ms = ended ? at_ms : 0};
-    snprintf(known->about, sizeof known->about, "%s", about);
+    known->stage = problem_read_stored_case(object, known->about);
+    known->case_of = problem_find_by_case(known->kind, known->about, known->subject);
+    known->code = problem_parse_code(in_text(object, "code"));
+    if (known->code != PROBLEM_NONE)
+        text_fit(known->subject, sizeof known->subject, "%s", in_text(object, "subject"));
     snprintf(known->gist, sizeof known->gist, "%s", gist);
     return true;
 }
@@ -311,8 +349,7 @@ static const char *describe_concern_end(const struct known_concern *past,
     snprintf(text, MESSAGE_TEXT_MAX, "%safter %s of \"%s\"",
              past->cancelled ? "the upgrade was cancelled, " : "",
              concern_format_duration(past->ended_ms - past->since_ms, took),
-             strncmp(past->gist, "its last turn", strlen("its last turn")) == 0 ? "a turn failed"
-                                                                                : past->gist);
+             past->code == PROBLEM_TURN_FAILED ? "a turn failed" : past->gist);
     return text;
 }
 
@@ -323,7 +360,7 @@ const char *concerns_describe_end(void *owner, enum message_kind kind, const cha
     char stands[300];
     for (uint32_t i = 0; agent->concerns && i < CONCERNS_PAST; i++) {
         const struct known_concern *past = &agent->concerns->past[i];
-        if (past->kind == kind && message_is_same_case(past->about, about) &&
+        if (past->kind == kind && strcmp(past->about, about) == 0 &&
             agent_now().ms - past->ended_ms < PAST_MS) {
             (void)describe_concern_end(past, text);
             if (!with_status)
@@ -343,7 +380,7 @@ static bool has_concern_returned(const struct concern_memory *memory,
 {
     for (uint32_t i = 0; i < memory->count; i++)
         if (memory->now[i].is_listed && memory->now[i].kind == ended->kind &&
-            message_is_same_case(memory->now[i].about, ended->about))
+            strcmp(memory->now[i].about, ended->about) == 0)
             return true;
     return false;
 }
@@ -358,10 +395,12 @@ json_t *concerns_past_json(const struct agent *agent)
         if (ended->ended_ms > 0 && agent_now().ms - ended->ended_ms < PAST_MS &&
             !has_concern_returned(agent->concerns, ended))
             json_array_append_new(
-                past, json_pack("{s:s, s:o, s:s, s:o}", "kind", message_kind_name(ended->kind),
-                                "ended", agent_time_json((struct instant){ended->ended_ms}),
-                                "headline", message_get_headline(&over), "text",
-                                json_text(describe_concern_end(ended, text))));
+                past,
+                json_pack("{s:s, s:s, s:o, s:s, s:o}", "kind", message_kind_name(ended->kind),
+                          "code", problem_get_row(ended->code ? ended->code : ended->case_of)->code,
+                          "ended", agent_time_json((struct instant){ended->ended_ms}), "headline",
+                          message_get_headline(&over), "text",
+                          json_text(describe_concern_end(ended, text))));
     }
     return past;
 }

@@ -5,8 +5,6 @@
 #include "node/guard/loaded.h"
 #include "node/status/concern.h"
 
-#define GIST_MAX 120
-
 struct known_concern {
     enum message_kind kind;
     enum message_level level;
@@ -15,12 +13,15 @@ struct known_concern {
     bool once;
     bool cancelled; /* the upgrade that it was about */
     int64_t since_ms;
-    int64_t listed_ms;  /* since when it is in the list */
-    int64_t returns_ms; /* since when it is fixed, 0: it is not */
-    int64_t due_ms;     /* of the upgrade that it is about, 0: none is known */
-    int64_t ended_ms;   /* 0 while it is active */
-    char about[MESSAGE_ABOUT_MAX];
-    char gist[GIST_MAX];
+    int64_t listed_ms;      /* since when it is in the list */
+    int64_t returns_ms;     /* since when it is fixed, 0: it is not */
+    int64_t due_ms;         /* of the upgrade that it is about, 0: none is known */
+    int64_t ended_ms;       /* 0 while it is active */
+    enum problem_code code; /* PROBLEM_NONE: an earlier release has stored it */
+    enum problem_code case_of;
+    uint32_t stage;
+    char about[PROBLEM_ABOUT_MAX], subject[PROBLEM_SUBJECT_MAX];
+    char gist[PROBLEM_HEADLINE_MAX]; /* its headline */
 };
 
 struct concern_memory {
@@ -29,6 +30,10 @@ struct concern_memory {
     uint32_t count;
     struct known_concern past[CONCERNS_PAST]; /* the latest first */
 };
+
+/* Returns the remembered concern in the case of this problem and subject, or NULL. */
+const struct known_concern *concerns_find_remembered(const struct agent *agent,
+                                                     enum problem_code code, const char *subject);
 
 /* Returns an outage whose end nothing has shown, or NULL. Outside of a repair, one of the previous
  * agent is left to concerns_add_from_before_restart(). */

@@ -20,34 +20,33 @@
 #define VOTING_LAG 3    /* a node that is more blocks behind votes too late for the chain */
 #define READ_MS 15000   /* in which a new agent reads the blocks, if anyone shows them */
 
-struct advice advise_on_missing_signatures(const struct agent *agent, bool at_all,
-                                           struct advice cure)
+void status_explain_missing_signatures(const struct agent *agent, bool at_all, struct advice cure,
+                                       struct problem *problem)
 {
     const struct feed_own *own = agent_get_own_node(agent);
-    const struct advice log = remedy_advise_log(agent->settings);
+    const struct shell_line log = remedy_make_log_command(agent->settings);
     uint64_t head = guard_chain_height(agent);
     /* A small lag is enough to cost every signature, and a restart would only add to it. */
     uint64_t most = at_all && !guard_is_node_stalled(agent) ? VOTING_LAG : CONCERN_BEHIND_BLOCKS;
-    bool is_behind = own->ours && own->latest.n + most < head;
-    struct advice why = {.remedy = shell_has_command(&cure.remedy) && !is_behind ? cure.remedy
-                                                                                 : log.remedy};
-    char peers[STATUS_PEERS_MAX];
-    if (is_behind)
-        text_fit(why.text, sizeof why.text, "its node is %" PRIu64 " blocks behind%s%s; %s",
-                 head - own->latest.n,
-                 guard_is_node_stalled(agent) ? "" : ", and signs again when it has caught up",
-                 status_describe_peers(agent, peers), log.text);
-    else if (at_all)
-        text_fit(why.text, sizeof why.text, "its node is in sync; %s; or check its signer: %s",
-                 cure.text, log.text);
-    else if (*cure.text)
-        text_fit(why.text, sizeof why.text, "it runs a new version; %s", cure.text);
-    else
-        text_fit(why.text, sizeof why.text,
-                 "its log shows whether it stalls or was restarted: %s; if not, check its signer "
-                 "(key file or remote signer)",
-                 log.text);
-    return why;
+    if (own->ours && own->latest.n + most < head) {
+        problem_explain(problem, "its node is %" PRIu64 " blocks behind%s", head - own->latest.n,
+                        guard_is_node_stalled(agent) ? ""
+                                                     : ", and signs again when it has caught up");
+        status_explain_peers(agent, problem);
+        problem_advise(problem, remedy_advise_log(agent->settings));
+    } else if (at_all) {
+        problem_explain(problem, "its node is in sync");
+        problem_advise(problem, cure);
+        problem_advise(problem, advice_offer(log, "or check its signer, and see its log"));
+    } else if (advice_exists(&cure)) {
+        problem_explain(problem, "it runs a new version");
+        problem_advise(problem, cure);
+        problem_advise(problem, remedy_advise_log(agent->settings));
+    } else {
+        problem_advise(problem,
+                       advice_offer(log, "see in its log whether it stalls or was restarted"));
+        problem_advise(problem, advice_say("if not, check its signer (key file or remote signer)"));
+    }
 }
 
 /* --- some blocks --- */
@@ -101,31 +100,27 @@ static bool is_bound_for_jail(const struct agent *agent, const struct missed *mi
 /* Advises undoing a version on trial if it misses blocks again and again. */
 static struct advice advise_on_missed_blocks(const struct agent *agent, const struct missed *missed)
 {
-    return agent->guard.trial.evidence.misses > 0 && missed->times > 1
-               ? advise_undo(agent)
-               : (struct advice){.text = ""};
+    return agent->guard.trial.evidence.misses > 0 && missed->times > 1 ? advise_undo(agent)
+                                                                       : ADVICE_NONE;
 }
 
 void concerns_check_missed_blocks(const struct agent *agent, struct concerns *all)
 {
     const struct missed missed = count_missed_blocks(agent, planned_find_last_block(agent));
     bool is_urgent = is_bound_for_jail(agent, &missed);
-    char jail[80] = "";
     if (!is_urgent && (missed.lately == 0 || missed.times <= 1 ||
                        (missed.count - missed.longest) * MISSED_SHARE < missed.blocks))
         return;
-    const struct advice why =
-        advise_on_missing_signatures(agent, false, advise_on_missed_blocks(agent, &missed));
+    struct problem problem = {
+        .code = PROBLEM_MISSES_BLOCKS, .stage = is_urgent, .tells_jail = is_urgent};
+    problem_explain(&problem, "it has missed %" PRIu32 " of the last %" PRIu32 " blocks",
+                    missed.count, missed.blocks);
+    status_explain_missing_signatures(agent, false, advise_on_missed_blocks(agent, &missed),
+                                      &problem);
     if (is_urgent)
-        snprintf(jail, sizeof jail, ", and the chain jails it after %" PRId64 " more",
-                 agent_misses_left(agent));
-    concern_set_remedy(agent,
-                       concern_add(all, MESSAGE_SIGNING,
-                                   is_urgent ? MESSAGE_CRITICAL : MESSAGE_WARNING,
-                                   is_urgent ? "!" : "", 0,
-                                   "it has missed %" PRIu32 " of the last %" PRIu32 " blocks%s: %s",
-                                   missed.count, missed.blocks, jail, why.text),
-                       why.remedy);
+        problem_warn(&problem, "the chain jails it after %" PRId64 " more",
+                     agent_misses_left(agent));
+    concern_add(agent, all, is_urgent ? MESSAGE_CRITICAL : MESSAGE_WARNING, problem);
 }
 
 /* --- jail --- */
@@ -141,12 +136,11 @@ static bool is_jail_near(const struct agent *agent)
 static int64_t measure_near_jail_ms(const struct agent *agent)
 {
     const struct jail_distance jail = status_find_jail_distance(agent);
-    const char *penalty = concern_find_recent(agent, MESSAGE_AWAY);
+    bool has_penalty = problem_get_row(concern_find_recent(agent, MESSAGE_AWAY))->is_penalty;
     if (agent->alarm.jail_answer == JAIL_NEAR_IN_WORK)
         return jail_clock_measure_left_ms(&agent->alarm.jail_clock);
     if (jail.limit_ms == 0 || !settings_watches_only(agent->settings) ||
-        (penalty && *penalty && !agent_is_ready(agent)) ||
-        guard_judge_chain(agent) == VERDICT_CHAIN_HALTED)
+        (has_penalty && !agent_is_ready(agent)) || guard_judge_chain(agent) == VERDICT_CHAIN_HALTED)
         return -1;
     /* The view lacks the missed blocks if the absent node is its only source. */
     bool is_stopped = ((agent_is_away(agent) && !status_node_answers(agent)) ||
@@ -164,21 +158,19 @@ static int64_t measure_near_jail_ms(const struct agent *agent)
 static struct advice advise_on_signer(const struct agent *agent)
 {
     if (guard_signs_elsewhere(agent))
-        return (struct advice){.text = "its key signs on a different host: check the node there"};
+        return advice_say("its key signs on a different host: check the node there");
     return advise_on_absence(agent);
 }
 
 static struct concern *report_near_jail(const struct agent *agent, int64_t jail_ms,
                                         struct concerns *all)
 {
-    const struct advice next = advise_on_signer(agent);
+    struct problem problem = {.code = PROBLEM_NEAR_JAIL, .tells_jail = true};
     char left[INPUT_DURATION_MAX];
-    return concern_set_remedy(
-        agent,
-        concern_add(all, MESSAGE_SIGNING, MESSAGE_CRITICAL, CONCERN_JAIL, 0,
-                    "it is close to jail: the chain jails it in %s unless it signs; %s",
-                    concern_format_duration(jail_ms, left), next.text),
-        next.remedy);
+    problem_explain(&problem, "the chain jails it in %s unless it signs",
+                    concern_format_duration(jail_ms, left));
+    problem_advise(&problem, advise_on_signer(agent));
+    return concern_add(agent, all, MESSAGE_CRITICAL, problem);
 }
 
 void concerns_check_jail_distance(const struct agent *agent, struct concerns *all)
@@ -201,32 +193,24 @@ static enum misses_answer get_answer(const struct agent *agent)
     return answer;
 }
 
-static struct concern *find_signing_case(struct concerns *all, const char *about)
-{
-    for (uint32_t i = 0; i < all->count; i++)
-        if (all->list[i].kind == MESSAGE_SIGNING && message_is_same_case(all->list[i].about, about))
-            return &all->list[i];
-    return NULL;
-}
-
 /* Reports that most blocks are missed, in place of any other concern of that case. */
 static struct concern *report_most_missed(const struct agent *agent, struct concerns *all)
 {
     const struct misses_tally *tally = &agent->alarm.misses.rule.tally;
-    const struct advice next = advise_on_signer(agent);
-    bool is_local = !guard_signs_elsewhere(agent) && !agent_is_in_maintenance(agent);
-    char count[80] = "it has missed most blocks lately, and too few new ones show an end";
+    struct problem problem = problem_make(PROBLEM_MISSES_MOST);
     if (misses_are_frequent(&agent->alarm.misses.rule))
-        snprintf(count, sizeof count, "it has missed %s%" PRIu32 " of the last %" PRIu32 " blocks",
-                 2 * tally->missed > tally->blocks ? "" : "most blocks lately; now ", tally->missed,
-                 tally->blocks);
-    concerns_make_room_for_case(all, MESSAGE_SIGNING, "");
-    return concern_set_remedy(
-        agent,
-        concern_add(all, MESSAGE_SIGNING, MESSAGE_CRITICAL, "", 0, "%s: %s%s", count,
-                    is_local ? "check whether its node stalls or restarts, and its signer; " : "",
-                    next.text),
-        next.remedy);
+        problem_explain(&problem, "it has missed %s%" PRIu32 " of the last %" PRIu32 " blocks",
+                        2 * tally->missed > tally->blocks ? "" : "most blocks lately; now ",
+                        tally->missed, tally->blocks);
+    else
+        problem_explain(&problem,
+                        "it has missed most blocks lately, and too few new ones show an end");
+    if (!guard_signs_elsewhere(agent) && !agent_is_in_maintenance(agent))
+        problem_advise(&problem,
+                       advice_say("check whether its node stalls or restarts, and its signer"));
+    problem_advise(&problem, advise_on_signer(agent));
+    concerns_make_room_for_case(all, problem.code, "");
+    return concern_add(agent, all, MESSAGE_CRITICAL, problem);
 }
 
 static bool is_signature_awaited(const struct concerns *all)
@@ -240,8 +224,8 @@ static bool is_signature_awaited(const struct concerns *all)
 void concerns_check_most_missed(const struct agent *agent, struct concerns *all)
 {
     enum misses_answer answer = get_answer(agent);
-    const struct concern *listed = find_signing_case(all, "");
-    bool says_more = listed && listed->level == MESSAGE_CRITICAL && *listed->about;
+    const struct concern *listed = concerns_find_case(all, PROBLEM_MISSES_MOST);
+    bool says_more = listed && listed->level == MESSAGE_CRITICAL && listed->problem.stage > 0;
     bool is_explained = concerns_find_outage(all) || is_signature_awaited(all);
     if (answer == MISSES_RECURRING ? !says_more : answer == MISSES_IN_A_ROW && !is_explained)
         (void)report_most_missed(agent, all);
@@ -263,17 +247,16 @@ static void add_page_for_outage(const struct agent *agent, const struct concern 
                                 struct concerns *all)
 {
     uint32_t kinds = CONCERN_OUTAGE_KINDS | (cause ? cause->same_outage_as : 0);
-    struct concern *concern = find_signing_case(all, "");
+    struct concern *concern = concerns_find_case(all, PROBLEM_MISSES_MOST);
     if (!concern || concern->level < MESSAGE_CRITICAL) {
-        const struct concern copy = cause ? *cause : (struct concern){.text = ""};
-        concern = report_most_missed(agent, all);
-        if (concern && cause) {
-            memcpy(concern->text, copy.text, sizeof concern->text);
-            concern->remedy = copy.remedy;
+        const struct problem first = cause ? cause->problem : problem_make(PROBLEM_NONE);
+        concern = report_most_missed(agent, all); /* which can move the cause */
+        if (first.code != PROBLEM_NONE) {
+            concern->problem = first;
+            concern->problem.stage = 0;
         }
     }
-    if (concern)
-        concern->same_outage_as |= kinds;
+    concern->same_outage_as |= kinds;
     end_delay(concern);
 }
 
@@ -282,22 +265,22 @@ void concerns_add_pages_for_misses(const struct agent *agent, struct concerns *a
     const struct agent_alarm *alarm = &agent->alarm;
     int64_t jail_ms = measure_near_jail_ms(agent), now_ms = zclock_mono();
     if (jail_ms >= 0 && (agent_is_ready(agent) || now_ms - alarm->started_ms >= READ_MS)) {
-        struct concern *listed = find_signing_case(all, CONCERN_JAIL);
+        struct concern *listed = concerns_find_case(all, PROBLEM_NEAR_JAIL);
         end_delay(listed ? listed : report_near_jail(agent, jail_ms, all));
     }
-    struct concern *warning = find_signing_case(all, "");
+    struct concern *warning = concerns_find_case(all, PROBLEM_MISSES_MOST);
     if (warning && warning->level == MESSAGE_WARNING && misses_are_sparse(&alarm->misses.rule))
-        warning->settle_ms = CONCERN_NEVER_SENT;
+        warning->settle_ms = PROBLEM_NEVER_SENT;
     all->is_relapse_likely = misses_are_frequent(&alarm->misses.rule) || is_jail_near(agent);
     enum misses_answer answer = get_answer(agent);
     struct concern *cause = concerns_find_outage(all);
-    if (cause && (cause->kind == MESSAGE_HALTED || cause->settle_ms == CONCERN_NEVER_SENT))
+    if (cause && (cause->kind == MESSAGE_HALTED || cause->settle_ms == PROBLEM_NEVER_SENT))
         cause = NULL;
     bool misses_most = answer != MISSES_FEW && alarm->misses.critical_ms != 0 &&
                        now_ms - alarm->misses.critical_ms >= MESSAGE_SETTLE_MS;
     /* An agent whose only source is down sees no blocks, and has only the last alarm. */
     bool is_unseen = alarm->answer == ALARM_RINGS && !alarm_watches_sentry(agent) && cause &&
-                     cause->listed_ms >= CONCERN_DOWN_SETTLE_MS;
+                     cause->listed_ms >= PROBLEM_DOWN_SETTLE_MS;
     if (!misses_most && !is_unseen)
         return;
     if (answer != MISSES_RECURRING)

@@ -9,10 +9,10 @@
 #include "node/driver/remedy.h"
 #include "node/status/concern.h"
 
-/* Explains where to look if the validator misses blocks, or signs none `at_all`. `cure` is what
- * might help, and can be empty if it signs some. */
-struct advice advise_on_missing_signatures(const struct agent *agent, bool at_all,
-                                           struct advice cure);
+/* Adds to the problem where to look if the validator misses blocks, or signs none `at_all`. `cure`
+ * is what might help, and can be empty if it signs some. */
+void status_explain_missing_signatures(const struct agent *agent, bool at_all, struct advice cure,
+                                       struct problem *problem);
 
 /* Adds to `all` that the validator misses blocks repeatedly or is bound for jail. A single outage
  * that is over is not reported, nor are the blocks that a turn has cost. */

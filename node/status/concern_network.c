@@ -16,8 +16,6 @@
 #include "node/upgrade/situation.h"
 
 #define ALONE_MS 60000
-#define CALLED_MAX 5
-#define DOWN_MAX 300
 
 /* --- no new blocks, on the chain or on this node --- */
 
@@ -56,55 +54,41 @@ static const char *get_validator_name(const struct agent *agent, uint32_t valida
     return record && *record->moniker ? record->moniker : text;
 }
 
-/* Writes whom to call, as in "; down: anna, 7A3F0122 and 12 more", or "" if no other validator
- * is down. */
-static const char *list_down_validators(const struct agent *agent, char text[DOWN_MAX])
+/* Names the other validators that are down, whose operators are the ones to call. */
+static void add_down_validators(const struct agent *agent, struct problem *problem)
 {
     const struct view *view = agent_view(agent);
     const struct height next = height_after(view_head(view), 1);
     char name[80];
-    size_t used = 0, count = 0;
-    text[0] = '\0';
-    for (uint32_t v = 0; v < view_count(view); v++) {
-        if (v == agent->core.self || !view_in_set(view, v, next) || view_live(view, v) ||
-            count++ >= CALLED_MAX)
-            continue;
-        used += (size_t)snprintf(text + used, DOWN_MAX - used, "%s%s", used ? ", " : "; down: ",
-                                 name_cut(get_validator_name(agent, v, name), 40).text);
-    }
-    if (count > CALLED_MAX)
-        snprintf(text + used, DOWN_MAX - used, " and %zu more", count - CALLED_MAX);
-    return text;
+    for (uint32_t v = 0; v < view_count(view); v++)
+        if (v != agent->core.self && view_in_set(view, v, next) && !view_live(view, v))
+            problem_add_name(problem, "down", get_validator_name(agent, v, name));
 }
 
-/* Reports that the whole chain has stopped, and whom to call. The last commits show only who was
+/* Explains that the whole chain has stopped, and whom to call. The last commits show only who was
  * down before, so the votes for the next block are preferred. */
-static void report_stopped_chain(const struct agent *agent, int64_t since_ms, struct concerns *all)
+static struct problem explain_stopped_chain(const struct agent *agent)
 {
-    char down[DOWN_MAX], sums[ROLLCALL_SUMMARY_MAX];
-    const struct advice state = situation_is_signing_state_ahead(agent)
-                                    ? situation_advise_on_signing_state(agent)
-                                    : (struct advice){.text = ""};
-    rollcall_summarize(rollcall_get(agent->rollcall), sums);
-    concern_add(all, MESSAGE_HALTED, MESSAGE_CRITICAL, "", since_ms,
-                "the chain has stopped for everyone, after block %" PRIu64 ": keep this node "
-                "running, and contact the other operators%s%s%s%s",
-                view_head(agent_view(agent)).n, *state.text ? "; " : "", state.text,
-                *sums ? "; " : list_down_validators(agent, down), sums);
+    struct problem problem = problem_make(PROBLEM_CHAIN_STOPPED);
+    problem_explain(&problem, "no block has come after block %" PRIu64,
+                    view_head(agent_view(agent)).n);
+    problem_advise(&problem, advice_say("keep this node running, and contact the other operators"));
+    if (situation_is_signing_state_ahead(agent))
+        problem_advise(&problem, situation_advise_on_signing_state(agent));
+    if (!rollcall_add_to_problem(rollcall_get(agent->rollcall), &problem))
+        add_down_validators(agent, &problem);
+    return problem;
 }
 
-/* Reports a node that seems to work on one block, as all nodes can at the end of an epoch. */
-static void report_busy_node(const struct agent *agent, int64_t since_ms, struct concerns *all)
+/* Explains a node that seems to work on one block, as all nodes can at the end of an epoch. */
+static struct problem explain_busy_node(const struct agent *agent)
 {
-    const struct advice log = remedy_advise_log(agent->settings);
-    concern_set_remedy(
-        agent,
-        concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "down", since_ms,
-                    "no new blocks after block %" PRIu64
-                    ", and its node seems to be executing one: "
-                    "wait, since a restart would begin that block again. No one is seen ahead; %s",
-                    view_head(agent_view(agent)).n, log.text),
-        log.remedy);
+    struct problem problem = problem_make(PROBLEM_NODE_BUSY);
+    problem_explain(&problem, "no one is seen ahead of block %" PRIu64,
+                    view_head(agent_view(agent)).n);
+    problem_advise(&problem, advice_say("wait, since a restart would begin that block again"));
+    problem_advise(&problem, remedy_advise_log(agent->settings));
+    return problem;
 }
 
 /* Returns the node's latest block. The agent might not have read so far. */
@@ -123,46 +107,52 @@ static struct advice advise_on_lone_node(const struct agent *agent)
     bool was_restarted = status_measure_start_ms(agent) < alarm_measure_evidence_ms(agent);
     if (!was_restarted || witness_count_peers(agent) != 0 || rpc_endpoint_count(agent->rpc) > 1)
         return advise_restart(agent);
-    return (struct advice){.text = "set chain.others and restart the agent, since the network "
-                                   "might have upgraded without this node"};
+    return advice_say("set chain.others and restart the agent, since the network "
+                      "might have upgraded without this node");
 }
 
-/* Reports that no blocks come, and whether this node or the whole chain has stopped, if that can
+static struct problem explain_node_left_behind(const struct agent *agent, uint64_t head,
+                                               uint64_t theirs)
+{
+    struct problem problem = problem_make(PROBLEM_NODE_LEFT_BEHIND);
+    problem_explain(&problem, "it is at block %" PRIu64 ", and the others are at %" PRIu64, head,
+                    theirs);
+    status_explain_peers(agent, &problem);
+    problem_advise(&problem, advise_undo_or_restart(agent));
+    problem_advise(&problem, advice_say("if that does not help, check its peers and its disk"));
+    problem_advise(&problem, remedy_advise_log(agent->settings));
+    return problem;
+}
+
+static struct problem explain_unclear_silence(const struct agent *agent, uint64_t head)
+{
+    struct problem problem = problem_make(PROBLEM_NO_BLOCKS);
+    problem_explain(&problem, "none has come after block %" PRIu64 "%s", head,
+                    has_witnesses(agent) ? "" : ", and no other node answers");
+    problem_explain(&problem,
+                    "the agent cannot tell whether this node is stuck or the chain has halted");
+    status_explain_peers(agent, &problem);
+    problem_advise(&problem, advice_add_condition("check this host's network, and its node; ",
+                                                  advise_on_lone_node(agent)));
+    problem_advise(&problem, advice_say("if that does not help, the chain has stopped: keep this "
+                                        "node running, and contact the other operators"));
+    problem_advise(&problem,
+                   advice_say("other people's nodes in chain.others would show which it is"));
+    (void)rollcall_add_to_problem(rollcall_get(agent->rollcall), &problem);
+    return problem;
+}
+
+/* Explains that no blocks come, and whether this node or the whole chain has stopped, if that can
  * be told. */
-static void report_no_blocks(const struct agent *agent, int64_t since_ms, struct concerns *all)
+static struct problem explain_no_blocks(const struct agent *agent)
 {
     uint64_t head = find_node_height(agent), theirs = find_height_ahead(agent, head);
-    const struct advice log = remedy_advise_log(agent->settings),
-                        mend = advise_undo_or_restart(agent), restart = advise_on_lone_node(agent);
-    char peers[STATUS_PEERS_MAX], sums[ROLLCALL_SUMMARY_MAX] = "";
-    status_describe_peers(agent, peers);
-    rollcall_summarize(rollcall_get(agent->rollcall), sums);
     if (theirs > 0)
-        concern_set_remedy(agent,
-                           concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "down", since_ms,
-                                       "only this node has stopped, at block %" PRIu64
-                                       ", and the others are at "
-                                       "%" PRIu64 "%s: %s; if that does "
-                                       "not help, check its peers and its disk; %s",
-                                       head, theirs, peers, mend.text, log.text),
-                           shell_has_command(&mend.remedy) ? mend.remedy : log.remedy);
-    else if (guard_is_node_executing(agent))
-        report_busy_node(agent, since_ms, all);
-    else if (guard_is_halt_proven(agent))
-        report_stopped_chain(agent, since_ms, all);
-    else
-        concern_set_remedy(
-            agent,
-            concern_add(
-                all, MESSAGE_NODE, MESSAGE_CRITICAL, "down", since_ms,
-                "no new blocks after block %" PRIu64
-                "%s: the agent cannot tell whether this node is stuck or the chain has halted%s; "
-                "check this host's network, and its node: %s; if that does not help, the chain "
-                "has stopped: keep this node running, and contact the other operators. Other "
-                "people's nodes in chain.others would show which it is%s%s",
-                head, has_witnesses(agent) ? "" : ", and no other node answers", peers,
-                restart.text, *sums ? "; by the votes that it has seen, " : "", sums),
-            restart.remedy);
+        return explain_node_left_behind(agent, head, theirs);
+    if (guard_is_node_executing(agent))
+        return explain_busy_node(agent);
+    return guard_is_halt_proven(agent) ? explain_stopped_chain(agent)
+                                       : explain_unclear_silence(agent, head);
 }
 
 /* Returns for how long no block has come, if that is too long, or else 0. On a chain that can idle
@@ -213,7 +203,8 @@ static void check_block_production(const struct agent *agent, struct concerns *a
     if (silent_ms > 0 && tells && !is_reading_behind && !awaits_witnesses(agent) &&
         !is_node_returning(agent) &&
         (!concern_has_node_error(all) || status_is_hash_disputed(agent)))
-        report_no_blocks(agent, agent_now().ms - silent_ms, all);
+        concern_add(agent, all, MESSAGE_CRITICAL, explain_no_blocks(agent))->since_ms =
+            agent_now().ms - silent_ms;
 }
 
 /* --- too few validators --- */
@@ -230,12 +221,13 @@ static void report_overdue_validator(const struct agent *agent, const struct dra
         if (v == agent->core.self || !one->paused_after_join ||
             one->pause.n != draw->overdue_since.n)
             continue;
-        const struct instant since = status_get_validator(agent, v).pause_ms;
-        concern_add(
-            all, MESSAGE_NETWORK, MESSAGE_INFO, "overdue", since.ms,
-            "%s is overdue from its turn%s: its operator has to fix that, and turns continue",
-            name_shorten(get_validator_name(agent, v, name)).text,
-            draw->overdue > 1 ? ", and others are too" : "");
+        struct problem problem = problem_make_because(
+            PROBLEM_OTHER_OVERDUE, "its operator has to fix that, and turns continue");
+        problem_add_name(&problem, "overdue", get_validator_name(agent, v, name));
+        for (uint32_t more = 1; more < draw->overdue; more++)
+            problem_add_name(&problem, "overdue", NULL);
+        concern_add(agent, all, MESSAGE_INFO, problem)->since_ms =
+            status_get_validator(agent, v).pause_ms.ms;
         return;
     }
 }
@@ -248,27 +240,33 @@ static void check_validator_count(const struct agent *agent, const struct draw *
 {
     const struct view *view = agent_view(agent);
     int64_t live = observer_count_live(view);
-    char down[DOWN_MAX];
-    if (draw->reference_count < agent->charter.min_validators)
-        concern_add(all, MESSAGE_NETWORK, MESSAGE_WARNING, "low", 0,
-                    "the network has %u validators and needs %" PRIu64 " (min_validators), "
-                    "KIP_54's low-validator state: none can pause until others join",
-                    draw->reference_count, agent->charter.min_validators);
-    else if (live < draw->floor && !concern_has_error(all, MESSAGE_HALTED))
-        /* which is what it came to */
-        concern_add(all, MESSAGE_NETWORK, MESSAGE_CRITICAL, "floor", 0,
-                    "only %" PRId64 " of %" PRId64 " %s live, and %" PRId64 " must be: keep this "
-                    "node running; no turn starts%s",
-                    live, observer_count_members(view),
-                    view_by_power(view) ? "voting power is" : "validators are", draw->floor,
-                    list_down_validators(agent, down));
-    else if (agent->core.memory.frozen)
-        concern_set_remedy(agent,
-                           concern_add(all, MESSAGE_FROZEN, MESSAGE_WARNING, "", 0, "%s",
-                                       coord_reason_sentence(REASON_FROZEN)),
-                           SHELL_LINE("stagger", "unfreeze"));
-    else if (draw->overdue > 0)
+    struct problem problem = problem_make(PROBLEM_NONE);
+    if (draw->reference_count < agent->charter.min_validators) {
+        problem.code = PROBLEM_FEW_VALIDATORS;
+        problem_explain(&problem,
+                        "the network has %u validators and needs %" PRIu64 " (min_validators), "
+                        "KIP_54's low-validator state: none can pause until others join",
+                        draw->reference_count, agent->charter.min_validators);
+        concern_add(agent, all, MESSAGE_WARNING, problem);
+    } else if (live < draw->floor && !concern_has_error(all, MESSAGE_HALTED)) {
+        problem.code = PROBLEM_BELOW_FLOOR; /* unless a halt is what it came to */
+        problem_explain(&problem,
+                        "only %" PRId64 " of %" PRId64 " %s live, and %" PRId64
+                        " must be; no turn starts",
+                        live, observer_count_members(view),
+                        view_by_power(view) ? "voting power is" : "validators are", draw->floor);
+        problem_advise(&problem, advice_say("keep this node running"));
+        add_down_validators(agent, &problem);
+        concern_add(agent, all, MESSAGE_CRITICAL, problem);
+    } else if (agent->core.memory.frozen) {
+        problem.code = PROBLEM_TURNS_FROZEN;
+        problem_explain(&problem, "too many validators are overdue from their turns");
+        problem_advise(&problem, advice_offer(SHELL_LINE("stagger", "unfreeze"),
+                                              "help them return, or continue without them"));
+        concern_add(agent, all, MESSAGE_WARNING, problem);
+    } else if (draw->overdue > 0) {
         report_overdue_validator(agent, draw, all);
+    }
 }
 
 /* --- gossip --- */
@@ -284,23 +282,29 @@ static void check_gossip(const struct agent *agent, struct concerns *all)
         if (gossip_record(agent->gossip, m, &record) && record.charter != agent->charter.id &&
             count++ == 0)
             theirs = record.charter;
-    if (count > 0)
-        concern_add(all, MESSAGE_CARE, MESSAGE_WARNING, "charter", 0,
-                    "charter %08" PRIx32 " of %u other validators is not this agent's, which is "
-                    "%08" PRIx32 ": they ignore each other's joins; agree on "
-                    "the settings in [charter]",
-                    theirs, count, agent->charter.id);
+    if (count > 0) {
+        struct problem problem = problem_make(PROBLEM_CHARTERS_DIFFER);
+        problem_explain(&problem,
+                        "charter %08" PRIx32
+                        " of %u other validators is not this agent's, which is "
+                        "%08" PRIx32 ": they ignore each other's joins",
+                        theirs, count, agent->charter.id);
+        problem_advise(&problem, advice_say("agree on the settings in [charter]"));
+        concern_add(agent, all, MESSAGE_WARNING, problem);
+    }
     if (stats.bound == 0 && (stats.silent_ms <= ALONE_MS || concern_has_node_error(all))) {
-        concern_keep_open(agent, all, MESSAGE_CARE, "charter");
-        concern_keep_open(agent, all, MESSAGE_CARE, "gossip");
+        concern_keep_open(agent, all, PROBLEM_CHARTERS_DIFFER, "");
+        concern_keep_open(agent, all, PROBLEM_GOSSIP_ALONE, "");
     }
     if (stats.bound == 0 && stats.silent_ms > ALONE_MS && status_node_answers(agent) &&
         !concern_has_node_error(all) &&
-        settings_list(agent->settings, SETTING_GOSSIP_SEEDS, seeds) > 0)
-        concern_add(
-            all, MESSAGE_CARE, MESSAGE_WARNING, "gossip", 0,
-            "no other agent has answered for a while: check keys and addresses in gossip.seeds, "
-            "and whether gossip.listen can be reached; turns still work, from the chain alone");
+        settings_list(agent->settings, SETTING_GOSSIP_SEEDS, seeds) > 0) {
+        struct problem problem =
+            problem_make_because(PROBLEM_GOSSIP_ALONE, "turns still work, from the chain alone");
+        problem_advise(&problem, advice_say("check keys and addresses in gossip.seeds, and whether "
+                                            "gossip.listen can be reached"));
+        concern_add(agent, all, MESSAGE_WARNING, problem);
+    }
 }
 
 /* --- the entry point --- */

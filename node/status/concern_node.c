@@ -32,44 +32,45 @@
 static void report_wrong_key(const struct agent *agent, const struct feed_own *own,
                              struct concerns *all)
 {
-    static const char never[] =
-        "nothing new is started until then. Never copy a node's "
-        "priv_validator_key.json: two nodes that sign with it lose their stake";
-    const char *url = rpc_endpoint_url(agent->rpc, 0);
+    bool is_open = settings_watches_only(agent->settings);
+    struct problem problem = problem_make(is_open ? PROBLEM_KEY_CHANGED : PROBLEM_OTHER_VALIDATOR);
     char theirs[2 * ADDRESS_SIZE + 1], ours[2 * ADDRESS_SIZE + 1];
     hex_encode_upper(own->address, ADDRESS_SIZE, theirs);
     hex_encode_upper(agent->self.validator, ADDRESS_SIZE, ours);
-    if (settings_watches_only(agent->settings))
-        concern_set_remedy(
-            agent,
-            concern_add(
-                all, MESSAGE_NODE, MESSAGE_ERROR, "key", 0,
-                "its node signs with a different key from the one that agent.dir remembers: %s "
-                "with %s, and not %s; if the validator has a new key, run `stagger forget`; "
-                "otherwise set chain.node to its own node; %s",
-                url, theirs, ours, never),
-            SHELL_LINE("stagger", "forget"));
-    else
-        concern_add(
-            all, MESSAGE_NODE, MESSAGE_ERROR, "key", 0,
-            "its node signs for a different validator: %s for %s, and the account's is %s; set "
-            "chain.node to this validator's own node, or [account] to that node's account; %s",
-            url, theirs, ours, never);
+    problem_explain(&problem, "%s signs for %s, and %s %s", rpc_endpoint_url(agent->rpc, 0), theirs,
+                    is_open ? "not for" : "the account's is", ours);
+    if (is_open)
+        problem_advise(&problem,
+                       advice_offer(SHELL_LINE("stagger", "forget"),
+                                    "if the validator has a new key, start from scratch"));
+    problem_advise(&problem,
+                   is_open ? advice_say("otherwise set chain.node to its own node")
+                           : advice_say("set chain.node to this validator's own node, or [account] "
+                                        "to that node's account"));
+    problem_advise(&problem,
+                   advice_say("never copy a node's priv_validator_key.json: two nodes that "
+                              "sign with it lose their stake"));
+    problem_warn(&problem, "nothing new is started until then");
+    concern_add(agent, all, MESSAGE_ERROR, problem);
 }
 
 /* Reports that the validator's node has a key that the chain does not know. There is no remedy to
  * type: `stagger forget` would hide a lost key. */
 static void report_unknown_key(const struct agent *agent, struct concerns *all)
 {
-    concern_add(
-        all, MESSAGE_NODE, MESSAGE_CRITICAL, "key", 0,
-        "its node signs with a different key, for no validator: a node whose "
-        "priv_validator_key.json is missing invents one. Check that file and chain.node, "
-        "and `stagger reboot` once the key is back, if no other node signs with it; %sif "
-        "this node is no longer the validator, set chain.validator = no and restart the agent",
-        settings_watches_only(agent->settings)
-            ? "if the validator has a new key, run `stagger forget`; "
-            : "");
+    struct problem problem = problem_make_because(
+        PROBLEM_UNKNOWN_KEY, "a node whose priv_validator_key.json is missing invents one");
+    problem_advise(&problem,
+                   advice_mention(SHELL_LINE("stagger", "reboot"),
+                                  "check that file and chain.node; once the key is back, "
+                                  "and if no other node signs with it, restart the node"));
+    if (settings_watches_only(agent->settings))
+        problem_advise(&problem,
+                       advice_mention(SHELL_LINE("stagger", "forget"),
+                                      "if the validator has a new key, start from scratch"));
+    problem_advise(&problem, advice_say("if this node is no longer the validator, set "
+                                        "chain.validator = no and restart the agent"));
+    concern_add(agent, all, MESSAGE_CRITICAL, problem);
 }
 
 /* Reports that the others have continued after upgrade `name` without this node, if upgrade.mode is
@@ -79,25 +80,22 @@ static void report_missed_upgrade(const struct agent *agent, const char *name, b
                                   struct concerns *all)
 {
     bool by_hand = settings_choice(agent->settings, SETTING_UPGRADE_MODE) == UPGRADE_OFF;
-    const struct advice install =
-        remedy_advise(by_hand ? SHELL_LINE("stagger", "reboot", "--to", name)
-                              : SHELL_LINE("stagger", "upgrade", "go"),
-                      " installs it, once its binary is in place");
+    struct problem problem = problem_make_about(PROBLEM_MISSED_UPGRADE, name);
+    problem_advise(&problem, advice_offer(by_hand ? SHELL_LINE("stagger", "reboot", "--to", name)
+                                                  : SHELL_LINE("stagger", "upgrade", "go"),
+                                          "once its binary is in place, install it"));
     if (by_hand || down)
-        concern_set_remedy(
-            agent,
-            concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "down", 0,
-                        "its node has halted for upgrade %s, and the others have continued: %s",
-                        name_shorten(name).text, install.text),
-            install.remedy);
+        concern_add(agent, all, MESSAGE_CRITICAL, problem);
 }
 
-static void report_missed_fork(struct concerns *all)
+static void report_missed_fork(const struct agent *agent, struct concerns *all)
 {
-    concern_add(
-        all, MESSAGE_NODE, MESSAGE_CRITICAL, "down", 0,
-        "the network has forked without this node: stop the agent and the node, and set up "
-        "a new node with the others' binary and genesis, their chain.id, and a new agent.dir");
+    struct problem problem = problem_make(PROBLEM_MISSED_FORK);
+    problem_advise(&problem,
+                   advice_say("stop the agent and the node, and set up a new node with the "
+                              "others' binary and genesis, their chain.id, and a new "
+                              "agent.dir"));
+    concern_add(agent, all, MESSAGE_CRITICAL, problem);
 }
 
 /* Returns the chain id of a node that has left the chain which the agent knows and expects, without
@@ -127,14 +125,20 @@ static bool has_others_elsewhere(const struct agent *agent, const char *id)
 static void report_new_chain(const struct agent *agent, const char *id, struct concerns *all)
 {
     bool has_setting = settings_text(agent->settings, SETTING_CHAIN_ID) != NULL;
-    concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "down", 0,
-                "its node is on chain %s, and this agent's chain was %s so far: if that is wrong, "
-                "correct chain.node; if the network has forked, %s%s%s%srestart the agent, and "
-                "then run `stagger forget`",
-                id, agent->self.chain_id, has_setting ? "set chain.id = " : "",
-                has_setting ? id : "", has_setting ? ", " : "",
-                has_others_elsewhere(agent, id) ? "list only nodes of that chain in chain.others, "
-                                                : "");
+    struct problem problem = problem_make(PROBLEM_OTHER_CHAIN);
+    problem_explain(&problem, "its node is on chain %s, and this agent's chain was %s so far", id,
+                    agent->self.chain_id);
+    problem_advise(&problem, advice_say("if that is wrong, correct chain.node"));
+    problem_advise(
+        &problem,
+        advice_mention(
+            SHELL_LINE("stagger", "forget"),
+            "if the network has forked, %s%s%s%srestart the agent, and then start from "
+            "scratch",
+            has_setting ? "set chain.id = " : "", has_setting ? id : "", has_setting ? ", " : "",
+            has_others_elsewhere(agent, id) ? "list only nodes of that chain in chain.others, "
+                                            : ""));
+    concern_add(agent, all, MESSAGE_CRITICAL, problem);
 }
 
 /* Reports that the node is at block `own` and does not catch up with `head`. It is critical if
@@ -142,22 +146,23 @@ static void report_new_chain(const struct agent *agent, const char *id, struct c
 static void report_node_lag(const struct agent *agent, uint64_t own, uint64_t head, bool silent,
                             struct concerns *all)
 {
-    const struct advice log = remedy_advise_log(agent->settings);
     bool hangs = silent || (agent_is_follower(agent) && guard_is_node_stalled(agent));
-    const char *state = hangs ? "hangs at" : "shows";
-    const struct advice mend = hangs ? advise_undo_or_restart(agent) : (struct advice){.text = ""};
-    bool has_no_peers = hangs && witness_count_peers(agent) == 0;
-    char peers[STATUS_PEERS_MAX];
-    struct concern *concern = concern_add(
-        all, MESSAGE_NODE, hangs ? MESSAGE_CRITICAL : MESSAGE_WARNING, "down", 0,
-        "its node %s block %" PRIu64 ", %" PRIu64 " behind the others, and is not catching "
-        "up%s: %s%s%scheck its peers and its disk; %s",
-        silent ? "hangs and signs nothing, at" : state, own, head - own,
-        status_describe_peers(agent, peers),
-        has_no_peers ? "check that its sentries or other peers run; if they do, " : "", mend.text,
-        hangs ? "; if that does not help, " : "", log.text);
-    concern_set_remedy(agent, concern, mend.remedy);
-    concern_set_remedy(agent, concern, log.remedy);
+    struct problem problem = problem_make(hangs ? PROBLEM_NODE_STUCK : PROBLEM_NODE_LAGS);
+    problem_explain(
+        &problem, "it %s block %" PRIu64 ", %" PRIu64 " behind the others, and is not catching up",
+        silent ? "signs nothing, and is at" : "shows", own, head - own);
+    status_explain_peers(agent, &problem);
+    if (hangs)
+        problem_advise(&problem,
+                       advice_add_condition(witness_count_peers(agent) == 0
+                                                ? "check that its sentries or other peers run; if "
+                                                  "they do, "
+                                                : "",
+                                            advise_undo_or_restart(agent)));
+    problem_advise(&problem, advice_say("%scheck its peers and its disk",
+                                        hangs ? "if that does not help, " : ""));
+    problem_advise(&problem, remedy_advise_log(agent->settings));
+    concern_add(agent, all, hangs ? MESSAGE_CRITICAL : MESSAGE_WARNING, problem);
 }
 
 /* Reports a node that has stopped at its halt-height, has missed an upgrade, or is behind and not
@@ -183,16 +188,24 @@ static void check_node_lag(const struct agent *agent, const struct feed_own *own
     char halted[FAULT_MAX];
     if (agent->node.halted &&
         halt_settings_have_stopped_node(agent->settings, own->latest.n, halted, sizeof halted)) {
-        const struct advice release = advise_next_version(agent);
-        concern_set_remedy(agent,
-                           concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "down", 0, "%s%s%s",
-                                       halted, *release.text ? "; " : "", release.text),
-                           release.remedy);
+        struct problem problem = problem_make_because(PROBLEM_NODE_HALTED, halted);
+        problem_advise(&problem, advise_next_version(agent));
+        concern_add(agent, all, MESSAGE_CRITICAL, problem);
     } else if (lags && *missed) {
         report_missed_upgrade(agent, missed, false, all);
     } else if (lags && !planned_explains_absence(agent)) {
         report_node_lag(agent, own->latest.n, head, silent, all);
     }
+}
+
+static void report_fork(const struct agent *agent, const struct feed_own *own, struct concerns *all)
+{
+    struct problem problem = problem_make(PROBLEM_NODE_ON_FORK);
+    problem_explain(&problem,
+                    "%s has a different block %" PRIu64 " from the verified chain of the others",
+                    rpc_endpoint_url(agent->rpc, 0), own->latest.n);
+    problem_advise(&problem, advice_say("restore the node from a snapshot"));
+    concern_add(agent, all, MESSAGE_CRITICAL, problem);
 }
 
 /* Checks that a node that answers has the right key, is not on a fork, and does not lag. */
@@ -207,11 +220,7 @@ static void check_node_blocks(const struct agent *agent, struct concerns *all)
     else if (is_other_key)
         report_unknown_key(agent, all);
     if (own->conflict)
-        concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "fork", 0,
-                    "its node is on a fork, or its data is damaged: %s has a different block "
-                    "%" PRIu64 " from the verified chain of the others; restore the node from a "
-                    "snapshot",
-                    rpc_endpoint_url(agent->rpc, 0), own->latest.n);
+        report_fork(agent, own, all);
     else if (!agent->follow.halted && !concern_has_node_error(all))
         check_node_lag(agent, own, all);
 }
@@ -229,20 +238,22 @@ static int64_t get_down_since_ms(const struct agent *agent)
  * that cannot lead to a second signature. */
 static void report_lowered_signing_state(const struct agent *agent, struct concerns *all)
 {
-    const struct guard_signing *signing = &agent->guard.signing;
     bool has_halted = agent->guard.answer == START_NOT_BELOW_HALT;
-    concern_set_remedy(
-        agent,
-        concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "down", get_down_since_ms(agent),
-                    "its node is not started, since its signing state is lower than before and it "
-                    "could sign a height twice: `stagger signing-state restore` puts back the "
-                    "highest that the agent has seen, of height %" PRIu64
-                    "%s; `stagger signing-state reset` keeps the present file, "
-                    "if the network has restarted or all validators have agreed to reset it",
-                    signing->copy.point.height,
-                    has_halted ? ", at which the chain halted"
-                               : " (if you have saved a later one, put that in its place instead)"),
-        SHELL_LINE("stagger", "signing-state", "restore"));
+    struct problem problem = problem_make(PROBLEM_SIGNING_STATE_LOWER);
+    problem_explain(
+        &problem,
+        "it could sign a height twice; the highest that the agent has seen is of height "
+        "%" PRIu64 "%s",
+        agent->guard.signing.copy.point.height, has_halted ? ", at which the chain halted" : "");
+    problem_advise(&problem, advice_offer(SHELL_LINE("stagger", "signing-state", "restore"),
+                                          "put the highest back"));
+    if (!has_halted)
+        problem_advise(&problem,
+                       advice_say("if you have saved a later one, put that in its place instead"));
+    problem_advise(&problem, advice_mention(SHELL_LINE("stagger", "signing-state", "reset"),
+                                            "if the network has restarted or all validators have "
+                                            "agreed to reset it, keep the present file"));
+    concern_add(agent, all, MESSAGE_CRITICAL, problem)->since_ms = get_down_since_ms(agent);
 }
 
 /* Writes the path of the node's data. Returns false if its home is not known. */
@@ -283,15 +294,17 @@ static bool has_room_again(const struct agent *agent)
 
 /* Advises making room, and the restart without which a node that has caught the error stays
  * stuck. */
-static struct advice advise_on_full_disk(const struct agent *agent)
+static void advise_on_full_disk(const struct agent *agent, struct problem *problem)
 {
     char folder[PLACE_MAX];
     bool is_known = find_data_folder(agent, folder);
     if (is_known)
         (void)find_full_folder(agent, folder);
-    return remedy_advise(is_known ? SHELL_LINE("df", "-h", folder) : SHELL_LINE("df", "-h"),
-                         " shows where to make room; after that the node needs a restart, "
-                         "unless it gets one anyway");
+    problem_advise(problem,
+                   advice_offer(is_known ? SHELL_LINE("df", "-h", folder) : SHELL_LINE("df", "-h"),
+                                "see where to make room"));
+    problem_advise(problem,
+                   advice_say("after that the node needs a restart, unless it gets one anyway"));
 }
 
 static bool has_backups(const struct settings *settings)
@@ -307,24 +320,25 @@ static bool has_backups(const struct settings *settings)
 
 /* Advises on the kind of failure that the node's log shows: free disk space, roll back, restart, or
  * restore its data. */
-static struct advice advise_on_failure(const struct agent *agent, enum failure_kind kind)
+static void advise_on_failure(const struct agent *agent, enum failure_kind kind,
+                              struct problem *problem)
 {
-    const struct advice undo = advise_undo(agent), late = advise_after_missed_height(agent);
-    if (kind == FAILURE_WRONG_HASH && *late.text)
-        return late;
+    const struct advice undo = advise_undo(agent);
+    if (kind == FAILURE_WRONG_HASH && advise_after_missed_height(agent, problem))
+        return;
     if (kind == FAILURE_DISK_FULL)
-        return advise_on_full_disk(agent);
-    if (*undo.text)
-        return undo;
-    if (kind != FAILURE_WRONG_HASH)
-        return advise_restart(agent);
-    struct advice advice = {
-        .text = "no restart mends that: it needs the right binary, and its data from a snapshot"};
-    if (place_home(agent->settings) && has_backups(agent->settings))
-        advice = remedy_advise(SHELL_LINE("stagger", "backup", "list"),
-                               " shows data from before; no restart mends it, "
-                               "only the right binary on such data or on a snapshot");
-    return advice;
+        advise_on_full_disk(agent, problem);
+    else if (advice_exists(&undo))
+        problem_advise(problem, undo);
+    else if (kind != FAILURE_WRONG_HASH)
+        problem_advise(problem, advise_restart(agent));
+    else if (place_home(agent->settings) && has_backups(agent->settings))
+        problem_advise(problem, advice_offer(SHELL_LINE("stagger", "backup", "list"),
+                                             "no restart mends it, only the right binary on a "
+                                             "snapshot or on data from before, which this lists"));
+    else
+        problem_advise(problem, advice_say("no restart mends that: it needs the right binary, and "
+                                           "its data from a snapshot"));
 }
 
 bool status_is_hash_disputed(const struct agent *agent)
@@ -341,34 +355,31 @@ bool status_is_hash_disputed(const struct agent *agent)
 /* Reports the failure that the node's log shows, with its remedy. */
 static void report_logged_failure(const struct agent *agent, struct concerns *all)
 {
-    static const char *const meanings[] = {
-        [FAILURE_CONSENSUS] = "its node has stopped taking blocks",
-        [FAILURE_NEEDS_UPGRADE] = "",
-        [FAILURE_WRONG_HASH] = "its node's state differs from the chain's",
-        [FAILURE_DISK_FULL] = "its node's disk is full"};
+    static const enum problem_code codes[] = {[FAILURE_CONSENSUS] = PROBLEM_CONSENSUS_FAILURE,
+                                              [FAILURE_NEEDS_UPGRADE] = PROBLEM_CONSENSUS_FAILURE,
+                                              [FAILURE_WRONG_HASH] = PROBLEM_WRONG_HASH,
+                                              [FAILURE_DISK_FULL] = PROBLEM_NODE_DISK_FULL};
     const struct guard_cause *known = &agent->guard.cause;
     const struct failure_line *cause =
         known->line.kind != FAILURE_NONE ? &known->line : &known->rejection;
-    const char *meaning = meanings[cause->kind];
-    const struct advice log = remedy_advise_log(agent->settings);
-    struct advice advice;
+    struct problem problem = problem_make(codes[cause->kind]);
     if (cause->kind == FAILURE_DISK_FULL && has_room_again(agent)) {
-        meaning = "its node's disk was full, and has room again";
-        advice = advise_restart(agent);
+        problem.code = PROBLEM_NODE_DISK_WAS_FULL;
+        problem_advise(&problem, advise_restart(agent));
     } else if (status_is_hash_disputed(agent)) {
-        meaning = "the chain has stopped, and its node rejects a proposed block";
-        advice = (struct advice){
-            .text = "the agent cannot tell whether this node or the proposer is wrong: keep this "
-                    "node running and its data as they are, and compare versions and app hashes "
-                    "with the other operators"};
+        problem.code = PROBLEM_HASH_DISPUTED;
+        problem_explain(&problem,
+                        "the agent cannot tell whether this node or the proposer is wrong");
+        problem_advise(&problem, advice_say("keep this node running and its data as they are, and "
+                                            "compare versions and app hashes with the other "
+                                            "operators"));
     } else {
-        advice = advise_on_failure(agent, cause->kind);
+        advise_on_failure(agent, cause->kind, &problem);
     }
-    struct concern *concern =
-        concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "down", get_down_since_ms(agent),
-                    "%s: \"%s\"; %s", meaning, cause->text, advice.text);
-    concern_set_remedy(agent, concern, advice.remedy);
-    concern_set_remedy(agent, concern, log.remedy);
+    problem_quote(&problem, QUOTE_NODE, cause->text);
+    if (problem_get_remedy(&problem).count == 0)
+        problem_advise(&problem, remedy_advise_log(agent->settings));
+    concern_add(agent, all, MESSAGE_CRITICAL, problem)->since_ms = get_down_since_ms(agent);
 }
 
 /* Returns whether the node's log shows a failure to report. A planned halt also logs one, which
@@ -399,13 +410,12 @@ static void report_missing_signer(const struct agent *agent, struct concerns *al
     if (reason_is_signer_connection(line))
         repair = "it connects again and again, and signs nothing; check the signer, and that "
                  "enough of its cosigners run";
-    concern_set_remedy(
-        agent,
-        concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "down", get_down_since_ms(agent),
-                    "its node has no connection to its remote signer: %s; %s%s. The node has "
-                    "logged \"%s\". No restart and no other version helps without the signer",
-                    repair, stays_down ? "then " : "", next.text, line),
-        next.remedy);
+    struct problem problem = problem_make(PROBLEM_SIGNER_AWAY);
+    problem_quote(&problem, QUOTE_NODE, line);
+    problem_advise(&problem, advice_say("%s", repair));
+    problem_advise(&problem, advice_add_condition(stays_down ? "then " : "", next));
+    problem_warn(&problem, "no restart and no other version helps without the signer");
+    concern_add(agent, all, MESSAGE_CRITICAL, problem)->since_ms = get_down_since_ms(agent);
 }
 
 /* Returns why the agent's chain cannot be followed, or "". */
@@ -416,11 +426,12 @@ static const char *find_obstacle(const struct agent *agent)
 }
 
 /* Returns the command that helps with the agent's trouble. */
-static struct shell_line choose_trouble_remedy(const struct agent *agent)
+static struct advice advise_on_agent_trouble(const struct agent *agent)
 {
     if (agent_is_in_maintenance(agent))
-        return SHELL_LINE("stagger", "unpause");
-    return *find_obstacle(agent) ? SHELL_LINE("stagger", "check") : SHELL_LINE("stagger", "forget");
+        return advise_on_absence(agent);
+    return (struct advice){.command = *find_obstacle(agent) ? SHELL_LINE("stagger", "check")
+                                                            : SHELL_LINE("stagger", "forget")};
 }
 
 /* Returns the problem that keeps the agent from working, or "". While it reads blocks, one counts
@@ -440,37 +451,46 @@ static const char *find_agent_trouble(const struct agent *agent)
         return find_obstacle(agent);
     if (agent->follow.stage != AGENT_READING)
         return log->progresses ? "" : log->waiting_for;
-    return agent_measure_trouble_ms(agent) > CONCERN_DOWN_SETTLE_MS ? log->trouble : "";
+    return agent_measure_trouble_ms(agent) > PROBLEM_DOWN_SETTLE_MS ? log->trouble : "";
 }
 
-/* Returns the words that say what the agent's trouble means, or "" if it says that itself. That of
- * a request begins with an address, which is no headline. */
-static const char *introduce_agent_trouble(const struct agent *agent)
+/* Reports this trouble of the agent. It is critical while a turn has the node away. */
+static void report_agent_trouble(const struct agent *agent, const char *trouble,
+                                 struct concerns *all)
 {
-    if (*find_obstacle(agent) || !agent->self.known)
-        return "";
-    if (!status_node_answers(agent))
-        return "its node does not answer: ";
-    return agent->follow.stage == AGENT_READING ? "its agent cannot read the blocks: " : "";
+    bool is_away = agent->turn.started && !coord_between_turns(agent->core.memory.state);
+    bool is_of_request = !*find_obstacle(agent) && agent->self.known;
+    struct problem problem = problem_make_because(PROBLEM_AGENT_BLOCKED, trouble);
+    if (is_of_request && !status_node_answers(agent))
+        problem.code = PROBLEM_AGENT_LACKS_NODE;
+    else if (is_of_request && agent->follow.stage == AGENT_READING)
+        problem.code = PROBLEM_AGENT_LACKS_BLOCKS;
+    problem_advise(&problem, advise_on_agent_trouble(agent));
+    concern_add(agent, all, is_away ? MESSAGE_CRITICAL : MESSAGE_ERROR, problem);
+}
+
+static void report_silent_rpc(const struct agent *agent, struct concerns *all)
+{
+    struct problem problem = problem_make(PROBLEM_RPC_SILENT);
+    problem_quote(&problem, QUOTE_SOURCE, feed_own(agent->feed)->why);
+    problem_advise(&problem, advice_say("check chain.node, and the node's RPC"));
+    problem_warn(&problem, "the agent starts no turns until it answers");
+    concern_add(agent, all, MESSAGE_WARNING, problem);
 }
 
 /* Reports a journal that cannot be written, or a full disk below agent.dir. */
 static void check_agent_disk(const struct agent *agent, struct concerns *all)
 {
     const char *store = agent->journal ? journal_trouble(agent->journal) : NULL;
-    const struct advice room = remedy_advise(SHELL_LINE("df", "-h", agent_dir(agent)), "");
-    if (store)
-        concern_set_remedy(
-            agent, concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "journal", 0, "%s", store),
-            room.remedy);
-    else if (backup_is_full(agent_dir(agent)))
-        concern_set_remedy(
-            agent,
-            concern_add(all, MESSAGE_NODE, MESSAGE_ERROR, "journal", 0,
-                        "the disk with the agent's files is full: make room: %s; until "
-                        "then no turn can start, and a node on the same disk crashes",
-                        room.text),
-            room.remedy);
+    if (!store && !backup_is_full(agent_dir(agent)))
+        return;
+    struct problem problem = store ? problem_make_because(PROBLEM_JOURNAL_BROKEN, store)
+                                   : problem_make(PROBLEM_AGENT_DISK_FULL);
+    problem_advise(&problem, advice_offer(SHELL_LINE("df", "-h", agent_dir(agent)),
+                                          store ? "see whether its disk is full" : "make room"));
+    if (!store)
+        problem_warn(&problem, "until then no turn can start, and a node on the same disk crashes");
+    concern_add(agent, all, store ? MESSAGE_CRITICAL : MESSAGE_ERROR, problem);
 }
 
 /* Returns whether the node's start is all that there is to say. A further start does not renew
@@ -487,26 +507,22 @@ static bool is_start_ordinary(const struct agent *agent)
 static void report_starting_node(const struct agent *agent, struct concerns *all)
 {
     bool is_missed = agent->alarm.is_silent && agent->alarm.answer != ALARM_STARTING;
-    struct concern *concern =
-        concern_add(all, MESSAGE_NODE, is_missed ? MESSAGE_WARNING : MESSAGE_INFO, "down", 0, "%s",
-                    advise_on_starting_node(agent).text);
-    if (concern)
-        concern->settle_ms = CONCERN_NEVER_SENT;
+    concern_add(agent, all, is_missed ? MESSAGE_WARNING : MESSAGE_INFO, status_explain_start(agent))
+        ->settle_ms = PROBLEM_NEVER_SENT;
 }
 
 void concerns_check_node(const struct agent *agent, struct concerns *all)
 {
     bool ours = !agent->instance.suspended && !agent->follow.halted;
-    bool is_away = agent->turn.started && !coord_between_turns(agent->core.memory.state);
     const char *waits = find_agent_trouble(agent), *new_chain = ours ? find_new_chain(agent) : NULL;
-    struct advice advice;
+    struct problem problem;
     concern_mark_known(all, MESSAGE_NODE, health_judge_node(agent).is_proven);
     check_agent_disk(agent, all);
-    bool down = ours && status_explain_node_down(agent, false, &advice);
+    bool down = ours && status_explain_node_down(agent, false, &problem);
     if (guard_signs_elsewhere(agent))
         concerns_report_key_elsewhere(agent, all);
     else if (halt_has_network_left(agent))
-        report_missed_fork(all);
+        report_missed_fork(agent, all);
     else if (new_chain)
         report_new_chain(agent, new_chain, all);
     else if (guard_awaits_signing_choice(agent))
@@ -520,24 +536,11 @@ void concerns_check_node(const struct agent *agent, struct concerns *all)
     else if (is_start_ordinary(agent))
         report_starting_node(agent, all);
     else if (down)
-        concern_set_remedy(agent,
-                           concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "down",
-                                       get_down_since_ms(agent), "%s", advice.text),
-                           advice.remedy);
+        concern_add(agent, all, MESSAGE_CRITICAL, problem)->since_ms = get_down_since_ms(agent);
     else if (ours && status_signs_without_rpc(agent))
-        concern_add(all, MESSAGE_NODE, MESSAGE_WARNING, "rpc", 0,
-                    "its node signs, but does not answer the agent, which starts no turns until it "
-                    "does: check chain.node, and the node's RPC: %.250s",
-                    feed_own(agent->feed)->why);
+        report_silent_rpc(agent, all);
     else if (ours && *waits && !status_is_outside_at_start(agent))
-        concern_set_remedy(agent,
-                           concern_add(all, MESSAGE_NODE,
-                                       is_away ? MESSAGE_CRITICAL : MESSAGE_ERROR, "agent", 0,
-                                       "%s%s", introduce_agent_trouble(agent), waits),
-                           choose_trouble_remedy(agent));
+        report_agent_trouble(agent, waits, all);
     if (agent->turn.started && agent->feed && agent->follow.ready)
         check_node_blocks(agent, all);
-    for (uint32_t i = 0; i < all->count; i++)
-        if (all->list[i].kind == MESSAGE_NODE && all->list[i].settle_ms == 0)
-            all->list[i].settle_ms = CONCERN_DOWN_SETTLE_MS;
 }

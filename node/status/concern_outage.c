@@ -21,32 +21,30 @@
  * then. */
 static void report_node_in_repair(const struct agent *agent, struct concerns *all)
 {
-    const struct advice next = advise_on_absence(agent);
-    struct concern *concern = concern_raise(
-        all, concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "down", 0,
-                         "its node was not working when the work on it began: %s", next.text));
-    if (concern_set_remedy(agent, concern, next.remedy))
-        concern->settle_ms = CONCERN_DOWN_SETTLE_MS;
+    struct problem problem = problem_make(PROBLEM_NODE_IN_REPAIR);
+    problem_advise(&problem, advise_on_absence(agent));
+    (void)concern_raise(all, concern_add(agent, all, MESSAGE_CRITICAL, problem));
 }
 
 /* Reports a node that keeps dying. It might return too quickly for any other concern. */
 static void check_repeated_exits(const struct agent *agent, struct concerns *all)
 {
     const int64_t *exits_ms = agent->alarm.exits.at_ms, first_ms = exits_ms[ALARM_EXITS_KEPT - 1];
-    const char *why = agent->guard.cause.last_exit;
     char span[INPUT_DURATION_MAX];
     if (first_ms == 0 || zclock_mono() - first_ms >= EXITS_MS)
         return;
-    const struct advice log = remedy_advise_log(agent->settings);
     bool is_fresh = zclock_mono() - exits_ms[0] < FRESH_EXIT_MS;
-    struct concern *concern = concern_add(
-        all, MESSAGE_NODE, is_fresh ? MESSAGE_ERROR : MESSAGE_WARNING, "exits", 0,
-        "its node goes down again and again: %d times within %s%s%.250s; check whether the host "
-        "runs out of memory, or something stops the node; %s",
-        ALARM_EXITS_KEPT, concern_format_duration(exits_ms[0] - first_ms, span), *why ? "; " : "",
-        why, log.text);
-    if (concern_set_remedy(agent, concern, log.remedy) && !is_fresh)
-        concern->settle_ms = CONCERN_NEVER_SENT; /* it is what remains of an outage */
+    struct problem problem = problem_make(PROBLEM_NODE_EXITS);
+    problem_explain(&problem, "%d times within %s", ALARM_EXITS_KEPT,
+                    concern_format_duration(exits_ms[0] - first_ms, span));
+    problem_quote(&problem, QUOTE_DRIVER, agent->guard.cause.last_exit);
+    problem_advise(&problem, advice_say("check whether the host runs out of memory, or something "
+                                        "stops the node"));
+    problem_advise(&problem, remedy_advise_log(agent->settings));
+    struct concern *concern =
+        concern_add(agent, all, is_fresh ? MESSAGE_ERROR : MESSAGE_WARNING, problem);
+    if (!is_fresh)
+        concern->settle_ms = PROBLEM_NEVER_SENT; /* it is what remains of an outage */
 }
 
 /* Returns whether the node is on its way back: it starts, loads its data or catches up. */
@@ -106,16 +104,8 @@ void concerns_check_outage(const struct agent *agent, struct concerns *all)
 /* Returns whether the concern, at whichever level, is one of the ways in which an outage shows. */
 static bool is_symptom(const struct concern *concern)
 {
-    if (concern->kind == MESSAGE_HALTED)
-        return false;
-    if (concern->kind == MESSAGE_FAILED) /* a turn that has failed is news of its own */
-        return concern->is_outage;
-    /* So is a node with a different validator's key, since that validator might sign twice. */
-    if (concern->kind == MESSAGE_NODE && strcmp(concern->about, "key") == 0)
-        return concern->is_outage;
-    return concern_is_outage(concern->kind, concern->about, MESSAGE_CRITICAL) ||
-           (concern->kind == MESSAGE_NODE &&
-            (strcmp(concern->about, "rpc") == 0 || strcmp(concern->about, "exits") == 0));
+    return concern_get_case(concern)->is_symptom ||
+           (concern->is_outage && concern->kind != MESSAGE_HALTED);
 }
 
 /* Returns a bit for each kind whose alert of an outage stands for this concern. The approach of
@@ -123,26 +113,25 @@ static bool is_symptom(const struct concern *concern)
 static uint32_t find_kinds_of_same_outage(const struct concern *concern, bool is_repair,
                                           bool is_mending)
 {
-    bool is_signing = concern->kind == MESSAGE_SIGNING;
-    if (is_signing && strcmp(concern->about, CONCERN_JAIL) == 0)
+    if (concern->case_of == PROBLEM_NEAR_JAIL)
         return 0;
     if ((concern->is_outage && (is_repair || is_mending || concern->is_earlier)) ||
         (concern->kind == MESSAGE_FAILED && is_repair))
         return CONCERN_OUTAGE_KINDS | 1u << MESSAGE_HALTED;
-    if (is_signing && strcmp(concern->about, "spare") == 0)
+    if (concern->case_of == PROBLEM_SPARE_SILENT)
         return 1u << MESSAGE_SIGNING;
     return is_symptom(concern) ? CONCERN_OUTAGE_KINDS : 0;
 }
 
-void concerns_repeat_for_kind(struct concerns *all, struct concern original, enum message_kind kind,
-                              const char *about)
+void concerns_repeat_for_kind(struct concerns *all, struct concern original,
+                              enum problem_code other, const char *subject)
 {
-    concerns_make_room_for_case(all, kind, about);
+    concerns_make_room_for_case(all, other, subject);
     struct concern *copy = &all->list[all->count++];
     *copy = original;
-    copy->kind = kind;
+    concern_set_case(copy, other, subject);
+    copy->problem.stage = 1;
     copy->repeated_kinds = 1u << original.kind;
-    text_fit(copy->about, sizeof copy->about, "%s", about);
 }
 
 /* Returns whether the node has ceased to answer so lately that this can be a single crash. */
@@ -160,23 +149,23 @@ void concerns_join_outage(const struct agent *agent, struct concerns *all)
     bool is_mending = first && is_node_mending(agent), rings = alarm_pages(&agent->alarm);
     for (uint32_t i = 0; i < all->count; i++) {
         struct concern *concern = &all->list[i];
-        concern->is_outage = concern_is_outage(concern->kind, concern->about, concern->level);
+        concern->is_outage = concern_is_outage(concern->case_of, concern->level);
         concern->same_outage_as = find_kinds_of_same_outage(concern, work->is_repair, is_mending);
-        if (concern->kind == MESSAGE_NODE && is_symptom(concern))
-            concern->relapse_ms = CONCERN_DOWN_SETTLE_MS;
+        if (is_symptom(concern))
+            concern->relapse_ms = concern_get_case(concern)->relapse_ms;
         if (concern->kind == MESSAGE_NODE && concern->is_outage && !rings &&
             might_be_short_crash(agent))
             concern->settle_ms = CRASH_MS;
-        if (concern->is_outage && is_mending && !rings && concern->whose == CONCERN_VALIDATOR)
+        if (concern->is_outage && is_mending && !rings &&
+            concern_get_row(concern)->whose == PROBLEM_OF_VALIDATOR)
             concern->settle_ms = WORK_START_MS;
         if (concern->kind == MESSAGE_AWAY && concern->listed_ms > age_ms && age_ms < ASK_WHY_MS)
-            concern->settle_ms = CONCERN_NEVER_SENT;
+            concern->settle_ms = PROBLEM_NEVER_SENT;
     }
     if (!first || !(work->is_repair || is_mending))
         return;
     all->known &= ~(1u << MESSAGE_NODE); /* its alert stands for the whole outage */
-    size_t used = strlen(first->text);
-    if (work->is_repair && (work->task != WORK_NONE || owner_is_restarting(&agent->owner) ||
-                            status_is_node_starting(agent)))
-        text_fit(first->text + used, sizeof first->text - used, "; a repair is in progress");
+    first->problem.is_in_repair =
+        work->is_repair && (work->task != WORK_NONE || owner_is_restarting(&agent->owner) ||
+                            status_is_node_starting(agent));
 }

@@ -29,21 +29,15 @@ static bool is_only_own_concern(const struct prospect *prospect, enum message_le
     return level < MESSAGE_CRITICAL;
 }
 
-/* The key has no validator's name, so a change of names sends nothing. It gets longer, and is sent
- * again, when the warning becomes a page, the stop one for good, or this validator is needed. */
+/* Its case has no validator's name, so a change of names sends nothing. It is sent again when the
+ * warning becomes a page, the stop one for good, or this validator is needed. */
 static void report_outlook(const struct agent *agent, const struct prospect *prospect,
                            enum message_level level, struct concerns *all)
 {
-    char about[MESSAGE_ABOUT_MAX], text[PROSPECT_TEXT_MAX];
-    snprintf(about, sizeof about, "%.100s%s%s", prospect->name,
-             level == MESSAGE_CRITICAL ? "!!" : "",
-             prospect->outlook.is_fatal || prospect->is_needed_back ? "!" : "");
-    prospect_describe(prospect, "; `stagger upgrade status` shows which operators to call", text);
-    struct concern *concern = concern_add(all, MESSAGE_FEW_READY, level, about, 0, "%s", text);
-    if (!concern)
-        return;
-    concern_set_remedy(agent, concern, prospect_advise(prospect));
-    concern_set_remedy(agent, concern, SHELL_LINE("stagger", "upgrade", "status"));
+    struct problem problem = prospect_make_problem(prospect);
+    problem.stage = (level == MESSAGE_CRITICAL ? 2u : 0u) +
+                    (prospect->outlook.is_fatal || prospect->is_needed_back ? 1u : 0u);
+    struct concern *concern = concern_add(agent, all, level, problem);
     if (prospect->has_time)
         concern->due_ms = agent_now().ms + prospect->timing.left_ms;
     if (prospect->outlook.answer == OUTLOOK_NOT_KNOWN)
@@ -55,35 +49,27 @@ static void report_outlook(const struct agent *agent, const struct prospect *pro
 static void check_passed_proposal(const struct agent *agent, const struct upgrade_report *upgrade,
                                   struct concerns *all)
 {
-    const char *name = upgrade->name;
-    if (upgrade->is_proposed && upgrade->asks)
-        concern_set_remedy(agent,
-                           concern_add(all, MESSAGE_UNREADY, MESSAGE_WARNING, name, 0,
-                                       "upgrade %s has passed its vote, and needs your "
-                                       "confirmation: `stagger upgrade go`",
-                                       name_shorten(name).text),
-                           SHELL_LINE("stagger", "upgrade", "go"));
+    if (!upgrade->is_proposed || !upgrade->asks)
+        return;
+    struct problem problem = problem_make_about(PROBLEM_UPGRADE_UNCONFIRMED, upgrade->name);
+    problem_explain(&problem, "it has passed its vote");
+    problem_advise(&problem, advice_offer(SHELL_LINE("stagger", "upgrade", "go"), "confirm it"));
+    concern_add(agent, all, MESSAGE_WARNING, problem);
 }
 
 /* Warns if this host has no fallback. Where the same failure keeps it from being ready, that
  * concern says it all. */
-static void check_fallback(const struct upgrade_report *upgrade, struct concerns *all)
+static void check_fallback(const struct agent *agent, const struct upgrade_report *upgrade,
+                           struct concerns *all)
 {
     const struct rehearsal rehearsal = report_get_rehearsal(upgrade);
-    char about[MESSAGE_ABOUT_MAX];
     if (rehearsal_get_fallback(&rehearsal)->state != REHEARSAL_FAILED ||
         rehearsal_find_blocker(&rehearsal) == REHEARSAL_EXPORT)
         return;
-    snprintf(about, sizeof about, "fallback of %.100s", upgrade->name);
-    struct concern *concern =
-        concern_add(all, MESSAGE_CARE, MESSAGE_WARNING, about, 0,
-                    "upgrade %s has no fallback if it fails: %s; a fixed build of the running "
-                    "version provides one",
-                    name_shorten(upgrade->name).text, rehearsal_qualify_fallback(&rehearsal).text);
-    if (concern) {
-        concern->whose = CONCERN_UPGRADE;
-        concern->once = true;
-    }
+    struct problem problem = problem_make_about(PROBLEM_NO_FALLBACK, upgrade->name);
+    problem_explain(&problem, "%s", rehearsal_qualify_fallback(&rehearsal).text);
+    problem_advise(&problem, advice_say("a fixed build of the running version provides one"));
+    concern_add(agent, all, MESSAGE_WARNING, problem);
 }
 
 /* Returns whether nothing shows yet that enough are ready. The answer vanishes when the chain has
@@ -116,32 +102,26 @@ void concerns_check_outlook(const struct agent *agent, const struct upgrade_repo
     concern_mark_known(all, MESSAGE_FEW_READY,
                        agent_is_ready(agent) && !prospect_is_overtaken(agent));
     if (is_own_readiness_open(upgrade))
-        concern_keep_open(agent, all, MESSAGE_UNREADY, upgrade->name);
+        concern_keep_open(agent, all, PROBLEM_UPGRADE_UNREADY, upgrade->name);
     check_passed_proposal(agent, upgrade, all);
-    check_fallback(upgrade, all);
+    check_fallback(agent, upgrade, all);
     if (prospect.name && (alert != OUTLOOK_QUIET || prospect.is_needed_back) &&
         !is_only_own_concern(&prospect, level, all))
         report_outlook(agent, &prospect, level, all);
     else if (is_outlook_open(agent, upgrade, &prospect))
-        concern_keep_open(agent, all, MESSAGE_FEW_READY,
+        concern_keep_open(agent, all, PROBLEM_NETWORK_NOT_KNOWN,
                           prospect.name ? prospect.name : upgrade->name);
     prospect_free(&prospect);
 }
 
 void concerns_check_loss(const struct agent *agent, struct concerns *all)
 {
-    char about[MESSAGE_ABOUT_MAX];
     if (!agent->upgrade || !loss_is_halt_ahead(agent) || loss_find_at_stake(agent) == 0 ||
         loss_awaits_export(agent))
         return;
     json_t *loss = loss_describe_coming(agent);
-    snprintf(about, sizeof about, "loss in %.100s", in_text(loss, "name"));
-    struct concern *concern =
-        concern_add(all, MESSAGE_CARE, MESSAGE_WARNING, about, 0, "upgrade %s can lose state: %s",
-                    name_shorten(in_text(loss, "name")).text, in_text(loss, "text"));
-    if (concern) {
-        concern->whose = CONCERN_UPGRADE;
-        concern->once = true;
-    }
+    struct problem problem = problem_make_about(PROBLEM_LOSS_AHEAD, in_text(loss, "name"));
+    problem_explain(&problem, "%s", in_text(loss, "text"));
+    concern_add(agent, all, MESSAGE_WARNING, problem);
     json_decref(loss);
 }

@@ -5,9 +5,6 @@
 #include "node/status/concern.h"
 #include "node/upgrade/report.h"
 
-/* An `about` key with this end is more urgent than any that comes before the halt. */
-#define CONCERN_AFTER_OUTLOOK "!!!!"
-
 /* Adds to `all` that the network will not, or might not, get through the halt. Call it after the
  * check of this node's own readiness. `until_height_ms` counts only for a plan with a height. */
 void concerns_check_outlook(const struct agent *agent, const struct upgrade_report *upgrade,

@@ -13,27 +13,27 @@
 
 /* A proposal needs nothing of the operator yet, so it is a note, and is notified once. Its info has
  * a stranger's links, which stay out of messages. */
-static void report_proposal(const char *kind, uint64_t number, const char *text,
-                            struct concerns *all)
+static void report_proposal(const struct agent *agent, enum problem_code code, uint64_t number,
+                            const char *text, struct concerns *all)
 {
-    char about[MESSAGE_ABOUT_MAX];
-    snprintf(about, sizeof about, "%s %" PRIu64, kind, number);
-    struct concern *concern = concern_add(all, MESSAGE_PROPOSAL, MESSAGE_INFO, about, 0,
-                                          "%s; `stagger chain plan` shows it", text);
-    if (concern)
-        concern->once = true;
+    char subject[24];
+    struct problem problem =
+        problem_make_about(code, text_fit(subject, sizeof subject, "%" PRIu64, number));
+    problem_explain(&problem, "%s", text);
+    problem_advise(&problem, advice_mention(SHELL_LINE("stagger", "chain", "plan"), "see it"));
+    concern_add(agent, all, MESSAGE_INFO, problem);
 }
 
 static void check_handwritten_plan(const struct agent *agent, struct concerns *all)
 {
     struct cosmovisor tree;
     struct fault fault;
-    if (cosmovisor_find(&tree, agent->settings, NULL) &&
-        !upgrade_info_check_readable(&tree, &fault))
-        (void)concern_add(all, MESSAGE_CARE, MESSAGE_WARNING, "upgrade-info", 0,
-                          "a plan that was written by hand will not be installed: %s; correct or "
-                          "remove that file",
-                          fault.text);
+    if (!cosmovisor_find(&tree, agent->settings, NULL) ||
+        upgrade_info_check_readable(&tree, &fault))
+        return;
+    struct problem problem = problem_make_because(PROBLEM_PLAN_UNREADABLE, fault.text);
+    problem_advise(&problem, advice_say("correct or remove that file"));
+    concern_add(agent, all, MESSAGE_WARNING, problem);
 }
 
 /* From the block after the approval, the SDK refuses to run a binary that knows the upgrade. */
@@ -41,24 +41,19 @@ static void check_early_version(const struct agent *agent, struct concerns *all)
 {
     const char *name = target_find_vote_on_running_version(agent);
     const char *previous = agent->owner.life.way_back.previous;
-    char about[MESSAGE_ABOUT_MAX], line[SHELL_TEXT_MAX];
     if (!name)
         return;
     if (!*previous && agent->runtime) /* the patch is still on trial */
         previous = runtime_previous(agent->runtime);
     const struct shell_line back =
         SHELL_LINE("stagger", "reboot", "--to", *previous ? previous : "VERSION");
-    bool can_install = runtime_driver(agent->settings)->starts;
-    snprintf(about, sizeof about, "early %.100s", name);
-    struct concern *concern = concern_add(
-        all, MESSAGE_CARE, MESSAGE_WARNING, about, 0,
-        "its node already runs the version of upgrade %s, which is being voted on: a binary that "
-        "knows an upgrade stops as soon as that is approved, so return to the previous version "
-        "before then%s%s%s",
-        name_shorten(name).text, can_install ? ": `" : "",
-        can_install ? shell_write_line(&back, line) : "", can_install ? "`" : "");
-    if (concern_set_remedy(agent, concern, back))
-        concern->whose = CONCERN_UPGRADE;
+    struct problem problem = problem_make_about(PROBLEM_VERSION_TOO_EARLY, name);
+    problem_explain(&problem, "a binary that knows an upgrade stops as soon as that is approved");
+    problem_advise(
+        &problem,
+        advice_offer(runtime_driver(agent->settings)->starts ? back : (struct shell_line){0},
+                     "return to the previous version before then"));
+    concern_add(agent, all, MESSAGE_WARNING, problem);
 }
 
 void concerns_check_proposals(const struct agent *agent, struct concerns *all)
@@ -73,9 +68,9 @@ void concerns_check_proposals(const struct agent *agent, struct concerns *all)
     concern_mark_known(all, MESSAGE_PROPOSAL, !*proposals->trouble || proposals->height > 0);
     char text[PROPOSALS_TEXT_MAX];
     if (proposals_describe_signal(proposals, text))
-        report_proposal("version", proposals->signal.version, text, all);
+        report_proposal(agent, PROBLEM_VERSION_SIGNALLED, proposals->signal.version, text, all);
     for (uint32_t i = proposals->count; i-- > 0 && listed < LISTED_MAX; listed++)
         if (!proposals_is_vote_over(&proposals->list[i]))
-            report_proposal("proposal", proposals->list[i].id,
+            report_proposal(agent, PROBLEM_UPGRADE_PROPOSED, proposals->list[i].id,
                             proposals_describe(facts, &proposals->list[i], text), all);
 }

@@ -10,41 +10,29 @@
 
 #define RETURN_MS 60000 /* a validator that can sign again does so in that time */
 
-bool concern_is_outage(enum message_kind kind, const char *about, enum message_level level)
+bool concern_is_outage(enum problem_code case_of, enum message_level level)
 {
-    static const struct {
-        enum message_kind kind;
-        const char *about;
-    } cases[] = {{MESSAGE_NODE, "down"}, {MESSAGE_NODE, "turn"},         {MESSAGE_NODE, "key"},
-                 {MESSAGE_NODE, "fork"}, {MESSAGE_NODE, "agent"},        {MESSAGE_AWAY, ""},
-                 {MESSAGE_SIGNING, ""},  {MESSAGE_SIGNING, "spare"},     {MESSAGE_FAILED, ""},
-                 {MESSAGE_HALTED, ""},   {MESSAGE_SIGNING, CONCERN_JAIL}};
-    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
-        if (cases[i].kind == kind && message_is_same_case(cases[i].about, about))
-            return level == MESSAGE_CRITICAL;
-    return false;
+    return problem_get_row(case_of)->is_outage && level == MESSAGE_CRITICAL;
 }
 
-const char *concern_find_recent(const struct agent *agent, enum message_kind kind)
+enum problem_code concern_find_recent(const struct agent *agent, enum message_kind kind)
 {
     const struct concern_memory *memory = agent->concerns;
     for (uint32_t i = 0; memory && i < memory->count; i++) {
         const struct known_concern *known = &memory->now[i];
-        if (known->kind == kind && strcmp(known->about, "exits") != 0 &&
-            strcmp(known->about, CONCERN_UNPROVEN) != 0 &&
+        if (known->kind == kind && known->case_of != PROBLEM_NODE_EXITS &&
+            known->case_of != PROBLEM_NOT_CHECKED_YET &&
             (known->returns_ms == 0 || agent_now().ms - known->returns_ms < RETURN_MS))
-            return known->about;
+            return known->case_of;
     }
-    return NULL;
+    return PROBLEM_NONE;
 }
 
-void concern_keep_open(const struct agent *agent, struct concerns *all, enum message_kind kind,
-                       const char *about)
+void concern_keep_open(const struct agent *agent, struct concerns *all, enum problem_code code,
+                       const char *subject)
 {
-    const struct concern_memory *memory = agent->concerns;
-    for (uint32_t i = 0; memory && i < memory->count; i++)
-        if (memory->now[i].kind == kind && message_is_same_case(memory->now[i].about, about))
-            all->known &= ~(1u << kind);
+    if (concerns_find_remembered(agent, code, subject))
+        all->known &= ~(1u << problem_get_row(code)->kind);
 }
 
 /* A node that is cut off from the chain votes for its own next block too, and misses all. */
@@ -70,7 +58,7 @@ static const struct known_concern *find_listed_outage(const struct concern_memor
 {
     for (uint32_t i = 0; memory && i < memory->count; i++) {
         const struct known_concern *known = &memory->now[i];
-        if (known->is_listed && concern_is_outage(known->kind, known->about, known->level))
+        if (known->is_listed && concern_is_outage(known->case_of, known->level))
             return known;
     }
     return NULL;

@@ -6,12 +6,10 @@
 
 #include "node/status/concern.h"
 
-#define CONCERN_UNPROVEN "unproven" /* what the warning of a new agent is about */
-
-/* Says that this case cannot be judged now. If it is remembered, no concern of its kind counts as
+/* Says that the case of this problem cannot be judged now. If it is remembered, no concern of its kind counts as
  * over. Call it after concern_mark_known(). */
-void concern_keep_open(const struct agent *agent, struct concerns *all, enum message_kind kind,
-                       const char *about);
+void concern_keep_open(const struct agent *agent, struct concerns *all, enum problem_code code,
+                       const char *subject);
 
 /* Returns whether the chain has halted, and the node answers and has voted for the missing block.
  * No signature can show then that an outage is over, but this does. */

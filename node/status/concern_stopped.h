@@ -6,8 +6,6 @@
 #include "node/guard/stopped.h"
 #include "node/notify/message.h"
 
-#define CONCERN_RUNS "runs" /* what the concern about a node that should be down is about */
-
 /* Adds to `all` a node that runs although the agent holds it down, a tool that has its databases,
  * an old unit that is active or retrying, and a boot bar that does not work. */
 void concerns_check_stopped(const struct agent *agent, struct concerns *all);
@@ -17,10 +15,10 @@ void concerns_check_stopped(const struct agent *agent, struct concerns *all);
 const char *status_deny_stop(const struct agent *agent);
 
 /* Explains what runs the node, and how to stop it. It needs a sentence from status_deny_stop(). */
-struct advice status_explain_running_node(const struct agent *agent);
+struct problem status_explain_running_node(const struct agent *agent);
 
-/* Explains that the node's old unit is active or retrying. The text is "" if none is. */
-struct advice status_explain_old_unit(const struct agent *agent);
+/* Explains that the node's old unit is active or retrying. Its code is PROBLEM_NONE if none is. */
+struct problem status_explain_old_unit(const struct agent *agent);
 
 /* Advises how to make the node's unit heed the boot bar. */
 struct advice status_advise_on_boot_bar(const struct agent *agent);

@@ -23,50 +23,43 @@
 #define FEW_READY_MS 21600000 /* before an upgrade: time enough to reach people */
 #define SOON_MS 3600000       /* whatever is missing then cannot wait for the morning */
 
-/* Returns the text after the first ": ", or all of it if there is none. */
-static const char *skip_to_after_colon(const char *text)
-{
-    const char *colon = strstr(text, ": ");
-    return colon ? colon + 2 : text;
-}
-
 /* --- the vote --- */
 
-/* Adds a warning about a missing vote: `text`, followed by the proposal's title, description and
- * memo. Returns it, or NULL if the list is full. */
-static struct concern *add_vote_concern(struct concerns *all, const char *about,
-                                        const struct query_plan *plan, const char *text)
+/* Adds a warning about a missing vote, which quotes the proposal's title, description and memo. */
+static void add_vote_concern(const struct agent *agent, struct problem problem,
+                             const struct query_plan *plan, struct concerns *all)
 {
     const char *title = strcmp(plan->title, plan->name) == 0 ? "" : plan->title;
-    return concern_add(all, MESSAGE_VOTE, MESSAGE_WARNING, about, 0, "%s%s%.130s%s%.250s%s%.250s",
-                       text, *title ? "; title: " : "", title,
-                       *plan->description ? "; description: " : "", plan->description,
-                       *plan->memo ? "; memo: " : "", plan->memo);
+    char words[PROBLEM_QUOTE_MAX];
+    text_fit(words, sizeof words, "%.100s%s%.220s%s%.160s", title,
+             *title && *plan->description ? " / " : "", plan->description,
+             (*title || *plan->description) && *plan->memo ? " / " : "", plan->memo);
+    problem_quote(&problem, QUOTE_PROPOSAL, words);
+    concern_add(agent, all, MESSAGE_WARNING, problem);
 }
 
 /* Reports a proposal for an upgrade, or for its cancellation, that lacks this validator's vote. */
 static void check_upgrade_votes(const struct agent *agent, struct concerns *all)
 {
-    const struct chain_facts *facts = agent_facts(agent);
     const struct chain_ballot *cancel;
-    struct advice vote;
-    char text[FAULT_MAX], about[MESSAGE_ABOUT_MAX];
+    struct problem problem;
+    char number[24];
     if (!agent->chain || !agent->turn.started)
         return;
-    concern_mark_known(all, MESSAGE_VOTE, facts->plan_at.known);
+    concern_mark_known(all, MESSAGE_VOTE, agent_facts(agent)->plan_at.known);
     if (agent_is_follower(agent))
         return;
-    if (advise_vote(agent, &vote)) {
-        const struct query_plan *plan = &chain_unvoted(agent->chain, agent->self.account)->plan;
-        concern_set_remedy(agent, add_vote_concern(all, plan->name, plan, vote.text), vote.remedy);
+    if (status_explain_vote(agent, &problem)) {
+        add_vote_concern(agent, problem, &chain_unvoted(agent->chain, agent->self.account)->plan,
+                         all);
     } else if ((cancel = chain_undecided(agent->chain, agent->self.account))) {
-        snprintf(about, sizeof about, "proposal %" PRIu64, cancel->plan.proposal);
-        snprintf(text, sizeof text,
-                 "%s would cancel the upgrade %s, and this validator has not voted on it: "
-                 "`stagger tx vote --proposal %" PRIu64 " --option yes`, or no",
-                 about, name_shorten(cancel->plan.name).text, cancel->plan.proposal);
-        concern_set_remedy(agent, add_vote_concern(all, about, &cancel->plan, text),
-                           advice_build_vote_command(&cancel->plan));
+        text_fit(number, sizeof number, "%" PRIu64, cancel->plan.proposal);
+        problem = problem_make_about(PROBLEM_CANCEL_VOTE_MISSING, number);
+        problem_explain(&problem, "it would cancel the upgrade %s",
+                        name_shorten(cancel->plan.name).text);
+        problem_advise(&problem,
+                       advice_offer(advice_build_vote_command(&cancel->plan), "vote yes, or no"));
+        add_vote_concern(agent, problem, &cancel->plan, all);
     }
 }
 
@@ -144,26 +137,19 @@ json_t *concerns_summarize_upgrade(const struct agent *agent)
     return summary;
 }
 
-/* Returns the upgrade's own text about what is missing. */
-static const char *get_needs_text(const struct upgrade_report *plan)
-{
-    const char *needs = plan->needs;
-    return *needs ? needs : skip_to_after_colon(plan->text);
-}
-
-/* Returns the command that provides the upgrade's binary or confirms the upgrade. It is empty if
+/* Returns the step that provides the upgrade's binary or confirms the upgrade. It is empty if
  * something else is missing, such as disk space or rights. */
-static struct shell_line find_plan_remedy(const struct agent *agent,
-                                          const struct upgrade_report *plan)
+static struct advice advise_on_plan(const struct agent *agent, const struct upgrade_report *plan)
 {
-    const struct runtime_driver *driver = runtime_driver(agent->settings);
+    const struct advice confirm =
+        advice_offer(SHELL_LINE("stagger", "upgrade", "go"), "confirm it%s",
+                     agent_is_in_maintenance(agent) ? " for the node in maintenance" : "");
     bool is_untried = plan->binary == READY_UNTRIED;
     if (is_untried && plan->asks)
-        return SHELL_LINE("stagger", "upgrade", "go");
-    if ((is_untried || plan->lacks_binary) && driver->starts)
-        return versions_advise(agent, plan->name);
-    return plan->asks && !is_something_missing(plan) ? SHELL_LINE("stagger", "upgrade", "go")
-                                                     : (struct shell_line){.count = 0};
+        return confirm;
+    if ((is_untried || plan->lacks_binary) && runtime_driver(agent->settings)->starts)
+        return (struct advice){.command = versions_advise(agent, plan->name)};
+    return plan->asks && !is_something_missing(plan) ? confirm : ADVICE_NONE;
 }
 
 /* Reports what the upgrade that comes in `in_ms` still needs here. It is critical in the last
@@ -173,12 +159,8 @@ static void report_node_unready(const struct agent *agent, const struct upgrade_
 {
     const struct pace pace = pace_measure(agent);
     int64_t blocks = pace_is_uneven(pace) ? count_blocks_left(agent, plan) : 0;
-    bool soon = in_ms < SOON_MS || (blocks > 0 && pace_is_within_burst(pace, blocks)),
-         asks = plan->asks;
-    char about[MESSAGE_ABOUT_MAX], left[INPUT_DURATION_MAX], when[INPUT_DURATION_MAX + 100];
-    enum message_level level = soon ? MESSAGE_CRITICAL : MESSAGE_WARNING;
-    snprintf(about, sizeof about, "%.100s%s", plan->name, soon ? "!" : "");
-    struct concern *concern = NULL;
+    bool soon = in_ms < SOON_MS || (blocks > 0 && pace_is_within_burst(pace, blocks));
+    char left[INPUT_DURATION_MAX], when[INPUT_DURATION_MAX + 100];
     concern_format_duration(in_ms > 0 ? in_ms : -in_ms, left);
     if (blocks > 0)
         snprintf(when, sizeof when,
@@ -191,20 +173,21 @@ static void report_node_unready(const struct agent *agent, const struct upgrade_
         snprintf(when, sizeof when, "is due now");
     else
         snprintf(when, sizeof when, in_ms > 0 ? "comes in %s" : "was due %s ago", left);
+    struct problem problem = problem_make_about(
+        is_something_missing(plan) ? PROBLEM_UPGRADE_UNREADY : PROBLEM_UPGRADE_UNCONFIRMED,
+        plan->name);
+    problem.stage = soon;
     if (is_something_missing(plan))
-        concern = concern_add(all, MESSAGE_UNREADY, level, about, 0,
-                              "its node is not ready for upgrade %s, which %s: %s",
-                              name_shorten(plan->name).text, when, get_needs_text(plan));
-    else if (asks)
-        concern = concern_add(all, MESSAGE_UNREADY, level, about, 0,
-                              "upgrade %s %s, and will not start here until you confirm it%s: "
-                              "`stagger upgrade go`",
-                              name_shorten(plan->name).text, when,
-                              agent_is_in_maintenance(agent) ? " for the node in maintenance" : "");
-    concern_set_remedy(agent, concern, find_plan_remedy(agent, plan));
-    if (concern && blocks > 0) /* a plan that is gone before then counts as cancelled */
+        problem_explain(&problem, "the upgrade %s; %s", when,
+                        *plan->needs ? plan->needs : plan->text);
+    else
+        problem_explain(&problem, "it %s, and will not start here until you confirm it", when);
+    problem_advise(&problem, advise_on_plan(agent, plan));
+    struct concern *concern =
+        concern_add(agent, all, soon ? MESSAGE_CRITICAL : MESSAGE_WARNING, problem);
+    if (blocks > 0) /* a plan that is gone before then counts as cancelled */
         concern->due_ms = agent_now().ms + blocks * pace.busy_ms;
-    else if (concern && in_ms != FEW_READY_MS)
+    else if (in_ms != FEW_READY_MS)
         concern->due_ms = agent_now().ms + in_ms;
 }
 
@@ -215,14 +198,15 @@ static void check_own_readiness(const struct agent *agent, const struct upgrade_
     enum coord_state state = agent->core.memory.state;
     bool now = false, between = state == COORD_IDLE || state == COORD_DONE;
     char boot[FAULT_MAX];
-    if (plan->subject != REPORT_NOTHING && is_node_unready(plan) && !readiness_is_trying(agent))
+    if (plan->subject != REPORT_NOTHING && is_node_unready(plan) && !readiness_is_trying(agent)) {
         report_node_unready(agent, plan, estimate_time_left_ms(agent, plan), all);
-    else if (between && agent->core.memory.errand == ERRAND_NONE && agent->node.services &&
-             services_describe_pending_reboot(agent->node.services, boot, &now) && now)
-        /* a turn refuses the pause */
-        concern_set_remedy(agent,
-                           concern_add(all, MESSAGE_UNREADY, MESSAGE_WARNING, "", 0, "%s", boot),
-                           remedy_make_reboot_command(agent->settings));
+    } else if (between && agent->core.memory.errand == ERRAND_NONE && agent->node.services &&
+               services_describe_pending_reboot(agent->node.services, boot, &now) && now) {
+        struct problem problem = problem_make_because(PROBLEM_REBOOT_DUE, boot);
+        problem_advise(&problem, /* a turn refuses the pause */
+                       (struct advice){.command = remedy_make_reboot_command(agent->settings)});
+        concern_add(agent, all, MESSAGE_WARNING, problem);
+    }
 }
 
 /* Returns the time by which the network's answer is urgent. On an idle chain, a few transactions
@@ -262,47 +246,34 @@ static void check_upgrade_plan(const struct agent *agent, const struct halt_summ
 
 /* --- its end --- */
 
-/* Adds a concern and returns it, or NULL if the list is full. Below the level of an error it is
- * notified once, with no message when it ends. */
-static struct concern *add_event_concern(struct concerns *all, enum message_kind kind,
-                                         enum message_level level, const char *about,
-                                         const char *text)
-{
-    struct concern *concern = concern_add(all, kind, level, about, 0, "%s", text);
-    if (concern)
-        concern->once = level < MESSAGE_ERROR;
-    return concern;
-}
-
 /* Reports that the new chain makes blocks and can still be rolled back. */
-static void report_upgrade_trial(const struct halt_summary *summary,
+static void report_upgrade_trial(const struct agent *agent, const struct halt_summary *summary,
                                  const struct upgrade_report *plan, struct concerns *all)
 {
-    char text[MESSAGE_TEXT_MAX];
     if (summary->ladder->memory.state != LADDER_ENROLLED || !summary->attempt.new_program ||
         summary->is_past_return)
         return;
-    const char *transactions = plan->ladder.transactions;
-    snprintf(text, sizeof text,
-             "upgrade %s can be rolled back until block %" PRIu64
-             ": that would lose everything since the halt%s%s",
-             summary->name, plan->ladder.proof, *transactions ? "; transactions are " : "",
-             transactions);
-    add_event_concern(all, MESSAGE_TRIAL, MESSAGE_INFO, summary->name, text);
+    struct problem problem = problem_make_about(PROBLEM_CHAIN_ON_TRIAL, summary->name);
+    problem_explain(&problem,
+                    "it can be rolled back until block %" PRIu64
+                    ": that would lose everything since the halt",
+                    plan->ladder.proof);
+    if (*plan->ladder.transactions)
+        problem_explain(&problem, "transactions are %s", plan->ladder.transactions);
+    concern_add(agent, all, MESSAGE_INFO, problem);
 }
 
 /* Reports that the new version runs although the old one's settings could not be saved. */
-static void report_unsaved_settings(const struct halt_summary *summary, struct concerns *all)
+static void report_unsaved_settings(const struct agent *agent, const struct halt_summary *summary,
+                                    struct concerns *all)
 {
-    char about[MESSAGE_ABOUT_MAX], text[MESSAGE_TEXT_MAX];
     if (!summary->lacks_settings)
         return;
-    snprintf(about, sizeof about, "settings of %.100s", summary->name);
-    snprintf(text, sizeof text,
-             "the node's settings were not saved before upgrade %s, and `stagger explain` shows "
-             "why: if the new version changes them and the network returns, restore them by hand",
-             summary->name);
-    add_event_concern(all, MESSAGE_CARE, MESSAGE_WARNING, about, text);
+    struct problem problem = problem_make_about(PROBLEM_SETTINGS_UNSAVED, summary->name);
+    problem_advise(&problem, advice_mention(SHELL_LINE("stagger", "explain"), "see why"));
+    problem_advise(&problem, advice_say("if the new version changes them and the network returns, "
+                                        "restore them by hand"));
+    concern_add(agent, all, MESSAGE_WARNING, problem);
 }
 
 /* Reports that the upgrade is final, or that it has failed. All failed attempts are one case. */
@@ -310,29 +281,28 @@ static void report_upgrade_verdict(const struct agent *agent, const struct halt_
                                    const struct upgrade_report *plan, struct concerns *all)
 {
     const struct ladder_memory *m = &summary->ladder->memory;
-    bool proven = m->state == LADDER_PROVEN, fresh = summary->attempt.new_program;
+    bool fresh = summary->attempt.new_program;
     uint32_t left = m->attempt + (m->state == LADDER_FAILED);
-    char about[MESSAGE_ABOUT_MAX], text[MESSAGE_TEXT_MAX];
-    if (proven) {
-        snprintf(about, sizeof about, "%.100s %" PRIu32 " 1", summary->name, left);
+    if (m->state == LADDER_PROVEN) {
         const char *loss = loss_describe_present(agent);
-        snprintf(text, sizeof text, "upgrade %s %s: block %" PRIu64 " makes it final%s%s",
-                 summary->name,
-                 fresh ? "is over, and the chain continues with the new version"
-                       : "was abandoned, and the chain continues with the old version",
-                 m->seen.n, *loss ? "; " : ". You need to do nothing", loss);
-        add_event_concern(all, MESSAGE_VERDICT, fresh && !*loss ? MESSAGE_INFO : MESSAGE_WARNING,
-                          about, text);
+        struct problem problem = problem_make_about(
+            fresh ? PROBLEM_UPGRADE_DONE : PROBLEM_UPGRADE_ABANDONED, summary->name);
+        problem_explain(&problem, "block %" PRIu64 " makes it final%s%s", m->seen.n,
+                        *loss ? "; " : ". You need to do nothing", loss);
+        struct concern *concern =
+            concern_add(agent, all, fresh && !*loss ? MESSAGE_INFO : MESSAGE_WARNING, problem);
+        /* Stored alerts have this key. */
+        text_fit(concern->about, sizeof concern->about, "%.100s %" PRIu32 " 1", summary->name,
+                 left);
     } else if (left > 0 || plan->facts.is_return) {
-        snprintf(about, sizeof about, "%.100s failed", summary->name);
-        if (plan->diagnosis.situation == SITUATION_RETURNING)
-            text_fit(text, sizeof text, "%s", plan->text);
-        else
-            text_fit(text, sizeof text,
-                     "upgrade %s has failed, and the network returns to the old version%s%s",
-                     summary->name, plan->tells_halt ? "" : ": ",
-                     plan->tells_halt ? "" : skip_to_after_colon(plan->text));
-        add_event_concern(all, MESSAGE_VERDICT, MESSAGE_ERROR, about, text);
+        struct problem problem = problem_make_about(PROBLEM_UPGRADE_RETURNS, summary->name);
+        if (plan->problem.code == PROBLEM_UPGRADE_RETURNS)
+            problem = plan->problem;
+        else if (!plan->tells_halt)
+            problem_explain(&problem, "%s", plan->text);
+        for (uint32_t i = 0; i < problem.step_count; i++)
+            problem.steps[i].is_conditional = true; /* the return needs no one */
+        concern_add(agent, all, MESSAGE_ERROR, problem);
     }
 }
 
@@ -360,8 +330,8 @@ void concerns_check_upgrade(const struct agent *agent, struct concerns *all)
     check_upgrade_votes(agent, all);
     if (some) {
         report_upgrade_verdict(agent, &summary, plan, all);
-        report_upgrade_trial(&summary, plan, all);
-        report_unsaved_settings(&summary, all);
+        report_upgrade_trial(agent, &summary, plan, all);
+        report_unsaved_settings(agent, &summary, all);
     }
     check_upgrade_plan(agent, &summary, plan, all);
     if (some && is_between_attempts(&summary.ladder->memory))

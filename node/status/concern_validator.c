@@ -46,24 +46,24 @@ static const char *format_clock_time(int64_t at_ms, char text[TURNS_TIME_MAX])
 }
 
 /* Reports that the validator is in the set and has signed nothing since `since`. */
-static void report_not_signing(const struct agent *agent, enum message_kind kind,
-                               struct instant since, struct concerns *all)
+static struct concern *report_not_signing(const struct agent *agent, enum problem_code code,
+                                          struct instant since, struct concerns *all)
 {
-    const struct advice why =
-        advise_on_missing_signatures(agent, true, advise_on_no_signature(agent));
-    char time[TURNS_TIME_MAX];
-    struct concern *concern = concern_add(all, kind, MESSAGE_CRITICAL, "", since.ms, "%s", "");
-    if (!concern)
-        return;
-    concern_restore_start_time(agent, concern);
-    concern_set_remedy(agent, concern, why.remedy);
     const struct feed_validator known = status_get_validator(agent, agent->core.self);
-    bool votes_nil = feed_has_voted_nil(&known, view_head(agent_view(agent)));
-    text_fit(concern->text, sizeof concern->text, "%s %s %s: %s",
-             *agent->self.moniker ? agent->self.moniker : "this validator",
-             votes_nil ? "votes for nil, and has voted for no block since"
-                       : "has signed nothing since",
-             format_clock_time(concern->since_ms, time), why.text);
+    struct concern listed = {.since_ms = since.ms};
+    struct problem problem = problem_make(code);
+    char time[TURNS_TIME_MAX];
+    concern_set_case(&listed, code, "");
+    concern_restore_start_time(agent, &listed);
+    problem_explain(&problem, "it %s %s",
+                    feed_has_voted_nil(&known, view_head(agent_view(agent)))
+                        ? "votes for nil, and has voted for no block since"
+                        : "has signed nothing since",
+                    format_clock_time(listed.since_ms, time));
+    status_explain_missing_signatures(agent, true, advise_on_no_signature(agent), &problem);
+    struct concern *concern = concern_add(agent, all, MESSAGE_CRITICAL, problem);
+    concern->since_ms = listed.since_ms;
+    return concern;
 }
 
 /* Returns whether the validator has paused itself for a turn that is not over yet. A maintenance
@@ -121,20 +121,23 @@ static bool is_step_being_retried(const struct agent *agent)
     return m->step != STEP_NONE && m->attempts > 0 && !plain;
 }
 
-/* Returns the best sentence on why a turn takes long: what blocks it, why the node is down, the
- * last failure, the runtime's progress, or else the turn's state. */
-static const char *explain_turn_delay(const struct agent *agent,
-                                      const struct validator_status *status)
+/* Adds why a turn takes long: what blocks it, why the node is down, the last failure, the runtime's
+ * progress, or else the turn's state. */
+static void explain_turn_delay(const struct agent *agent, const struct validator_status *status,
+                               struct problem *problem)
 {
     const char *progress = agent->node.step != STEP_NONE ? agent->node.text : "";
+    const char *reported = *agent->node.trouble   ? agent->node.trouble
+                           : *agent->node.failure ? agent->node.failure
+                                                  : progress;
     if (guard_is_signer_away(agent))
-        return "its remote signer is away";
-    const char *const texts[] = {status->why.code ? status->why.sentence : "", agent->node.trouble,
-                                 agent->node.failure, progress};
-    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
-        if (*texts[i])
-            return texts[i];
-    return status->sentence;
+        problem_explain(problem, "its remote signer is away");
+    else if (status->why.code)
+        problem_explain(problem, "%s", status->why.sentence);
+    else if (*reported)
+        problem_quote(problem, QUOTE_DRIVER, reported);
+    else
+        problem_explain(problem, "%s", status->sentence);
 }
 
 /* Returns whether the installed version can be why a turn is late. One that follows the chain
@@ -148,43 +151,36 @@ static bool can_version_be_late(const struct agent *agent)
 /* Reports a turn or maintenance that has lasted longer than planned. */
 static void report_overdue_turn(const struct agent *agent, struct concerns *all)
 {
-    const struct coord_memory *m = &agent->core.memory;
-    const struct validator_status status = status_compute(agent);
-    const struct advice undo =
-        can_version_be_late(agent) ? advise_undo(agent) : (struct advice){.text = ""};
-    const struct advice log = remedy_advise_log(agent->settings);
+    bool is_by_hand = coord_in_maintenance(&agent->core.memory);
+    struct problem problem =
+        problem_make(is_by_hand ? PROBLEM_MAINTENANCE_OVERDUE : PROBLEM_TURN_OVERDUE);
     char took[INPUT_DURATION_MAX], meant[INPUT_DURATION_MAX], left[INPUT_DURATION_MAX];
-    char jail[100] = "";
-    int64_t away_ms = planned_measure_work_ms(agent), since_ms = agent_now().ms - away_ms;
-    int64_t jail_ms = status_get_time_to_jail_ms(agent);
+    int64_t away_ms = planned_measure_work_ms(agent), jail_ms = status_get_time_to_jail_ms(agent);
     if (status_measure_spare_silence_ms(agent) < INT64_MAX ||
-        (guard_signs_elsewhere(agent) && !coord_in_maintenance(m)))
+        (guard_signs_elsewhere(agent) && !is_by_hand))
         return; /* the concerns about the key say whether anyone signs */
-    concern_format_duration(away_ms, took);
-    concern_format_duration(agent->alarm.work.expected_ms, meant);
-    if (settings_watches_only(agent->settings) && jail_ms >= 0 && jail_ms < INT64_MAX &&
-        agent->core.own.status != COORD_JAILED)
-        snprintf(jail, sizeof jail, ", and the chain jails the validator in %s",
-                 concern_format_duration(jail_ms, left));
-    if (coord_in_maintenance(m)) {
-        concern_set_remedy(
-            agent,
-            concern_add(
-                all, MESSAGE_AWAY, MESSAGE_CRITICAL, "", since_ms,
-                "it has been paused by hand for longer than the planned %s: %s so far%s%s%s; "
-                "when its node is running again, run `stagger unpause`",
-                meant, took, *agent->turn.reason ? ", because of " : "", agent->turn.reason, jail),
-            SHELL_LINE("stagger", "unpause"));
-        return;
+    problem_explain(&problem, "it is longer than the planned %s: %s so far",
+                    concern_format_duration(agent->alarm.work.expected_ms, meant),
+                    concern_format_duration(away_ms, took));
+    problem.tells_jail = settings_watches_only(agent->settings) && jail_ms >= 0 &&
+                         jail_ms < INT64_MAX && agent->core.own.status != COORD_JAILED;
+    if (problem.tells_jail)
+        problem_warn(&problem, "the chain jails the validator in %s",
+                     concern_format_duration(jail_ms, left));
+    if (is_by_hand) {
+        problem_quote(&problem, QUOTE_OPERATOR, agent->turn.reason);
+        problem_advise(&problem, advice_add_condition("when its node is running again, ",
+                                                      advise_on_absence(agent)));
+    } else {
+        const struct validator_status status = status_compute(agent);
+        explain_turn_delay(agent, &status, &problem);
+        if (can_version_be_late(agent))
+            problem_advise(
+                &problem, advice_withhold_if(status_is_version_opening(agent), advise_undo(agent)));
+        problem_advise(&problem, (struct advice){.command = status.why.remedy});
+        problem_advise(&problem, remedy_advise_log(agent->settings));
     }
-    struct concern *concern = concern_add(
-        all, MESSAGE_AWAY, MESSAGE_CRITICAL, "", since_ms,
-        "its turn is taking longer than the planned %s: %s so far%s; %s%s%.300s; %s", meant, took,
-        jail, undo.text, *undo.text ? "; " : "", explain_turn_delay(agent, &status), log.text);
-    if (!status_is_version_opening(agent))
-        concern_set_remedy(agent, concern, undo.remedy);
-    concern_set_remedy(agent, concern, status.why.remedy);
-    concern_set_remedy(agent, concern, log.remedy);
+    concern_add(agent, all, MESSAGE_CRITICAL, problem)->since_ms = agent_now().ms - away_ms;
 }
 
 bool concerns_report_awaited_signature(const struct agent *agent, struct concerns *all)
@@ -193,13 +189,14 @@ bool concerns_report_awaited_signature(const struct agent *agent, struct concern
     if (concern_find_recent(agent, MESSAGE_SIGNING) && agent->alarm.work.is_repair)
         return false; /* this node has answered before, too */
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
-        const char *about = concern_find_recent(agent, kinds[i]);
-        struct concern *concern =
-            about ? concern_add(all, kinds[i], concern_get_recovery_level(agent, kinds[i]), about,
-                                0, "it should sign now; waiting for its first signature")
-                  : NULL;
-        if (concern)
-            return concern->is_recovering = true;
+        enum problem_code fixed = concern_find_recent(agent, kinds[i]);
+        if (!fixed)
+            continue;
+        struct concern *concern = concern_add(
+            agent, all, concern_get_recovery_level(agent, kinds[i]),
+            problem_make_because(PROBLEM_SIGNATURE_AWAITED, "waiting for its first signature"));
+        concern_set_case(concern, fixed, "");
+        return concern->is_recovering = true;
     }
     return false;
 }
@@ -209,16 +206,18 @@ static void check_turn_downtime(const struct agent *agent, struct concerns *all)
 {
     if (is_paused_for_turn(agent) && !guard_signs_elsewhere(agent) &&
         settings_bool(agent->settings, SETTING_RUNTIME_SIGNS_ON) && agent_is_ready(agent) &&
-        !view_live(agent_view(agent), agent->core.self))
-        concern_add(all, MESSAGE_SIGNING, MESSAGE_ERROR, "", 0,
-                    "runtime.signs_on says that others sign while this node is down, but blocks "
-                    "lack the signature: correct it, so that the next restart waits for its turn");
+        !view_live(agent_view(agent), agent->core.self)) {
+        struct problem problem = problem_make(PROBLEM_SIGNS_ON_WRONG);
+        problem_advise(&problem,
+                       advice_say("correct it, so that the next restart waits for its turn"));
+        concern_add(agent, all, MESSAGE_ERROR, problem);
+    }
 }
 
-bool concerns_lack_funds_for_return(const struct agent *agent, struct advice *advice)
+bool concerns_lack_funds_for_return(const struct agent *agent, struct problem *problem)
 {
     bool out = agent_is_ready(agent) ? !agent_in_set(agent) : is_paused_for_turn(agent);
-    return agent->turn.started && out && advise_funds_for_return(agent, advice);
+    return agent->turn.started && out && status_explain_funds_for_return(agent, problem);
 }
 
 /* Reports a validator that misses blocks because its maintenance began while the chain had halted.
@@ -232,29 +231,23 @@ static void check_maintenance_without_pause(const struct agent *agent, struct co
     bool is_back_unsigned = coord_was_unpaused(m) && status_signs_nothing(agent, 0, &since);
     if (coord_in_maintenance(m) && (m->pause.n == 0 || is_back_unsigned) && agent_is_ready(agent) &&
         agent_in_set(agent) && agent_silent_ms(agent, HALTED_MS) == 0 &&
-        !view_live(agent_view(agent), agent->core.self) && !guard_signs_elsewhere(agent))
-        concern_set_remedy(
-            agent,
-            concern_add(all, MESSAGE_AWAY, MESSAGE_CRITICAL, "", 0,
-                        "this validator misses blocks, since it is in the set during its "
-                        "maintenance: start its node, then run `stagger unpause`"),
-            SHELL_LINE("stagger", "unpause"));
+        !view_live(agent_view(agent), agent->core.self) && !guard_signs_elsewhere(agent)) {
+        struct problem problem = problem_make(PROBLEM_MAINTENANCE_IN_SET);
+        problem_advise(&problem,
+                       advice_add_condition("start its node, then ", advise_on_absence(agent)));
+        concern_add(agent, all, MESSAGE_CRITICAL, problem);
+    }
 }
 
 /* Reports that the new version is still migrating the data while the validator comes closer to
  * jail. */
 static void report_slow_migration(const struct agent *agent, struct concerns *all)
 {
-    const struct advice log = remedy_advise_log(agent->settings);
-    concern_set_remedy(
-        agent,
-        concern_add(
-            all, MESSAGE_AWAY, MESSAGE_CRITICAL, "", 0,
-            "its new version is still migrating the data, and the validator has missed half "
-            "of the blocks that the chain forgives: there is no backup to return to, so it "
-            "is left alone; %s",
-            log.text),
-        log.remedy);
+    struct problem problem = problem_make_because(
+        PROBLEM_MIGRATION_SLOW, "the validator has missed half of the blocks that the chain "
+                                "forgives; there is no backup to return to, so it is left alone");
+    problem_advise(&problem, remedy_advise_log(agent->settings));
+    concern_add(agent, all, MESSAGE_CRITICAL, problem);
 }
 
 /* Returns whether the missed blocks can still be those of the turn's own downtime. A node that is
@@ -282,7 +275,7 @@ static void check_turn_progress(const struct agent *agent, struct concerns *all)
         check_turn_downtime(agent, all);
     if (agent->core.memory.state == COORD_SETTLING &&
         status_signs_nothing(agent, SETTLE_MS, &since) && !is_first_signature_awaited(agent))
-        report_not_signing(agent, MESSAGE_AWAY, since, all);
+        report_not_signing(agent, PROBLEM_NOT_SIGNING_AFTER_TURN, since, all);
     else if (turn && is_turn_overdue(agent) && has_just_rejoined(agent))
         (void)concerns_report_awaited_signature(agent, all);
     else if (turn && is_turn_overdue(agent) && !is_step_being_retried(agent))
@@ -291,32 +284,35 @@ static void check_turn_progress(const struct agent *agent, struct concerns *all)
 
 /* Explains why the validator is out of the set. A node that has halted for an upgrade cannot
  * return before that is installed, whatever the chain says. */
-static struct advice explain_out_of_set(const struct agent *agent)
+static struct problem explain_out_of_set(const struct agent *agent)
 {
     const struct validator_status status = status_compute(agent);
     const char *missed = agent->node.missed;
     bool asks = settings_choice(agent->settings, SETTING_UPGRADE_MODE) == UPGRADE_ASK;
-    struct advice why = {.remedy = status.why.remedy};
+    struct problem problem = problem_make(PROBLEM_OUT_OF_SET);
     if (*missed && asks && !status_is_node_worked_on(agent)) {
-        why.remedy = SHELL_LINE("stagger", "upgrade", "go");
-        snprintf(why.text, sizeof why.text,
-                 "its node has halted for upgrade %s, and the others continue without it: `stagger "
-                 "upgrade go` installs it",
-                 name_shorten(missed).text);
-    } else if (agent->core.own.by_trustees && agent->core.told != REASON_TRUSTEES) {
-        why = advise_on_core_reason(agent, REASON_TRUSTEES);
+        problem_explain(&problem,
+                        "its node has halted for upgrade %s, and the others continue without it",
+                        name_shorten(missed).text);
+        problem_advise(&problem,
+                       advice_offer(SHELL_LINE("stagger", "upgrade", "go"), "install it"));
+    } else if (agent->core.own.by_trustees) {
+        problem = status_explain_trustees(agent);
     } else if (agent->core.own.status == COORD_JAILED) { /* whatever else holds the turn up */
-        why = advise_on_jail(agent);
+        problem = status_explain_jail(agent);
     } else if (agent->core.own.status == COORD_INACTIVE && agent_is_in_maintenance(agent)) {
-        why = (struct advice){.text = "the chain has made it inactive for its missed blocks: "
-                                      "`stagger unpause` ends the maintenance, and activates it",
-                              .remedy = SHELL_LINE("stagger", "unpause")};
+        problem_explain(&problem, "it has missed too many blocks");
+        problem_advise(&problem, advice_offer(SHELL_LINE("stagger", "unpause"),
+                                              "end the maintenance, which activates it"));
+    } else if (status.why.problem == PROBLEM_OUT_OF_SET) {
+        problem = status_explain_outside_set(agent);
     } else if (status.why.code) {
-        snprintf(why.text, sizeof why.text, "%s", status.why.sentence);
+        problem_explain(&problem, "%s", status.why.sentence);
+        problem_advise(&problem, (struct advice){.command = status.why.remedy});
     } else {
-        why = remedy_advise(SHELL_LINE("stagger", "explain"), " shows why");
+        problem_advise(&problem, advice_offer(SHELL_LINE("stagger", "explain"), "see why"));
     }
-    return why;
+    return problem;
 }
 
 /* Returns whether the chain's word on jail is from before the validator left the set. */
@@ -358,6 +354,19 @@ static enum message_level rate_absence_from_set(const struct agent *agent)
     return out_ms > 0 && out_ms < OUTRANKED_NEWS_MS ? MESSAGE_WARNING : MESSAGE_INFO;
 }
 
+/* Reports that the validator is out of the set, under its penalty if it has one. Just after an
+ * unjail it has none, and the penalty's alert still stands. */
+static struct concern *report_out_of_set(const struct agent *agent, struct problem problem,
+                                         struct concerns *all)
+{
+    enum problem_code standing = concern_find_recent(agent, MESSAGE_AWAY);
+    problem.code = status_find_penalty(agent);
+    struct concern *concern = concern_add(agent, all, rate_absence_from_set(agent), problem);
+    if (problem.code == PROBLEM_OUT_OF_SET && standing)
+        concern_set_case(concern, standing, "");
+    return concern;
+}
+
 /* Reports a validator that is out of the set and cannot pay for its return, or is kept out by the
  * chain (jailed, inactive, too little stake), or is out without a turn. It also checks the progress
  * of a turn, unless the chain keeps the validator out. */
@@ -365,21 +374,14 @@ static void check_set_membership(const struct agent *agent, struct concerns *all
 {
     bool turn = is_paused_for_turn(agent), ready = agent_is_ready(agent);
     bool outside = status_is_outside_at_start(agent) && *agent->log.waiting_for;
-    struct advice why;
+    struct problem funds;
     concern_mark_known(all, MESSAGE_AWAY, is_known_to_sign(agent));
-    if (concerns_lack_funds_for_return(agent, &why)) {
-        concern_set_remedy(
-            agent,
-            concern_add(all, MESSAGE_AWAY, MESSAGE_CRITICAL, "", get_out_since_ms(agent),
-                        "it is out of the set and cannot pay for its return: %s", why.text),
-            why.remedy);
+    if (concerns_lack_funds_for_return(agent, &funds)) {
+        concern_add(agent, all, MESSAGE_CRITICAL, funds)->since_ms = get_out_since_ms(agent);
         return;
     }
     if (outside) {
-        concern_set_remedy(agent,
-                           concern_add(all, MESSAGE_AWAY, rate_absence_from_set(agent),
-                                       status_name_penalty(agent), 0, "%s", agent->log.waiting_for),
-                           advise_outside_set(agent).remedy);
+        (void)report_out_of_set(agent, status_explain_outside_set(agent), all);
         return;
     }
     /* in a turn as well: whatever the node was to become, the chain has had enough */
@@ -393,20 +395,13 @@ static void check_set_membership(const struct agent *agent, struct concerns *all
     if (!is_excluded &&
         (turn || !ready || agent_in_set(agent) || agent->core.memory.state == COORD_SETTLING))
         return;
-    if (is_reason_outdated(agent)) {
-        struct concern *concern =
-            concern_add(all, MESSAGE_AWAY, MESSAGE_CRITICAL, "", get_out_since_ms(agent),
-                        "it has left the set: the agent is asking the chain why");
-        if (concern)
-            concern->settle_ms = SILENT_MS;
-        return;
-    }
-    why = explain_out_of_set(agent);
-    concern_set_remedy(agent,
-                       concern_add(all, MESSAGE_AWAY, rate_absence_from_set(agent),
-                                   status_name_penalty(agent), get_out_since_ms(agent),
-                                   "it is not in the set: %s", why.text),
-                       why.remedy);
+    struct concern *concern =
+        is_reason_outdated(agent)
+            ? concern_add(
+                  agent, all, MESSAGE_CRITICAL,
+                  problem_make_because(PROBLEM_LEFT_SET, "the agent is asking the chain why"))
+            : report_out_of_set(agent, explain_out_of_set(agent), all);
+    concern->since_ms = get_out_since_ms(agent);
 }
 
 /* --- its signatures --- */
@@ -435,7 +430,8 @@ static void check_signatures(const struct agent *agent, struct concerns *all)
     struct instant since;
     if (concern_find_recent(agent, MESSAGE_AWAY) &&
         status_signs_nothing(agent, SETTLE_MS, &since)) {
-        report_not_signing(agent, MESSAGE_AWAY, since, all); /* which is not over before it signs */
+        report_not_signing(agent, PROBLEM_NOT_SIGNING_AFTER_TURN, since,
+                           all); /* which is not over before it signs */
         return;
     }
     if (!live && answers && concerns_report_awaited_signature(agent, all))
@@ -443,32 +439,26 @@ static void check_signatures(const struct agent *agent, struct concerns *all)
     concern_mark_known(all, MESSAGE_SIGNING, is_known_to_sign(agent));
     if (answers && is_mute_for_long(agent)) { /* which has had its minute */
         since = view_pulse(agent_view(agent), view_head(agent_view(agent)))->time;
-        report_not_signing(agent, MESSAGE_SIGNING, since, all);
+        report_not_signing(agent, PROBLEM_NOT_SIGNING, since, all)->settle_ms = 0;
         return;
     }
     if (answers && status_signs_nothing(agent, SILENT_MS, &since))
-        report_not_signing(agent, MESSAGE_SIGNING, since, all);
+        report_not_signing(agent, PROBLEM_NOT_SIGNING, since, all);
     else
         concerns_check_missed_blocks(agent, all);
-    for (uint32_t i = 0; i < all->count; i++)
-        if (all->list[i].kind == MESSAGE_SIGNING)
-            all->list[i].settle_ms = SILENT_MS;
 }
 
 /* --- its turn --- */
 
-/* Writes what can be done if the previous version does not return. Returns `text`. */
-static const char *advise_on_return(const struct agent *agent, char *text, size_t size)
+/* Adds what can be done if the previous version does not return. */
+static void advise_on_return(const struct agent *agent, struct problem *problem)
 {
     const char *previous = agent->runtime ? runtime_previous(agent->runtime) : "";
-    const struct shell_line repair =
-        SHELL_LINE("stagger", "reboot", "--to", previous, "--file", "FILE");
-    char line[SHELL_TEXT_MAX];
-    if (!*previous || !runtime_traits(agent->runtime)->keeps_tree)
-        return text_fit(text, size, "`stagger explain` shows what was tried");
-    return text_fit(text, size,
-                    "`stagger explain` shows what was tried, and `%s` replaces that binary",
-                    shell_write_line(&repair, line));
+    problem_advise(problem, advice_offer(SHELL_LINE("stagger", "explain"), "see what was tried"));
+    if (*previous && runtime_traits(agent->runtime)->keeps_tree)
+        problem_advise(problem, advice_mention(SHELL_LINE("stagger", "reboot", "--to", previous,
+                                                          "--file", "FILE"),
+                                               "if that binary is damaged, replace it"));
 }
 
 /* Reports that a step of the turn has failed and is retried; it is critical if the turn is overdue.
@@ -476,33 +466,27 @@ static const char *advise_on_return(const struct agent *agent, char *text, size_
 static void report_retried_step(const struct agent *agent, struct concerns *all)
 {
     const struct coord_memory *m = &agent->core.memory;
-    const char *why = agent->node.failure;
     bool overrun = is_turn_overdue(agent), back = m->step == STEP_RESTORE;
-    bool can_return = m->state == COORD_OFFLINE || m->trial;
+    bool can_return = !back && (m->state == COORD_OFFLINE || m->trial);
     const struct shell_line undo = SHELL_LINE("stagger", "rollback");
-    struct shell_line remedy = {.count = 0};
-    const char *next = can_return ? "after the last try the node returns to its previous state"
-                                  : "the agent keeps trying";
-    char of[32] = "", after_return[2 * SHELL_TEXT_MAX];
-    if (back) {
-        remedy = SHELL_LINE("stagger", "explain");
-        next = advise_on_return(agent, after_return, sizeof after_return);
-    } else if (can_return) {
+    struct problem problem = {.code = PROBLEM_STEP_FAILED, .stage = overrun};
+    char of[32] = "";
+    if (can_return)
         snprintf(of, sizeof of, " of %" PRIu32, agent->turn.policy.attempts_max);
-    } else if (life_runs_own_version(&agent->owner.life, agent->owner.requests.era) &&
-               advice_is_safe(agent, &undo)) {
-        remedy = undo;
-        next = "`stagger rollback` brings back the version from before yours";
-    }
-    concern_set_remedy(agent,
-                       concern_add(all, MESSAGE_FAILED,
-                                   overrun ? MESSAGE_CRITICAL : MESSAGE_WARNING, overrun ? "!" : "",
-                                   0, "try %" PRIu32 "%s of %s has failed%s%s; %s", m->attempts, of,
-                                   back && !guard_is_plain_restart(agent)
-                                       ? "the return to its previous version"
-                                       : "its turn",
-                                   *why ? ": " : "", why, next),
-                       remedy);
+    problem_explain(&problem, "try %" PRIu32 "%s of %s has failed", m->attempts, of,
+                    back && !guard_is_plain_restart(agent) ? "the return to its previous version"
+                                                           : "its turn");
+    problem_quote(&problem, QUOTE_DRIVER, agent->node.failure);
+    if (back)
+        advise_on_return(agent, &problem);
+    else if (can_return)
+        problem_explain(&problem, "after the last try the node returns to its previous state");
+    else if (life_runs_own_version(&agent->owner.life, agent->owner.requests.era) &&
+             advice_is_safe(agent, &undo))
+        problem_advise(&problem, advice_offer(undo, "bring back the version from before yours"));
+    else
+        problem_explain(&problem, "the agent keeps trying");
+    concern_add(agent, all, overrun ? MESSAGE_CRITICAL : MESSAGE_WARNING, problem);
 }
 
 /* Says how far the return to the previous version has come after a failed turn. */
@@ -523,7 +507,6 @@ static const char *describe_return(const struct agent *agent)
  * that has failed its trial. */
 static void report_failed_turn(const struct agent *agent, struct concerns *all)
 {
-    const char *why = agent->node.failure;
     const char *target = agent->runtime ? runtime_target(agent->runtime) : "";
     /* a plain restart of a version on trial has led back from it, and another one would not
      * install it */
@@ -531,17 +514,16 @@ static void report_failed_turn(const struct agent *agent, struct concerns *all)
     const struct shell_line again =
         *target ? SHELL_LINE("stagger", "reboot", "--to", target) : SHELL_LINE("stagger", "reboot");
     bool is_over = agent->core.memory.step == STEP_NONE && !guard_has_previous_version(agent);
-    char line[SHELL_TEXT_MAX], retry[SHELL_TEXT_MAX + 50] = "";
+    struct problem problem = problem_make_because(PROBLEM_TURN_FAILED, describe_return(agent));
+    problem.stage = 2; /* it follows a step that has failed, even an overdue one */
+    problem_quote(&problem, QUOTE_DRIVER, agent->node.failure);
+    problem_advise(&problem, advice_offer(SHELL_LINE("stagger", "explain"), "see what was tried"));
     if (!rolled && !agent->guard.trial.record.is_unrestored && advice_is_safe(agent, &again))
-        snprintf(retry, sizeof retry, "; fix the cause, then run `%s` again",
-                 shell_write_line(&again, line));
-    concern_set_remedy(
-        agent,
-        concern_add(all, MESSAGE_FAILED, MESSAGE_ERROR, "!!", 0,
-                    "its last turn failed, and %s%s%s; `stagger explain` shows what was tried%s%s",
-                    describe_return(agent), *why ? ": " : "", why, retry,
-                    is_over ? "; `stagger cancel` ends this alert" : ""),
-        SHELL_LINE("stagger", "explain"));
+        problem_advise(&problem, advice_mention(again, "fix the cause, then try again"));
+    if (is_over)
+        problem_advise(&problem,
+                       advice_mention(SHELL_LINE("stagger", "cancel"), "or end this alert"));
+    concern_add(agent, all, MESSAGE_ERROR, problem);
 }
 
 /* Reports a step that is being retried, or a last turn that has failed. */

@@ -167,8 +167,7 @@ static const char *describe_obstacle(const struct draw_wait *wait, const struct 
     switch (find_main_obstacle(wait)) {
     case HELD_BY_CLOCK:
         return text_fit(text, FAULT_MAX,
-                        "this host's clock is about %s %s the chain's, so no permit can be used; "
-                        "`timedatectl set-ntp true` or chrony corrects it",
+                        "this host's clock is about %s %s the chain's, so no permit can be used",
                         concern_format_duration(imaxabs(wait->clock_ms), by),
                         wait->clock_ms < 0 ? "behind" : "ahead of");
     case HELD_BY_AWAY:
@@ -219,11 +218,13 @@ static const char *describe_cause(const struct agent *agent, char text[FAULT_MAX
     return text_fit(text, FAULT_MAX, "%s", permit.why.sentence);
 }
 
-static const char *advise_skipping_turn(const struct agent *agent)
+static struct advice advise_skipping_turn(const struct agent *agent)
 {
     if (agent->core.memory.errand != ERRAND_REBOOT)
-        return "`stagger pause --force --reason urgent`";
-    return "the same command with --now, which takes no turn; the chain stops if a third is down";
+        return advice_mention(SHELL_LINE("stagger", "pause", "--force", "--reason", "urgent"),
+                              "if the work cannot wait, choose a quiet moment to force it");
+    return advice_say("if the work cannot wait, choose a quiet moment for the same command with "
+                      "--now, which takes no turn; the chain stops if a third is down");
 }
 
 /* Returns whether the round has no join left for this validator, and will last for long. */
@@ -245,12 +246,12 @@ void concerns_check_draw(const struct agent *agent, struct concerns *all)
     bool is_due = wait->held_ms >= HELD_MS || (is_clock && agent->follow.clock_off_ms == 0);
     if ((!is_due && !is_next_round_far(agent)) || !is_held_by_draw(agent))
         return;
-    struct concern *concern =
-        concern_add(all, MESSAGE_CARE, MESSAGE_WARNING, "draw", 0,
-                    "the requested turn has not come in %s: %s. If the work cannot wait, "
-                    "choose a quiet moment for %s",
-                    concern_format_duration(wait->held_ms, waited), describe_cause(agent, cause),
-                    advise_skipping_turn(agent));
+    struct problem problem = problem_make(PROBLEM_TURN_HELD_BY_DRAW);
+    problem_explain(&problem, "it has waited for %s; %s",
+                    concern_format_duration(wait->held_ms, waited), describe_cause(agent, cause));
     if (is_clock)
-        concern_set_remedy(agent, concern, SHELL_LINE("timedatectl", "set-ntp", "true"));
+        problem_advise(&problem, advice_offer(SHELL_LINE("timedatectl", "set-ntp", "true"),
+                                              "correct it by chrony, or by systemd"));
+    problem_advise(&problem, advise_skipping_turn(agent));
+    concern_add(agent, all, MESSAGE_WARNING, problem);
 }

@@ -29,8 +29,7 @@ static const char *describe_offline_state(const struct agent *agent)
                : "the node is stopped for work by hand; `stagger unpause` starts it";
 }
 
-const char *follower_describe_state(const struct agent *agent,
-                                    const struct validator_status *status)
+const char *follower_describe_state(const struct agent *agent, struct validator_status *status)
 {
     enum coord_state state = agent->core.memory.state;
     if (state == COORD_OFFLINE)
@@ -45,6 +44,7 @@ const char *follower_describe_state(const struct agent *agent,
         return "its node is behind the chain";
     if (status->still)
         return status_describe_stillness(agent);
+    status->is_working = true;
     if (role_is_node_in_set(agent))
         return "in sync";
     return role_awaits_seat(agent) ? "in sync; not a validator, as its account has no seat yet"

@@ -6,8 +6,7 @@
 #include "node/status/status.h"
 
 /* Returns the static sentence for the state of a follower whose core runs. */
-const char *follower_describe_state(const struct agent *agent,
-                                    const struct validator_status *status);
+const char *follower_describe_state(const struct agent *agent, struct validator_status *status);
 
 /* Returns whether the node answers, and is neither catching up nor known to be behind. */
 bool follower_is_in_sync(const struct agent *agent);

@@ -75,19 +75,16 @@ int64_t status_get_time_to_jail_ms(const struct agent *agent)
     return left_ms > 0 ? left_ms : 0;
 }
 
-const char *status_name_penalty(const struct agent *agent)
+enum problem_code status_find_penalty(const struct agent *agent)
 {
     const struct chain_patience *patience = &agent_facts(agent)->patience;
     if (patience->own.for_good)
-        return "tombstoned";
+        return PROBLEM_TOMBSTONED;
     if (patience->who.jailed || agent->core.own.status == COORD_JAILED)
-        return "jailed";
+        return PROBLEM_JAILED;
     if (agent->core.own.status == COORD_INACTIVE)
-        return "inactive";
-    if (agent->core.own.by_trustees)
-        return "disabled";
-    const char *standing = concern_find_recent(agent, MESSAGE_AWAY); /* as just after an unjail */
-    return standing ? standing : "";
+        return PROBLEM_INACTIVE;
+    return agent->core.own.by_trustees ? PROBLEM_DISABLED : PROBLEM_OUT_OF_SET;
 }
 
 /* Returns the name of the chain's command-line program, for advice. */
@@ -106,38 +103,38 @@ static const char *get_chain_id(const struct agent *agent)
     return agent->self.chain_id[0] ? agent->self.chain_id : agent_facts(agent)->status.chain_id;
 }
 
-struct advice advise_unjail(const struct agent *agent)
+/* Explains a jail on an ordinary Cosmos SDK chain. `first` is a step before the unjail, or empty. */
+static struct problem explain_open_jail(const struct agent *agent, struct advice first)
 {
     const struct chain_patience *p = &agent_facts(agent)->patience;
-    struct advice advice = {.text = ""};
-    char time[TURNS_TIME_MAX], line[SHELL_TEXT_MAX];
+    struct problem problem = problem_make(p->own.for_good ? PROBLEM_TOMBSTONED : PROBLEM_JAILED);
+    char time[TURNS_TIME_MAX];
     if (p->own.for_good) {
-        snprintf(advice.text, sizeof advice.text,
-                 "this validator has signed one height twice, and the chain never takes it "
-                 "back: keep its node stopped, look for a second node with its key, and start "
-                 "again with a new key");
-    } else if (strcmp(get_chain_command(agent), "story") == 0) {
-        /* it has a transaction of its own for that */
-        advice.remedy = SHELL_LINE("story", "validator", "unjail", "--help");
-        snprintf(advice.text, sizeof advice.text,
-                 "the chain has jailed this validator: `%s` shows how "
-                 "its operator's key returns it to the set. Let the node catch up first",
-                 shell_write_line(&advice.remedy, line));
-    } else {
-        advice.remedy =
-            SHELL_LINE(get_chain_command(agent), "tx", "slashing", "unjail", "--chain-id",
-                       get_chain_id(agent), "--from", "KEY", "--gas-prices", "PRICE");
-        snprintf(
-            advice.text, sizeof advice.text,
-            "the chain has jailed this validator%s%s: once the node has caught up, `%s` returns "
-            "it, with its operator's key (of %s). It has worked if it prints code: 0, and "
-            "`stagger status` then shows it in the set",
-            p->own.jailed_until_ms > 0 ? " until " : "",
-            p->own.jailed_until_ms > 0 ? turns_time((struct instant){p->own.jailed_until_ms}, time)
-                                       : "",
-            shell_write_line(&advice.remedy, line), p->who.address);
+        problem_advise(&problem,
+                       advice_say("keep its node stopped, look for a second node with its "
+                                  "key, and start again with a new key"));
+        return problem;
     }
-    return advice;
+    problem_advise(&problem, first);
+    if (strcmp(get_chain_command(agent), "story") == 0) { /* it has a transaction of its own */
+        problem_advise(&problem, advice_offer(SHELL_LINE("story", "validator", "unjail", "--help"),
+                                              "let the node catch up, and see how its operator's "
+                                              "key returns it to the set"));
+        return problem;
+    }
+    if (p->own.jailed_until_ms > 0)
+        problem_explain(&problem, "it is jailed until %s",
+                        turns_time((struct instant){p->own.jailed_until_ms}, time));
+    problem_advise(
+        &problem,
+        advice_offer(SHELL_LINE(get_chain_command(agent), "tx", "slashing", "unjail", "--chain-id",
+                                get_chain_id(agent), "--from", "KEY", "--gas-prices", "PRICE"),
+                     "once the node has caught up, unjail it with its operator's key"));
+    problem_advise(&problem,
+                   advice_say("KEY is that of %s; it has worked if it prints code: 0, and "
+                              "status then shows it in the set",
+                              p->who.address));
+    return problem;
 }
 
 bool status_has_node_reported_key(const struct agent *agent)
@@ -157,59 +154,68 @@ bool status_is_outside_at_start(const struct agent *agent)
            agent->follow.stage == AGENT_CONNECTING && !chain_record_of(facts, agent->self.account);
 }
 
-struct advice advise_outside_set(const struct agent *agent)
+struct problem status_explain_outside_set(const struct agent *agent)
 {
     const struct chain_patience *p = &agent_facts(agent)->patience;
-    struct advice advice = {.text = ""};
-    char line[SHELL_TEXT_MAX], *text = advice.text;
-    size_t size = sizeof advice.text;
+    const char *program = get_chain_command(agent), *url = rpc_endpoint_url(agent->rpc, 0);
+    struct problem problem = problem_make(PROBLEM_OUT_OF_SET);
     if (p->who.found && (p->who.jailed || p->own.for_good))
-        return advise_unjail(agent);
-    if (p->who.found)
-        advice.remedy =
-            SHELL_LINE(get_chain_command(agent), "tx", "staking", "delegate", p->who.address,
-                       "AMOUNT", "--chain-id", get_chain_id(agent), "--from", "KEY", "--gas",
-                       "auto", "--gas-adjustment", "1.5", "--gas-prices", "PRICE");
-    if (p->who.found)
-        snprintf(text, size,
-                 "this validator is not in the set, but it is not jailed: others have more stake. "
-                 "`%s` adds some. It has worked if `%s query tx HASH` shows code: 0",
-                 shell_write_line(&advice.remedy, line), get_chain_command(agent));
-    else if (p->staked_elsewhere)
-        snprintf(text, size,
-                 "%s signs for no validator of chain %s, which cannot tell why, since stakes are "
-                 "kept elsewhere: check there whether it is jailed, and return it to the set there "
-                 "once the node has caught up; or set chain.node to the validator's own node",
-                 rpc_endpoint_url(agent->rpc, 0), get_chain_id(agent));
-    else
-        snprintf(
-            text, size,
-            "%s signs for no validator of chain %s: set chain.node to the validator's own node",
-            rpc_endpoint_url(agent->rpc, 0), get_chain_id(agent));
-    return advice;
+        return explain_open_jail(agent, ADVICE_NONE);
+    if (p->who.found) {
+        problem_explain(&problem, "it is not jailed, but others have more stake");
+        problem_advise(
+            &problem,
+            advice_offer(SHELL_LINE(program, "tx", "staking", "delegate", p->who.address, "AMOUNT",
+                                    "--chain-id", get_chain_id(agent), "--from", "KEY", "--gas",
+                                    "auto", "--gas-adjustment", "1.5", "--gas-prices", "PRICE"),
+                         "add some"));
+        problem_advise(&problem, advice_mention(SHELL_LINE(program, "query", "tx", "HASH"),
+                                                "it has worked if this shows code: 0"));
+        return problem;
+    }
+    problem_explain(&problem, "%s signs for no validator of chain %s%s", url, get_chain_id(agent),
+                    p->staked_elsewhere ? ", which cannot tell why, since stakes are kept elsewhere"
+                                        : "");
+    if (p->staked_elsewhere)
+        problem_advise(&problem,
+                       advice_say("check there whether it is jailed, and return it to the "
+                                  "set there once the node has caught up"));
+    problem_advise(&problem, advice_say("%sset chain.node to the validator's own node",
+                                        p->staked_elsewhere ? "or " : ""));
+    return problem;
 }
 
-struct advice advise_on_core_reason(const struct agent *agent, enum coord_reason reason)
+struct problem status_explain_reason(const struct agent *agent, enum coord_reason reason)
 {
     const struct chain_patience *p = &agent_facts(agent)->patience;
     bool is_open = settings_watches_only(agent->settings);
-    struct advice advice = {.text = ""};
+    struct problem problem = problem_make(PROBLEM_NONE);
     if (is_open && reason == REASON_JAILED)
-        return advise_unjail(agent);
+        return explain_open_jail(agent, ADVICE_NONE);
     if (is_open && reason == REASON_NOT_MEMBER && (p->who.found || p->staked_elsewhere))
-        return advise_outside_set(agent);
-    snprintf(advice.text, sizeof advice.text, "%s", role_describe_reason(agent, reason));
-    return advice;
+        return status_explain_outside_set(agent);
+    problem_explain(&problem, "%s", role_describe_reason(agent, reason));
+    return problem;
 }
 
-struct advice advise_on_jail(const struct agent *agent)
+struct problem status_explain_jail(const struct agent *agent)
 {
-    const struct advice unjail = advise_on_core_reason(agent, REASON_JAILED);
     if (!agent_is_in_maintenance(agent) || !settings_watches_only(agent->settings) ||
-        guard_signs_elsewhere(agent) || !shell_has_command(&unjail.remedy))
-        return unjail;
-    struct advice advice = {.remedy = SHELL_LINE("stagger", "unpause")};
-    text_fit(advice.text, sizeof advice.text,
-             "it is jailed, so first end the maintenance with `stagger unpause`; %s", unjail.text);
-    return advice;
+        guard_signs_elsewhere(agent))
+        return status_explain_reason(agent, REASON_JAILED);
+    return explain_open_jail(
+        agent, advice_offer(SHELL_LINE("stagger", "unpause"), "first end the maintenance"));
+}
+
+/* No command of stagger can overrule the trustees. */
+struct problem status_explain_trustees(const struct agent *agent)
+{
+    struct problem problem = problem_make(PROBLEM_DISABLED);
+    problem_explain(&problem, "the agent leaves it out of the set");
+    problem_advise(&problem,
+                   advice_offer(SHELL_LINE("dcld", "tx", "validator", "enable-node", "--from",
+                                           "KEY", "--chain-id", agent->self.chain_id),
+                                "when they agree that it returns, enable it"));
+    problem_advise(&problem, advice_say("it has worked once status shows it in the set"));
+    return problem;
 }

@@ -28,12 +28,23 @@ static enum status_membership classify_membership(const struct agent *agent)
 
 /* --- the state in words --- */
 
-static const char signing_sentence[] = "in the set and signing";
+/* Returns a sentence that says whether the validator is in the set, and notes that. */
+static const char *tell_set(struct validator_status *status, const char *sentence)
+{
+    status->tells_set = true;
+    return sentence;
+}
+
+static const char *tell_signing(struct validator_status *status)
+{
+    status->is_working = true;
+    return tell_set(status, "in the set and signing");
+}
 
 /* Returns whether the node is known to be down, which the latest blocks show only later. */
 static bool is_node_known_down(const struct agent *agent)
 {
-    struct advice unused;
+    struct problem unused;
     return status_explain_node_down(agent, false, &unused) ||
            (agent->runtime && runtime_health(agent->runtime) == RUNTIME_DOWN &&
             !status_node_answers(agent));
@@ -42,18 +53,22 @@ static bool is_node_known_down(const struct agent *agent)
 /* Returns the status sentence for a validator whose signature is in the latest blocks. They can be
  * older than the node's exit, so its answer or a later signature has to confirm them. A node that
  * is stuck or far behind answers too, but with old blocks. */
-static const char *describe_signing_state(const struct agent *agent)
+static const char *describe_signing_state(const struct agent *agent,
+                                          struct validator_status *status)
 {
     if (is_node_known_down(agent))
-        return status_is_node_stray(agent) ? "in the set; its node runs, unseen by the driver"
-                                           : "in the set, but its node is down";
+        return status_is_node_stray(agent)
+                   ? tell_set(status, "in the set; its node runs, unseen by the driver")
+                   : tell_set(status, "in the set, but its node is down");
     if (!agent->feed || status_signs_without_rpc(agent))
-        return signing_sentence;
+        return tell_signing(status);
     if (status_node_answers(agent))
-        return agent->alarm.is_silent ? "in the set; no recent block shows its signature"
-                                      : signing_sentence;
-    return agent->node.step == STEP_START ? "in the set; its node is being started"
-                                          : "in the set, but its node does not answer";
+        return agent->alarm.is_silent
+                   ? tell_set(status, "in the set; no recent block shows its signature")
+                   : tell_signing(status);
+    return agent->node.step == STEP_START
+               ? tell_set(status, "in the set; its node is being started")
+               : tell_set(status, "in the set, but its node does not answer");
 }
 
 /* Returns whether the requested turn brings back the previous version. */
@@ -65,19 +80,18 @@ static bool is_rollback_queued(const struct agent *agent)
 }
 
 /* Returns the status sentence for a validator between turns. */
-static const char *describe_idle_state(const struct agent *agent,
-                                       const struct validator_status *status)
+static const char *describe_idle_state(const struct agent *agent, struct validator_status *status)
 {
     if (status->wanted)
         return "a turn is requested; the agent has not joined the queue yet";
     if (status->set == SET_OUT)
-        return "out of the set";
+        return tell_set(status, "out of the set");
     if (status->still)
         return status_describe_stillness(agent);
     if (status->set == SET_SILENT)
-        return "in the set, but not signing";
+        return tell_set(status, "in the set, but not signing");
     if (status->set == SET_SIGNING)
-        return describe_signing_state(agent);
+        return describe_signing_state(agent, status);
     bool is_kept_down = !start_is_allowed(agent->guard.answer) &&
                         !start_is_delayed(agent->guard.answer) && !status_node_answers(agent);
     return is_kept_down ? "the agent keeps its node down" : "no turn is in progress";
@@ -86,7 +100,7 @@ static const char *describe_idle_state(const struct agent *agent,
 /* Returns the status sentence for the part of a turn in which the node is stopped and worked on. A
  * validator that the network did not need can still be in the set then. */
 static const char *describe_offline_state(const struct agent *agent,
-                                          const struct validator_status *status)
+                                          struct validator_status *status)
 {
     bool by_hand = agent->core.memory.errand == ERRAND_MAINTENANCE;
     bool agent_stops =
@@ -105,11 +119,14 @@ static const char *describe_offline_state(const struct agent *agent,
         return by_hand ? "you can stop the node now; `stagger unpause` ends the maintenance"
                        : "the node is being worked on";
     if (!by_hand)
-        return "out of the set; the node is being worked on";
+        return tell_set(status, "out of the set; the node is being worked on");
     return agent->turn.until_boot[0]
-               ? "out of the set until this host has rebooted, or `stagger unpause`; you can stop "
-                 "the node now"
-               : "out of the set; you can stop the node now, and `stagger unpause` later";
+               ? tell_set(
+                     status,
+                     "out of the set until this host has rebooted, or `stagger unpause`; you can stop "
+                     "the node now")
+               : tell_set(status,
+                          "out of the set; you can stop the node now, and `stagger unpause` later");
 }
 
 const char *status_deny_stop(const struct agent *agent)
@@ -125,8 +142,8 @@ const char *status_deny_stop(const struct agent *agent)
                                    : "its node has been started, although it should be down";
 }
 
-/* Returns the sentence for the agent's present state. */
-static const char *describe_state(const struct agent *agent, const struct validator_status *status)
+/* Returns the sentence for the agent's present state, and notes in `status` what it says. */
+static const char *describe_state(const struct agent *agent, struct validator_status *status)
 {
     static const char *const moving[COORD_STATE_COUNT] = {
         [COORD_JOINING] = "joining the queue for a turn",
@@ -155,19 +172,24 @@ static const char *describe_state(const struct agent *agent, const struct valida
                                                     : "starting: asking the chain";
     if (group_delays_stop(agent))
         return "its turn has begun; the node keeps running until its group allows the stop";
-    if (is_rollback_queued(agent))
+    status->is_rollback = is_rollback_queued(agent);
+    if (status->is_rollback)
         return "a rollback is waiting for its turn";
     if (agent_is_follower(agent))
         return follower_describe_state(agent, status);
     if (state == COORD_PAUSED)
-        return out ? "paused; out of the set"
-                   : "paused; the validator leaves the set two blocks after the pause";
+        return out ? tell_set(status, "paused; out of the set")
+                   : tell_set(status,
+                              "paused; the validator leaves the set two blocks after the pause");
     if (state == COORD_SETTLING && settings_watches_only(agent->settings))
-        return out ? "its node is running again; the validator is out of the set"
+        return out ? tell_set(status, "its node is running again; the validator is out of the set")
                    : "its node is running again; waiting for its signature";
     if (state == COORD_SETTLING)
-        return out ? "unpaused; the validator is in the set again two blocks later"
-                   : "in the set again; waiting for its signature";
+        return out ? tell_set(status,
+                              "unpaused; the validator is in the set again two blocks later")
+                   : tell_set(status, "in the set again; waiting for its signature");
+    if (state == COORD_LEFT || state == COORD_UNPAUSING)
+        return tell_set(status, moving[state]);
     if (moving[state])
         return moving[state];
     return state == COORD_OFFLINE ? describe_offline_state(agent, status)
@@ -227,8 +249,10 @@ struct validator_status status_compute_with_concerns(const struct agent *agent,
                                                      const struct concerns *all)
 {
     struct validator_status status = status_compute(agent);
-    if (status.sentence == signing_sentence && concern_has_node_error(all))
+    if (status.is_working && !agent_is_follower(agent) && concern_has_node_error(all)) {
         status.sentence = "in the set, but its node has a problem";
+        status.is_working = false;
+    }
     return status;
 }
 
@@ -242,9 +266,10 @@ json_t *agent_time_json(struct instant time)
 
 json_t *agent_reason_json(const struct agent_reason *why)
 {
-    return why->code
-               ? json_pack("{s:s, s:o}", "code", why->code, "sentence", json_text(why->sentence))
-               : json_null();
+    const char *problem = why->problem ? problem_get_row(why->problem)->code : NULL;
+    return why->code ? json_pack("{s:s, s:o, s:s*}", "code", why->code, "sentence",
+                                 json_text(why->sentence), "problem", problem)
+                     : json_null();
 }
 
 static json_t *build_estimate_json(const struct status_estimate *e)

@@ -20,6 +20,7 @@
 #include "node/state/reason.h"
 #include "node/state/state.h"
 #include "node/driver/remedy.h"
+#include "node/problem/problem.h"
 
 enum status_membership {
     SET_UNKNOWN, /* the chain cannot be read */
@@ -33,6 +34,9 @@ struct validator_status {
     bool wanted;          /* a turn is requested, for a restart or a maintenance */
     bool still;           /* no block comes */
     const char *sentence; /* the core's state; static */
+    bool tells_set;       /* the sentence says whether the validator is in the set */
+    bool is_working;      /* it says that the node signs, or is in sync */
+    bool is_rollback;     /* it says that a rollback waits for its turn */
     uint32_t place;       /* in the present draw's queue, from 1; 0: not in it */
     bool permit;          /* this validator has a permit */
     const char *target;   /* of the runtime, "" for none; borrowed */
@@ -48,9 +52,8 @@ const char *status_describe_stillness(const struct agent *agent);
  * finished. */
 bool status_does_upgrade_fail_alone(const struct agent *agent);
 
-#define STATUS_PEERS_MAX 48
-/* Writes "; it has 3 peers", or "" if that is not known. Returns `text`. */
-const char *status_describe_peers(const struct agent *agent, char text[STATUS_PEERS_MAX]);
+/* Adds to the problem how many peers the node has, if that is known. */
+void status_explain_peers(const struct agent *agent, struct problem *problem);
 
 /* A rough time until this validator's turn or return, with its basis. */
 struct status_estimate {
@@ -89,17 +92,15 @@ json_t *agent_time_json(struct instant time);
 
 /* --- problems, each with the command that fixes it --- */
 
-/* Advises how to fund the account if it cannot pay for a turn. Returns false if it can, or that
- * is unknown. */
-MUST_CHECK bool advise_funds_for_turn(const struct agent *agent, struct advice *advice);
-/* Advises how to fund the account if it cannot pay for the return to the set. Returns false if it
- * can, or that is unknown. */
-MUST_CHECK bool advise_funds_for_return(const struct agent *agent, struct advice *advice);
-/* Fills `advice` with why the node is down although it should run, and a remedy (concern_down.c).
- * Returns false if it runs or is down on purpose. A known exit counts at once, or with `lasts` only
- * after the node has not answered for a while. */
+/* These fill `problem` and return true if the account is known to lack the fees for a turn, or for
+ * the return to the set. */
+MUST_CHECK bool status_explain_funds_for_turn(const struct agent *agent, struct problem *problem);
+MUST_CHECK bool status_explain_funds_for_return(const struct agent *agent, struct problem *problem);
+/* Fills `problem` with why the node is down although it should run (concern_down.c). Returns false
+ * if it runs or is down on purpose. A known exit counts at once, or with `lasts` only after the
+ * node has not answered for a while. */
 MUST_CHECK bool status_explain_node_down(const struct agent *agent, bool lasts,
-                                         struct advice *advice);
+                                         struct problem *problem);
 /* Returns whether the validator signs although its node's RPC does not answer. */
 bool status_signs_without_rpc(const struct agent *agent);
 /* Returns whether one of the latest blocks has a signature that this node has made since its start,
@@ -115,7 +116,7 @@ bool status_is_node_starting(const struct agent *agent);
 /* Returns whether a node answers and has the databases, although the driver does not see it. */
 bool status_is_node_stray(const struct agent *agent);
 /* Says that the node is starting, and where to watch that. */
-struct advice advise_on_starting_node(const struct agent *agent);
+struct problem status_explain_start(const struct agent *agent);
 /* Updates since when the node has not answered; call it each second. */
 void status_track_node_downtime(struct agent *agent);
 /* Returns whether the node's RPC has answered the latest request. */
@@ -123,13 +124,13 @@ bool status_node_answers(const struct agent *agent);
 /* Returns whether the validator is in the set and all blocks of at least `least_ms` lack its
  * signature. `since` receives the first such block's time, as far as the view remembers. */
 bool status_signs_nothing(const struct agent *agent, int64_t least_ms, struct instant *since);
-/* Advises about an upgrade that lacks this validator's YES vote. Returns false if there is none. */
-MUST_CHECK bool advise_vote(const struct agent *agent, struct advice *advice);
+/* Explains an upgrade that lacks this validator's YES vote. Returns false if there is none. */
+MUST_CHECK bool status_explain_vote(const struct agent *agent, struct problem *problem);
 
 /* Returns the command line that votes YES on the plan's proposal. */
 struct shell_line advice_build_vote_command(const struct query_plan *plan);
 
-/* --- advice.c: a text is "" where there is nothing to advise --- */
+/* --- advice.c: a step is empty where there is nothing to advise --- */
 
 /* Returns whether the agent would accept the command, and it installs no version that has
  * failed. */
@@ -170,13 +171,15 @@ struct jail_distance status_find_jail_distance(const struct agent *agent);
  * INT64_MAX for never, and -1 if no agent on this host has seen the limit and the pace. */
 int64_t status_get_time_to_jail_ms(const struct agent *agent);
 
-/* Names the case of a validator that is out of the set. Each penalty is one of its own, so that the
- * alert about the outage before it does not cover it. */
-const char *status_name_penalty(const struct agent *agent);
+/* Returns the penalty that keeps the validator out of the set, or PROBLEM_OUT_OF_SET. Each penalty is
+ * a case of its own, so that the alert about the outage before it does not cover it. */
+enum problem_code status_find_penalty(const struct agent *agent);
 
-/* Returns the advice for a jailed validator: the unjail command, which needs the operator's key and
- * so is never run by the agent, or that a double signature has removed it for good. */
-struct advice advise_unjail(const struct agent *agent);
+/* Explains a jail, and how it ends: by the unjail command, which needs the operator's key and so is
+ * never run by the agent. If a maintenance keeps the node down, that has to end first. */
+struct problem status_explain_jail(const struct agent *agent);
+/* Explains that DCL's trustees have disabled the validator, and how it returns once they agree. */
+struct problem status_explain_trustees(const struct agent *agent);
 
 /* Returns whether the node has reported for which validator it signs. While it starts, it might
  * show only its latest block. */
@@ -186,11 +189,11 @@ bool status_has_node_reported_key(const struct agent *agent);
  * Cosmos SDK chain. It is false once the agent reads blocks. */
 bool status_is_outside_at_start(const struct agent *agent);
 /* Explains why the validator is not in the set (from CHAIN_SELF), and what to do. */
-struct advice advise_outside_set(const struct agent *agent);
-/* Returns the sentence for a reason of the core, as it is true for this node on this chain. Use it
+struct problem status_explain_outside_set(const struct agent *agent);
+/* Explains a reason of the core, as it is true for this node on this chain. Use it
  * for any reason that can be jail or absence from the set, for which the core has only KIRA's
  * words. */
-struct advice advise_on_core_reason(const struct agent *agent, enum coord_reason reason);
+struct problem status_explain_reason(const struct agent *agent, enum coord_reason reason);
 
 /* Returns whether the validator is out of the set for a maintenance whose pause is not on this
  * chain, as after a fork. */
@@ -208,8 +211,8 @@ bool status_does_spare_sign(const struct agent *agent);
 
 /* Explains that the node's key signs elsewhere, and what the operator can do after this answer of
  * key_judge_release(). It needs guard_awaits_key_release(). */
-struct advice status_explain_key(const struct agent *agent, enum key_release release);
+struct problem status_explain_key(const struct agent *agent, enum key_release release);
 /* Does the same for the answer that `stagger unpause` would get now. */
-struct advice status_advise_on_key(const struct agent *agent);
+struct problem status_explain_present_key(const struct agent *agent);
 
 #endif

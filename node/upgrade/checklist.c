@@ -345,7 +345,9 @@ static void add_progress_rows(const struct checklist_facts *facts, json_t *rows)
                 "the node has halted, and cannot continue without the new version");
         return;
     }
-    json_t *row = row_add(rows, "progress", progress.level, progress.state, "%s", upgrade->text);
+    json_t *row =
+        row_add(rows, "progress", progress.level, progress.state, "%s",
+                upgrade->tells_halt ? problem_summarize(upgrade->problem).text : upgrade->text);
     row_set_command(row, &facts->remedy);
     if (facts->is_return)
         row_add_detail(row, "the new version was given up: this is the return to the old one");

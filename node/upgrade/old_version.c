@@ -121,16 +121,3 @@ struct shell_line old_version_make_command(const struct agent *agent)
         return SHELL_LINE("stagger", "reboot", "--to", name, "--file", "FILE");
     return SHELL_LINE("stagger", "reboot", "--to", "VERSION");
 }
-
-const char *old_version_advise(const struct agent *agent, char text[FAULT_MAX])
-{
-    char line[SHELL_TEXT_MAX];
-    *text = '\0';
-    if (!old_version_can_be_replaced(agent, ""))
-        return text;
-    const struct shell_line command = old_version_make_command(agent);
-    snprintf(text, FAULT_MAX,
-             "; if the old version cannot export its state, bring a fixed build of it: `%s`",
-             shell_write_line(&command, line));
-    return text;
-}

@@ -24,8 +24,4 @@ bool old_version_has_come_late(const struct agent *agent);
 /* Returns the command that brings a fixed build, with a placeholder for that. */
 struct shell_line old_version_make_command(const struct agent *agent);
 
-/* Writes the advice on how to bring a fixed build, in a clause that begins with "; ", or "" if none
- * would be taken. Returns `text`. */
-const char *old_version_advise(const struct agent *agent, char text[FAULT_MAX]);
-
 #endif

@@ -62,10 +62,10 @@ bool prospect_is_overtaken(const struct agent *agent);
 
 /* --- prospect_report.c --- */
 
-/* Writes the answer, its causes with names, and the commands that help. `hint` follows the worst
- * cause. Returns `text`. */
-const char *prospect_describe(const struct prospect *prospect, const char *hint,
-                              char text[PROSPECT_TEXT_MAX]);
+/* Writes the answer, whom to call and what to do, and returns `text`. */
+const char *prospect_describe(const struct prospect *prospect, char text[PROSPECT_TEXT_MAX]);
+/* Returns the same as a problem, for a prospect that is worth an alert. */
+struct problem prospect_make_problem(const struct prospect *prospect);
 /* Returns the command that this host's operator types first. */
 struct shell_line prospect_advise(const struct prospect *prospect);
 /* These give the same in parts, for the checklist: the answer without the upgrade's name, a new

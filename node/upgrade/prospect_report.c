@@ -6,6 +6,7 @@
 #include "node/base/json_value.h"
 #include "node/base/name_text.h"
 #include "node/upgrade/prospect.h"
+#include "proto/base/shown.h"
 
 #define NAMED_MAX 4   /* of each cause, in a sentence */
 #define LISTED_MAX 80 /* the same in the checklist */
@@ -269,8 +270,7 @@ static void write_way_out(FILE *out, const struct prospect *prospect)
         fputs("it is too late to cancel the plan", out);
 }
 
-/* A pager shows only the first words, so the command follows the worst cause. */
-static void write_causes(FILE *out, const struct prospect *prospect, const char *hint)
+static void write_causes(FILE *out, const struct prospect *prospect)
 {
     bool needs_way_out =
         prospect_get_answer(prospect) == OUTLOOK_WILL_NOT && !prospect->is_needed_back;
@@ -284,8 +284,7 @@ static void write_causes(FILE *out, const struct prospect *prospect, const char 
             write_way_out(out, prospect);
             needs_way_out = false;
         }
-        fprintf(out, "%s%s", get_advice(prospect, &causes[i]), hint);
-        hint = "";
+        fputs(get_advice(prospect, &causes[i]), out);
     }
     if (needs_way_out) {
         fputs("; ", out);
@@ -363,8 +362,7 @@ json_t *prospect_list_causes(const struct prospect *prospect)
     return list;
 }
 
-const char *prospect_describe(const struct prospect *prospect, const char *hint,
-                              char text[PROSPECT_TEXT_MAX])
+const char *prospect_describe(const struct prospect *prospect, char text[PROSPECT_TEXT_MAX])
 {
     FILE *out = open_text(text, PROSPECT_TEXT_MAX);
     if (!out)
@@ -377,12 +375,104 @@ const char *prospect_describe(const struct prospect *prospect, const char *hint,
         write_releases(out, prospect, NAMED_MAX);
     }
     if (prospect_get_answer(prospect) != OUTLOOK_WILL_CONTINUE)
-        write_causes(out, prospect, hint);
+        write_causes(out, prospect);
     for (enum prospect_doubt doubt = 0; doubt < DOUBT_COUNT; doubt++)
         write_unchecked(out, prospect, "; ", doubt, NAMED_MAX);
     (void)fclose(out);
     return text;
 }
+
+/* --- as a problem --- */
+
+static enum problem_code choose_code(const struct prospect *prospect)
+{
+    static const enum problem_code codes[] = {[OUTLOOK_NOT_KNOWN] = PROBLEM_NETWORK_NOT_KNOWN,
+                                              [OUTLOOK_WILL_CONTINUE] =
+                                                  PROBLEM_NETWORK_NEEDS_VALIDATOR,
+                                              [OUTLOOK_WILL_NOT] = PROBLEM_NETWORK_WILL_NOT};
+    return prospect_awaits_tries(prospect) ? PROBLEM_NETWORK_NOT_KNOWN_YET
+                                           : codes[prospect_get_answer(prospect)];
+}
+
+/* Names who has which release, the one that counts first, and says what the others do. */
+static void add_releases(const struct prospect *prospect, struct problem *problem)
+{
+    char role[PROBLEM_ROLE_MAX];
+    const char *release;
+    const json_t *list;
+    problem_explain(problem, "a fork needs one release, but the hosts have several");
+    for (int is_leading = 1; is_leading >= 0; is_leading--)
+        json_object_foreach(prospect->releases, release, list)
+        {
+            if ((strcmp(release, prospect->release) == 0) == is_leading)
+                problem_add_validators(problem, text_fit(role, sizeof role, "release %s", release),
+                                       list, json_array_size(list));
+        }
+    problem_advise(problem, advice_mention(SHELL_LINE("stagger", "upgrade", "prepare", "--name",
+                                                      prospect->name, "--file", "FILE"),
+                                           "each host without %s brings that, or its --image",
+                                           prospect->release));
+}
+
+/* Names the validators of each cause, and returns the step that calls their operators. */
+static struct advice add_causes(const struct prospect *prospect, struct problem *problem)
+{
+    const char *first = "";
+    for (const struct cause *cause = causes; cause < causes + CAUSE_COUNT; cause++) {
+        if (!does_cause_matter(prospect, cause))
+            continue;
+        problem_add_validators(problem, cause->label, prospect->called[cause->part],
+                               prospect->tally.count[cause->part]);
+        first = *first ? first : get_advice(prospect, cause);
+    }
+    return advice_say("call their operators%s", first);
+}
+
+static struct advice advise_on_own_part(const struct prospect *prospect)
+{
+    const struct shell_line command = prospect_advise(prospect);
+    if (can_unpause_help(prospect))
+        return advice_offer(command, "%s",
+                            prospect->is_needed_back ? NEEDED_BACK
+                                                     : "return this validator to the set");
+    if (prospect_advise_on_plan(prospect).count > 0)
+        return advice_offer(command, "unless that is fixed in time, cancel the plan");
+    return prospect->own == OUTLOOK_UNCONFIRMED
+               ? advice_offer(command, "confirm it here")
+               : advice_offer(command, "see which operators to call");
+}
+
+struct problem prospect_make_problem(const struct prospect *prospect)
+{
+    struct problem problem = problem_make_about(choose_code(prospect), prospect->name);
+    char text[PROSPECT_TEXT_MAX];
+    FILE *out = open_text(text, sizeof text);
+    if (out) {
+        write_grounds(out, prospect);
+        (void)fclose(out);
+    }
+    problem_explain(&problem, "%s", text);
+    problem_advise(&problem, advise_on_own_part(prospect));
+    if (do_releases_differ(prospect))
+        add_releases(prospect, &problem);
+    if (prospect_get_answer(prospect) == OUTLOOK_WILL_CONTINUE)
+        return problem;
+    uint32_t groups = problem.group_count;
+    const struct advice call = add_causes(prospect, &problem);
+    if (problem.group_count > groups)
+        problem_advise(&problem, call);
+    bool has_way_out = prospect->is_needed_back ||
+                       (prospect_advise_on_plan(prospect).count > 0 && !can_unpause_help(prospect));
+    if (prospect_get_answer(prospect) == OUTLOOK_WILL_NOT && !has_way_out &&
+        (out = open_text(text, sizeof text))) {
+        write_way_out(out, prospect);
+        (void)fclose(out);
+        problem_advise(&problem, advice_say("%s", text));
+    }
+    return problem;
+}
+
+/* --- as JSON --- */
 
 static json_t *list_validators_to_call(const struct prospect *prospect)
 {
@@ -416,6 +506,6 @@ json_t *prospect_build_json(const struct prospect *prospect)
         return json_null();
     return json_pack("{s:o, s:s, s:o, s:o}", "name", json_text(prospect->name), "answer",
                      prospect_name_answer(prospect_get_answer(prospect)), "text",
-                     json_text(prospect_describe(prospect, "", text)), "call",
+                     json_text(prospect_describe(prospect, text)), "call",
                      list_validators_to_call(prospect));
 }

@@ -15,6 +15,7 @@
 #include "coord/diagnosis.h"
 #include "coord/upgrade.h"
 #include "proto/base/utc.h"
+#include "node/problem/problem.h"
 #include "node/base/shell.h"
 #include "node/binary/ready.h"
 #include "node/chain/chain.h"
@@ -136,8 +137,8 @@ struct upgrade_report {
     /* These are set from the halt until this node follows the chain again (situation.h). */
     struct diagnosis diagnosis;
     struct diagnosis_facts facts;
-    bool tells_halt; /* otherwise the node's own concerns tell of it */
-    struct shell_line remedy;
+    bool tells_halt;        /* otherwise the node's own concerns tell of it */
+    struct problem problem; /* only if it tells the halt */
     uint64_t others_height; /* a block from after the halt that this node lacks, or 0 */
 
     enum ready_state binary;

@@ -3,7 +3,8 @@
  *
  *     situation_watch.c   each second: how long things have lasted, whether the plan was skipped
  *     situation_facts.c   turns the agent's state into facts, for diagnosis_decide()
- *     situation_words.c   turns the result into a sentence and a command
+ *     situation_words.c   turns the result into a problem, with its cause
+ *     situation_steps.c   adds the steps that lead out
  *     situation_cause.c   finds the cause of a failure in the node's own words
  *
  * Nothing here stops, starts or changes the node. */
@@ -15,7 +16,6 @@
 #include "node/upgrade/report.h"
 
 #define SITUATION_NOTE "halt" /* its key among the notes (notes.h) */
-#define SEE_ENTRY(title) " (\"" title "\" in OPERATOR.md)"
 
 /* What has been seen of the present halt. Times are from agent_clock(), and 0 means never. */
 struct situation_watch {
@@ -101,9 +101,9 @@ void situation_add_to_report(const struct agent *agent, struct upgrade_report *r
 /* Returns the cause that a node's error shows. It is DEFECT_BINARY if it shows no other. */
 enum halt_defect situation_classify_failure(const char *error);
 
-/* Returns the cure for the cause that this error shows, in a clause that begins with "; ", or "".
- * It is for a node that keeps exiting outside of an upgrade. */
-const char *situation_advise_on_exit(const char *error);
+/* Returns the cure for the cause that this error shows, which can be empty. It is for a
+ * node that keeps exiting outside of an upgrade. */
+struct advice situation_advise_on_exit(const char *error);
 
 /* Returns whether the node rests below the height of its signing state, and no one is seen beyond
  * it. Such a validator cannot vote for the next block. */

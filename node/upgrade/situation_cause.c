@@ -30,19 +30,21 @@ enum halt_defect situation_classify_failure(const char *error)
     return DEFECT_BINARY;
 }
 
-const char *situation_advise_on_exit(const char *error)
+struct advice situation_advise_on_exit(const char *error)
 {
     enum halt_defect defect = situation_classify_failure(error);
     if (defect == DEFECT_DATA)
-        return "; unless its binary is the wrong one, its data are damaged, and need a backup or a "
-               "snapshot";
+        return advice_say("unless its binary is the wrong one, its data are damaged, and need a "
+                          "backup or a snapshot");
     if (defect == DEFECT_SETTING)
-        return "; correct that setting in the node's configuration or arguments";
+        return advice_say("correct that setting in the node's configuration or arguments");
     if (phrase_is_in(error, PHRASE_WRONG_STORES))
-        return "; its binary expects other stores than its data have, so install the right version";
+        return advice_say(
+            "its binary expects other stores than its data have, so install the right version");
     return phrase_is_in(error, PHRASE_BEFORE_MISSING_PLAN)
-               ? "; its binary is older than its data, so install the version of that upgrade"
-               : "";
+               ? advice_say(
+                     "its binary is older than its data, so install the version of that upgrade")
+               : ADVICE_NONE;
 }
 
 bool situation_is_signing_state_ahead(const struct agent *agent)
@@ -62,18 +64,15 @@ bool situation_is_signing_state_ahead(const struct agent *agent)
 struct advice situation_advise_on_signing_state(const struct agent *agent)
 {
     const struct guard_signing *signing = &agent->guard.signing;
-    struct advice advice = {.text = ""};
     if (signing->copy.point.height == agent->guard.progress.height + 1)
-        return (struct advice){
-            .text = "its key has signed for the next block, and its node lacks those votes; put "
-                    "back the WAL that a restore has replaced, unless all validators have agreed "
-                    "to reset their signing states" SEE_ENTRY("This validator cannot vote")};
-    text_fit(advice.text, sizeof advice.text,
-             "its signing state is at height %" PRIu64 ", so it signs nothing before that; only if "
-             "all validators have agreed to return, %s`stagger signing-state reset` lets it sign "
-             "these heights again, which risks a double signature%s",
-             signing->copy.point.height,
-             signing->is_put_back ? "" : "put the backup's file in its place, after which ",
-             SEE_ENTRY("This validator cannot vote"));
-    return advice;
+        return advice_say(
+            "its key has signed for the next block, and its node lacks those votes; "
+            "put back the WAL that a restore has replaced, unless all validators have "
+            "agreed to reset their signing states");
+    return advice_mention(SHELL_LINE("stagger", "signing-state", "reset"),
+                          "its signing state is at height %" PRIu64 ", so it signs nothing before "
+                          "that; only if all validators have agreed to return, %slet it sign these "
+                          "heights again, which risks a double signature",
+                          signing->copy.point.height,
+                          signing->is_put_back ? "" : "put the backup's file in its place, and ");
 }

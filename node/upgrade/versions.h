@@ -75,7 +75,7 @@ struct shell_line versions_advise(const struct agent *agent, const char *name);
  * message that its data have not reached that upgrade yet. Otherwise the command is empty. */
 struct shell_line versions_advise_earlier(const struct agent *agent, const char *failure);
 
-#define VERSIONS_EARLIER_EFFECT                                                                    \
-    " installs the version that these data need; the upgrade is repeated at its height"
+#define VERSIONS_EARLIER_STEP                                                                      \
+    "install the version that these data need, and the upgrade is repeated at its height"
 
 #endif

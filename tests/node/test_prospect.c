@@ -29,7 +29,7 @@ static void only_a_paused_validator_is_told_to_unpause(void **state)
     prospect.is_blocker_jailed = true;
     advice = prospect_advise(&prospect);
     assert_string_equal(shell_write_line(&advice, line), "stagger tx cancel-upgrade --name v2");
-    assert_null(strstr(prospect_describe(&prospect, "", text), "stagger unpause"));
+    assert_null(strstr(prospect_describe(&prospect, text), "stagger unpause"));
 }
 
 static void node_without_peers_still_works_but_is_not_ready(void **state)
