@@ -37,6 +37,11 @@ def list_remedies(status: dict[str, Any] | None) -> list[str]:
     )
 
 
+def list_commands(concern: dict[str, Any]) -> list[str]:
+    """Returns the commands of its steps, also those that depend on what the operator knows."""
+    return [step["command"] for step in concern.get("steps", []) if "command" in step]
+
+
 def fill_in(host: Host, remedy: str) -> str:
     """Gives a remedy the binary or the version that it leaves to the operator: one that works."""
     if re.search(r"--file [A-Z]+\b", remedy):
@@ -154,9 +159,9 @@ async def switch_backups_off(host: Host) -> None:
 def is_upgrade_stuck_for_backup(host: Host, status: dict[str, Any] | None) -> bool:
     """Returns whether this host can never make a backup, and the alarm of its upgrade names the
     setting that skips it."""
-    texts = [concern["text"] for concern in (status or {}).get("concerns", [])]
     return host.history.refuses_backups and any(
-        "stuck in upgrade" in text and "process.backups = 0" in text for text in texts
+        concern.get("code") == "upgrade-lacks" and "process.backups = 0" in concern["text"]
+        for concern in (status or {}).get("concerns", [])
     )
 
 
@@ -197,7 +202,7 @@ async def use_own_means(host: Host, status: dict[str, Any] | None, attempts: lis
         host.history.shifts
         and not running
         and any(
-            "`stagger unpause --force`" in concern["text"]
+            "stagger unpause --force" in list_commands(concern)
             for concern in (status or {}).get("concerns", [])
         )
     ):

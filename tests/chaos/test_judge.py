@@ -436,7 +436,7 @@ def test_installed_version_survives_a_power_cut(history):
     assert list_kinds(history, "whole") == ["installed a version whose files were not synced"]
 
 
-ALARM = [{"level": "critical", "text": "its key signs elsewhere"}]
+ALARM = [{"level": "critical", "code": "key-elsewhere", "text": "it signs"}]
 
 
 @pytest.mark.parametrize(
@@ -577,7 +577,7 @@ def test_failed_upgrade_can_be_overruled(history, works, kinds):
 # --- the limits of excuses ---
 
 SILENT = "not critical while the node has missed two minutes of blocks"
-CRITICAL = [{"kind": "node", "level": "critical", "text": "its node is down"}]
+CRITICAL = [{"kind": "node", "level": "critical", "code": "node-down", "text": "it is down"}]
 
 
 def stop_node(history, at):

@@ -30,12 +30,19 @@ Deed = Callable[["Operator", re.Match[str]], Awaitable[None]]
 
 
 def find_advice(status: dict[str, Any] | None) -> str:
-    """Returns the text of the worst concern about the upgrade, with its command to type."""
+    """Returns the worst concern about the upgrade: its cause, its steps in their order, and the
+    validators that it names."""
     concerns = (status or {}).get("concerns", [])
     concern = next((one for one in concerns if one.get("whose") == "upgrade"), None)
     concern = concern or next(iter(concerns), {"text": ""})
-    text, remedy = str(concern["text"]), concern.get("remedy")
-    return f"`{remedy}` {text}" if remedy and f"`{remedy}`" not in text else text
+    if "steps" not in concern:  # there is none, or the agent is of 0.7.0
+        return str(concern["text"])
+    parts = [concern["headline"], concern.get("why"), concern.get("quote", {}).get("text")]
+    for step in concern["steps"]:
+        parts += [step.get("text"), "command" in step and f"`{step['command']}`"]
+    parts.append(concern.get("risk"))
+    parts += [name for group in concern.get("names", []) for name in group["list"]]
+    return "; ".join(filter(None, parts))
 
 
 class Operator:

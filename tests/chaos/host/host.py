@@ -562,7 +562,7 @@ class Host:
             puppet.environment[f"STAGGER_NEWS_{name}"]
             for name in ("KIND", "LEVEL", "STATE", "BEGAN", "LINE")
         )
-        self.recorder.log("pager", f"{level}, {state}: {line}")
+        self.recorder.log("pager", f"{kind}, {level}, {state}: {line}")
         self.history.messages.append(Message(now(), kind, level, line, state == "over", began))
         return 0
 

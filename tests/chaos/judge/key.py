@@ -1,8 +1,6 @@
 """Judges the guard of the key next to a spare: `key-watched`, `own-is-own`, and a part of
 `one-signer`."""
 
-import re
-
 from ..history import Actor, Event, History, Period, Run, Status
 from ..network import BLOCK_S
 from .excuses import excuse
@@ -25,7 +23,7 @@ def is_alarmed(history: History, status: Status) -> bool:
     )
     return any(
         (is_planned or concern["level"] == "critical")
-        and re.search(r"sign\w* elsewhere", concern["text"])
+        and concern.get("code") in ("key-elsewhere", "key-was-elsewhere", "spare-silent")
         for concern in status.answer["concerns"]
     )
 

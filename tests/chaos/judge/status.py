@@ -96,12 +96,12 @@ def find_false_role(history: History, status: Status, _: list[Block]) -> Violati
         concern["text"]
         for concern in status.answer["concerns"]
         if concern["level"] == "critical"
-        and re.search("for no validator|a validator's key", concern["text"])
+        and concern.get("code") in ("unknown-key", "no-validator", "validator-unattended")
     ]
     if not is_validator and not doubts:
         return None
     is_about_state = not is_validator and not any(
-        "although it has a remote signer" in text for text in doubts
+        "it has a remote signer" in text for text in doubts
     )
     return Violation(
         status.at,
