@@ -82,6 +82,7 @@ set(pages
     node/guide/AGENT.md
     node/guide/BACKUPS.md
     node/guide/BINARIES.md
+    node/guide/CODES.md
     node/guide/COMMANDS.md
     node/guide/COORDINATOR.md
     node/guide/COSMOS.md

@@ -165,7 +165,7 @@ int64_t permit_get_requested_ms(const struct agent *agent)
 /* Writes how many are live and how many the network needs, if no further validator can be spared.
  * Returns false if one can. */
 static bool describe_shortage(const struct agent *agent, const struct draw *draw,
-                              char text[FAULT_MAX])
+                              struct agent_reason *why)
 {
     uint64_t least = view_charter(agent_view(agent))->min_validators;
     bool is_chains_rule = agent_facts(agent)->properties.min_validators == least;
@@ -181,26 +181,23 @@ static bool describe_shortage(const struct agent *agent, const struct draw *draw
                               : "min_validators";
     }
     if (draw->by_power && !is_at_minimum)
-        text_fit(
-            text, FAULT_MAX,
-            "%.1f %% of the voting power is live, and the network needs %.1f %%: that limit is %s",
-            100 * (double)draw->live / (double)draw->reference,
-            100 * (double)needed / (double)draw->reference, rule);
+        text_fit(why->shortage, sizeof why->shortage,
+                 "%.1f %% of the voting power is live, and the network needs %.1f %%",
+                 100 * (double)draw->live / (double)draw->reference,
+                 100 * (double)needed / (double)draw->reference);
     else
-        text_fit(text, FAULT_MAX,
-                 "%u of %u validators are live, and the network needs %" PRId64
-                 ": that limit is %s",
-                 draw->live_count, draw->reference_count, needed, rule);
+        text_fit(why->shortage, sizeof why->shortage,
+                 "%u of %u validators are live, and the network needs %" PRId64, draw->live_count,
+                 draw->reference_count, needed);
+    text_fit(why->sentence, sizeof why->sentence, "%s: that limit is %s", why->shortage, rule);
     return true;
 }
 
 struct agent_reason permit_name_shortage(const struct agent *agent, const struct draw *draw,
                                          struct agent_reason why)
 {
-    char shortage[FAULT_MAX];
-    return describe_shortage(agent, draw, shortage)
-               ? reason_format(why.code, why.lasts, "%s", shortage)
-               : why;
+    struct agent_reason named = {.code = why.code, .lasts = why.lasts};
+    return describe_shortage(agent, draw, &named) ? named : why;
 }
 
 bool permit_has_no_recent_misses(const struct agent *agent)

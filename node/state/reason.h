@@ -9,6 +9,7 @@ struct agent_reason {
     const char *code; /* of coord.h, view.h, or "agent", "node"; NULL: there is no obstacle */
     bool lasts;       /* new blocks alone do not remove it */
     char sentence[FAULT_MAX];
+    char shortage[80]; /* how many are live and needed, if that is the obstacle; or "" */
     struct shell_line remedy;
     enum problem_code problem; /* that says the same; PROBLEM_NONE: there is none */
 };

@@ -84,7 +84,9 @@ static bool describe_good_state(const struct agent *agent, const struct validato
     const char *job = agent_is_follower(agent) ? "this node keeps up with the chain"
                                                : "this validator is signing blocks";
     if (is_work_the_news && is_turn_refused(agent, status))
-        text_fit(text, MESSAGE_TEXT_MAX, "the node stays up: this validator cannot be spared now");
+        text_fit(text, MESSAGE_TEXT_MAX, "the node stays up: %s",
+                 *status->why.shortage ? status->why.shortage
+                                       : "this validator cannot be spared now");
     else if (is_work_the_news && work)
         text_fit(text, MESSAGE_TEXT_MAX, "a %s is %s", work,
                  waits ? "waiting for its turn" : "in progress");

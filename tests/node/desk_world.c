@@ -179,13 +179,6 @@ bool old_version_replace(struct agent *agent, const char *version, struct fault 
     return fault_set(fault, "no upgrade needs %s", version);
 }
 
-const char *old_version_advise(const struct agent *agent, char text[FAULT_MAX])
-{
-    (void)agent;
-    *text = '\0';
-    return text;
-}
-
 uint64_t report_get_height(const struct agent *a)
 {
     (void)a;

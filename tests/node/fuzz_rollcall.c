@@ -36,7 +36,6 @@ static void check_report(const struct look *look)
 {
     static const uint8_t self[ADDRESS_SIZE];
     struct names names;
-    char summary[ROLLCALL_SUMMARY_MAX];
     names_open(&names, NULL);
     json_t *report = rollcall_build_report(look, "http://node", &names, self);
     const json_t *missing = json_object_get(report, "missing");
@@ -51,7 +50,9 @@ static void check_report(const struct look *look)
     assert(!is_whole || sum == in_number(report, "total"));
     assert((in_number(report, "lacking") == 0) ==
            (3 * in_number(report, "back") > 2 * in_number(report, "total")));
-    assert(*rollcall_summarize(report, summary) != '\0');
+    struct problem problem = problem_make(PROBLEM_NONE);
+    bool is_counted = rollcall_add_to_problem(report, &problem);
+    assert(is_counted && *problem_describe(problem).text != '\0');
     json_decref(report);
     names_close(&names);
 }

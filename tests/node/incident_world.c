@@ -12,6 +12,7 @@
 
 #include <cmocka.h>
 
+#include "node/base/json_value.h"
 #include "node/agent/internal.h"
 #include "node/runtime/internal.h"
 #include "node/status/alarm.h"
@@ -255,7 +256,9 @@ STAND_IN(void, sender_start_delivery, struct sender *own, enum receiver_type sha
     if (night.receiver_refuses)
         return;
     assert_true(night.sent_count < NIGHT_SENT_MAX);
-    night.sent[night.sent_count++] = *message;
+    assert_int_not_equal(problem_parse_code(in_text(message->problem, "code")), PROBLEM_NONE);
+    night.sent[night.sent_count] = *message;
+    night.sent[night.sent_count++].problem = NULL; /* the queue frees it */
 }
 
 /* Completes each message that is being sent: as delivered, or with HTTP 503 if the receiver

@@ -12,7 +12,7 @@ struct night {
     const char *name;
     void (*before)(void);                /* sets the scene; NULL: all is calm */
     void (*begins)(void), (*ends)(void); /* ends NULL: the incident does not end */
-    enum concern_subject whose;
+    enum problem_owner whose;
     enum message_kind kind;
     enum message_level level;
     const char *says[3];       /* parts of the headline or the concern's text */

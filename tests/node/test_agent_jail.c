@@ -77,7 +77,7 @@ static struct trial_record *begin_trial(void)
 static struct concern find_concern(enum message_kind kind)
 {
     struct concerns *all = calloc(1, sizeof *all);
-    struct concern found = {.text = ""};
+    struct concern found = {.level = MESSAGE_INFO};
     alarm_take_block(desk_agent, agent_view(desk_agent), true);
     desk_agent->alarm.pace_ms = agent_block_ms(desk_agent);
     concerns_check_validator(desk_agent, all);
@@ -192,20 +192,21 @@ static void a_maintenance_close_to_jail_is_critical(void **state)
     desk_until(COORD_OFFLINE);
     desk_blocks(3);
     set_missed(60);
-    assert_string_equal(find_concern(MESSAGE_SIGNING).text, "");
+    assert_string_equal(problem_describe(find_concern(MESSAGE_SIGNING).problem).text, "");
 
     set_missed(91);
     const struct concern concern = find_concern(MESSAGE_SIGNING);
     assert_int_equal(concern.level, MESSAGE_CRITICAL);
-    assert_non_null(strstr(concern.text, "close to jail"));
-    assert_string_equal(shell_write_line(&concern.remedy, line), "stagger unpause");
+    assert_non_null(strstr(problem_describe(concern.problem).text, "close to jail"));
+    assert_string_equal(shell_write_line(&concern.problem.steps[0].command, line),
+                        "stagger unpause");
 }
 
 static void a_validator_that_signs_close_to_jail_is_calm(void **state)
 {
     (void)state;
     set_missed(110);
-    assert_string_equal(find_concern(MESSAGE_SIGNING).text, "");
+    assert_string_equal(problem_describe(find_concern(MESSAGE_SIGNING).problem).text, "");
 }
 
 static void miss_every_other_block(uint32_t times)
@@ -221,11 +222,14 @@ static void only_its_own_misses_advise_against_a_version(void **state)
     (void)state;
     miss_every_other_block(10);
     begin_trial();
-    assert_non_null(strstr(find_concern(MESSAGE_SIGNING).text, "it has missed 10 of the last"));
-    assert_null(strstr(find_concern(MESSAGE_SIGNING).text, "restores"));
+    assert_non_null(strstr(problem_describe(find_concern(MESSAGE_SIGNING).problem).text,
+                           "it has missed 10 of the last"));
+    assert_null(
+        strstr(problem_describe(find_concern(MESSAGE_SIGNING).problem).text, "stagger cancel"));
 
     desk_agent->guard.trial.evidence.misses = 10;
-    assert_non_null(strstr(find_concern(MESSAGE_SIGNING).text, "restores the previous version"));
+    assert_non_null(
+        strstr(problem_describe(find_concern(MESSAGE_SIGNING).problem).text, "stagger cancel"));
 }
 
 static void miss_blocks_and_sign(uint32_t missed, uint32_t signs)
@@ -278,13 +282,14 @@ static void the_missed_blocks_of_turns_are_not_blamed(void **state)
 {
     (void)state;
     miss_blocks_in_two_turns();
-    assert_string_equal(find_concern(MESSAGE_SIGNING).text, "");
+    assert_string_equal(problem_describe(find_concern(MESSAGE_SIGNING).problem).text, "");
 
     const struct height entered = desk_agent->core.memory.entered;
     desk_agent->runtime = NULL;
     miss_every_other_block(10);
     desk_agent->core.memory.entered = entered; /* each block replaces the agent's core */
-    assert_non_null(strstr(find_concern(MESSAGE_SIGNING).text, "it has missed 10 of the last"));
+    assert_non_null(strstr(problem_describe(find_concern(MESSAGE_SIGNING).problem).text,
+                           "it has missed 10 of the last"));
 }
 
 static void turns_that_come_close_to_jail_page_without_blame(void **state)
@@ -292,8 +297,9 @@ static void turns_that_come_close_to_jail_page_without_blame(void **state)
     (void)state;
     miss_blocks_in_two_turns();
     set_missed(100);
-    assert_non_null(strstr(find_concern(MESSAGE_SIGNING).text, "close to jail"));
-    assert_null(strstr(find_concern(MESSAGE_SIGNING).text, "restores"));
+    assert_non_null(
+        strstr(problem_describe(find_concern(MESSAGE_SIGNING).problem).text, "close to jail"));
+    assert_null(strstr(problem_describe(find_concern(MESSAGE_SIGNING).problem).text, "restores"));
 }
 
 static void jail_nears_unseen_while_the_node_starts(void **state)
@@ -301,7 +307,8 @@ static void jail_nears_unseen_while_the_node_starts(void **state)
     (void)state;
     desk_agent->core.memory.state = COORD_SYNCING;
     set_missed(100);
-    assert_non_null(strstr(find_concern(MESSAGE_SIGNING).text, "close to jail"));
+    assert_non_null(
+        strstr(problem_describe(find_concern(MESSAGE_SIGNING).problem).text, "close to jail"));
 }
 
 static void a_return_fits_into_the_time_until_jail(void **state)
@@ -381,11 +388,14 @@ static void a_jailed_validator_is_not_threatened_with_jail(void **state)
     planned_follow_turn(desk_agent);
     desk_blocks(40);
     desk_agent->alarm.work.began_ms -= 4 * MINUTE_MS; /* these blocks take no real time */
-    assert_non_null(strstr(find_concern(MESSAGE_AWAY).text, "jails the validator in"));
+    assert_non_null(strstr(problem_describe(find_concern(MESSAGE_AWAY).problem).text,
+                           "jails the validator in"));
 
     desk_agent->core.own.status = COORD_JAILED; /* no block has shown that yet */
-    assert_non_null(strstr(find_concern(MESSAGE_AWAY).text, "longer than the planned"));
-    assert_null(strstr(find_concern(MESSAGE_AWAY).text, "jails the validator in"));
+    assert_non_null(strstr(problem_describe(find_concern(MESSAGE_AWAY).problem).text,
+                           "longer than the planned"));
+    assert_null(strstr(problem_describe(find_concern(MESSAGE_AWAY).problem).text,
+                       "jails the validator in"));
 }
 
 static void a_refused_cancel_names_its_flag(void **state)

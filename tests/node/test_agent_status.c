@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "node/command/status_check.h"
-#include "node/command/status_verdict.h"
+#include "node/status/verdict.h"
 #include "tests/node/desk_world.h"
 
 /* --- status --- */
@@ -237,7 +237,6 @@ static void no_room(void **state)
 static void a_refusal_leads_with_its_reason(void **state)
 {
     (void)state;
-    char verdict[300];
     for (uint32_t v = 4; v <= 6; v++)
         desk_world.silent[v] = true;
     desk_blocks(6);
@@ -247,10 +246,13 @@ static void a_refusal_leads_with_its_reason(void **state)
     json_t *s = desk_ask("{\"command\":\"status\"}\n");
     assert_string_equal(json_string_value(desk_at(s, "why", "code")), "beyond-budget");
     assert_non_null(strstr(json_string_value(desk_at(s, "estimate", "from")), "stagger cancel"));
-    json_array_clear(json_object_get(s, "concerns")); /* the network's shortage can be one */
-    status_verdict_write(s, verdict, sizeof verdict);
-    assert_string_equal(
-        verdict, "OK: the node stays up: 7 of 10 validators are live, and the network needs 7");
+    assert_true(json_is_true(desk_at(s, "verdict", "refused")));
+    struct concerns *none = concerns_create(); /* the network's shortage can be one */
+    json_t *verdict = verdict_build_json(desk_agent, none);
+    assert_string_equal(json_string_value(json_object_get(verdict, "word")), "OK");
+    assert_non_null(strstr(json_string_value(json_object_get(verdict, "sentence")), "7 of 10"));
+    json_decref(verdict);
+    free(none);
     json_decref(s);
 }
 
@@ -258,11 +260,9 @@ static void a_refusal_leads_with_its_reason(void **state)
 static void a_start_is_no_alarm(void **state)
 {
     (void)state;
-    char verdict[300], line[300];
+    char line[300];
     json_t *s = json_pack("{s:n, s:s, s:[]}", "validator", "state_sentence",
                           "starting: asking the chain", "concerns");
-    status_verdict_write(s, verdict, sizeof verdict);
-    assert_string_equal(verdict, "NO ALARM: starting: asking the chain");
     FILE *out = fmemopen(line, sizeof line, "w");
     assert_int_equal(status_check(out, s), CHECK_WARNING);
     fclose(out);

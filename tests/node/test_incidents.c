@@ -91,7 +91,7 @@ static void expect_metrics(const struct night_outputs *outputs, const struct nig
 /* Expects the web page to have the same headline, concerns and past concerns as `status`. */
 static void expect_page_matches_status(const struct night_outputs *outputs)
 {
-    static const char *const keys[] = {"headline", "concerns", "past"};
+    static const char *const keys[] = {"verdict", "headline", "concerns", "past"};
     for (size_t i = 0; i < sizeof keys / sizeof *keys; i++)
         expect_that(outputs,
                     json_equal(json_object_get(outputs->page, keys[i]),

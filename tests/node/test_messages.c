@@ -45,12 +45,11 @@ static void markup_and_control_characters_are_neutralized(void **state)
     const struct message message =
         make_message("a\x1b[2J\xff<b>", "x\ny & `z` \xe2\x80\xae \xd0\x96 <!channel>");
     assert_body_field(&message, RECEIVER_MATRIX, "body",
-                      "a?[2J?<b>: its turn has failed: x?y & `z` ? \xd0\x96 <!channel>");
-    assert_body_field(
-        &message, RECEIVER_SLACK, "text",
-        "a?[2J?&lt;b&gt;: its turn has failed: x?y &amp; `z` ? \xd0\x96 &lt;!channel&gt;");
+                      "a?[2J?<b>: x?y & `z` ? \xd0\x96 <!channel>");
+    assert_body_field(&message, RECEIVER_SLACK, "text",
+                      "a?[2J?&lt;b&gt;: x?y &amp; `z` ? \xd0\x96 &lt;!channel&gt;");
     assert_body_field(&message, RECEIVER_DISCORD, "content",
-                      "```\na?[2J?<b>: its turn has failed: x?y & 'z' ? \xd0\x96 <!channel>\n```");
+                      "```\na?[2J?<b>: x?y & 'z' ? \xd0\x96 <!channel>\n```");
 }
 
 /* Telegram finds @names in any text, so they are broken up. An image or an email address is not a
@@ -61,7 +60,7 @@ static void nobody_is_mentioned(void **state)
     const struct message message = make_message("@all", "(@bob) a/b@sha256:ab x@y.org");
     assert_body_field(&message, RECEIVER_TELEGRAM, "text",
                       "@\xe2\x81\xa0"
-                      "all: its turn has failed: (@\xe2\x81\xa0"
+                      "all: (@\xe2\x81\xa0"
                       "bob) a/b@sha256:ab x@y.org");
 }
 

@@ -586,8 +586,9 @@ static void a_full_queue_keeps_an_open_page(void **state)
     night.receiver_refuses = true;
     set_symptom(EXITED, true);
     pass_time(2 * MINUTE_MS);
+    const struct problem event = problem_make_about(PROBLEM_REQUEST_OUTDATED, "v2");
     for (int i = 0; i < MESSAGE_QUEUE_MAX; i++)
-        message_queue_report_event(night.agent->messages, "moniker", "chain", "an event");
+        message_queue_report_event(night.agent->messages, "moniker", "chain", &event);
     struct queue_file file = {.count = 0};
     struct fault fault;
     uint32_t pages = 0;

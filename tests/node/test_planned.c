@@ -40,11 +40,12 @@ static int end_test(void **state)
     return 0;
 }
 
-/* Returns the worst concern. Its text is "" if there are no concerns. */
+/* Returns the worst concern. Its code is PROBLEM_NONE if there are no concerns. */
 static struct concern find_worst_concern(void)
 {
     struct concerns *all = concerns_collect(night.agent);
-    const struct concern worst = all->list[0];
+    const struct concern worst =
+        all->count > 0 ? all->list[0] : (struct concern){.level = MESSAGE_INFO};
     free(all);
     return worst;
 }
@@ -62,7 +63,7 @@ static void pass_time_quietly(int64_t ms)
 {
     for (; ms > 0; ms -= TICK_MS) {
         pass_time(TICK_MS);
-        assert_string_equal(find_worst_concern().text, "");
+        assert_int_equal(find_worst_concern().problem.code, PROBLEM_NONE);
     }
     assert_int_equal(night.sent_count, 0);
 }
@@ -107,7 +108,7 @@ static void a_node_that_only_answers_after_an_outage_is_not_ok(void **state)
     struct concerns all = {.count = 0};
     concerns_check_alarm(night.agent, &all);
     assert_int_equal(all.list[0].level, MESSAGE_WARNING);
-    assert_string_equal(all.list[0].text, "it should sign now; waiting for its first signature");
+    assert_int_equal(all.list[0].problem.code, PROBLEM_SIGNATURE_AWAITED);
 }
 
 static void a_slow_start_within_the_expected_time_is_quiet(void **state)
@@ -157,10 +158,10 @@ static void the_wait_for_a_signature_counts_from_when_the_node_is_in_sync(void *
     }
     night.agent->core = chain->core;
     night.agent->follow.block_seen_ms = chain->now.ms;
-    assert_string_equal(find_worst_concern().text, "");
+    assert_int_equal(find_worst_concern().problem.code, PROBLEM_NONE);
     pass_time_quietly(30000);
     pass_time(2 * WORLD_BLOCK_MS);
-    assert_non_null(strstr(find_worst_concern().text, "has signed nothing since"));
+    assert_int_equal(find_worst_concern().problem.code, PROBLEM_NOT_SIGNING_AFTER_TURN);
 }
 
 static void a_start_beyond_the_expected_time_pages(void **state)
@@ -184,7 +185,7 @@ static void only_an_exit_after_the_start_is_a_failure(void **state)
     night.agent->queries.node_started_ms = night.chain.now.ms;
     pass_time(MINUTE_MS);
     assert_int_equal(night.sent_count, 1);
-    assert_non_null(strstr(night.sent[0].text, "its node is down: it has exited"));
+    assert_non_null(strstr(night.sent[0].text, "it has exited"));
 }
 
 static void a_patch_that_ends_a_maintenance_has_its_own_time(void **state)
@@ -196,7 +197,7 @@ static void a_patch_that_ends_a_maintenance_has_its_own_time(void **state)
     world_command(&night.chain, COMMAND_REBOOT, 2 * MINUTE_MS);
     pass_time_quietly(2 * MINUTE_MS);
     pass_time(2 * MINUTE_MS);
-    assert_non_null(strstr(find_worst_concern().text, "taking longer than the planned 2m"));
+    assert_int_equal(find_worst_concern().problem.code, PROBLEM_TURN_OVERDUE);
 }
 
 static void a_repeated_pause_gains_no_time(void **state)
@@ -206,7 +207,7 @@ static void a_repeated_pause_gains_no_time(void **state)
     pass_time_quietly(8 * MINUTE_MS);
     night.agent->turn.obeyed_ms = night.chain.now.ms;
     pass_time(3 * MINUTE_MS);
-    assert_non_null(strstr(find_worst_concern().text, "paused by hand for longer"));
+    assert_int_equal(find_worst_concern().problem.code, PROBLEM_MAINTENANCE_OVERDUE);
 }
 
 static void a_sentry_has_until_the_alarm_to_start_after_a_failed_trial(void **state)

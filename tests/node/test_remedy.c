@@ -17,14 +17,15 @@
 
 typedef struct advice remedy(const struct settings *settings);
 
-/* Asserts the advice that the function gives for this configuration. */
+/* Asserts the command that the function gives for this configuration. */
 static void assert_advice(remedy *advise, const char *conf, const char *expected)
 {
     struct settings *settings = settings_create();
     struct fault fault;
     assert_true(settings_read_text(settings, "a.conf", conf, strlen(conf), &fault));
     const struct advice advice = advise(settings);
-    assert_string_equal(advice.text, expected);
+    char line[SHELL_TEXT_MAX];
+    assert_string_equal(shell_write_line(&advice.command, line), expected);
     settings_destroy(&settings);
 }
 
@@ -37,18 +38,17 @@ static void advice_names_the_right_log(void **state)
     char stream[64];
     (void)state;
     unsetenv("JOURNAL_STREAM");
-    assert_advice(remedy_advise_log, conf, "`tail /a/node.log`");
+    assert_advice(remedy_advise_log, conf, "tail /a/node.log");
     assert_int_equal(fstat(STDERR_FILENO, &about), 0);
     snprintf(stream, sizeof stream, "%ju:%ju", (uintmax_t)about.st_dev, (uintmax_t)about.st_ino);
     assert_int_equal(setenv("JOURNAL_STREAM", stream, 1), 0);
-    assert_advice(remedy_advise_log, conf, "`journalctl -n 50 -u stagger`");
-    assert_advice(remedy_advise_start, conf,
-                  "`journalctl -n 50 -u stagger` shows why, and the agent starts it again");
+    assert_advice(remedy_advise_log, conf, "journalctl -n 50 -u stagger");
+    assert_advice(remedy_advise_start, conf, "journalctl -n 50 -u stagger");
     assert_advice(remedy_advise_log, "[runtime]\ndriver = systemd\n[systemd]\nunit = gaiad\n",
-                  "`journalctl -n 50 -u gaiad`");
+                  "journalctl -n 50 -u gaiad");
     assert_advice(remedy_advise_log,
                   "[runtime]\ndriver = systemd\n[process]\nlog = /var/log/gaiad.log\n",
-                  "`tail -n 50 /var/log/gaiad.log`");
+                  "tail -n 50 /var/log/gaiad.log");
     unsetenv("JOURNAL_STREAM");
 }
 
@@ -64,10 +64,7 @@ static void advice_names_node_left_running(void **state)
     FILE *file = fopen(path, "w+e");
     assert_non_null(file);
     assert_true(identity_of(getpid(), &identity) && identity_write(&identity, fileno(file)));
-    snprintf(expected, sizeof expected,
-             "the node still runs, and might sign: before its key is used on a different host, "
-             "`kill %d`",
-             (int)getpid());
+    snprintf(expected, sizeof expected, "kill %d", (int)getpid());
     assert_advice(remedy_warn_node_outlives_agent, conf, expected);
     identity.start++; /* the process id has been reused */
     assert_true(identity_write(&identity, fileno(file)));
@@ -76,10 +73,9 @@ static void advice_names_node_left_running(void **state)
     (void)unlink(path);
     (void)rmdir(home);
     assert_advice(remedy_warn_node_outlives_agent, "[runtime]\ndriver = none\n", "");
-    assert_advice(
-        remedy_warn_node_outlives_agent, "[runtime]\ndriver = systemd\n[systemd]\nunit = gaiad\n",
-        "the node does not stop with its agent: before its key is used on a different host, "
-        "`systemctl disable --now gaiad`");
+    assert_advice(remedy_warn_node_outlives_agent,
+                  "[runtime]\ndriver = systemd\n[systemd]\nunit = gaiad\n",
+                  "systemctl disable --now gaiad");
 }
 
 static void advice_repeats_no_command_with_a_secret(void **state)
@@ -92,10 +88,10 @@ static void advice_repeats_no_command_with_a_secret(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof commands / sizeof *commands; i++) {
         snprintf(conf, sizeof conf, "%s%s\n", head, commands[i]);
-        assert_advice(remedy_advise_start, conf, "start it");
+        assert_advice(remedy_advise_start, conf, "");
     }
     snprintf(conf, sizeof conf, "%ssupervisorctl start chain:node\n", head);
-    assert_advice(remedy_advise_start, conf, "`supervisorctl start chain:node`");
+    assert_advice(remedy_advise_start, conf, "supervisorctl start chain:node");
 }
 
 int main(void)

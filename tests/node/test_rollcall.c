@@ -285,7 +285,7 @@ static void the_report_has_names_sums_and_the_split(void **state)
     struct look look = {.kind = LOOK_COUNTED, .height = HEIGHT};
     struct names names;
     struct fault fault;
-    char text[ROLLCALL_SUMMARY_MAX];
+    struct problem problem = problem_make(PROBLEM_NONE);
     (void)state;
     memset(records[0].consensus, 2, ADDRESS_SIZE);
     memset(records[1].consensus, 1, ADDRESS_SIZE);
@@ -293,9 +293,11 @@ static void the_report_has_names_sums_and_the_split(void **state)
     assert_true(names_learn(&names, &facts));
     assert_true(count_answer(make_answer("101/0/4", "A--0B/-----"), &look.tally, &fault));
     json_t *report = rollcall_build_report(&look, "http://node", &names, nobody);
-    assert_string_equal(rollcall_summarize(report, text),
-                        "55 % of the voting power is back, and 12 % is lacking; missing: "
-                        "'bob'?[2J, run a.b, 03030303");
+    assert_true(rollcall_add_to_problem(report, &problem));
+    assert_string_equal(problem.votes, "55 % of the voting power is back, and 12 % is lacking");
+    assert_int_equal(problem.names[0].count, 2);
+    assert_string_equal(problem.names[0].list[1], "03030303");
+    assert_null(strpbrk(problem_describe(problem).text, "`\x1b"));
     const json_t *groups = json_object_get(report, "votes");
     assert_int_equal(json_array_size(groups), 3);
     assert_string_equal(in_text(json_array_get(groups, 0), "block"), "AAAAAAAAAAAA");
