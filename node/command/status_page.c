@@ -144,13 +144,15 @@ static void print_validator_state(FILE *out, const json_t *status_json)
         purpose = "";
     if (*purpose || strcmp(state, in_text(verdict, "sentence")) != 0)
         status_print_line(out, "state", "%s%s", state, purpose);
-    if (*in_text(status_json, "operator_reason"))
+    bool is_overdue = status_has_problem(status_json, PROBLEM_MAINTENANCE_OVERDUE);
+    if (!is_overdue) /* that problem has the reason and the times */
         status_print_line(out, "reason", "%s", in_text(status_json, "operator_reason"));
     if (strcmp(in_text(why, "sentence"), in_text(status_json, "state_sentence")) != 0 &&
         !is_reason_told(status_json))
         print_field_if_set(out, "why", why, "sentence");
     print_queue_position(out, status_json);
-    print_when(out, status_json);
+    if (!is_overdue)
+        print_when(out, status_json);
 }
 
 /* --- holds, failures and the journal --- */

@@ -177,7 +177,7 @@ const struct night nights_of_network[] = {
     {"a neighbour is on a turn", .begins = start_turn_of_one_other, .kind = NOTHING},
     {"a neighbour is overdue", .begins = make_one_turn_overdue, .ends = unpause_other_validators,
      .whose = PROBLEM_OF_NETWORK, .kind = MESSAGE_NETWORK, .level = MESSAGE_INFO,
-     .says = {"v3 is overdue from its turn"}},
+     .says = {"overdue: v3"}},
     {"three are overdue", .begins = make_three_turns_overdue, .ends = unpause_other_validators,
      .whose = PROBLEM_OF_NETWORK, .kind = MESSAGE_FROZEN, .level = MESSAGE_WARNING,
      .says = {"overdue"}, .remedy = "stagger unfreeze"},

@@ -363,7 +363,7 @@ static void an_outranked_validator_is_not_in_the_set_after_a_restart(void **stat
     waiter->commanded = true;
     waiter->own = COMMAND_REBOOT;
     desk_changed();
-    expect_answer_text(&probe, true, "restarted; this validator is not in the set, but it is not");
+    expect_answer_text(&probe, true, "restarted; it is not in the set: it is not");
 }
 
 static void a_jailed_validator_is_told_to_unjail(void **state)

@@ -381,7 +381,7 @@ static void a_disk_with_room_again_needs_a_restart(void **state)
 
     night.disk_full = false;
     assert_status_says("its node's disk was full", "df -h");
-    assert_status_says("\"remedy\": \"stagger reboot\"", "is full");
+    assert_status_says("\"remedy\": \"stagger reboot\"", "\"node-disk-full\"");
 
     night.full_folder = "/config"; /* on a disk of its own */
     assert_status_says("/config", "has room again");
@@ -412,7 +412,7 @@ static void a_wrong_hash_in_a_halt_blames_no_one(void **state)
     night_advance(2 * MINUTE_MS);
     night.agent->guard.cause.line = (struct failure_line){FAILURE_WRONG_HASH, "wrong AppHash"};
     report_others_stopped_at(night.chain.height);
-    assert_status_says("wrong AppHash\\\"; the agent cannot tell", "snapshot");
+    assert_status_says("\"hash-disputed\"", "snapshot");
     assert_status_says("the chain has stopped for everyone", "state differs");
 
     report_others_stopped_at(night.chain.height + 20); /* they have accepted what it rejects */
@@ -430,7 +430,7 @@ static void a_rejected_proposal_is_quoted_only_in_a_halt(void **state)
     stop_chain_for_all();
     night_advance(2 * MINUTE_MS);
     report_others_stopped_at(night.chain.height);
-    assert_status_says("rejects a proposed block: \\\"ERR prevoting nil", "snapshot");
+    assert_status_says("\"text\": \"ERR prevoting nil", "snapshot");
 
     report_others_stopped_at(night.chain.height + 20);
     assert_status_says("", "AppHash");

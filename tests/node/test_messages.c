@@ -167,8 +167,12 @@ static void file_survives_write_and_read(void **state)
     (void)state;
     assert_true(queue_file_read(&file, folder, &fault)); /* there is none */
     file.next = 7;
-    file.reported[file.reported_count++] =
-        (struct reported_concern){.kind = MESSAGE_FROZEN, .id = "a-3", .about = "x \"y\""};
+    file.reported[file.reported_count++] = (struct reported_concern){.kind = MESSAGE_FROZEN,
+                                                                     .id = "a-3",
+                                                                     .about = "x \"y\"",
+                                                                     .code = PROBLEM_TURNS_FROZEN,
+                                                                     .stage = 2,
+                                                                     .subject = "z"};
     file.queue[file.count++] = malloc(sizeof **file.queue);
     *file.queue[0] = (struct queued_message){.message = make_message("<m>", "text"),
                                              .due = 1u << RECEIVER_SLACK | 1u << RECEIVER_MATRIX,
@@ -179,6 +183,10 @@ static void file_survives_write_and_read(void **state)
     assert_int_equal(again.next, 7);
     assert_memory_equal(again.reported, file.reported, sizeof file.reported);
     assert_int_equal(again.count, 1);
+    assert_string_equal(json_string_value(json_object_get(again.queue[0]->message.problem, "code")),
+                        "step-failed"); /* none was stored, so it is the first of its kind */
+    json_decref(again.queue[0]->message.problem);
+    again.queue[0]->message.problem = NULL;
     assert_memory_equal(again.queue[0], file.queue[0], sizeof **file.queue);
     queue_file_clear(&file);
     queue_file_clear(&again);

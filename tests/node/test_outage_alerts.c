@@ -189,10 +189,13 @@ static void a_page_begins_with_what_is_wrong(void **state)
     fail_once(EXITED, MINUTE_MS, 0);
     assert_one_outage(night.sent, night.sent_count, false);
     assert_ptr_equal(strstr(message_format_line(&night.sent[0], line, sizeof line),
-                            "v0 (night-1): its node is down: it has exited"),
+                            "v0 (night-1): its node is down"),
                      line);
+    const struct problem down = problem_make(PROBLEM_NODE_DOWN);
+    night.sent[0].problem = problem_build_json(&down);
     char *body = message_format_body(&night.sent[0], RECEIVER_WEBHOOK, "");
     assert_non_null(strstr(body, "\"headline\":\"its node is down\""));
+    json_decref(night.sent[0].problem);
     free(body);
 }
 

@@ -339,7 +339,7 @@ static void a_wrong_state_is_not_cured_by_a_binary_alone(void **state)
     log_failure(FAILURE_WRONG_HASH, WRONG_HASH, 1000);
     assert_int_equal(diagnose(), SITUATION_BEHIND);
     assert_says("the binary that the others run");
-    assert_says("The data are ruined");
+    assert_says("its data have the wrong state");
 }
 
 static void a_migration_that_keeps_crashing_does_not_go_as_planned(void **state)
@@ -379,7 +379,7 @@ static void a_node_that_no_one_starts_is_called_stopped(void **state)
     (void)fault_set(&night.agent->upgrade->at_height.failure, "it has exited");
     night.agent->guard.progress.answers = night.chain.node.up = false;
     assert_int_equal(diagnose(), SITUATION_VERSION_FAILS);
-    assert_says("`stagger reboot` starts it");
+    assert_says("`stagger reboot`");
 }
 
 static void each_error_has_its_cause(void **state)

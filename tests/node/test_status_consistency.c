@@ -488,6 +488,7 @@ static void verdict_has_the_level_of_the_first_problem(void **state)
                                             {"critical", "verdict    CRITICAL: ", "\ncritical "}};
     assert_int_equal(desk_begin(state), 0);
     json_t *status = agent_status(desk_agent);
+    json_object_del(status, "verdict"); /* as from an agent of 0.7.0 */
     for (size_t i = 0; i < sizeof levels / sizeof *levels; i++) {
         json_object_set_new(status, "concerns",
                             json_pack("[{s:s, s:s}, {s:s, s:s}]", "level", levels[i][0], "text",
