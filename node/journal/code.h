@@ -68,8 +68,8 @@
  *     version      1
  *     name, next   ids of messages are NAME-NUMBER; the next number
  *     told         messages that are not over: kind, id, about (tells two cases apart, such as the plan's name), once (its end is
- *                  not told), to (the receivers that it was sent to)
- *     queue        waiting messages, the oldest first: kind, id, began, level, over, time_ms (Unix time), who, chain_id, text;
+ *                  not told), to (the receivers that it was sent to), code, subject, stage (without it, each "!" that ends about is one)
+ *     queue        waiting messages, the oldest first: kind, id, began, level, over, time_ms (Unix time), who, chain_id, text, problem;
  *                  due: the receivers that still need it; begun: those of them that may have it
  */
 #ifndef STAGGER_NODE_JOURNAL_CODE_H
