@@ -30,6 +30,7 @@ MAY_SEE = {
     "tests": {"coord", "proto", "node", "sim", "tests"},
 }
 COMMAND_TABLE = "node/main.c"
+TABLES = {"node/problem/rows.h"}  # each is included once for every use, so it has no guard
 DRIVER_INTERFACE = "node/driver/driver.h"  # for every module that sees the settings, also those that the drivers use
 # Every room, and the rooms of the same house that it may include. Those stand above it, so nothing goes in a circle. A new
 # need is a new word there, or the sign that something is in the wrong room.
@@ -125,7 +126,7 @@ def check(paths, text_of, exists):
 
 def check_guards(paths, text_of):
     complaints, taken = [], set()
-    for path in (path for path in paths if path.endswith(".h")):
+    for path in (path for path in paths if path.endswith(".h") and path not in TABLES):
         words = path.upper().replace(".", "_").split("/")
         whole = "STAGGER_" + "_".join(words)
         guard = re.search(r"^#ifndef (\w+)\n#define \1$", text_of(path), re.MULTILINE)

@@ -8,6 +8,8 @@
 
 #include <cmocka.h>
 
+#include "node/base/json_value.h"
+#include "node/base/light_save.h"
 #include "node/agent/internal.h"
 #include "node/base/file.h"
 #include "node/notify/queue.h"
@@ -627,6 +629,52 @@ static void a_halt_that_is_critical_reaches_the_receivers_of_halted_once(void **
 }
 
 /* Each attempt builds its data, starts a node that keeps exiting, and is given up. */
+/* Rewrites the alerts in one of the agent's files as 0.7.0 has stored them. Returns their highest
+ * stage. */
+static int64_t store_as_last_release(const char *name, const char *key)
+{
+    json_t *file = json_load(agent_dir(night.agent), name), *entry;
+    int64_t highest = 0;
+    size_t i;
+    assert_true(json_array_size(json_object_get(file, key)) > 0);
+    json_array_foreach(json_object_get(file, key), i, entry)
+    {
+        int64_t stage = in_number(entry, "stage");
+        highest = stage > highest ? stage : highest;
+        json_set(entry, "about",
+                 json_sprintf("%s%.*s", in_text(entry, "about"), (int)stage, "!!!!"));
+        assert_int_equal(json_object_del(entry, "stage") + json_object_del(entry, "code") +
+                             json_object_del(entry, "subject"),
+                         0);
+    }
+    assert_true(light_save_json(agent_dir(night.agent), name, file, NULL));
+    return highest;
+}
+
+static void an_outage_of_the_last_release_is_not_repeated_and_gets_its_end(void **state)
+{
+    (void)state;
+    set_symptom(EXITED, true);
+    pass_time(2 * MINUTE_MS);
+    (void)store_as_last_release("messages", "told");
+    (void)store_as_last_release("concerns", "now");
+    restart_agent();
+    fail_once(EXITED, 2 * MINUTE_MS, 5 * MINUTE_MS);
+    assert_one_outage(night.sent, night.sent_count, true);
+}
+
+static void a_stage_of_the_last_release_is_not_sent_again(void **state)
+{
+    (void)state;
+    lack_binary_in_halt();
+    uint32_t sent = night.sent_count;
+    assert_true(store_as_last_release("messages", "told") > 0);
+    assert_true(store_as_last_release("concerns", "now") > 0);
+    restart_agent();
+    pass_time(2 * MINUTE_MS);
+    assert_int_equal(night.sent_count, sent);
+}
+
 static void failed_attempts_of_a_return_are_one_outage(void **state)
 {
     static const enum ladder_state states[] = {LADDER_BUILDING, LADDER_AGREEING, LADDER_LAUNCHED,
@@ -684,6 +732,8 @@ int main(void)
         TEST(a_full_queue_keeps_an_open_page),
         TEST(a_halt_that_is_critical_reaches_the_receivers_of_halted_once),
         TEST(failed_attempts_of_a_return_are_one_outage),
+        TEST(an_outage_of_the_last_release_is_not_repeated_and_gets_its_end),
+        TEST(a_stage_of_the_last_release_is_not_sent_again),
     };
 #undef TEST
     return cmocka_run_group_tests(tests, NULL, NULL);
