@@ -26,42 +26,28 @@ def lint_symbols(names, source="", elsewhere=""):
 
 
 class Concerns(unittest.TestCase):
-    SOURCE = """
-/* concern_add(all, "in a comment"); */
-static void care(struct concerns *all, const char *about, const char *text)
-{
-    concern_add(all, CARE, about, "%s", text);
-}
+    ROWS = 'ROW(DISK_FULL, "disk-full", DOWN, "the disk is full")\nROW(CLOCK_OFF, "clock-off", CARE, "its clock is off")\n'
+    SCENE = '@scene("disk-full", says="is full")\ndef full(world): ...\n'
 
-static void look(const struct agent *agent, struct concerns *all)
-{
-    if (agent->full)
-        concern_add(all, NODE, "full", "the disk is full (%s): "
-                    "free it", disk(agent));
-    else
-        care(all, "clock", agent->clock);
-}
-"""
-    SCENES = """
-@scene("look", "is full (%s): free it")
-def full(world): ...
+    def complaints(self, scenes, tests="", unplayed=()):
+        played = set(concerns.list_scene_codes(scenes))
+        return list(concerns.check(concerns.list_codes(self.ROWS), played, tests, set(unplayed)))
 
-@scene("look", '"clock"', "our clock")
-def clock(world): ...
-"""
-
-    def complaints(self, scenes):
-        return list(concerns.check(list(concerns.calls("stand.c", self.SOURCE)), list(concerns.scenes(scenes))))
-
-    def test_each_call_has_its_scene(self):
-        self.assertEqual(self.complaints(self.SCENES), [])
+    def test_a_scene_or_a_test_names_each_code(self):
+        self.assertEqual(self.complaints(self.SCENE, 'assert code == "clock-off"'), [])
+        self.assertEqual(self.complaints(self.SCENE, "expect(PROBLEM_CLOCK_OFF);"), [])
 
     def test_one_without_is_named(self):
-        (line,) = self.complaints(self.SCENES.split("@scene")[0] + "@scene" + self.SCENES.split("@scene")[1])
-        self.assertIn('what look() raises here: care(all, "clock", agent->clock)', line)
+        (line,) = self.complaints(self.SCENE, "expect(PROBLEM_CLOCK_OFF_TOO);")
+        self.assertIn("'clock-off'", line)
 
-    def test_a_scene_means_one(self):
-        self.assertIn("node/status has 2 of look()", self.complaints('@scene("look")\ndef any(world): ...')[0])
+    def test_a_scene_means_a_code(self):
+        (line,) = self.complaints(self.SCENE + '@scene("clock-of")\ndef clock(world): ...', unplayed=["clock-off"])
+        self.assertIn("'clock-of'", line)
+
+    def test_a_code_with_a_scene_leaves_the_list(self):
+        (line,) = self.complaints(self.SCENE, unplayed=["clock-off", "disk-full"])
+        self.assertIn("remove 'disk-full'", line)
 
 
 class Includes(unittest.TestCase):

@@ -60,17 +60,17 @@ def edit_settings(world: World, name: str, line: str) -> None:
     agent.start()
 
 
-@scene("check_changed_files", says="before the latest change of")
+@scene("files-changed")
 def changed_settings(world: World) -> None:
     edit_settings(world, "config.toml", 'log_format = "plain"')
 
 
-@scene("check_halt_setting", says="has not loaded")
+@scene("halt-not-loaded")
 def unloaded_halt_height(world: World) -> None:
     edit_settings(world, "app.toml", "halt-height = 90000")
 
 
-@scene("check_loaded_halt", says="its node halts at|still halts at")
+@scene("halt-unprepared", "halt-withdrawn")
 def halt_height_without_version(world: World) -> Acts:
     world.devnet()
     hands = world.in_its_hands()
@@ -95,7 +95,7 @@ def send_coins(source: Account, target: Account, amount: int) -> None:
     assert done["tx_result"]["code"] == 0, done
 
 
-@scene("concerns_check_group", says="the requested turn cannot begin")
+@scene("turn-held-by-group")
 def group_member_down(world: World) -> Acts:
     """A restart waits for the only other member of the group, which is down."""
     net = world.devnet("kira", 7)
@@ -110,7 +110,7 @@ def group_member_down(world: World) -> Acts:
     return {rf"{net.urls[6]}\)?, which is down": lambda: net.node("start", 6)}
 
 
-@scene("check_signing_errors")
+@scene("signing-errors")
 def signer_refuses(world: World) -> Acts:
     """The validator signs, and this node logs for each block that its shared signer refuses."""
     world.devnet()
@@ -126,9 +126,7 @@ def signer_refuses(world: World) -> Acts:
     return {"check its signer before you stop": is_repaired.set}
 
 
-@scene(
-    "concerns_check_draw", says="the requested turn has not come", informs=True, chains=("cosmos",)
-)
+@scene("turn-held-by-draw", informs=True, chains=("cosmos",))
 def turn_held_up(world: World) -> None:
     """A restart has waited for half an hour on a chain that is too young for a draw."""
     world.devnet("cosmos", 4, "--block-time", "5s")
@@ -136,7 +134,7 @@ def turn_held_up(world: World) -> None:
     time.sleep(1800)
 
 
-@scene("concerns_check_draw", says="the requested turn has not come", informs=True)
+@scene("turn-held-by-draw", informs=True)
 def pause_held_up(world: World) -> None:
     """A restart has waited for half an hour, since a different validator is down."""
     net = world.devnet("kira", 5, "--block-time", "5s")
@@ -147,7 +145,7 @@ def pause_held_up(world: World) -> None:
     time.sleep(1800)
 
 
-@scene("check_endpoints", "has a problem")
+@scene("source-trouble")
 def other_node_gone(world: World) -> Acts:
     """A node of chain.others is down."""
     net = world.devnet()
@@ -156,7 +154,7 @@ def other_node_gone(world: World) -> Acts:
     return {"a node of chain.others": lambda: net.node("start", 1)}
 
 
-@scene("check_host_clock", "this host's clock is", in_real_time=True)
+@scene("clock-off", in_real_time=True)
 def clock_off(world: World) -> None:
     """This host's clock is slow, and nothing sets it."""
     if not FAKETIME:
@@ -171,7 +169,7 @@ def clock_off(world: World) -> None:
     world.ready(0, None, **clock_of(clock))
 
 
-@scene("concerns_check_care", "web.listen: the page cannot be served")
+@scene("web-unserved")
 def page_taken(world: World) -> Acts:
     """A different process uses the page's port."""
     world.devnet()
@@ -196,7 +194,7 @@ class Receiver(http.server.BaseHTTPRequestHandler):
         pass
 
 
-@scene("concerns_check_care", '"notify"', "accepts no messages", limit_s=200)
+@scene("receiver-fails", limit_s=200)
 def messages_refused(world: World) -> Acts:
     """Messages are refused."""
     net = world.devnet()
@@ -209,7 +207,7 @@ def messages_refused(world: World) -> Acts:
     return {"accepts no messages": lambda: setattr(Receiver, "status", 200)}
 
 
-@scene("concerns_check_care", '"host"', "although this host has rebooted for it")
+@scene("host-reboot-trouble", says="although this host has rebooted for it")
 def boot_file(world: World) -> Acts:
     """The file that requests a reboot is still there after the reboot."""
     net = world.devnet()
@@ -223,7 +221,7 @@ def boot_file(world: World) -> Acts:
     return {"remove it": wanted.unlink}
 
 
-@scene("concerns_check_care", '"host"', "requests a second reboot within a day")
+@scene("host-reboot-trouble", says="requests a second reboot within a day")
 def second_boot(world: World) -> None:
     """The file that requests a reboot is written again after that reboot. It is in /run, which each
     boot empties."""
@@ -239,17 +237,17 @@ def second_boot(world: World) -> None:
     wanted.touch()
 
 
-@scene("concerns_check_care", '"funds"', "join, pause, unpause, activate")
+@scene("funds-low")
 def poor(world: World) -> Acts:
     """The account is almost empty."""
     net = world.devnet()
     ours, others = Account(net, 0), Account(net, 1)
     send_coins(ours, others, balance_of(net, ours.address) - 150)
     world.ready()
-    return {"sends what is missing": lambda: send_coins(others, ours, 100000)}
+    return {"send it the coins": lambda: send_coins(others, ours, 100000)}
 
 
-@scene("check_gossip", "is not this agent's")
+@scene("charters-differ")
 def other_charter(world: World) -> Acts:
     """Two agents have different [charter] settings."""
     world.devnet()
@@ -263,7 +261,7 @@ def other_charter(world: World) -> Acts:
     }
 
 
-@scene("check_gossip", "no other agent has answered for a while", limit_s=150)
+@scene("gossip-alone", limit_s=150)
 def alone(world: World) -> Acts:
     """gossip.seeds lists an address where no agent listens."""
     world.devnet()
@@ -298,7 +296,7 @@ def gossiping(world: World, number: int, seeds: list[str], above: int = 50) -> s
     ).stdout.strip()
 
 
-@scene("check_free_space", says="a disk is filling up")
+@scene("disk-filling")
 def disk_fills_up(world: World) -> Acts:
     """The agent's disk is 95 % full."""
     world.devnet()
@@ -310,7 +308,7 @@ def disk_fills_up(world: World) -> Acts:
     return {"make room": filler.unlink}
 
 
-@scene("check_damaged_records", says="could not be read")
+@scene("record-damaged")
 def damaged_record(world: World) -> None:
     """A file in agent.dir was cut short while no agent ran."""
     world.devnet()
@@ -320,7 +318,7 @@ def damaged_record(world: World) -> None:
     agent.start()
 
 
-@scene("check_held_turn", "its restart waits")
+@scene("turn-held")
 def typo_after_the_request(world: World) -> Acts:
     """The node's settings are broken while a restart waits."""
     file = world.devnet().home_of(0) / "config/app.toml"

@@ -39,15 +39,10 @@ def lose_key(world: World) -> Acts:
         said, refused = world.type("stagger reboot")
         assert not refused, said
 
-    return {"`stagger reboot` once the key is back": put_back}
+    return {"once the key is back": put_back}
 
 
-@scene(
-    "check_follower_role",
-    "signs for no validator",
-    "it has been a validator before",
-    chains=("cosmos",),
-)
+@scene("no-validator", says="it has been a validator before", chains=("cosmos",))
 def key_lost_before_setup(world: World) -> Acts:
     """The validator's key file was missing when its agent first started."""
     start_devnet(world)
@@ -57,12 +52,7 @@ def key_lost_before_setup(world: World) -> Acts:
     return acts
 
 
-@scene(
-    "report_unknown_key",
-    says="priv_validator_key.json is missing",
-    chains=("cosmos", "kira"),
-    limit_s=150,
-)
+@scene("unknown-key", chains=("cosmos", "kira"), limit_s=150)
 def key_lost(world: World) -> Acts:
     """The key file of a validator that the agent knows was missing at a start of its node."""
     start_devnet(world)
@@ -72,7 +62,7 @@ def key_lost(world: World) -> Acts:
     return acts
 
 
-@scene("check_follower_role", "has a validator's key", chains=("cosmos",))
+@scene("validator-unattended", chains=("cosmos",))
 def declared_no_validator(world: World) -> Acts:
     """The configuration of a sentry was copied to the validator."""
     start_devnet(world)
@@ -80,7 +70,7 @@ def declared_no_validator(world: World) -> Acts:
     return {"set chain.validator = auto": lambda: world.change(chain__validator="auto")}
 
 
-@scene("check_follower_turn", says="is taking longer", limit_s=150)
+@scene("follower-overdue", limit_s=150)
 def sentry_forgotten(world: World) -> None:
     """A sentry was stopped for maintenance, and no one has ended that."""
     start_devnet(world)
@@ -89,7 +79,7 @@ def sentry_forgotten(world: World) -> None:
     )
 
 
-@scene("check_follower_sync", says="is catching up|behind the chain")
+@scene("follower-behind")
 def sentry_behind(world: World) -> Acts:
     """A sentry has lost its peers for a while, and says that it is catching up."""
 
@@ -106,7 +96,7 @@ def sentry_behind(world: World) -> Acts:
     return {"check its peers": proxy.changes.clear}
 
 
-@scene("report_node_lag", says="hangs at")
+@scene("node-stuck")
 def sentry_stuck(world: World) -> None:
     """A sentry answers and takes no blocks, until it is restarted. Its log does not say why."""
     start_devnet(world)

@@ -17,7 +17,7 @@ def hide_peers(world: World) -> str:
     return str(world.stack.enter_context(node).here)
 
 
-@scene("report_no_blocks", "only this node has stopped")
+@scene("node-left-behind")
 def cut_off(world: World) -> Acts:
     """Its node has lost its peers and gets no more blocks, and a second agent reports later
     ones."""
@@ -31,7 +31,7 @@ def cut_off(world: World) -> Acts:
     return {"check its peers and its disk|restart it": lambda: world.take_back(0)}
 
 
-@scene("report_node_lag", "is not catching up")
+@scene("node-stuck", "node-lags")
 def behind_its_peers(world: World) -> Acts:
     """Its node takes in no more blocks, and only its peers report later ones."""
     world.devnet()
@@ -40,7 +40,7 @@ def behind_its_peers(world: World) -> Acts:
     return {"restart it": lambda: world.take_back(0)}
 
 
-@scene("report_overdue_evidence", "nothing has shown for", limit_s=120, chains=("cosmos",))
+@scene("signing-unproven", limit_s=120, chains=("cosmos",))
 def dead_and_unreadable(world: World) -> None:
     """Its node signs nothing and delivers no blocks until it is restarted, so the agent never gets
     to follow the chain."""
@@ -68,7 +68,7 @@ def halted(net: Devnet, nodes: tuple[int, ...] = (1, 2)) -> Acts:
     return {"contact the other operators": lambda: [net.node("start", node) for node in nodes]}
 
 
-@scene("report_stopped_chain", "the chain has stopped for everyone", chains=("kira", "cosmos"))
+@scene("chain-stopped", chains=("kira", "cosmos"))
 def chain_halted(world: World) -> Acts:
     """Too many are down, and a node of chain.others has no new blocks either."""
     net = world.devnet()
@@ -76,7 +76,7 @@ def chain_halted(world: World) -> Acts:
     return halted(net)
 
 
-@scene("report_stopped_chain", "the chain has stopped for everyone")
+@scene("chain-stopped")
 def peers_halted(world: World) -> Acts:
     """The same, and only the node's three peers show it."""
     net = world.devnet("kira", 7)
@@ -84,17 +84,17 @@ def peers_halted(world: World) -> Acts:
     return halted(net, (1, 2, 3))
 
 
-@scene("report_no_blocks", "cannot tell whether")
+@scene("no-blocks", says="cannot tell whether")
 def one_peer_left(world: World) -> Acts:
     """The same with a single peer, which proves nothing."""
     net = world.devnet()
     world.ready(0, {"chain.others": None})
     acts = halted(net)
-    world.wait_for("the chain has halted; it has 1 peer;", 90)
+    world.wait_for("no-blocks", says="it has 1 peer;")
     return acts
 
 
-@scene("report_no_blocks", "and no other node answers")
+@scene("no-blocks", says="and no other node answers")
 def no_other_node(world: World) -> Acts:
     """The same, without any other node to ask and without peers."""
     net = world.devnet()
@@ -102,7 +102,7 @@ def no_other_node(world: World) -> Acts:
     return halted(net)
 
 
-@scene("report_busy_node", says="seems to be executing one")
+@scene("node-busy")
 def long_block(world: World) -> Acts:
     """All nodes work on one block for long. CometBFT then answers `status`, and nothing that needs
     its consensus lock."""
@@ -114,10 +114,10 @@ def long_block(world: World) -> Acts:
     node.changes["dump_consensus_state"] = lambda *_: Reply(silent=True)
     resume = next(iter(halted(net).values()))
     world.never = "stagger reboot --now"
-    return {"wait, since a restart": node.changes.clear, "No one is seen ahead": resume}
+    return {"wait, since a restart": node.changes.clear, "no one is seen ahead": resume}
 
 
-@scene("check_validator_count", "low-validator state")
+@scene("few-validators")
 def low(world: World) -> Acts:
     """The set has fewer validators than the chain's minimum."""
     net = world.devnet("kira", 5, *QUICK, "--seats", "4", "--min-validators", "5")
@@ -125,7 +125,7 @@ def low(world: World) -> Acts:
     return {"until others join": lambda: net.node("claim", 4)}
 
 
-@scene("check_validator_count", "no turn starts", informs=True)
+@scene("below-floor", informs=True)
 def below_floor(world: World) -> None:
     """One validator is down, and the chain's minimum needs all of them."""
     net = world.devnet("kira", 5, *QUICK, "--min-validators", "5")
@@ -139,14 +139,14 @@ def make_neighbour_overdue(world: World, later: Callable[[], None]) -> None:
     later()
 
 
-@scene("report_overdue_validator", "is overdue from its turn", informs=True, in_real_time=True)
+@scene("other-overdue", informs=True, in_real_time=True)
 def overdue(world: World) -> None:
     later = start_devnet_with_clock(world)
     world.ready()
     make_neighbour_overdue(world, later)
 
 
-@scene("check_validator_count", "REASON_FROZEN", "stagger unfreeze", in_real_time=True)
+@scene("turns-frozen", in_real_time=True)
 def frozen(world: World) -> None:
     """One overdue validator is enough to freeze turns, by this operator's limit."""
     later = start_devnet_with_clock(world)

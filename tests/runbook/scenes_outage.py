@@ -16,7 +16,7 @@ def delay_starts(world: World, line: str) -> None:
     program.write_text(f'{before}\n[ "$1" != start ] || {line}\nexec {after}')
 
 
-@scene("report_starting_node", says="its node is starting", chains=("cosmos", "kira"))
+@scene("node-starting", chains=("cosmos", "kira"))
 def first_start(world: World) -> None:
     """The agent starts its node for the first time, and has no other source of blocks."""
     world.devnet()
@@ -26,19 +26,17 @@ def first_start(world: World) -> None:
     world.agent(0, {**settings, "chain.others": None}).start()
 
 
-@scene(
-    "concerns_add_standing_outage", says="nothing shows yet that this is over", chains=("cosmos",)
-)
+@scene("node-hangs", says="nothing shows yet that this is over", chains=("cosmos",))
 def paused_in_an_outage(world: World) -> None:
     """The node hangs, and the operator begins a maintenance after status has shown that."""
     world.devnet()
     agent = world.ready(0, world.in_its_hands())
     world.signal(0, signal.SIGSTOP)
-    world.wait_for("neither answers nor signs", 90)
+    world.wait_for("node-hangs")
     agent.command("pause", "--reason", "a look", "--wait")
 
 
-@scene("report_node_in_repair", "was not working when the work on it began")
+@scene("node-in-repair")
 def paused_just_after_a_crash(world: World) -> Acts:
     """The validator leaves the set before its dead node has been reported."""
     net = world.devnet()
@@ -49,7 +47,7 @@ def paused_just_after_a_crash(world: World) -> Acts:
     return {"start it": lambda: net.node("start", 0)}
 
 
-@scene("check_repeated_exits", "goes down again and again", informs=True, chains=("cosmos",))
+@scene("node-exits", informs=True, chains=("cosmos",))
 def killed_again_and_again(world: World) -> None:
     """The node returns at once each time, and signs."""
     net = world.devnet()
@@ -59,7 +57,7 @@ def killed_again_and_again(world: World) -> None:
         world.signal(0, signal.SIGKILL)
 
 
-@scene("report_most_missed", "check whether its node stalls", informs=True, chains=("cosmos",))
+@scene("misses-most", informs=True, chains=("cosmos",))
 def stalls_again_and_again(world: World) -> None:
     """The node stalls for 25 seconds at a time, and works for a few blocks in between."""
     net = world.devnet("cosmos", 4, "--signed-blocks-window", "10000")
@@ -71,7 +69,7 @@ def stalls_again_and_again(world: World) -> None:
         net.next_blocks(5, 1)
 
 
-@scene("report_silent_spare", "no node has been seen to sign", chains=("cosmos",))
+@scene("spare-silent", chains=("cosmos",))
 def spare_has_died(world: World) -> None:
     """A spare signs during a long maintenance, and then dies."""
     net = world.devnet()
@@ -79,5 +77,5 @@ def spare_has_died(world: World) -> None:
     agent.command("pause", "--force", "--reason", "the spare signs", "--expected", "1h", "--wait")
     spare = world.stack.enter_context(Spare(net))
     spare.start()
-    world.wait_for("its key signs elsewhere", 90)
+    world.wait_for("key-elsewhere")
     spare.stop()

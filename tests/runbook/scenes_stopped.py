@@ -16,7 +16,7 @@ from tests.support.strays import (
 )
 
 
-@scene("report_running_node", says="although it should be down", chains=("cosmos",))
+@scene("node-runs", "node-started", chains=("cosmos",))
 def node_started_in_maintenance(world: World) -> Acts:
     """Someone starts the node by hand while it is stopped for maintenance."""
     world.devnet()
@@ -26,14 +26,14 @@ def node_started_in_maintenance(world: World) -> Acts:
     return {"stopped for work by hand": lambda: agent.command("unpause")}
 
 
-@scene("concerns_check_stopped", "is using the node's databases", chains=("cosmos",))
+@scene("databases-in-use", chains=("cosmos",))
 def pruning_in_maintenance(world: World) -> Acts:
     world.devnet()
     begin_maintenance(world.ready(0, world.in_its_hands()))
     return {"let it finish": start_tool(world).kill}
 
 
-@scene("report_lost_data", "its data were removed or replaced", chains=("cosmos", "kira"))
+@scene("data-replaced", chains=("cosmos", "kira"))
 def snapshot_under_running_node(world: World) -> Acts:
     """A pasted recipe replaces the databases, although its `systemctl stop` was refused."""
     world.devnet()
@@ -43,19 +43,13 @@ def snapshot_under_running_node(world: World) -> Acts:
     world.net.next_blocks(20, 1)
     database.rmdir()
     database.mkdir()
-    world.wait_for("its data were removed", 20)
+    world.wait_for("data-replaced", limit_s=20)
     assert re.search("node +FAILED +its data were removed", agent.command("check")[1])
     return {"stopped for work by hand": lambda: agent.command("unpause")}
 
 
 # its own /run hides the virtual clock
-@scene(
-    "concerns_check_stopped",
-    "old-unit",
-    "is active or retrying",
-    chains=("cosmos",),
-    in_real_time=True,
-)
+@scene("old-unit-active", chains=("cosmos",), in_real_time=True)
 def old_unit_retries(world: World) -> None:
     """The unit that ran the node before the agent has been started from habit."""
     world.devnet()
@@ -66,12 +60,7 @@ def find_bar_file(agent: Agent) -> Path:
     return Path(agent.dir, "stays-down")
 
 
-@scene(
-    "check_boot_bar",
-    "a boot would start the node",
-    chains=("cosmos",),
-    in_real_time=True,
-)
+@scene("boot-bar-unheeded", chains=("cosmos",), in_real_time=True)
 def unit_lacks_boot_condition(world: World) -> Acts:
     """The agent is updated in a maintenance that an earlier release has begun."""
     world.devnet()
@@ -89,13 +78,7 @@ def unit_lacks_boot_condition(world: World) -> Acts:
     return {"add the line": add_line_and_return}
 
 
-@scene(
-    "check_boot_bar",
-    "boot_bar_get_trouble",
-    "keeps the node from starting, and cannot be removed",
-    chains=("cosmos",),
-    in_real_time=True,
-)
+@scene("boot-bar-broken", says="and cannot be removed", chains=("cosmos",), in_real_time=True)
 def boot_bar_cannot_be_lifted(world: World) -> Acts:
     world.devnet()
     bar = find_bar_file(world.ready(0, NodeUnit(world).settings))

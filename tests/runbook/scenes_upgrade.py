@@ -72,7 +72,7 @@ def start_all_agents(world: World, version: str = GOOD, **settings: str) -> None
 # --- the vote ---
 
 
-@scene("check_upgrade_votes", "plan->name, plan", "has not voted YES")
+@scene("vote-missing")
 def not_voted(world: World) -> None:
     """An upgrade is in its voting period, and this validator has not voted."""
     world.devnet("kira", 4, *QUICK, "--proposal-time", "60s")
@@ -80,7 +80,7 @@ def not_voted(world: World) -> None:
     propose_upgrade(world, GOOD, "--instate", "--skip-handler", ahead_s=900, votes=())
 
 
-@scene("check_upgrade_votes", "&cancel->plan", "has not voted on it")
+@scene("cancel-vote-missing")
 def called_off(world: World) -> None:
     """The upgrade has all votes, and a different validator proposes to cancel it."""
     world.devnet("kira", 4, *QUICK, "--proposal-time", "60s")
@@ -92,7 +92,7 @@ def called_off(world: World) -> None:
 # --- missing preparations ---
 
 
-@scene("report_node_unready", "its node is not ready for upgrade")
+@scene("upgrade-unready")
 def no_program(world: World) -> Acts:
     """The new binary has not been installed."""
     world.devnet("kira", 4, *VOTES)
@@ -101,14 +101,14 @@ def no_program(world: World) -> Acts:
     return {"put .* there|prepare": lambda: world.bring(0, GOOD)}
 
 
-@scene("report_node_unready", "until you confirm it", limit_s=150)
+@scene("upgrade-unconfirmed", says="until you confirm it", limit_s=150)
 def waits_for_word(world: World) -> None:
     """Everything is ready, but the upgrade needs the operator's confirmation."""
     start_single_validator(world, GOOD, upgrade__mode="ask")
     propose_upgrade(world, GOOD, "--instate")
 
 
-@scene("check_own_readiness", says="requires a reboot of this host", limit_s=150)
+@scene("reboot-due", limit_s=150)
 def wants_a_boot(world: World) -> None:
     """The plan requires a reboot of all hosts."""
     world.devnet("kira", 4, *VOTES)
@@ -116,7 +116,7 @@ def wants_a_boot(world: World) -> None:
     propose_upgrade(world, GOOD, "--instate", "--skip-handler", "--reboot-required", ahead_s=900)
 
 
-@scene("report_outlook", says="the network will not continue after upgrade", limit_s=150)
+@scene("network-will-not", limit_s=150)
 def few_ready(world: World) -> Acts:
     """The other operators have not confirmed the upgrade."""
     world.devnet("kira", 4, *VOTES)
@@ -129,7 +129,7 @@ def few_ready(world: World) -> Acts:
     }
 
 
-@scene("check_passed_proposal", says="has passed its vote, and needs", limit_s=150)
+@scene("upgrade-unconfirmed", says="has passed its vote", limit_s=150)
 def passed_unconfirmed(world: World) -> None:
     """The vote is over, and the plan takes effect much later."""
     world.devnet("kira", 1, *QUICK, "--proposal-time", "6s", "--enactment-time", "10m")
@@ -141,14 +141,14 @@ def add_unexported_records(world: World) -> None:
     (world.net.dir / "chain/unexported.json").write_text('{"layer2": ["dapp_infoexchange"]}')
 
 
-@scene("concerns_check_loss", says="can lose state", informs=True, limit_s=150)
+@scene("loss-ahead", informs=True, limit_s=150)
 def fork_loses_dapp(world: World) -> None:
     start_single_validator(world, GOOD)
     add_unexported_records(world)
     propose_upgrade(world, GOOD, "--new-chain-id", "next-1", "--accept-loss", ahead_s=900)
 
 
-@scene("check_fallback", says="has no fallback", informs=True, limit_s=150)
+@scene("no-fallback", informs=True, limit_s=150)
 def switch_without_export(world: World) -> None:
     start_single_validator(world, GOOD)
     world.net.hand("program", str(world.program_of(0, "")), "--software", "v0.4.13-no-export")
@@ -158,7 +158,7 @@ def switch_without_export(world: World) -> None:
 # --- the halt ---
 
 
-@scene("report_situation", says="is stuck in upgrade", limit_s=200)
+@scene("upgrade-lacks", limit_s=200)
 def halts_without(world: World) -> Acts:
     """The chain has halted for it, and the binary is missing."""
     start_single_validator(world)
@@ -187,7 +187,7 @@ def schedule_upgrade_at_height(world: World) -> int:
     return height
 
 
-@scene("report_proposal", says="is being voted on", informs=True, chains=("cosmos",))
+@scene("upgrade-proposed", informs=True, chains=("cosmos",))
 def proposal_in_its_vote(world: World) -> None:
     """Someone proposes an upgrade, and no one else has voted yet."""
     net = world.devnet()
@@ -201,7 +201,7 @@ def proposal_in_its_vote(world: World) -> None:
 
 
 # Each epoch has one permit for four validators, so this one can lose several draws in a row.
-@scene("check_early_version", says="already runs the version", limit_s=1200, chains=("cosmos",))
+@scene("version-too-early", limit_s=1200, chains=("cosmos",))
 def version_runs_before_its_vote(world: World) -> None:
     """The operator has installed the release as a patch, and then someone proposes it."""
     net = world.devnet()
@@ -216,7 +216,7 @@ def version_runs_before_its_vote(world: World) -> None:
     )
 
 
-@scene("check_handwritten_plan", says="written by hand will not be installed", chains=("cosmos",))
+@scene("plan-unreadable", chains=("cosmos",))
 def plan_with_a_typo(world: World) -> Acts:
     """The operator has written upgrade-info.json by hand, with a comma too many."""
     net = world.devnet()
@@ -227,9 +227,8 @@ def plan_with_a_typo(world: World) -> Acts:
 
 
 @scene(
-    "report_node_unready",
-    "its node is not ready for upgrade",
-    "there is no such file|no program",
+    "upgrade-unready",
+    says="there is no such file|no program",
     limit_s=150,
     chains=("dcl", "cosmos"),
 )
@@ -238,12 +237,7 @@ def no_program_for_height(world: World) -> Acts:
     return {"put .* there|prepare": lambda: world.bring(0, NEXT)}
 
 
-@scene(
-    "report_situation",
-    says="does not work here|continues without this node",
-    limit_s=200,
-    chains=("dcl", "cosmos"),
-)
+@scene("upgrade-fails", "upgrade-behind", limit_s=200, chains=("dcl", "cosmos"))
 def fails_at_height(world: World) -> Acts:
     """The new version exits at each start. The operator supplies a working one when status asks for
     it."""
@@ -261,13 +255,13 @@ def fails_at_height(world: World) -> Acts:
     return {"put .* there|prepare": lambda: world.bring(0, NEXT)}
 
 
-@scene("report_situation", says="goes as planned", informs=True, limit_s=150)
+@scene("upgrade-working", informs=True, limit_s=150)
 def as_planned(world: World) -> None:
     start_single_validator(world, GOOD)
     propose_upgrade(world, GOOD, "--new-chain-id", "next-1")
 
 
-@scene("report_situation", says="has halted for it, and it needs", limit_s=150)
+@scene("upgrade-lacks", says="it needs your confirmation", limit_s=150)
 def halted_without_a_word(world: World) -> None:
     """Everything is ready, but the operator has not confirmed the upgrade by the halt."""
     start_single_validator(world, GOOD, upgrade__mode="ask")
@@ -286,28 +280,24 @@ def upgrade_only_the_others(world: World, mode: str) -> None:
 
 
 @scene(
-    "check_set_membership",
-    "it is not in the set",
-    "the others continue without it",
-    limit_s=200,
-    in_real_time=True,
+    "inactive", "out-of-set", says="the others continue without it", limit_s=200, in_real_time=True
 )
 def slept_long(world: World) -> None:
     """The others have upgraded, and the chain has since made this validator INACTIVE."""
     later = start_devnet_with_clock(world, *VOTES)
     upgrade_only_the_others(world, "ask")
-    world.wait_for("not in the set", 150)
+    world.wait_for("out-of-set", "inactive", limit_s=150)
     later()
 
 
-@scene("report_missed_upgrade", says="the others have continued", limit_s=200)
+@scene("missed-upgrade", limit_s=200)
 def slept_by_hand(world: World) -> None:
     """The operator upgrades the node by hand, and has forgotten this upgrade."""
     world.devnet("kira", 4, *VOTES)
     upgrade_only_the_others(world, "off")
 
 
-@scene("report_missed_upgrade", says="the others have continued", limit_s=200)
+@scene("missed-upgrade", limit_s=200)
 def down_at_the_halt(world: World) -> Acts:
     """The host was down, and has no new version."""
     net = world.devnet("kira", 4, *VOTES)
@@ -322,19 +312,14 @@ def down_at_the_halt(world: World) -> Acts:
     return {"put .* there|prepare": lambda: world.bring(0, GOOD)}
 
 
-@scene(
-    "report_node_unready",
-    "will not start here until you confirm it",
-    "until you confirm it",
-    limit_s=200,
-)
+@scene("upgrade-unconfirmed", says="until you confirm it", limit_s=200)
 def slept(world: World) -> None:
     """The operator has not confirmed it."""
     world.devnet("kira", 4, *VOTES)
     upgrade_only_the_others(world, "ask")
 
 
-@scene("report_situation", says="validators have come that far", limit_s=200)
+@scene("too-few-began", limit_s=200)
 def few_go(world: World) -> Acts:
     """The other operators have not confirmed the upgrade by the halt."""
     world.devnet("kira", 4, *VOTES)
@@ -346,7 +331,7 @@ def few_go(world: World) -> Acts:
     return {"call ": lambda: [world.run(number, "stagger upgrade go") for number in (1, 2, 3)]}
 
 
-@scene("report_situation", says="a different genesis was built", limit_s=200)
+@scene("genesis-differs", limit_s=200)
 def other_genesis(world: World) -> Acts:
     """A different validator's binary exports a different state."""
     world.devnet("kira", 2, *VOTES)
@@ -369,7 +354,7 @@ def other_genesis(world: World) -> Acts:
     return {"compare the exports": fix_export_and_retry}
 
 
-@scene("report_missed_fork", says="has forked without this node", limit_s=600)
+@scene("missed-fork", limit_s=600)
 def away_over_a_fork(world: World) -> Acts:
     """The host is off from before the halt until the other agents have finished the fork."""
     net = world.devnet("kira", 5, *VOTES)
@@ -407,7 +392,7 @@ def away_over_a_fork(world: World) -> Acts:
     return {"set up a new node": set_up_new_node}
 
 
-@scene("report_situation", says="its data cannot be built", limit_s=200)
+@scene("upgrade-lacks", says="its data cannot be built", limit_s=200)
 def export_fails(world: World) -> Acts:
     """The old binary fails to export the state."""
     start_single_validator(world, GOOD)
@@ -422,7 +407,7 @@ def export_fails(world: World) -> Acts:
     return {"out of memory": lambda: program.write_text(good)}
 
 
-@scene("report_unsaved_settings", says="settings were not saved", informs=True, limit_s=200)
+@scene("settings-unsaved", informs=True, limit_s=200)
 def settings_are_not_saved(world: World) -> None:
     """Something is in the way where the agent saves the old version's settings."""
     agent = start_single_validator(world, GOOD)
@@ -430,7 +415,7 @@ def settings_are_not_saved(world: World) -> None:
     propose_upgrade(world, GOOD, "--new-chain-id", "next-1")
 
 
-@scene("report_situation", says="a return would lose state", limit_s=200)
+@scene("return-would-lose", limit_s=200)
 def switch_awaits_fix(world: World) -> Acts:
     """The new version exits, and a return would lose a dApp."""
     start_single_validator(world, GOOD)
@@ -447,43 +432,26 @@ def switch_awaits_fix(world: World) -> Acts:
     return {"provide a fixed binary": retry_with_fix}
 
 
-@scene("report_upgrade_trial", says="can be rolled back until block", informs=True, limit_s=150)
+@scene("chain-on-trial", informs=True, limit_s=150)
 def on_trial(world: World) -> None:
     start_single_validator(world, GOOD)
     propose_upgrade(world, GOOD, "--instate")
 
 
-@scene(
-    "report_upgrade_verdict",
-    "MESSAGE_WARNING, about",
-    "You need to do nothing",
-    informs=True,
-    limit_s=200,
-)
+@scene("upgrade-done", informs=True, limit_s=200)
 def proven(world: World) -> None:
     start_single_validator(world, GOOD)
     propose_upgrade(world, GOOD, "--instate")
 
 
-@scene(
-    "report_upgrade_verdict",
-    "MESSAGE_ERROR, about",
-    "has failed, and the network",
-    informs=True,
-    limit_s=200,
-)
+@scene("upgrade-returns", informs=True, limit_s=200)
 def fails(world: World) -> None:
     """The new version does not start."""
     start_single_validator(world, BAD)
     propose_upgrade(world, BAD, "--instate")
 
 
-@scene(
-    "check_set_membership",
-    "it is not in the set",
-    "paused this validator at an upgrade",
-    limit_s=150,
-)
+@scene("out-of-set", says="paused this validator at an upgrade", limit_s=150)
 def paused_at_upgrade(world: World) -> None:
     """It has not voted, and the others have."""
     world.devnet("kira", 4, *VOTES)
@@ -491,7 +459,9 @@ def paused_at_upgrade(world: World) -> None:
     propose_upgrade(world, GOOD, "--instate", "--skip-handler", votes=(1, 2, 3))
 
 
-@scene("report_situation", says="once more than two thirds do", limit_s=900)
+@scene(
+    "upgrade-fails", "cannot-vote", "too-few-back", says="once more than two thirds do", limit_s=900
+)
 def makes_no_blocks(world: World) -> None:
     """The new version starts everywhere, and signs nothing. Two other operators have given up."""
     world.devnet("kira", 4, *VOTES)
@@ -518,7 +488,7 @@ def agree_on_height(world: World, blocks: int) -> None:
     assert done.returncode == 0, done.stderr
 
 
-@scene("check_arming_turn", says="without one its node")
+@scene("arming-late", "arming-in-doubt")
 def held_before_height(world: World) -> None:
     """The agent is on hold, so the restart that arms the node cannot come."""
     world.devnet()
@@ -527,7 +497,7 @@ def held_before_height(world: World) -> None:
     agree_on_height(world, 100_000)
 
 
-@scene("check_arming_turn", says="without one its node", chains=("dcl", "cosmos"))
+@scene("arming-late", "arming-in-doubt", chains=("dcl", "cosmos"))
 def closed_until_height(world: World) -> None:
     """The hours for turns begin after the height, so only a restart without a turn arms the node in
     time."""
@@ -542,7 +512,7 @@ def closed_until_height(world: World) -> None:
     agree_on_height(world, 3000)
 
 
-@scene("report_arming_trouble", says="overrules that file")
+@scene("arming-blocked", says="overrules that file")
 def height_overruled(world: World) -> Acts:
     """A script starts the node with a variable that overrules app.toml."""
     world.devnet()
@@ -560,7 +530,7 @@ def height_overruled(world: World) -> Acts:
     return {"remove the flag or variable": remove_variable}
 
 
-@scene("report_missed_height", says="did not halt at height")
+@scene("height-missed")
 def height_missed(world: World) -> None:
     """The height was agreed too late for a turn."""
     world.devnet()

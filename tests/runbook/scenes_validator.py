@@ -25,12 +25,7 @@ from tests.support.wire import Account, balance_of, disable, enable, record_of, 
 # --- its node ---
 
 
-@scene(
-    "concerns_check_node",
-    "get_down_since_ms(agent)",
-    "its node does not answer",
-    chains=("kira", "dcl", "cosmos"),
-)
+@scene("node-silent", chains=("kira", "dcl", "cosmos"))
 def killed(world: World) -> Acts:
     """A node that the agent does not supervise is killed."""
     net = world.devnet()
@@ -39,7 +34,7 @@ def killed(world: World) -> Acts:
     return {"start it": lambda: net.node("start", 0)}
 
 
-@scene("", says=".", informs=True)
+@scene(says=".", informs=True)
 def started_by_command(world: World) -> None:
     """The node is killed, and the agent restarts it by itself with the operator's commands."""
     net = world.devnet()
@@ -57,7 +52,7 @@ def started_by_command(world: World) -> None:
     net.node("kill", 0)
 
 
-@scene("concerns_check_node", "get_down_since_ms(agent)", "its node is down")
+@scene("node-down")
 def port_taken(world: World) -> Acts:
     """The agent keeps restarting the node, whose port a different process uses."""
     net = world.devnet()
@@ -77,12 +72,7 @@ def port_taken(world: World) -> Acts:
     return {"used by another program": taken.close}
 
 
-@scene(
-    "concerns_check_node",
-    "get_down_since_ms(agent)",
-    "neither answers nor signs",
-    chains=("kira", "dcl", "cosmos"),
-)
+@scene("node-hangs", chains=("kira", "dcl", "cosmos"))
 def frozen_node(world: World) -> None:
     """The node's process is suspended."""
     net = world.devnet()
@@ -91,7 +81,7 @@ def frozen_node(world: World) -> None:
     world.signal(0, signal.SIGSTOP)
 
 
-@scene("concerns_check_node", "get_down_since_ms(agent)", "neither answers nor signs")
+@scene("node-hangs")
 def frozen_node_alone(world: World) -> None:
     """The node's process is suspended, and the agent knows no other node."""
     world.devnet()
@@ -99,7 +89,7 @@ def frozen_node_alone(world: World) -> None:
     world.signal(0, signal.SIGSTOP)
 
 
-@scene("concerns_check_node", "its node signs, but does not answer")
+@scene("rpc-silent")
 def deaf_rpc(world: World) -> Acts:
     """The validator signs, but the proxy between the agent and its node does not answer."""
     net = world.devnet()
@@ -109,7 +99,7 @@ def deaf_rpc(world: World) -> Acts:
     return {"check chain.node": lambda: door.leads_to(net.urls[0])}
 
 
-@scene("report_node_lag", "is not catching up", chains=("kira", "dcl", "cosmos"))
+@scene("node-stuck", "node-lags", chains=("kira", "dcl", "cosmos"))
 def hangs(world: World) -> Acts:
     """The node answers, but accepts no more blocks."""
     world.devnet()
@@ -118,7 +108,7 @@ def hangs(world: World) -> Acts:
     return {"restart it": lambda: world.take_back(0)}
 
 
-@scene("check_node_lag", "halted", "halt-height")
+@scene("node-halted", says="halt-height")
 def told_to_halt(world: World) -> Acts:
     """The node has stopped at its halt-height, and its process still runs."""
     world.devnet()
@@ -136,7 +126,7 @@ def told_to_halt(world: World) -> Acts:
     return {"take that out of": remove_halt_height}
 
 
-@scene("concerns_report_key_elsewhere", says="its key signs elsewhere", chains=("cosmos", "kira"))
+@scene("key-elsewhere", chains=("cosmos", "kira"))
 def spare_has_taken_over(world: World) -> Acts:
     """The host has crashed, and boots after a spare has begun to sign."""
     net = world.devnet()
@@ -149,12 +139,7 @@ def spare_has_taken_over(world: World) -> Acts:
     return {"stop the other node for good": spare.stop}
 
 
-@scene(
-    "concerns_check_signing_file",
-    "CONCERN_ELSEWHERE",
-    "while its signing state stood still",
-    chains=("cosmos",),
-)
+@scene("signing-state-unused", chains=("cosmos",))
 def stale_home(world: World) -> Acts:
     """process.home names a copy of the node's home."""
     net = world.devnet()
@@ -163,10 +148,10 @@ def stale_home(world: World) -> Acts:
         (stale / name).parent.mkdir(parents=True, exist_ok=True)
         (stale / name).write_bytes((net.home_of(0) / name).read_bytes())
     world.ready(0, {"process.home": stale})
-    return {"Correct process.home": lambda: world.change(process__home=net.home_of(0))}
+    return {"correct process.home": lambda: world.change(process__home=net.home_of(0))}
 
 
-@scene("concerns_check_signing_file", "far beyond this chain's", chains=("cosmos",))
+@scene("signing-state-foreign", chains=("cosmos",))
 def state_of_a_different_chain(world: World) -> Acts:
     """In a maintenance, the signing state of a much longer chain lands in the home."""
     net = world.devnet()
@@ -184,11 +169,7 @@ def state_of_a_different_chain(world: World) -> Acts:
     return {"put its own priv_validator_state.json back": put_own_state_back}
 
 
-@scene(
-    "report_lowered_signing_state",
-    says="its signing state is lower than before",
-    chains=("kira", "cosmos"),
-)
+@scene("signing-state-lower", chains=("kira", "cosmos"))
 def old_signing_state(world: World) -> None:
     """The host has crashed, and a snapshot with an empty signing state is unpacked before the agent
     is back."""
@@ -205,7 +186,7 @@ def old_signing_state(world: World) -> None:
     agent.start()
 
 
-@scene("report_logged_failure", says="its node's disk is full", chains=("cosmos",))
+@scene("node-disk-full", "node-disk-was-full", chains=("cosmos",))
 def node_without_room(world: World) -> Acts:
     """The node panics with a full disk some seconds after each start."""
     world.devnet()
@@ -219,11 +200,7 @@ def node_without_room(world: World) -> Acts:
     return {"make room": lambda: program.write_text(good)}
 
 
-@scene(
-    "concerns_add_from_before_restart",
-    says="that was before the agent restarted",
-    chains=("cosmos",),
-)
+@scene("node-stuck", says="that was before the agent restarted", chains=("cosmos",))
 def still_stuck(world: World) -> Acts:
     """The agent restarts while its node hangs, and has not found that out again yet."""
     world.devnet()
@@ -231,7 +208,7 @@ def still_stuck(world: World) -> Acts:
     world.by_hand(0, "v0.4.13-stops-after-20")
     world.until(
         lambda: (
-            "hangs" in (world.agents[0].dir / "concerns").read_text()
+            "node-stuck" in (world.agents[0].dir / "concerns").read_text()
             if (world.agents[0].dir / "concerns").exists()
             else False
         ),
@@ -241,7 +218,7 @@ def still_stuck(world: World) -> Acts:
     return {"restart it": lambda: world.take_back(0)}
 
 
-@scene("report_wrong_key", "signs with a different key from the one that agent.dir remembers")
+@scene("key-changed")
 def new_key(world: World) -> None:
     """The validator has got a new key, and the agent remembers the old one."""
     net = world.devnet("cosmos")
@@ -249,7 +226,7 @@ def new_key(world: World) -> None:
     world.change(chain__node=net.urls[0])
 
 
-@scene("report_wrong_key", "signs for a different validator", chains=("kira", "dcl"))
+@scene("other-validator", chains=("kira", "dcl"))
 def neighbour(world: World) -> Acts:
     """chain.node points to a different validator's node."""
     net = world.devnet()
@@ -259,7 +236,7 @@ def neighbour(world: World) -> Acts:
     }
 
 
-@scene("check_node_blocks", says="is on a fork")
+@scene("node-on-fork")
 def fork(world: World) -> Acts:
     """Its data are those of a different chain with the same chain id."""
     net = world.devnet("kira", 4, *QUICK, "--seed", "7")
@@ -280,7 +257,7 @@ def fork(world: World) -> Acts:
     return {"restore the node from a snapshot": restore}
 
 
-@scene("report_new_chain", says="if the network has forked")
+@scene("other-chain")
 def forked_by_hand(world: World) -> Acts:
     """The operator has moved the node to a new chain without the agent. One message has all that
     the agent needs."""
@@ -293,17 +270,17 @@ def forked_by_hand(world: World) -> Acts:
     world.ready(0, {"chain.node": door.url})
     door.leads_to(new.urls[0])
     world.wait_for(
-        "set chain.id = next-1, list only nodes of that chain in chain.others, restart the agent",
-        90,
+        "other-chain",
+        says="set chain.id = next-1, list only nodes of that chain in chain.others, restart the",
     )
     return {
-        "restart the agent, and then run `stagger forget`": lambda: world.change(
+        "restart the agent, and then": lambda: world.change(
             chain__id="next-1", chain__others=new.urls[1]
         )
     }
 
 
-@scene("check_agent_disk", '"%s", store', "disk|journal")
+@scene("journal-broken", "agent-disk-full")
 def disk_full(world: World) -> Acts:
     """The agent's disk has no free byte."""
     world.devnet()
@@ -320,7 +297,7 @@ def disk_full(world: World) -> Acts:
     return {"make room": filler.unlink}
 
 
-@scene("check_agent_disk", "the disk with the agent's files is full")
+@scene("agent-disk-full")
 def disk_almost_full(world: World) -> Acts:
     world.devnet()
     world.agent()
@@ -331,7 +308,7 @@ def disk_almost_full(world: World) -> Acts:
     return {"make room": filler.unlink}
 
 
-@scene("concerns_check_node", "introduce_agent_trouble", "has no validator on chain")
+@scene("agent-blocked", says="has no validator on chain")
 def wrong_key(world: World) -> Acts:
     """The settings name a key that never was a validator's."""
     net = world.devnet()
@@ -342,7 +319,7 @@ def wrong_key(world: World) -> Acts:
     return {r"set account.key \(or key_file": lambda: world.change(account__key_file=right)}
 
 
-@scene("concerns_check_node", "introduce_agent_trouble", "round_blocks")
+@scene("agent-blocked", says="round_blocks")
 def wrong_charter(world: World) -> Acts:
     """Two [charter] settings contradict each other."""
     world.devnet()
@@ -350,12 +327,7 @@ def wrong_charter(world: World) -> Acts:
     return {"raise L": lambda: world.change(charter__round_blocks="120")}
 
 
-@scene(
-    "concerns_check_node",
-    "introduce_agent_trouble",
-    "until it has reported which validator it is",
-    chains=("cosmos",),
-)
+@scene("agent-blocked", says="until it has reported which validator it is", chains=("cosmos",))
 def never_seen(world: World) -> Acts:
     """The node is down when its first agent starts, which has no key to know it by."""
     net = world.devnet()
@@ -367,14 +339,14 @@ def never_seen(world: World) -> Acts:
 # --- its place in the set ---
 
 
-@scene("report_overdue_turn", "it has been paused by hand for longer than", chains=("kira", "dcl"))
+@scene("maintenance-overdue", chains=("kira", "dcl"))
 def forgotten(world: World) -> None:
     """A pause that the operator has forgotten."""
     world.devnet()
     world.ready().command("pause", "--reason", "a disk", "--expected", "1s", "--wait")
 
 
-@scene("report_near_jail", says="it is close to jail", chains=("cosmos",), limit_s=240)
+@scene("near-jail", chains=("cosmos",), limit_s=240)
 def paused_close_to_jail(world: World) -> None:
     """A pause that is planned for longer than the chain forgives."""
     world.devnet("cosmos", 4, *QUICK, "--signed-blocks-window", "400")
@@ -383,14 +355,14 @@ def paused_close_to_jail(world: World) -> None:
     )
 
 
-@scene("check_maintenance_without_pause", says="in the set during its maintenance", limit_s=120)
+@scene("maintenance-in-set", limit_s=120)
 def paused_in_a_halt(world: World) -> Acts:
     """A maintenance during a halt needs no pause, so none was sent; then the chain continues."""
     net = world.devnet()
     agent = world.ready()
     for number in (1, 2):
         net.node("kill", number)
-    world.wait_for("the chain has stopped|no new blocks", 60)
+    world.wait_for("chain-stopped", "no-blocks", limit_s=60)
     agent.command("pause", "--reason", "a disk", "--wait")
     net.node("stop", 0)
     for number in (1, 2):
@@ -398,7 +370,7 @@ def paused_in_a_halt(world: World) -> Acts:
     return {"start its node": lambda: net.node("start", 0)}
 
 
-@scene("report_overdue_turn", "its turn is taking longer than")
+@scene("turn-overdue")
 def slow_hook(world: World) -> None:
     """A hook hangs during the turn."""
     world.devnet()
@@ -406,14 +378,14 @@ def slow_hook(world: World) -> None:
     agent.command("reboot")
 
 
-@scene("check_set_membership", "it is not in the set", chains=("kira", "dcl"))
+@scene("out-of-set", chains=("kira", "dcl"))
 def paused_elsewhere(world: World) -> None:
     """The validator was paused with `stagger tx`, not through its agent."""
     world.devnet()
     world.ready().command("tx", "pause", "--wait", "--force")
 
 
-@scene("check_set_membership", "the agent is asking the chain why", chains=("cosmos",), limit_s=150)
+@scene("left-set", chains=("cosmos",), limit_s=150)
 def jailed_while_queries_fail(world: World) -> Acts:
     """The validator is jailed, and for a while no query about it is answered."""
     net = world.devnet(
@@ -438,7 +410,7 @@ def jailed_while_queries_fail(world: World) -> Acts:
     return {"asking the chain why": node.changes.clear, "jailed": lambda: net.node("unjail", 0)}
 
 
-@scene("check_set_membership", "cannot pay for its return")
+@scene("cannot-pay-return")
 def stranded(world: World) -> Acts:
     """Its account has been emptied since it was paused."""
     net = world.devnet()
@@ -446,10 +418,10 @@ def stranded(world: World) -> Acts:
     ours, others = Account(net, 0), Account(net, 1)
     send_coins(ours, others, balance_of(net, ours.address) - 150)
     world.run(0, "stagger unpause")
-    return {"sends what is missing|send it": lambda: send_coins(others, ours, 100000)}
+    return {"send it the coins": lambda: send_coins(others, ours, 100000)}
 
 
-@scene("check_set_membership", "log.waiting_for", "signs for no validator")
+@scene("out-of-set", says="signs for no validator")
 def no_validator(world: World) -> Acts:
     """The node of a validator that has left the set, on a chain without pauses."""
     net = world.devnet("dcl")
@@ -471,7 +443,7 @@ def no_validator(world: World) -> Acts:
     }
 
 
-@scene("check_set_membership", "it is not in the set", "trustees have disabled")
+@scene("disabled")
 def by_trustees(world: World) -> Acts:
     """DCL's trustees have disabled the validator."""
     net = world.devnet("dcl")
@@ -482,7 +454,7 @@ def by_trustees(world: World) -> Acts:
     return {"when they agree": lambda: Account(net, 0).run(enable(Account(net, 0)))}
 
 
-@scene("check_set_membership", "it is not in the set", "INACTIVE", limit_s=200, in_real_time=True)
+@scene("inactive", limit_s=200, in_real_time=True)
 def inactive(world: World) -> Acts:
     """The validator has missed too many blocks, and can return only after ten minutes."""
     later = start_devnet_with_clock(world)
@@ -499,7 +471,7 @@ def inactive(world: World) -> Acts:
     return {"INACTIVE": later}
 
 
-@scene("concerns_report_awaited_signature", says="waiting for its first signature", informs=True)
+@scene("signature-awaited", informs=True)
 def repaired(world: World) -> None:
     """The node is back, and has signed nothing yet."""
     net = world.devnet()
@@ -513,7 +485,7 @@ def repaired(world: World) -> None:
 # --- its signatures ---
 
 
-@scene("report_not_signing", says="has signed nothing since", chains=("kira", "dcl", "cosmos"))
+@scene("not-signing", chains=("kira", "dcl", "cosmos"))
 def signs_nothing(world: World) -> Acts:
     """The node follows the chain, but its signer does not sign."""
     world.devnet()
@@ -522,7 +494,7 @@ def signs_nothing(world: World) -> Acts:
     return {"restart it|check its signer": lambda: world.take_back(0)}
 
 
-@scene("report_missing_signer", says="no connection to its remote signer", chains=("cosmos",))
+@scene("signer-away", chains=("cosmos",))
 def signer_lost(world: World) -> Acts:
     """The node loses its remote signer, and hangs."""
     home = world.devnet().home_of(0)
@@ -534,7 +506,7 @@ def signer_lost(world: World) -> Acts:
     return {"start the signer": (home / "signer-away").unlink}
 
 
-@scene("concerns_check_missed_blocks", "it has missed", informs=True)
+@scene("misses-blocks", informs=True)
 def now_and_then(world: World) -> None:
     """The node goes down and returns several times."""
     net = world.devnet()
@@ -546,7 +518,7 @@ def now_and_then(world: World) -> None:
         world.until(lambda: world.signs(0), "it signs again")
 
 
-@scene("check_turn_downtime", "runtime.signs_on says")
+@scene("signs-on-wrong")
 def others_sign(world: World) -> Acts:
     """The settings say that a different host signs, and none does."""
     world.devnet("cosmos")
@@ -566,7 +538,7 @@ def others_sign(world: World) -> Acts:
 # --- its turn ---
 
 
-@scene("report_retried_step", "has failed", informs=True)
+@scene("step-failed", informs=True)
 def does_not_start(world: World) -> None:
     """The new version exits at each start."""
     world.devnet()
@@ -574,7 +546,7 @@ def does_not_start(world: World) -> None:
     agent.command("reboot", "--to", "v0.4.14-no-start")
 
 
-@scene("report_failed_turn", "its last turn failed", informs=True, chains=("kira", "dcl"))
+@scene("turn-failed", informs=True, chains=("kira", "dcl"))
 def turn_failed(world: World) -> None:
     """After its retries have failed, the previous version runs again."""
     world.devnet()
@@ -582,7 +554,7 @@ def turn_failed(world: World) -> None:
     agent.command("reboot", "--to", "v0.4.14-no-start")
 
 
-@scene("report_failed_turn", "its last turn failed", informs=True)
+@scene("turn-failed", informs=True)
 def dies_after_signing(world: World) -> None:
     """After each start, the new version signs some blocks and then exits."""
     world.devnet()
@@ -600,12 +572,10 @@ echo "panic: no such table" >&2
 exit 2
 """)
     agent.command("reboot", "--to", "v0.4.14")
-    world.wait_for(
-        "turn failed.*: panic: no such table; `stagger explain` shows what was tried$", 60
-    )
+    world.wait_for("turn-failed", says='`stagger explain`.*panic: no such table"$', limit_s=60)
 
 
-@scene("report_failed_turn", "its last turn failed", informs=True, limit_s=150, in_real_time=True)
+@scene("turn-failed", informs=True, limit_s=150, in_real_time=True)
 def dies_without_supervisor(world: World) -> None:
     """The new version signs some blocks and exits. The operator's commands start the node, and no
     supervisor restarts it."""
@@ -652,7 +622,7 @@ def dies_without_supervisor(world: World) -> None:
     agent.command("reboot")
 
 
-@scene("report_not_signing", says="has signed nothing since", limit_s=150, chains=("kira", "dcl"))
+@scene("not-signing-after-turn", "not-signing", limit_s=150, chains=("kira", "dcl"))
 def deaf(world: World) -> None:
     """The new version runs, follows the chain, and signs nothing."""
     world.devnet()
@@ -661,7 +631,7 @@ def deaf(world: World) -> None:
     world.never = "stagger reboot"
 
 
-@scene("report_retried_step", "has failed", informs=True, limit_s=200)
+@scene("step-failed", informs=True, limit_s=200)
 def dies_later(world: World) -> None:
     """The new version exits some seconds after each start."""
     world.devnet()
@@ -674,7 +644,7 @@ def dies_later(world: World) -> None:
     agent.command("reboot", "--to", "v2")
 
 
-@scene("report_slow_migration", says="is still migrating", limit_s=150, chains=("cosmos",))
+@scene("migration-slow", limit_s=150, chains=("cosmos",))
 def long_migration(world: World) -> Acts:
     """There is no backup, and the new version works on its data for longer than its budget
     allows."""
@@ -702,7 +672,7 @@ def long_migration(world: World) -> Acts:
     return {"is left alone": ready.touch}
 
 
-@scene("report_retried_step", "has failed", "the return to its previous version", limit_s=200)
+@scene("step-failed", says="the return to its previous version", limit_s=200)
 def nothing_starts(world: World) -> Acts:
     """The new version does not start, and neither does the old one any more, for a reason that no
     restore removes."""
@@ -723,7 +693,7 @@ def nothing_starts(world: World) -> Acts:
 # --- the agent itself ---
 
 
-@scene("", says="is not running")
+@scene(says="is not running")
 def agent_dead(world: World) -> None:
     """No agent runs, and the validator is paused."""
     world.devnet()
@@ -732,12 +702,7 @@ def agent_dead(world: World) -> None:
     agent.kill()
 
 
-@scene(
-    "concerns_check_node",
-    "introduce_agent_trouble",
-    "another agent runs for this validator",
-    limit_s=420,
-)
+@scene("agent-blocked", says="another agent runs for this validator", limit_s=420)
 def rivals(world: World) -> Acts:
     """A second agent for the same validator, on another host."""
     world.devnet()
@@ -750,7 +715,7 @@ def rivals(world: World) -> Acts:
     return {"stop one of them": second.stop}
 
 
-@scene("", says=".", informs=True)
+@scene(says=".", informs=True)
 def begins_again(world: World) -> None:
     """A test network that starts again from block 1, with the same chain id and keys: the agent
     needs no help."""

@@ -1,7 +1,7 @@
 """A devnet with agents, and a simulated operator who follows the advice of `stagger status`
 literally.
 
-    @scene("report_overdue_turn", "it has been paused by hand for longer than")
+    @scene("maintenance-overdue")
     def forgotten(world: World) -> None:
         agent = world.ready()                       # for validator 0
         agent.command("pause", "--expected", "1s", "--wait")
@@ -63,9 +63,8 @@ Acts = dict[str, Callable[[], object]]
 
 class Scene(NamedTuple):
     name: str
-    function: str  # of node/status/, which raises the concern,
-    piece: str  # and a piece of that call
-    says: str  # a pattern for the text that status then shows
+    codes: tuple[str, ...]  # status shows one of these problems,
+    says: str  # with a text that matches this pattern
     informs: bool  # no command is needed, and the concern may still be shown at the end
     limit_s: int
     chain: str
@@ -77,25 +76,21 @@ SCENES: dict[str, Scene] = {}
 
 
 def scene(
-    function: str,
-    piece: str = "",
+    *codes: str,
     says: str = "",
-    *,
     informs: bool = False,
     limit_s: int = 90,
     in_real_time: bool = False,
     chains: tuple[str, ...] = ("kira",),
 ) -> Callable[[Callable[[World], Acts | None]], Callable[[World], Acts | None]]:
-    """Registers a function as a scene, once for each of `chains`. `function` is the C function that
-    raises the concern; if it raises several, `piece` is a part of the call."""
+    """Registers a function as a scene, once for each of `chains`. `says` tells apart the causes
+    that have one code. A scene without a code waits for those words in the headline."""
 
     def register_scene(play: Callable[[World], Acts | None]) -> Callable[[World], Acts | None]:
         for chain in chains:
             name = play.__name__ + (f"_{chain}" if chain != chains[0] else "")
             assert name not in SCENES, name
-            SCENES[name] = Scene(
-                name, function, piece, says or piece, informs, limit_s, chain, in_real_time, play
-            )
+            SCENES[name] = Scene(name, codes, says, informs, limit_s, chain, in_real_time, play)
         return play
 
     return register_scene
@@ -112,6 +107,16 @@ def find_advised_command(status: dict[str, Any]) -> str:
         return str(status["concerns"][0].get("remedy", ""))
     found = re.search(r"`([^`]+)`", status["headline"])
     return found[1] if found else ""
+
+
+def list_commands(status: dict[str, Any]) -> list[str]:
+    return [step.get("command", "") for one in status["concerns"] for step in one["steps"]]
+
+
+def find_shown(status: dict[str, Any], codes: tuple[str, ...], says: str) -> str:
+    """Returns the text of the first concern that has one of the codes and matches `says`, or ""."""
+    texts = [str(one["text"]) for one in status["concerns"] if one["code"] in codes]
+    return next((text for text in texts if re.search(says, text)), "")
 
 
 class SwitchableProxy:
@@ -471,7 +476,7 @@ class World:
         """Plays the scene, and follows the advice of status until the validator signs. Raises
         BadAdvice if that fails."""
         acts = it.play(self) or {}
-        shown = self.wait_for(it.says, it.limit_s)
+        shown = self.wait_for(*it.codes, says=it.says, limit_s=it.limit_s)
         self.read_status()
         end = time.monotonic() + it.limit_s
         since, last, done, looks = self.head(), "", set(), 0
@@ -485,7 +490,7 @@ class World:
                 if line == self.never:
                     raise BadAdvice(f"this would do harm: {line}; it is shown by: {text}")
                 said, refused = self.type(line)
-                if refused and line in "\n".join(one["text"] for one in self.status()["concerns"]):
+                if refused and line in list_commands(self.status()):
                     raise BadAdvice(f"what is shown is refused: {line}")
                 text, last = text + said, line
                 if self.booting.exists():
@@ -508,41 +513,35 @@ class World:
             else f"it still shows: {shown}"
         )
 
-    def wait_for(self, words: str, limit_s: int) -> str:
-        """Waits until status shows a text that matches the pattern `words`, and returns that
-        text."""
+    def wait_for(self, *codes: str, says: str = "", limit_s: int = 90) -> str:
+        """Waits until status shows one of these problems with a text that matches the pattern
+        `says`, and returns that text. Without a code, it looks at the headline."""
+
+        def read_shown() -> str:
+            status = self.status()
+            if codes:
+                return find_shown(status, codes, says)
+            return str(status["headline"]) if re.search(says, status["headline"]) else ""
+
+        what = f"status shows: {' or '.join(codes)} {says}"
         try:
             with suppress(AssertionError):
-                return str(poll(lambda: self.shows(words), words, SOON_S, AGAIN_S / 2))
-            return str(
-                poll(lambda: self.shows(words), f"status shows: {words}", limit_s - SOON_S, 1)
-            )
+                return str(poll(read_shown, what, SOON_S, AGAIN_S / 2))
+            return str(poll(read_shown, what, limit_s - SOON_S, 1))
         except AssertionError as error:
             raise BadAdvice(f"{error}; it shows: {self.brief()}") from None
-
-    def shows(self, words: str) -> str:
-        """Returns the first concern or headline that matches the pattern `words`, or ""."""
-        status = self.status()
-        return next(
-            (
-                text
-                for text in [*(one["text"] for one in status["concerns"]), status["headline"]]
-                if re.search(words, text)
-            ),
-            "",
-        )
 
     def is_over(self, it: Scene) -> bool:
         """Returns whether an agent answers and no longer shows the scene's concern, unless that
         only informs."""
         status = self.status()
-        return bool(status.get("ok")) and (
-            it.informs or not any(re.search(it.says, one["text"]) for one in status["concerns"])
-        )
+        return bool(status.get("ok")) and (it.informs or not find_shown(status, it.codes, it.says))
 
     def brief(self) -> str:
         status = self.status()
-        return json.dumps([status["headline"], *[one["text"] for one in status["concerns"]]])
+        return json.dumps(
+            [status["headline"], *[(one["code"], one["text"]) for one in status["concerns"]]]
+        )
 
     def explain(self) -> str:
         """Returns a report for a failure: the typed commands with their output, the present status,
