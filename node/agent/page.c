@@ -205,16 +205,17 @@ static json_t *make_missing_votes_json(const struct chain *chain, const struct c
 json_t *page_build_plan_json(const struct chain *chain)
 {
     const struct chain_facts *facts = chain_facts(chain);
-    const struct chain_ballot *ballot = facts->ballots;
-    if (facts->ballot_count == 0)
+    const struct chain_ballot *ballot = facts->ballot_count > 0 ? facts->ballots : NULL;
+    if (!ballot && !facts->next.present)
         return NULL;
-    const struct query_plan *plan = &ballot->plan;
+    const struct query_plan *plan = ballot ? &ballot->plan : &facts->next;
     bool timed = plan->height <= 0;
-    json_t *object =
-        json_pack("{s:o, s:b, s:b, s:o}", "name", json_text(plan->name), "scheduled",
-                  ballot->scheduled, "stops", !plan->instate, timed ? "time" : "height",
-                  json_integer(timed ? chain_upgrade_time(plan).ms : plan->height));
-    json_object_update_new(object, make_missing_votes_json(chain, ballot));
+    json_t *object = json_pack("{s:o, s:b, s:b, s:o}", "name", json_text(plan->name), "scheduled",
+                               !ballot || ballot->scheduled, "stops",
+                               !(plan->instate && plan->skip_handler), timed ? "time" : "height",
+                               json_integer(timed ? chain_upgrade_time(plan).ms : plan->height));
+    if (ballot)
+        json_object_update_new(object, make_missing_votes_json(chain, ballot));
     return object;
 }
 
@@ -260,6 +261,7 @@ static json_t *make_page_state(struct agent *agent)
                          agent->chain ? page_build_plan_json(agent->chain) : NULL, "outcome",
                          make_upgrade_outcome_json(agent)));
     status_add_upgrade(agent, all, &upgrade, state);
+    json_set(state, "point", day_chart_build_latest_json(&agent->page->day));
     if (agent_is_ready(agent))
         json_set(state, "far_pace", json_integer(pace_estimate_far_block_ms(agent)));
     report_release(&upgrade);

@@ -1,5 +1,6 @@
 /* `stagger watch`: serves the status page for a network from a node's blocks alone, without an
  * agent; or one page for several agents. */
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -17,6 +18,7 @@
 #include "node/command/watch_print.h"
 #include "node/feed/observer.h"
 #include "node/feed/turns.h"
+#include "node/notify/message.h"
 #include "node/rollcall/rollcall.h"
 #include "node/web/page.h"
 #include "proto/base/shown.h"
@@ -172,6 +174,63 @@ static bool has_halted_for_plan(const struct watch *watch)
                chain_upgrade_time(plan).ms;
 }
 
+/* Returns whether no block can be read. The chain can still be making them. */
+static bool is_without_source(const struct watch *watch, bool is_stalled)
+{
+    if (!watch->feed || *watch->trouble)
+        return *watch->trouble != '\0';
+    return *feed_own(watch->feed)->why && (is_stalled || !watch->network);
+}
+
+/* Writes how many validators are live in the latest block. Returns whether they are enough. */
+static bool describe_live(const json_t *head, char text[MESSAGE_TEXT_MAX])
+{
+    int64_t live = in_number(head, "live"), members = in_number(head, "members");
+    bool is_enough = live >= in_number(head, "floor");
+    const char *end = is_enough ? "" : ", which is below the floor";
+    if (in_bool(head, "power"))
+        text_fit(text, MESSAGE_TEXT_MAX, "%s of the voting power is live%s",
+                 rollcall_format_share(live, members).text, end);
+    else
+        text_fit(text, MESSAGE_TEXT_MAX, "%" PRId64 " of %" PRId64 " validators are live%s", live,
+                 members, end);
+    return is_enough;
+}
+
+/* Returns a verdict like an agent's. Only the roll call can tell that the chain has halted, since
+ * one node that shows no block can be cut off. */
+static json_t *make_verdict_json(const struct watch *watch, bool is_stalled)
+{
+    const json_t *report = rollcall_get(watch->rollcall);
+    const json_t *head = json_object_get(watch->network, "head");
+    const struct feed_own *own = watch->feed ? feed_own(watch->feed) : NULL;
+    const char *word = "WARNING";
+    char text[MESSAGE_TEXT_MAX];
+    if (has_halted_for_plan(watch)) {
+        text_fit(text, sizeof text, "the chain has halted for an upgrade, after block %" PRId64,
+                 in_number(report, "last_block"));
+    } else if (report) {
+        word = "CRITICAL";
+        text_fit(text, sizeof text, "the chain has made no block after block %" PRId64,
+                 in_number(report, "last_block"));
+    } else if (own && *own->why) {
+        text_fit(text, sizeof text, "the node does not answer%s",
+                 is_without_source(watch, is_stalled) ? ", so the chain's state is not known" : "");
+    } else if (*watch->trouble) {
+        text_fit(text, sizeof text, "the node cannot be read, so the chain's state is not known");
+    } else if (own && own->catching_up) {
+        text_fit(text, sizeof text, "the node is catching up, so its blocks are old");
+    } else if (is_stalled) {
+        text_fit(text, sizeof text, "the node shows no new block");
+    } else if (!json_object_get(head, "live")) {
+        word = NULL;
+        text_fit(text, sizeof text, "reading blocks");
+    } else {
+        word = describe_live(head, text) ? "OK" : "CRITICAL";
+    }
+    return json_pack("{s:s*, s:s}", "word", word, "sentence", text);
+}
+
 /* Sends the current state of the network, or of the watched agents, to the web page. */
 static void publish_page_state(void *owner)
 {
@@ -203,7 +262,15 @@ static void publish_page_state(void *owner)
         json_set(state, "halted_for", json_text(watch->plan.name));
     if (watch->trouble[0])
         json_array_append_new(warnings, json_text(watch->trouble));
-    json_object_set_new(state, "still", json_boolean(still || rollcall_get(watch->rollcall)));
+    else if (watch->feed && *feed_own(watch->feed)->why)
+        json_array_append_new(warnings, json_text(feed_own(watch->feed)->why));
+    bool has_no_source = is_without_source(watch, still);
+    if (has_no_source)
+        json_set(state, "no_source", json_true());
+    json_set(state, "still",
+             json_boolean((still && !has_no_source) || rollcall_get(watch->rollcall)));
+    json_set(state, "verdict", make_verdict_json(watch, still));
+    json_set(state, "point", day_chart_build_latest_json(&watch->day));
     json_object_set_new(state, "warnings", warnings);
     page_publish_state(watch->page, state, page_build_initial_json(&watch->day));
 }

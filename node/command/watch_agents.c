@@ -68,7 +68,8 @@ static void note_wrong_answer(struct watched *one, const struct rpc_http_answer 
                  answer->cause);
     else if (answer->status == 401)
         snprintf(one->trouble, sizeof one->trouble,
-                 "its agent needs its token: write x:TOKEN@ before the host");
+                 one->url.user ? "its agent rejects this token: compare it with its web.token_file"
+                               : "its agent needs its token: write x:TOKEN@ before the host");
     else
         snprintf(one->trouble, sizeof one->trouble,
                  "no agent answers there (HTTP %ld): expected the address of its web.listen%s",

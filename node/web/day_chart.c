@@ -118,20 +118,28 @@ void day_chart_add_block(struct day_chart *chart, const struct day_chart_block *
     chart->points[chart->count++] = (struct day_chart_point){*block, stalled ? since_ms : 0};
 }
 
+static json_t *build_point_json(const struct day_chart_point *point)
+{
+    const struct day_chart_block *worst = &point->worst;
+    json_t *entry =
+        json_pack("[I, I, I, I]", (json_int_t)(worst->time.ms / 1000), (json_int_t)worst->live,
+                  (json_int_t)worst->floor, (json_int_t)worst->members);
+    if (point->stalled_ms > 0)
+        json_array_append_new(entry, json_integer((point->stalled_ms + 999) / 1000));
+    return entry;
+}
+
 json_t *day_chart_to_json(const struct day_chart *chart)
 {
     json_t *list = json_array();
-    for (uint32_t i = 0; i < chart->count; i++) {
-        const struct day_chart_point *point = &chart->points[i];
-        const struct day_chart_block *worst = &point->worst;
-        json_t *entry =
-            json_pack("[I, I, I, I]", (json_int_t)(worst->time.ms / 1000), (json_int_t)worst->live,
-                      (json_int_t)worst->floor, (json_int_t)worst->members);
-        if (point->stalled_ms > 0)
-            json_array_append_new(entry, json_integer((point->stalled_ms + 999) / 1000));
-        json_array_append_new(list, entry);
-    }
+    for (uint32_t i = 0; i < chart->count; i++)
+        json_array_append_new(list, build_point_json(&chart->points[i]));
     return list;
+}
+
+json_t *day_chart_build_latest_json(const struct day_chart *chart)
+{
+    return chart->count > 0 ? build_point_json(&chart->points[chart->count - 1]) : json_null();
 }
 
 /* --- the file --- */

@@ -57,6 +57,8 @@ bool day_chart_is_chain_stalled(const struct day_chart *chart, int64_t since_ms,
 /* Returns the points as a new array of arrays: Unix seconds, live validators, the floor (the least
  * that must keep signing), the set's size, and after a halt of the chain its length in seconds. */
 json_t *day_chart_to_json(const struct day_chart *chart);
+/* Returns the last of those points, or JSON null if there is none. */
+json_t *day_chart_build_latest_json(const struct day_chart *chart);
 
 /* Loads the history from the agent's folder. What cannot be read is left out. */
 void day_chart_load(struct day_chart *chart, const char *folder);

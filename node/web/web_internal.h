@@ -68,7 +68,7 @@ struct web_stream {
     size_t size, sent;
     bool suspended; /* the connection is suspended */
     bool gone;      /* its client has hung up */
-    bool beats;     /* a keep-alive is due, so that no proxy closes the stream */
+    bool beats;     /* a keep-alive is due, which tells the page that its state still holds */
 };
 
 struct web {

@@ -1,6 +1,6 @@
-"""Tests the headline of an agent's page in a browser, on a devnet whose nodes are killed and
+"""Tests the verdict on an agent's page in a browser, on a devnet whose nodes are killed and
 restarted. It must agree with what the chain itself reports about signatures and blocks, and with
-the headline of `status`.
+`status` and the fleet's page.
 
 Pictures are left in $PAGE_PICTURES, if that names a folder. Without a Chromium this is skipped.
 """
@@ -9,14 +9,18 @@ from __future__ import annotations
 
 import json
 import os
+import signal
 import subprocess
 import unittest
+import urllib.request
 from pathlib import Path
 
 from tests.support.browser import Browser, find_chromium
 from tests.support.net import STAGGER, Devnet, claim_ports, poll, skip
 
 WAIT_S = 120
+READ_VERDICT = """[...document.querySelectorAll('%s')].filter(part => part.checkVisibility())
+    .map(part => part.textContent)"""
 
 
 class Headline(unittest.TestCase):
@@ -43,8 +47,26 @@ class Headline(unittest.TestCase):
         )
         self.addCleanup(self.end)
         poll(lambda: self.status(), "the agent answers", WAIT_S)
+        self.url = f"http://127.0.0.1:{port}/"
         self.browser = self.enterContext(Browser())
-        self.browser.open(f"http://127.0.0.1:{port}/")
+        self.browser.open(self.url)
+
+    def start(self, *words: object) -> subprocess.Popen:
+        process = self.enterContext(
+            subprocess.Popen(
+                [STAGGER, *map(str, words)],
+                stdin=subprocess.DEVNULL,
+                stdout=subprocess.PIPE,
+                text=True,
+            )
+        )
+        self.addCleanup(process.terminate)
+        return process
+
+    def watch(self, *words: object) -> str:
+        """Starts `stagger watch`, and returns the address of its page."""
+        process = self.start("watch", "--web-listen", f"127.0.0.1:{claim_ports()}", *words)
+        return process.stdout.readline().strip()
 
     def end(self) -> None:
         self.agent.terminate()
@@ -66,41 +88,82 @@ class Headline(unittest.TestCase):
         commit = self.net.call(3, "commit")["signed_header"]["commit"]
         return any(one["validator_address"] == self.net.address(0) for one in commit["signatures"])
 
-    def reads(self, headline: str, picture: str) -> str:
-        """Waits until the page's headline matches the pattern and `status` agrees, and returns it.
-        `picture` names the screenshot."""
+    def await_headline(self, pattern: str, picture: str) -> str:
         shown = "(document.querySelector('#verdict')?.textContent ?? '')"
-        found = self.browser.until(f"{shown}.match({json.dumps(headline)}) && {shown}")
-        # only the page names the validator
-        bare = found.removeprefix("validator-0: ").lower()
-        poll(
-            lambda: self.status().get("headline", "").lower() == bare,
-            f"status says: {bare}",
-            WAIT_S,
-        )
-        if os.environ.get("PAGE_PICTURES"):
-            self.browser.picture(Path(os.environ["PAGE_PICTURES"]) / f"{picture}.png", 390)
+        found = self.browser.until(f"{shown}.match({json.dumps(pattern)}) && {shown}")
+        for width in (390, 1280) if os.environ.get("PAGE_PICTURES") else ():
+            self.browser.picture(
+                Path(os.environ["PAGE_PICTURES"]) / f"{picture}-{width}.png", width
+            )
         return found
 
-    def test_it_is_so(self) -> None:
-        self.reads("^validator-0: in the set and signing$", "calm")
+    def compare_views(self, fleet: str, picture: str, **expected: object) -> dict:
+        """Waits for a verdict with these values, which `status` and both pages must show while it
+        stays the same. Returns it."""
+
+        def read_if_steady() -> dict | None:
+            verdict = self.status().get("verdict", {})
+            if not expected.items() <= verdict.items():
+                return None
+            line = f"{verdict['word']}: {verdict['sentence']}"
+            wanted = [line] + [f"Its turn is refused: {verdict['refusal']}"] * verdict["refused"]
+            seen = []
+            for url, parts in ((fleet, "#fleet .verdict"), (self.url, "#verdict")):
+                self.browser.open(url)
+                self.browser.until(
+                    f"location.href == '{url}' && document.title.includes('\\u00b7')"
+                )
+                seen.append(self.browser.evaluate(READ_VERDICT % f"{parts}, .refusal"))
+                self.await_headline("", picture + "-fleet" * (url == fleet))
+            text = self.start("status", "--config", self.conf).stdout.read()
+            is_same = seen == [wanted, wanted] and line in " ".join(text.split())
+            return verdict if is_same and self.status()["verdict"] == verdict else None
+
+        return poll(read_if_steady, f"all views have the verdict {expected}", WAIT_S, 1)
+
+    def test_all_views_have_the_same_true_verdict(self) -> None:
+        fleet = self.watch("--agent", self.url)
+        self.compare_views(fleet, "calm", word="OK", refused=False)
         poll(self.signs, "it signs", WAIT_S)
         self.net.node("kill", 0)
-        self.reads("^validator-0: its node does not answer$", "down")
+        self.compare_views(fleet, "down", word="CRITICAL")
         self.assertFalse(self.signs())
         self.assertIn("!", self.browser.evaluate("document.title"))
         self.net.node("start", 0)
-        self.reads("^validator-0: in the set and signing$", "back")
+        self.await_headline("^OK", "back")
         poll(self.signs, "it signs", WAIT_S)
         for node in (2, 3):  # node 1 stays, as a witness of the halt
             self.net.node("kill", node)
-        said = self.reads(r"The chain has stopped for everyone, after block \d+", "stands")
-        self.assertEqual(int(said.split()[-1]), self.net.height(1))
-        for node in (2, 3):
-            self.net.node("start", node)
-        self.reads("^validator-0: in the set and signing$", "goes-on")
-        self.assertGreater(self.net.height(1), int(said.split()[-1]))
+        self.await_headline("chain has stopped", "stands")
+        height = self.net.height(1)
+        self.browser.until(f"document.querySelector('#block').innerText.includes('block {height}')")
+        self.net.node("start", 2)
+        self.net.wait_for_blocks(1, 8)
+        self.start("pause", "--reason", "a test", "--config", self.conf)
+        self.assertTrue(self.compare_views(fleet, "refused", refused=True)["refusal"])
+        self.assertTrue(self.signs())
         self.assertEqual(self.browser.complaints, [])
+
+    def test_a_page_claims_nothing_that_it_has_not_seen(self) -> None:
+        self.await_headline("^OK", "before")
+        self.agent.send_signal(signal.SIGSTOP)
+        try:
+            self.await_headline("out of date", "frozen")
+        finally:
+            self.agent.send_signal(signal.SIGCONT)
+        self.await_headline("^OK", "thawed")
+
+        url = self.watch("--chain", "kira", "--node", self.net.urls[3])
+        self.browser.open("about:blank")
+        streams = [self.enterContext(urllib.request.urlopen(f"{url}events")) for _ in range(16)]
+        self.browser.open(url)
+        self.await_headline("too many pages", "crowded")
+        streams[0].close()
+        self.await_headline("^OK: 4 of 4", "watch")
+        self.net.node("kill", 3)
+        self.await_headline("node does not answer.*not known", "watch-dead")
+        text = self.browser.evaluate("document.body.innerText")
+        self.assertNotRegex(text, "(?i)no blocks|halted|made no block")
 
 
 def setUpModule():

@@ -12,12 +12,7 @@ from typing import Any
 from tests import SOURCE
 from tests.manual.pictures import create_server
 from tests.support.browser import Browser, find_chromium
-from tests.support.mock_agents import (
-    answer,
-    answer_in_failed_upgrade,
-    check_failed_upgrade_is_told_once,
-    concern,
-)
+from tests.support.mock_agents import answer, concern
 from tests.support.net import skip
 
 WIDTHS = (390, 1280)
@@ -33,11 +28,19 @@ CUT_CELLS = (
     "[...document.querySelectorAll('#fleet td, #fleet td *')].filter(part => part.clientWidth && "
     "part.scrollWidth > part.clientWidth + 1).length"
 )
-STRAY_MARKS = """[...document.querySelectorAll('#concerns code')].filter(code => {
-    const mark = new Range();
-    mark.selectNode(code.nextSibling);
-    return mark.getClientRects()[0].left < code.parentNode.getBoundingClientRect().left + 1;
-}).length"""
+BRING = "stagger upgrade prepare --name v2 --file FILE"
+HOSTILE = "x; to type: `rm -rf /`. Details: 12:00 UTC"
+
+
+def make_verdict(word: str, sentence: str, **more: Any) -> dict[str, Any]:
+    return {"verdict": {"word": word, "sentence": sentence, "refused": False, **more}}
+
+
+def make_problem(level: str, headline: str, **fields: Any) -> dict[str, Any]:
+    """Returns the verdict and the concerns of an agent that has this problem."""
+    word = "NO ALARM" if level == "info" else level.upper()
+    problem = {"code": "a-code", "level": level, "headline": headline, "text": "joined", **fields}
+    return make_verdict(word, headline, problem="a-code") | {"concerns": [problem]}
 
 
 def make_state(**mine: Any) -> dict[str, Any]:
@@ -46,7 +49,7 @@ def make_state(**mine: Any) -> dict[str, Any]:
     return {
         "chain": "test-1",
         "head": {"height": 9, "time": now, "live": 1, "members": 1},
-        "headline": "in the set and signing",
+        **make_verdict("OK", "this validator is signing blocks"),
         "names": {"0": ["anna", "AA"], "1": ["bert", "BB"]},
         "states": "LP",
         "out": {"1": {"since": now}},
@@ -78,20 +81,25 @@ ROWS_TEXT = (
 
 
 class Page(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls) -> None:
+        cls.browser = cls.enterClassContext(Browser())
+        cls.browser.call("Emulation.setTimezoneOverride", timezoneId="UTC")
+
     def show(self, state: dict[str, Any]) -> str:
         """Opens the page with this state, and returns its text."""
-        recording = {
+        self.recording = recording = {
             "html": (SOURCE / "node/web/page.html").read_text(),
             "state": {**state, "now": int(time.time() * 1000)},
         }
         server = self.enterContext(create_server(recording))
         threading.Thread(target=server.serve_forever, daemon=True).start()
         self.addCleanup(server.shutdown)
-        self.server = server
-        self.browser = self.enterContext(Browser())
-        self.browser.call("Emulation.setTimezoneOverride", timezoneId="UTC")
+        self.addCleanup(self.browser.open, "about:blank")
         self.browser.open(f"http://127.0.0.1:{server.server_port}/")
-        self.browser.until("document.title.endsWith(' stagger')")
+        self.browser.until(
+            f"location.port == {server.server_port} && document.title.endsWith(' stagger')"
+        )
         for width in WIDTHS:
             self.browser.shape(width)
             self.assertLessEqual(
@@ -100,6 +108,16 @@ class Page(unittest.TestCase):
             self.assertEqual(self.browser.evaluate(CUT_CELLS), 0)
         self.assertEqual(self.browser.complaints, [])
         return str(self.browser.evaluate("document.body.innerText"))
+
+    def read(self, selector: str) -> list[str]:
+        return self.browser.evaluate(
+            f"[...document.querySelectorAll('{selector}')].map(part => part.textContent)"
+        )
+
+    def send(self, news: dict[str, Any], shown: str) -> None:
+        """Changes the state, and waits until the page has this text."""
+        self.recording["news"] = news
+        self.browser.until(f"document.body.textContent.includes({shown!r})")
 
     def read_colour(self, selector: str) -> str:
         return str(
@@ -134,86 +152,83 @@ class Page(unittest.TestCase):
         self.assertIn("Version v1 is installed", text)
         self.assertNotIn("runs", text)
 
-    def test_gaps_have_a_legend_and_names_stay_whole(self) -> None:
-        name = "sentry-helsinki-02"
-        text = self.show(
-            make_state(signs="11..11")
-            | {"headline": f"it waits for {name}", "group": [{"name": name, "state": "trial"}]}
-        )
+    def test_gaps_have_a_legend(self) -> None:
+        text = self.show(make_state(signs="11..11"))
         self.assertIn("It was in the set for 4 of the last 6 blocks, and signed all of those", text)
         self.assertRegex(text, r"signed\s+not in the set")
-        self.browser.shape(WIDTHS[0])
-        for part in ("#verdict .word", "#group bdi"):
-            height = self.browser.evaluate(f"document.querySelector('{part}').offsetHeight")
-            self.assertLess(height, 35, "more than one line")
 
-    def test_an_upgrade_says_each_thing_once_and_calls_old_blocks_old(self) -> None:
-        news = "the chain has made its first blocks"
-        upgrade = {"name": "v2", "stands": True, "text": f"upgrade v2, attempt 1: {news}"}
-        progress = make_row("progress", "on trial", "open", f"upgrade v2, attempt 1: {news}")
-        text = self.show(
-            make_state()
-            | {
-                "self": 0,
-                "upgrade": upgrade,
-                "headline": "v2 is undone",
-                "checklist": {"name": "v2", "phase": "running", "rows": [progress]},
-                "concerns": [
-                    concern("warning", f"v2 is undone: {news}")
-                    | {"kind": "verdict", "whose": "upgrade"}
-                ],
-            }
-        )
-        self.assertEqual(text.lower().count(news), 1)
+    def test_the_blocks_before_a_fork_are_called_old(self) -> None:
+        upgrade = {"name": "v2", "stands": True, "text": "upgrade v2 runs"}
+        text = self.show(make_state() | {"self": 0, "upgrade": upgrade})
         self.assertIn("last old block 9", text)
         self.assertNotIn("signed", text)
 
-    def test_the_checklist_and_the_concerns_are_shown_as_the_agent_has_them(self) -> None:
+    def test_a_checklist_is_shown_as_the_agent_has_it(self) -> None:
         checklist = {"name": "v2", "kind": "fork", "phase": "ahead", "rows": ROWS}
-        trouble = "it misses blocks: 5 of 20; its node is slow; `stagger reboot` restarts it"
-        first = concern("critical", trouble) | {"whose": "validator", "remedy": "stagger reboot"}
-        text = self.show(
-            make_state()
-            | {"checklist": checklist, "headline": "it misses blocks", "concerns": [first]}
-        )
-        self.assertRegex(text, ROWS_TEXT)
-        self.assertIn("anna: it misses blocks\n", text)
-        self.assertRegex(
-            text,
-            r"5 of 20; its node is slow\s+The command below restarts it\s+"
-            r"To type: stagger reboot\n",
-        )
+        self.assertRegex(self.show(make_state() | {"checklist": checklist}), ROWS_TEXT)
 
-    def test_a_halt_has_its_cause_and_its_command_once(self) -> None:
-        told = answer_in_failed_upgrade()
-        check_failed_upgrade_is_told_once(self.show(make_state() | told))
-        text = self.show({"agents": [told | {"url": "http://anna", "level": "critical"}]})
-        check_failed_upgrade_is_told_once(text)
-        self.assertIn("not ready for v2, which is in progress", text)
+    def test_words_of_others_stay_in_their_elements_and_each_field_stands_once(self) -> None:
+        told = make_problem(
+            "critical",
+            "simd v2 does not work here",
+            why="its binary has no handler",
+            quote={"from": "node", "text": HOSTILE},
+            votes="60 % is back",
+            names=[{"role": "missing", "list": [HOSTILE, "bert"], "count": 3}],
+            steps=[
+                {"text": "bring a binary that works", "command": BRING},
+                {"text": "if it has written data", "command": "stagger backup list"},
+            ],
+            remedy=BRING,
+            risk="the chain jails it",
+            manual="The new version fails",
+        )
+        row = make_row("progress", "stuck", "task", "no handler", command=BRING, problem="a-code")
+        told["checklist"] = {"name": "v2", "phase": "running", "rows": [row]}
+        parts = ("not work here", "no handler", "60 %", "1 more", "that works", BRING)
+        parts += ("backup list", "jails it", "version fails", "see above")
+        fleet = {"agents": [told | {"url": "http://anna", "level": "critical"}]}
+        for state, place in ((make_state() | told, "#verdict"), (fleet, "#fleet .verdict")):
+            text = self.show(state)
+            self.assertEqual(self.read(place), ["CRITICAL: simd v2 does not work here"])
+            self.assertEqual([text.count(part) for part in parts], [1] * len(parts), text)
+            self.assertEqual(sorted(parts, key=text.index), list(parts))
+            self.assertEqual(self.read("q"), [HOSTILE, HOSTILE, "bert"])
+            self.assertEqual(self.read("code"), [BRING, "stagger backup list"])
+            self.assertEqual(self.read(".type code"), [BRING])
 
-    def test_a_halt_is_named_and_its_roll_call_stands_once(self) -> None:
-        headline = "upgrade v2 waits for more validators"
-        news = f"{headline}: 60 % of the voting power is back, and 10 % is lacking; missing: bert"
-        row = make_row("progress", "running", "open", f"{news}; call their operators")
+    def test_the_row_of_an_agent_of_0_7_0_has_its_text_whole(self) -> None:
+        old = answer("anna", concern("critical", f"its node is down: {HOSTILE}"))
+        old.pop("verdict", None)
+        self.show({"agents": [old | {"url": "http://anna", "level": "critical"}]})
+        self.assertEqual(self.read("#fleet .verdict"), [f"its node is down: {HOSTILE}"])
+        self.assertEqual(self.read("code"), [])
+
+    def test_a_halt_is_named_and_has_one_answer_to_who_is_back(self) -> None:
         call = {"state": "counted", "last_block": 60, "back": 6, "lacking": 1, "total": 10}
         call |= {"votes": [], "missing_count": 1}
         call["missing"] = [{"moniker": "bert", "address": "BB", "power": 4}]
-        told = {
-            "headline": headline,
-            "concerns": [concern("info", row["reason"], "halted") | {"whose": "upgrade"}],
-            "upgrade": {"name": "v2", "stands": True, "ready": True},
+        told = make_problem(
+            "info",
+            "upgrade v2 waits for more validators",
+            votes="60 % of the voting power is back",
+            names=[{"role": "missing", "list": ["bert"], "count": 1}],
+        )
+        row = make_row("progress", "running", "open", "it waits for more", problem="a-code")
+        power = {"total": 10, "halted": 2, "launched": 2, "enrolled": 0}
+        told |= {
+            "upgrade": {"name": "v2", "stands": True, "ready": True, "power": power},
             "checklist": {"name": "v2", "phase": "running", "rows": [row]},
             "roll_call": call,
         }
         own = answer("anna") | told | {"url": "http://anna", "answers": True, "level": "info"}
-        for state in (make_state() | told, {"agents": [own]}):
+        for state in (make_state() | told | {"self": 0, "states": "l-"}, {"agents": [own]}):
             text = self.show(state)
             for part in ("waits for more", "is back", "bert"):
                 self.assertEqual(text.count(part), 1, text)
+            self.assertNotIn("started again", text)
         self.assertIn("test-1 has halted for upgrade v2; your node needs nothing", text)
         self.assertIn("v2 is in progress", text)
-        text = self.show({"roll_call": call, "halted_for": "v2"})
-        self.assertIn("The chain has halted for upgrade v2, after block 60", text)
 
     def test_the_time_until_jail_ignores_a_halt_and_stands_once(self) -> None:
         state = make_state() | {
@@ -222,19 +237,47 @@ class Page(unittest.TestCase):
         }
         state["head"] |= {"pace": 4000, "median_pace": 2000}
         self.assertIn("9000 more blocks, about 5 h 0 min, before", self.show(state))
-        self.assertIn("9000 more blocks before", self.show(state | answer_in_failed_upgrade()))
+        state |= make_problem("critical", "its node is down", risk="it is jailed in 6h")
+        self.assertIn("9000 more blocks before", self.show(state))
 
-    def test_a_long_path_fits_and_no_mark_begins_a_line(self) -> None:
-        lines = [f"see `tail /tmp/stagger-{'x' * 60}/node.log`; it helps"]
-        lines += [f"{'i' * count} `stagger reboot --to v2 --now`; it helps" for count in range(60)]
-        self.show(make_state() | {"warnings": lines})
-        self.browser.shape(WIDTHS[0])
-        self.assertEqual(self.browser.evaluate(STRAY_MARKS), 0)
+    def test_a_long_path_fits_and_no_backquote_shows(self) -> None:
+        state = make_state(sentence="it is paused; `stagger unpause` ends that")
+        state["warnings"] = [f"see `tail /tmp/stagger-{'x' * 60}/node.log`; it helps"]
+        self.assertNotIn("`", self.show(state))
 
-    def test_a_line_of_the_log_keeps_its_time(self) -> None:
-        trouble = "its node is down; its last line: 2027-01-02T21:48:21.000Z panic"
-        state = {"headline": "its node is down", "concerns": [concern("critical", trouble)]}
-        self.assertIn(trouble.split("; its")[1], self.show(make_state() | state))
+    def test_one_share_has_one_figure(self) -> None:
+        state = make_state() | {"open": {"power": 7 * 10**11, "cap": 10**11, "away": 10**11}}
+        state |= {"line": {"permits": [], "next": [], "waiting": 0}}
+        state["head"] |= {"power": True, "live": 10**11, "members": 7 * 10**11}
+        self.assertEqual(set(re.findall(r"[\d.]+ %|\d{9,}", self.show(state))), {"14.2 %"})
+
+    def test_only_the_server_says_that_no_blocks_came(self) -> None:
+        state = make_state()
+        now_s = state["head"]["time"] // 1000
+        state["head"] |= {"time": (now_s - 200) * 1000, "pace": 1000}
+        self.show(state | {"day": [[now_s - 300, 7, 5, 7], [now_s - 200, 7, 5, 7]]})
+        self.send({"head": {"height": 10, "time": (now_s - 199) * 1000}}, "block 10")
+        head = {"height": 99, "time": (now_s - 100) * 1000}
+        self.send({"head": head, "point": [now_s - 100, 7, 5, 7]}, "block 99")
+        self.assertNotIn("No blocks", self.read("#dayc")[0])
+        self.send({"point": [now_s, 7, 5, 7, 100]}, "No blocks for 1 min 40 s")
+
+    def test_a_dead_agent_is_grey_and_a_selected_command_stays(self) -> None:
+        def make_agent(name: str, **more: Any) -> dict[str, Any]:
+            return answer(name) | {"url": f"http://{name}", "level": "info", "answers": True} | more
+
+        anna = make_agent("anna", checklist={"rows": ROWS})
+        self.show({"agents": [make_agent("bert"), make_agent("cleo"), anna]})
+        self.browser.evaluate("getSelection().selectAllChildren(document.querySelector('code'))")
+        dead = make_agent("bert", answers=False, level="critical", headline="it is gone")
+        dead.pop("verdict", None)
+        rows = [ROWS[0] | {"reason": "a later reason"}, *ROWS[1:]]
+        anna |= {"signs": "10", "checklist": {"rows": rows}}
+        self.send({"agents": [anna, dead, make_agent("cleo")]}, "a later reason")
+        self.assertEqual(self.browser.evaluate("getSelection().toString()"), PREPARE)
+        self.assertEqual(self.read("#agentl a"), ["anna", "bert", "cleo"])
+        self.assertEqual(self.read(".gone a"), ["bert"])
+        self.assertEqual(self.read(".gone .strip i"), [])
 
     def test_the_fleet_unfolds_the_first_checklist_that_needs_someone(self) -> None:
         agents = [
@@ -254,7 +297,8 @@ class Page(unittest.TestCase):
             "http://validator-7.frankfurt.example.org:26680",
             "its agent does not answer: " + "a long reason " * 12 + "ends here",
         )
-        down = answer("anna", concern("critical", "its node is down")) | {
+        down = answer("anna") | {
+            **make_problem("critical", "its node is down"),
             "chain_id": "a-rather-long-chain-id-7",
             "on_trial": True,
         }
@@ -276,18 +320,6 @@ class Page(unittest.TestCase):
         row = {"url": "http://anna", "answers": True, "level": "info", "roll_call": call}
         text = self.show({"agents": [answer("anna") | row]})
         self.assertIn("Missing of your own: anna (20 %). Call bert (20 %)", text)
-
-    def test_a_page_whose_agent_is_gone_says_so_first(self) -> None:
-        old = concern("critical", "its node is down") | {"since": "2020-01-01T00:00:00.000Z"}
-        self.show(make_state() | {"headline": old["text"], "concerns": [old]})
-        self.server.shutdown()
-        self.server.server_close()
-        self.browser.evaluate("connect()")  # as after the end of its stream
-        self.browser.until("document.querySelector('#verdict').innerText.includes('not answer')")
-        self.assertRegex(
-            self.browser.evaluate("document.querySelector('#since').innerText"),
-            r"for \d+ s. Its last news: its node is down",
-        )
 
 
 def setUpModule() -> None:

@@ -83,10 +83,10 @@ class Events:
             raise ConnectionError(self.answer.read())
 
     def next(self) -> tuple[bytes, dict]:
-        """Returns the next event as bytes and as JSON, and skips keep-alive comments."""
+        """Returns the next event as bytes and as JSON, and skips those that change nothing."""
         text = b""
-        while not text.endswith(b"\n\n") or text == b": \n\n":
-            text = b"" if text == b": \n\n" else text
+        while not text.endswith(b"\n\n") or text == b"data: {}\n\n":
+            text = b"" if text == b"data: {}\n\n" else text
             byte = self.answer.read(1)
             assert byte, "the stream has ended"
             text += byte

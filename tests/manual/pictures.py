@@ -6,11 +6,13 @@ and paths, and about the same size: fonts differ between machines.
 """
 
 import base64
+import contextlib
 import difflib
 import http.server
 import json
 import os
 import re
+import select
 import struct
 import subprocess
 import sys
@@ -31,6 +33,7 @@ VARIES = re.compile(
     r"\b(?:Mon|Tue|Wed|Thu|Fri|Sat|Sun) \d+ [A-Z][a-z]{2}\b|(?<!\S)/[\w./-]+|"
     r"\b\d+ (?:days?|h|min|s)\b"
 )
+BEAT_S = 0.2
 HEIGHT_TOLERANCE = 0.15
 HEADER_END = 33  # a PNG file's signature and its chunk IHDR
 TEXT_CHUNK = b"iTXtDescription\0\0\0\0\0"  # the type, the keyword, no compression, and no language
@@ -88,9 +91,10 @@ def create_server(recording: dict[str, Any]) -> http.server.ThreadingHTTPServer:
                     else recording["html"]
                 ).encode()
             )
-            if is_stream:
-                # until the browser leaves, since the page reports a stream that ends
-                self.rfile.read()
+            # The page reports a stream that falls silent, so it gets changes until it leaves.
+            with contextlib.suppress(OSError):
+                while is_stream and not select.select([self.connection], [], [], BEAT_S)[0]:
+                    self.wfile.write(f"data: {json.dumps(recording.get('news', {}))}\n\n".encode())
 
         def log_message(self, *_: object) -> None:
             pass
