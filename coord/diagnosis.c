@@ -137,6 +137,8 @@ static enum diagnosis_advice advise_node_behind(const struct diagnosis_facts *fa
         return facts->release == RELEASE_OUTSIDE ? ADVISE_TAKE_RELEASE : ADVISE_COMPARE;
     if (facts->muteness == MUTE_SIGNER)
         return ADVISE_START_SIGNER;
+    if (facts->is_frozen && facts->muteness < MUTE_ALONE)
+        return ADVISE_RESTART;
     return facts->activity == ACTIVITY_READY ? ADVISE_CHECK_PEERS : ADVISE_LOOK;
 }
 

@@ -68,6 +68,7 @@ enum diagnosis_advice {
     ADVISE_START_SIGNER,
     ADVISE_SETTLE_SIGNING_STATE,
     ADVISE_CHECK_PEERS,
+    ADVISE_RESTART,
     /* These end a disagreement. */
     ADVISE_TAKE_RELEASE,
     ADVISE_CALL_OUTSIDERS,
@@ -185,6 +186,7 @@ struct diagnosis_facts {
     enum halt_votes votes;
     enum halt_way_back way_back;
     enum halt_absence absence;
+    bool is_frozen;  /* its node runs and takes no block, and its peers are not the cause */
     bool risks_jail; /* the chain might continue unseen, and the validator would soon be jailed */
     /* These say how long something has lasted. */
     int64_t halted_ms, mute_ms;

@@ -194,6 +194,8 @@ void restart_note_step_end(struct agent *agent, bool ok, uint32_t failed_starts,
         restart->failed_ms = zclock_mono();
         restart->up_ms = 0;
     }
+    if (ok && agent->owner.is_stopped && !owner_is_upgrade(&agent->owner.doing))
+        upgrade_note_restart_stop(agent);
     if (agent->owner.owes_start && !(has_start_failed && failed_starts == 0))
         return;
     agent->queries.node_started_ms = zclock_mono();

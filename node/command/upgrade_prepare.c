@@ -356,7 +356,15 @@ static void write_next_step(const json_t *status, const char *name, char *text, 
     const json_t *checklist = json_object_get(status, CHECKLIST_KEY);
     const char *listed = in_text(checklist, "name"), *other = find_other_pending_name(status, "");
     char title[CHECKLIST_TITLE_MAX];
-    if (*listed && (!name || strcasecmp(name, listed) == 0))
+    bool is_listed = *listed && (!name || strcasecmp(name, listed) == 0);
+    bool is_busy = strcmp(in_text(status, "situation"), "working") == 0 ||
+                   strcmp(in_text(json_object_get(status, "alarm"), "code"), "migration") == 0;
+    bool is_of_ladder = json_object_get(json_object_get(status, "upgrade"), "state");
+    if (is_listed && is_busy && !is_of_ladder)
+        text_fit(text, size,
+                 "next: this version waits for as long as the node seems to migrate its data; if "
+                 "that would never end, `stagger reboot --now` ends the wait");
+    else if (is_listed)
         text_fit(text, size, "next: upgrade %s; `stagger upgrade status` shows what it still needs",
                  checklist_format_title(checklist, title));
     else if (name && (!*other || *find_other_pending_name(status, name)))

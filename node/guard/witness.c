@@ -108,11 +108,12 @@ void witness_read_own_nodes(struct agent *agent, const char *home)
 
 /* --- chain.others --- */
 
-bool witness_is_other_current(const struct agent *agent, uint32_t endpoint)
+/* Returns the sources with which this endpoint is compared. `shown` receives their times. */
+static struct sources list_sources(const struct agent *agent, uint32_t endpoint,
+                                   struct instant shown[RPC_ENDPOINTS_MAX])
 {
     const struct chain_comparison *all = chain_comparison(agent->chain);
-    struct instant shown[RPC_ENDPOINTS_MAX] = {agent->alarm.sight.block.time};
-    const struct sources sources = {shown, all->count, agent_now(), agent_pace_ms(agent)};
+    shown[0] = agent->alarm.sight.block.time;
     for (uint32_t i = 0; i < all->count; i++) {
         const struct chain_witness *one = &all->witnesses[i];
         bool counts = one->answered && one->status.latest_height > 0 &&
@@ -120,10 +121,24 @@ bool witness_is_other_current(const struct agent *agent, uint32_t endpoint)
         if (counts && one->status.latest_time_ms > shown[i].ms)
             shown[i].ms = one->status.latest_time_ms;
     }
-    bool is_witness = source_is_witness(&sources, endpoint);
-    /* from any source, so it can show that this one is behind, but confirms nothing */
-    shown[0] = agent->alarm.latest.time;
-    return is_witness && !source_is_behind(&sources, endpoint);
+    return (struct sources){shown, all->count, agent_now(), agent_pace_ms(agent)};
+}
+
+bool witness_is_other_behind(const struct agent *agent, uint32_t endpoint)
+{
+    struct instant shown[RPC_ENDPOINTS_MAX] = {{0}};
+    const struct sources sources = list_sources(agent, endpoint, shown);
+    /* That block is from any source, so it can show that this one is behind, but confirms nothing. */
+    if (agent->alarm.latest.time.ms > shown[0].ms)
+        shown[0] = agent->alarm.latest.time;
+    return source_is_behind(&sources, endpoint);
+}
+
+bool witness_is_other_current(const struct agent *agent, uint32_t endpoint)
+{
+    struct instant shown[RPC_ENDPOINTS_MAX] = {{0}};
+    const struct sources sources = list_sources(agent, endpoint, shown);
+    return source_is_witness(&sources, endpoint) && !witness_is_other_behind(agent, endpoint);
 }
 
 void witness_take_others(struct agent *agent)

@@ -29,7 +29,9 @@ void witness_read_own_nodes(struct agent *agent, const char *home);
 /* Returns whether this node of chain.others shows the chain as it is now (coord/source.h), by the
  * latest comparison. */
 bool witness_is_other_current(const struct agent *agent, uint32_t endpoint);
-/* Records the heights of those that do, from the latest comparison. */
+/* Returns whether a different source shows a much newer block than this node. */
+bool witness_is_other_behind(const struct agent *agent, uint32_t endpoint);
+/* Records the heights of the current ones, from the latest comparison. */
 void witness_take_others(struct agent *agent);
 /* Records the number and the heights of the peers in the node's answer to dump_consensus_state. */
 void witness_take_own_peers(struct agent *agent, const json_t *dump);

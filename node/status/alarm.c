@@ -307,7 +307,7 @@ static enum jail_membership find_membership(const struct agent *agent,
 static bool does_chain_stand(const struct agent *agent, const struct alarm_facts *facts)
 {
     if (agent_node_or_chain_is_upgrading(agent) || at_height_is_stopped_before(agent))
-        return situation_does_chain_stand(agent);
+        return situation_is_chain_halted(agent, HALT_PROVEN);
     return facts->is_halt_proven || (facts->idle_ms > 0 && !agent->alarm.is_silent);
 }
 

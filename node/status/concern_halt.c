@@ -4,19 +4,60 @@
 
 #include <string.h>
 
+#include "node/driver/remedy.h"
 #include "node/status/concern_outlook.h"
+#include "node/status/concern_standing.h"
 #include "node/upgrade/halt.h"
 
 #define RETRY_MS 30000 /* in which a step that has failed once is tried again */
 
-/* Removes the symptoms, whose advice knows nothing of the upgrade (C1). Missed blocks are still
- * paged (C8). */
-static void remove_symptoms(struct concerns *all)
+static bool is_same_command(const struct shell_line *one, const struct shell_line *other)
+{
+    return one->size == other->size && memcmp(one->bytes, other->bytes, one->size) == 0;
+}
+
+/* Gives the halt's problem the command to type of a symptom, after its own steps and before the one
+ * that only shows the log. Returns false if it has no room for that. */
+static bool take_over_command(const struct agent *agent, const struct problem *symptom,
+                              struct problem *halt)
+{
+    const struct advice log = remedy_advise_log(agent->settings), *step = symptom->steps;
+    struct problem joined = *halt;
+    while (step < symptom->steps + symptom->step_count && !advice_offers_command(step))
+        step++;
+    if (step == symptom->steps + symptom->step_count ||
+        is_same_command(&step->command, &log.command))
+        return true;
+    joined.step_count = 0;
+    for (const struct advice *own = halt->steps; own < halt->steps + halt->step_count; own++) {
+        if (is_same_command(&own->command, &step->command))
+            return true;
+        if (!is_same_command(&own->command, &log.command))
+            joined.steps[joined.step_count++] = *own;
+    }
+    if (joined.step_count == PROBLEM_STEPS_MAX)
+        return false;
+    bool shows_log = joined.step_count < halt->step_count;
+    bool has_remedy = problem_get_remedy(&joined).count > 0;
+    problem_advise(&joined, advice_add_condition(has_remedy ? "or else " : "", *step));
+    problem_advise(&joined, shows_log ? log : ADVICE_NONE);
+    *halt = joined;
+    return true;
+}
+
+/* Removes the symptoms that the halt's problem explains (C1), which keeps their commands and the
+ * node's words. Missed blocks are still paged (C8). */
+static void absorb_symptoms(const struct agent *agent, struct problem *halt, struct concerns *all)
 {
     uint32_t kept = 0;
-    for (uint32_t i = 0; i < all->count; i++)
-        if (!concern_get_case(&all->list[i])->is_told_by_halt || all->list[i].problem.stage > 0)
+    for (uint32_t i = 0; i < all->count; i++) {
+        const struct problem *symptom = &all->list[i].problem;
+        if (!concern_get_case(&all->list[i])->is_told_by_halt || symptom->stage > 0 ||
+            !take_over_command(agent, symptom, halt))
             all->list[kept++] = all->list[i];
+        else if (halt->quoted == QUOTE_NONE)
+            problem_quote(halt, symptom->quoted, symptom->quote);
+    }
     all->count = kept;
 }
 
@@ -37,6 +78,10 @@ static void report_situation(const struct agent *agent, const struct upgrade_rep
                                                 [DIAGNOSIS_CRITICAL] = MESSAGE_CRITICAL};
     const struct diagnosis *diagnosis = &upgrade->diagnosis;
     struct concern *concern = concern_add(agent, all, levels[diagnosis->level], upgrade->problem);
+    if (upgrade->problem.code == PROBLEM_UPGRADE_UNREADY) { /* the page from before the halt */
+        concern->level = MESSAGE_CRITICAL;
+        return;
+    }
     if (concern->kind == MESSAGE_HALTED)
         concern->since_ms = agent_now().ms - upgrade->facts.halted_ms;
     if (diagnosis->advice == ADVISE_MEND_STEP && upgrade->subject == REPORT_LADDER)
@@ -66,9 +111,13 @@ void concerns_check_halt(const struct agent *agent, struct concerns *all)
         all->known &= ~(1u << MESSAGE_HALTED);
     concern_mark_known(all, MESSAGE_HALTED, has_blocks);
     concern_mark_known(all, MESSAGE_FEW_READY, has_blocks);
+    if (agent->instance.suspended) { /* the feed, which shows these, rests */
+        concern_keep_open(agent, all, PROBLEM_UNKNOWN_KEY, "");
+        concern_keep_open(agent, all, PROBLEM_NODE_ON_FORK, "");
+    }
     if (upgrade.tells_halt && !is_return && !is_told_by_node(diagnosis, all)) {
         if (names_cause)
-            remove_symptoms(all);
+            absorb_symptoms(agent, &upgrade.problem, all);
         report_situation(agent, &upgrade, all);
     }
     report_release(&upgrade);

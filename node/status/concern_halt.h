@@ -4,7 +4,7 @@
 
 #include "node/status/concern.h"
 
-/* Adds the halt's diagnosis to `all`. If that names a cause, it replaces the symptoms in the list,
+/* Adds the halt's diagnosis to `all`. If that names a cause, it takes in the symptoms in the list,
  * so call it after the checks of the node, the validator and the network. */
 void concerns_check_halt(const struct agent *agent, struct concerns *all);
 

@@ -16,6 +16,7 @@
 #include "node/upgrade/situation.h"
 
 #define ALONE_MS 60000
+#define CHECK_PEERS "check this host's network, and that its sentries or other peers run"
 
 /* --- no new blocks, on the chain or on this node --- */
 
@@ -99,16 +100,18 @@ static uint64_t find_node_height(const struct agent *agent)
 }
 
 /* Advises a restart of a node that gets no blocks, unless one has already found no peers. The
- * network might then have forked without it, which only a different node can show. */
+ * network might then have forked without it, which only a different node can show. No reset of the
+ * signing state is named, since nothing proves a halt. */
 static struct advice advise_on_lone_node(const struct agent *agent)
 {
-    if (situation_is_signing_state_ahead(agent))
-        return situation_advise_on_signing_state(agent);
     bool was_restarted = status_measure_start_ms(agent) < alarm_measure_evidence_ms(agent);
-    if (!was_restarted || witness_count_peers(agent) != 0 || rpc_endpoint_count(agent->rpc) > 1)
-        return advise_restart(agent);
-    return advice_say("set chain.others and restart the agent, since the network "
-                      "might have upgraded without this node");
+    if (witness_count_peers(agent) != 0)
+        return advice_add_condition("check this host's network, and its node; ",
+                                    advise_restart(agent));
+    if (!was_restarted || rpc_endpoint_count(agent->rpc) > 1)
+        return advice_add_condition(CHECK_PEERS "; if they do, ", advise_restart(agent));
+    return advice_say(CHECK_PEERS "; if they do, set chain.others and restart the agent, since the "
+                                  "network might have upgraded without this node");
 }
 
 static struct problem explain_node_left_behind(const struct agent *agent, uint64_t head,
@@ -132,8 +135,7 @@ static struct problem explain_unclear_silence(const struct agent *agent, uint64_
     problem_explain(&problem,
                     "the agent cannot tell whether this node is stuck or the chain has halted");
     status_explain_peers(agent, &problem);
-    problem_advise(&problem, advice_add_condition("check this host's network, and its node; ",
-                                                  advise_on_lone_node(agent)));
+    problem_advise(&problem, advise_on_lone_node(agent));
     problem_advise(&problem, advice_say("if that does not help, the chain has stopped: keep this "
                                         "node running, and contact the other operators"));
     problem_advise(&problem,
@@ -196,7 +198,7 @@ static bool is_node_returning(const struct agent *agent)
 static void check_block_production(const struct agent *agent, struct concerns *all)
 {
     int64_t silent_ms = agent->follow.ready ? measure_silence_ms(agent) : 0;
-    bool tells = !agent->follow.halted && status_node_answers(agent);
+    bool tells = !situation_is_chain_halted(agent, HALT_LIKELY) && status_node_answers(agent);
     concern_mark_known(all, MESSAGE_HALTED, agent->follow.ready && tells && silent_ms == 0);
     bool is_reading_behind = silent_ms > 0 && !guard_is_node_stalled(agent) &&
                              find_node_height(agent) > view_head(agent_view(agent)).n;

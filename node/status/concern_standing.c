@@ -7,6 +7,7 @@
 #include "node/status/concern_memory.h"
 #include "node/status/concern_standing.h"
 #include "node/status/status.h"
+#include "node/upgrade/situation.h"
 
 #define RETURN_MS 60000 /* a validator that can sign again does so in that time */
 
@@ -39,7 +40,7 @@ void concern_keep_open(const struct agent *agent, struct concerns *all, enum pro
 bool concerns_is_back_in_halt(const struct agent *agent)
 {
     return in_bool(rollcall_get(agent->rollcall), "own_vote") && status_node_answers(agent) &&
-           (agent->follow.halted || guard_is_halt_proven(agent)) &&
+           (situation_is_chain_halted(agent, HALT_LIKELY) || guard_is_halt_proven(agent)) &&
            !agent_is_in_maintenance(agent) &&
            !settings_bool(agent->settings, SETTING_RUNTIME_SIGNS_ON);
 }

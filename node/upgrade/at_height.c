@@ -132,6 +132,27 @@ static void renew_version(struct agent *agent)
         (void)guard_note_upgrade(agent, LIFE_VERSION_IS_BROUGHT, &upgrade, NULL);
 }
 
+bool at_height_has_hotfix(const struct agent *agent)
+{
+    const struct life *life = &agent->owner.life;
+    uint64_t file = agent->upgrade->at_height.seen_file;
+    return life_awaits_upgrade(life) && file > 0 && file != life->fingerprint &&
+           !at_height_is_overruled(agent) && versions_is_current(agent, &life->upgrade);
+}
+
+void at_height_install_hotfix(struct agent *agent)
+{
+    const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
+    if (!at_height_is_on_trial(agent) || !at_height_has_hotfix(agent) || !at_height->facts.there ||
+        zclock_mono() - at_height->seen_ms < WRITTEN_MS || guard_signs_elsewhere(agent))
+        return;
+    struct life_upgrade upgrade = describe_upgrade(agent, &agent->owner.life.upgrade);
+    upgrade.named = "";
+    if (upgrade.fingerprint == at_height->seen_file &&
+        guard_note_upgrade(agent, LIFE_VERSION_IS_BROUGHT, &upgrade, NULL))
+        owner_ask(&agent->owner, CAUSE_HEIGHT, WANT_SWITCH);
+}
+
 static void log_end_of_upgrade(struct agent *agent, bool is_skipped)
 {
     const char *name = agent->owner.life.upgrade.name,
@@ -172,9 +193,7 @@ static void follow_new_version(struct agent *agent)
     if (agent->runtime && agreed_is_plan(agreed_summarize(agent).record, &life->upgrade))
         failure = guard_find_ignored_install(agent, *life->version ? life->version : name);
     bool is_skipped = halt_settings_skip_height(agent->settings, life->upgrade.height);
-    bool has_hotfix = at_height->seen_file > 0 && at_height->seen_file != life->fingerprint &&
-                      !at_height_is_overruled(agent) && versions_is_current(agent, &life->upgrade);
-    if (is_skipped || (verdict == VERDICT_PASSED && !failure && !has_hotfix)) {
+    if (is_skipped || (verdict == VERDICT_PASSED && !failure && !at_height_has_hotfix(agent))) {
         log_end_of_upgrade(agent, is_skipped);
         at_height->failure.text[0] = '\0';
         at_height_note(agent, LIFE_UPGRADE_IS_OVER, &life->upgrade);
@@ -378,7 +397,7 @@ static void choose_plan(struct agent *agent, const struct height_plan *due)
         at_height->plan = *due;
     else if (agent->owner.life.stage == LIFE_FINAL)
         at_height->plan = agent->owner.life.upgrade;
-    else if (!is_of_chain || !at_height_is_stopped_before(agent))
+    else if (!is_of_chain || !at_height_is_near_in_maintenance(agent))
         at_height->plan = find_next_plan(agent);
 }
 

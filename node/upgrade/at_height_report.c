@@ -52,23 +52,32 @@ uint64_t at_height_find_last_old_block(const struct agent *agent)
     return plan->height + (agreed_is_plan(record, plan) && record->sdk != SDK_EXITS);
 }
 
-bool at_height_is_stopped_before(const struct agent *agent)
+bool at_height_is_near_in_maintenance(const struct agent *agent)
 {
     const struct height_plan *plan = &agent->upgrade->at_height.plan;
     return agent->guard.progress.height + 1 < plan->height && agent_is_in_maintenance(agent) &&
            guard_chain_height(agent) + 1 >= plan->height;
 }
 
+/* A chain that can idle rests before the height as it does before any other. */
+bool at_height_is_stopped_before(const struct agent *agent)
+{
+    return at_height_is_near_in_maintenance(agent) &&
+           (!agent_may_idle(agent) ||
+            guard_chain_height(agent) >= agent->upgrade->at_height.plan.height);
+}
+
+/* Only blocks that were seen count. The clock adds blocks while the chain stands. */
 bool at_height_has_halted(const struct agent *agent)
 {
     const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
     const struct height_plan *plan = &at_height->plan;
+    uint64_t head = node_height_find_seen_head(agent);
     if (!at_height->manages)
-        return plan->height > 0 && at_height->facts.head == plan->height;
+        return plan->height > 0 && head == plan->height;
     /* the others do not run it yet either */
     bool first = life_awaits_upgrade(&agent->owner.life) &&
-                 at_height->facts.head <= at_height_find_last_old_block(agent) &&
-                 !agent->node.halted;
+                 head <= at_height_find_last_old_block(agent) && !agent->node.halted;
     return at_height->early || at_height_is_switching(agent) || at_height_has_failed(at_height) ||
            first || height_find_due_plan(&at_height->facts).height > 0 ||
            at_height->machine.stands.ms > 0;
@@ -190,9 +199,7 @@ const char *at_height_describe_step(const struct agent *agent)
         [STEP_REINIT] = "its data is backed up, and the new version is installed",
         [STEP_START] = "the new version is starting"};
     enum coord_step_kind step = at_height_is_switching(agent) ? agent->node.step : STEP_NONE;
-    uint64_t file = agent->upgrade->at_height.seen_file;
-    if (agent->alarm.is_migrating && at_height_is_on_trial(agent) && file > 0 &&
-        file != agent->owner.life.fingerprint)
+    if (agent->alarm.is_migrating && at_height_has_hotfix(agent))
         return "the new version migrates the data, and its hotfix follows when that has ended; "
                "`stagger reboot --now` would interrupt it";
     if (step == STEP_NONE && at_height_is_on_trial(agent))

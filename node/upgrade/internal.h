@@ -186,6 +186,8 @@ void node_height_close(struct agent *agent);
 /* Returns the best known height of the chain, or 0. Before it exited, the node might have reported
  * a later block than the feed has read. */
 uint64_t node_height_estimate_head(const struct agent *agent);
+/* Returns the same without the blocks that a new agent estimates by the clock. */
+uint64_t node_height_find_seen_head(const struct agent *agent);
 /* Returns how far the old version has come once a halt is due, or HEIGHT_NONE. One that has exited
  * since then might have reached the halt unseen. */
 struct height node_height_find_reached(const struct agent *agent);
@@ -295,6 +297,13 @@ MUST_CHECK bool at_height_prepare_step(struct agent *agent, struct node_step *st
 void at_height_end_change(struct agent *agent, bool ok, const char *text);
 /* Has the node judged from scratch, as it is being started. */
 void at_height_note_start(struct agent *agent);
+/* Returns whether the file of the version on trial has been replaced, and is not installed yet. */
+bool at_height_has_hotfix(const struct agent *agent);
+/* Has a waiting hotfix installed before the node, which a restart has stopped, is started. */
+void at_height_install_hotfix(struct agent *agent);
+/* Returns whether the node is stopped for a maintenance, and the chain lacks at most one block to
+ * the upgrade's height. */
+bool at_height_is_near_in_maintenance(const struct agent *agent);
 
 /* Returns whether the owner of the node is running the steps of an upgrade at a height. */
 static inline bool at_height_is_switching(const struct agent *agent)

@@ -267,13 +267,22 @@ static uint64_t estimate_unseen_blocks(const struct agent *agent, struct height 
     return pace_estimate_blocks(pace_measure(agent), instant_since(agent_now(), pulse->time));
 }
 
+/* Returns `read`, or a later block that the node has shown. */
+static uint64_t add_node_height(const struct agent *agent, uint64_t read)
+{
+    uint64_t head = read > 0 && read < agent->sight.stored ? agent->sight.stored : read;
+    return head < agent->guard.needed.height ? agent->guard.needed.height : head;
+}
+
+uint64_t node_height_find_seen_head(const struct agent *agent)
+{
+    return add_node_height(agent, agent->feed ? feed_head(agent->feed).n : 0);
+}
+
 uint64_t node_height_estimate_head(const struct agent *agent)
 {
     struct height read = agent->feed ? feed_head(agent->feed) : HEIGHT_NONE;
-    uint64_t head = read.n + estimate_unseen_blocks(agent, read), stored = agent->sight.stored;
-    if (head > 0 && head < stored)
-        head = stored;
-    return head < agent->guard.needed.height ? agent->guard.needed.height : head;
+    return add_node_height(agent, read.n + estimate_unseen_blocks(agent, read));
 }
 
 struct height node_height_find_reached(const struct agent *agent)

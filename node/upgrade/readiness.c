@@ -8,7 +8,10 @@
 
 #include "coord/digest.h"
 #include "coord/source.h"
+#include "coord/work.h"
 #include "node/base/json_value.h"
+#include "node/base/recent.h"
+#include "node/guard/guard.h"
 #include "node/guard/health.h"
 #include "node/rollcall/rollcall.h"
 #include "node/upgrade/binary_groups.h"
@@ -17,6 +20,7 @@
 #define LISTED_MAX 1000
 #define MISSED_MIN 10     /* blocks in a row, which is more than a restart takes */
 #define MISSED_IDLE_MIN 3 /* the same on a chain that idles */
+#define LOADS_MS 300000   /* after a longer start, people should look */
 /* An idle chain does not show that a host has died, but the lack of its next record does. */
 #define OVERDUE_MS (GOSSIP_REFRESH_MS + 30000)
 
@@ -44,6 +48,19 @@ static void compute_plan_id(const struct upgrade_report *upgrade, uint8_t id[STA
     memcpy(id, hash, STATEMENT_PLAN_SIZE);
 }
 
+/* Returns whether the node has just been started, still loads its data, or is catching up. */
+static bool is_node_on_its_way(const struct agent *agent)
+{
+    const struct guard_progress *progress = &agent->guard.progress;
+    int64_t started_ms = agent->alarm.node_started_ms;
+    if (guard_is_crashing(agent) || agent->guard.cause.line.kind != FAILURE_NONE ||
+        guard_is_signer_away(agent) || agent_is_in_maintenance(agent))
+        return false;
+    return is_recent(started_ms != 0 ? started_ms : agent->guard.key.opened_ms, WORK_START_MS) ||
+           (agent->alarm.is_loading && is_recent(started_ms, LOADS_MS)) ||
+           (progress->catches_up && guard_is_node_rising(agent));
+}
+
 /* Builds this agent's statement. Its word is ROLL_SILENT if the agent cannot tell. */
 static struct statement build_own_statement(const struct agent *agent,
                                             const struct upgrade_report *upgrade, unsigned marks)
@@ -58,7 +75,8 @@ static struct statement build_own_statement(const struct agent *agent,
         *upgrade->needs && (upgrade->binary == READY_OK || upgrade->binary == READY_NOTHING);
     /* A binary that is being fetched or tried needs no person so far, and is not ready either. */
     bool is_open = upgrade->binary == READY_NOTHING || (marks & HOST_IS_TRYING);
-    is_hindered |= (marks & HOST_NODE_IS_DOWN) != 0;
+    /* The mark alone puts a host in doubt, as one that is off is. That is enough for a start. */
+    is_hindered |= (marks & HOST_NODE_IS_DOWN) && !is_node_on_its_way(agent);
     if (upgrade->name_check.state == REHEARSAL_FAILED)
         statement.missing = STATEMENT_UNFIT | STATEMENT_REHEARSAL_FAILED;
     else if (is_hindered || (upgrade->binary == READY_UNFIT && !is_open))
@@ -186,7 +204,7 @@ bool readiness_is_outvoted(const struct agent *agent, const char *release)
 }
 
 /* A node that is down on KIRA is only in doubt, since its agent might still take it through the
- * halt. At a height, its statement says that it is not ready. */
+ * halt. At a height, its statement says that it is not ready, unless the node is starting. */
 static enum outlook_part classify_validator(const struct agent *agent,
                                             const uint8_t address[ADDRESS_SIZE],
                                             const struct statement *statement,

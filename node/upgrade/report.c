@@ -31,7 +31,7 @@ json_t *report_refuse_turn(const struct agent *agent)
     char text[UPGRADE_TEXT_MAX] = "an upgrade is using this node";
     if (!held && !ours)
         return NULL;
-    if (!held && together && halt_is_ready(&upgrade->halt))
+    if (!held && together && upgrade->halt.asks && halt_is_ready(&upgrade->halt))
         snprintf(text, sizeof text, "upgrade %s needs your confirmation: `stagger upgrade go`",
                  name_shorten(upgrade->halt.kept.name).text);
     else if (!halt_is_active(&upgrade->halt) && agent_is_in_maintenance(agent))

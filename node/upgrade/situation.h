@@ -66,6 +66,7 @@ struct situation_facts {
     bool is_started;           /* the node was started for the upgrade, or for a return */
     bool is_counted;           /* the votes are those of the roll call, and not agents' reports */
     bool sees_no_others;       /* the roll call has no vote of any other validator */
+    bool has_failed_rehearsal; /* and nothing has shown since that it was wrong */
     int64_t back;              /* the voting power that is back, by either */
     int64_t same_genesis, other_genesis;
     uint64_t others_height;
@@ -105,8 +106,12 @@ enum halt_defect situation_classify_failure(const char *error);
  * node that keeps exiting outside of an upgrade. */
 struct advice situation_advise_on_exit(const char *error);
 
+/* Advises correcting a setting or a flag, and what makes the node's next start use that. */
+struct advice situation_advise_on_setting(const struct settings *settings);
+
 /* Returns whether the node rests below the height of its signing state, and no one is seen beyond
- * it. Such a validator cannot vote for the next block. */
+ * it. Such a validator cannot vote for the next block. A node without peers only lacks blocks,
+ * unless others prove a halt. */
 bool situation_is_signing_state_ahead(const struct agent *agent);
 
 /* Says what is wrong with a signing state that is ahead, and when it can be reset. It has no remedy
@@ -117,10 +122,22 @@ struct advice situation_advise_on_signing_state(const struct agent *agent);
 
 /* Updates what has been seen of the halt. Call it each second. */
 void situation_watch_halt(struct agent *agent);
-/* Returns whether the chain is known to make no blocks, in an upgrade. KIRA's ladder knows that
- * while no source is ahead. At a height, nodes with the old version stand whatever the chain does,
- * so only those with the new one prove it. */
-bool situation_does_chain_stand(const struct agent *agent);
+
+/* How sure an answer has to be. */
+enum halt_evidence {
+    HALT_LIKELY, /* for what is shown and advised */
+    HALT_PROVEN, /* for what stops the time to jail */
+};
+
+/* Returns whether the chain is halted for an upgrade. That is likely once this node has halted for
+ * it, or the others have come to its height. KIRA's ladder proves it while no source is ahead. At a
+ * height, nodes with the old version stand whatever the chain does, so only those with the new one
+ * prove it. */
+bool situation_is_chain_halted(const struct agent *agent, enum halt_evidence evidence);
+
+/* Returns whether this host has shown in a halt that what kept it from being ready is over. */
+bool situation_is_host_cured(const struct agent *agent, const struct upgrade_report *report);
+
 /* Cancels any open question, and forgets what has been seen. */
 void situation_close(struct agent *agent);
 

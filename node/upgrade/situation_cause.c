@@ -30,6 +30,19 @@ enum halt_defect situation_classify_failure(const char *error)
     return DEFECT_BINARY;
 }
 
+struct advice situation_advise_on_setting(const struct settings *settings)
+{
+    const struct runtime_driver *driver = runtime_driver(settings);
+    const char *then = "";
+    if (driver->is_parent)
+        then = "; after a change of process.args, restart the agent";
+    else if (driver->keeper == KEEPER_UNIT)
+        then = "; after a change of its unit, let systemd reload its units (daemon-reload)";
+    else if (driver->keeper == KEEPER_CONTAINER)
+        then = "; for different arguments, create its container again";
+    return advice_say("correct that setting in the node's configuration or arguments%s", then);
+}
+
 struct advice situation_advise_on_exit(const char *error)
 {
     enum halt_defect defect = situation_classify_failure(error);
@@ -54,6 +67,8 @@ bool situation_is_signing_state_ahead(const struct agent *agent)
     uint64_t next = progress->height + 1;
     if (!progress->answers || !guard_is_node_stalled(agent) || signing->is_file_lower ||
         progress->height == 0 || agent_is_follower(agent))
+        return false;
+    if (witness_measure_alone_ms(agent) > 0 && !guard_is_halt_proven(agent))
         return false;
     bool are_others_ahead =
         (witness_is_fresh(&progress->others) && progress->others.height > next) ||

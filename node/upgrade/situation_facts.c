@@ -126,17 +126,18 @@ static enum halt_activity find_activity_before_steps(const struct agent *agent,
 }
 
 /* Returns whether the node's peers might hide a chain that continues, as sentries with the old
- * version do. KIRA's agents report the blocks, and a node without peers is mute. */
+ * version do. KIRA's agents report the blocks. */
 static bool might_peers_hide_chain(const struct agent *agent)
 {
-    return !agent->upgrade->timed && witness_count_peers(agent) != 0 &&
-           !guard_is_halt_proven(agent);
+    return !agent->upgrade->timed && !guard_is_halt_proven(agent);
 }
 
+/* A node without peers misses all votes, so its count says nothing about who is back. */
 static void add_votes(const struct agent *agent, struct situation_facts *facts)
 {
     const json_t *call = rollcall_get(agent->rollcall);
-    if (!agent->guard.progress.answers || !rollcall_is_counted(call))
+    if (!agent->guard.progress.answers || !rollcall_is_counted(call) ||
+        witness_measure_alone_ms(agent) > 0)
         return;
     bool lacks_own = json_is_false(json_object_get(call, "own_vote"));
     int64_t voters = in_number(call, "members") - in_number(call, "missing_count");
@@ -151,6 +152,22 @@ static void add_votes(const struct agent *agent, struct situation_facts *facts)
         facts->of.votes = might_peers_hide_chain(agent) ? VOTES_NOT_LACKING : VOTES_LACK_OTHERS;
     else
         facts->of.votes = lacks_own ? VOTES_LACK_OWN : VOTES_LACKING;
+}
+
+/* Returns whether the node takes no block for a reason of its own. Its peers have upgraded if they
+ * have given it a block since the halt, or continue. The first block can be a migration. */
+static bool is_node_frozen(const struct agent *agent, enum halt_activity activity)
+{
+    const struct guard_progress *progress = &agent->guard.progress;
+    bool has_followed = agent->instance.suspended
+                            ? agent->upgrade->halt.core.memory.seen.n > 0
+                            : progress->height > at_height_find_last_old_block(agent);
+    bool do_peers_continue = guard_is_report_rising(agent, &progress->peers) &&
+                             progress->peers.height > progress->height + 1;
+    if (!progress->answers)
+        return activity == ACTIVITY_NONE && is_node_up(agent);
+    return has_followed ? activity != ACTIVITY_WORKS
+                        : activity == ACTIVITY_READY && do_peers_continue;
 }
 
 static void add_defect(const char *error, struct situation_facts *facts)
@@ -188,6 +205,7 @@ static void add_started_node(const struct agent *agent, const char *error,
     facts->is_started = true;
     facts->of.activity = find_activity_of_node(agent, continues);
     facts->of.muteness = find_muteness(agent);
+    facts->of.is_frozen = is_node_frozen(agent, facts->of.activity);
     add_votes(agent, facts);
     if (logged->kind == FAILURE_DISK_FULL) {
         facts->of.need = NEEDS_ROOM;
@@ -498,6 +516,18 @@ static void add_host_in_attempt(const struct agent *agent, const struct upgrade_
         facts->of.activity = ACTIVITY_READY;
 }
 
+/* Returns whether the part that has failed its rehearsal is still to come, with the same version. */
+static bool is_failed_part_ahead(const struct halt *halt, const struct situation_facts *facts)
+{
+    const struct ladder_memory *m = &halt->core.memory;
+    if (facts->of.is_return || m->seen.n > 0 || facts->of.course == COURSE_CONTINUES)
+        return false;
+    enum rehearsal_part blocker = rehearse_find_blocker(halt);
+    if (blocker == REHEARSAL_EXPORT)
+        return m->state <= LADDER_BUILDING;
+    return blocker == REHEARSAL_NEW_VERSION && !(facts->is_started && m->answered);
+}
+
 static bool gather_in_attempt(const struct agent *agent, const struct upgrade_report *report,
                               struct situation_facts *facts)
 {
@@ -524,6 +554,7 @@ static bool gather_in_attempt(const struct agent *agent, const struct upgrade_re
         add_attempt_course(agent, facts);
     add_host_in_attempt(agent, report, &summary, facts);
     add_reported_votes(agent, report, facts);
+    facts->has_failed_rehearsal = is_failed_part_ahead(halt, facts);
     if (m->state == LADDER_AGREEING)
         add_genesis_dispute(halt, facts);
     if (facts->of.dispute != DISPUTE_NONE && m->attempt == 0)

@@ -171,6 +171,12 @@ static void advise_new_state(const struct wording *w, struct problem *problem)
                                                  "then start the agent, and the node"));
 }
 
+static void advise_on_frozen_node(const struct wording *w, struct problem *problem)
+{
+    problem_advise(problem, advice_offer(SHELL_LINE("stagger", "reboot"), "restart it"));
+    advise_with_log(w, advice_say("if that does not help, " CHECK_PEERS), problem);
+}
+
 static void advise_on_step(const struct wording *w, struct problem *problem)
 {
     if (w->report->lacks_binary && !wording_is_in_attempt(w)) {
@@ -293,7 +299,6 @@ static struct advice find_single_step(const struct wording *w)
 static void add_next_steps(const struct wording *w, struct problem *problem)
 {
     static const char *const by_hand[ADVISE_COUNT] = {
-        [ADVISE_FIX_SETTING] = "correct that setting in the node's configuration or arguments",
         [ADVISE_GIVE_RESOURCES] = "give the node what it lacks on this host",
         [ADVISE_LOAD_SNAPSHOT] = "if the others run the same binary, its data are damaged, so load "
                                  "a snapshot from after the upgrade",
@@ -301,11 +306,15 @@ static void add_next_steps(const struct wording *w, struct problem *problem)
         [ADVISE_CHECK_PEERS] = CHECK_PEERS,
         [ADVISE_FIND_OWN_VOTE] = "this validator is among them, although its node runs"};
     enum diagnosis_advice advice = w->diagnosis.advice;
+    bool is_cut_off = w->facts->sees_no_others || w->facts->of.muteness >= MUTE_ALONE;
     if (by_hand[advice])
         advise_with_log(w, advice_say("%s", by_hand[advice]), problem);
+    else if (advice == ADVISE_FIX_SETTING)
+        advise_with_log(w, situation_advise_on_setting(w->agent->settings), problem);
     else if (advice == ADVISE_LOOK)
-        advise_with_log(w, w->facts->sees_no_others ? advice_say(CHECK_PEERS) : ADVICE_NONE,
-                        problem);
+        advise_with_log(w, is_cut_off ? advice_say(CHECK_PEERS) : ADVICE_NONE, problem);
+    else if (advice == ADVISE_RESTART)
+        advise_on_frozen_node(w, problem);
     else if (advice == ADVISE_RESTORE_BACKUP)
         advise_with_log(w,
                         advice_say("unless the binary is at fault, its data are damaged, so %s",
@@ -385,8 +394,19 @@ static bool is_node_left_stopped(const struct wording *w)
            !wording_is_in_attempt(w) && w->diagnosis.situation != SITUATION_SKIPPED;
 }
 
+static void advise_on_failed_rehearsal(const struct wording *w, struct problem *problem)
+{
+    if (rehearse_find_blocker(&w->agent->upgrade->halt) == REHEARSAL_NEW_VERSION)
+        advise_binary(w, "bring a binary that works", false, problem);
+    else if (old_version_can_be_replaced(w->agent, ""))
+        problem_advise(problem, advice_offer(old_version_make_command(w->agent),
+                                             "bring a fixed build of the old version"));
+}
+
 void situation_add_steps(const struct wording *w, struct problem *problem)
 {
+    if (problem->code == PROBLEM_UPGRADE_UNREADY)
+        advise_on_failed_rehearsal(w, problem);
     add_next_steps(w, problem);
     if (wording_is_in_attempt(w))
         add_attempt_limits(w, problem);

@@ -48,7 +48,8 @@ static bool is_plan_voted(const struct agent *agent)
 }
 
 /* Asks the nodes of chain.others that are past the height, one after the other. The question is
- * repeated after a skip, since that node can be wrong. */
+ * about the past, so the age of their latest block does not matter. It is repeated after a skip,
+ * since that node can be wrong. */
 static void ask_whether_applied(struct agent *agent)
 {
     struct situation_watch *watch = &agent->upgrade->situation;
@@ -70,8 +71,8 @@ static void ask_whether_applied(struct agent *agent)
     if (!is_past && guard_chain_height(agent) <= plan->height)
         return;
     watch->asked_ms = agent_clock(agent).ms;
-    if (!is_past || strcmp(other->status.chain_id, agent->self.chain_id) != 0 ||
-        !witness_is_other_current(agent, watch->endpoint))
+    if (!is_past || strcmp(other->status.chain_id, agent->self.chain_id) != 0 || !other->answered ||
+        witness_is_other_behind(agent, watch->endpoint))
         return;
     query_applied(plan->name, &query);
     watch->ticket = rpc_call(agent->rpc, "abci_query", params_query(&query, 0), watch->endpoint,
@@ -150,16 +151,40 @@ static bool is_halt_at_height_proven(const struct agent *agent)
            (shown_ms != 0 && agent_clock(agent).ms - shown_ms < LASTS_MS + ASK_MS * 2);
 }
 
-bool situation_does_chain_stand(const struct agent *agent)
+static bool is_halt_in_attempt_proven(const struct agent *agent)
 {
     struct upgrade_report report;
-    if (!agent->upgrade->timed)
-        return is_halt_at_height_proven(agent);
     report_collect(agent, &report);
     bool stands = report.subject == REPORT_LADDER && report.tells_halt &&
                   report.facts.course == COURSE_UNSEEN && report.others_height == 0;
     report_release(&report);
     return stands;
+}
+
+bool situation_is_chain_halted(const struct agent *agent, enum halt_evidence evidence)
+{
+    if (evidence == HALT_PROVEN)
+        return agent->upgrade->timed ? is_halt_in_attempt_proven(agent)
+                                     : is_halt_at_height_proven(agent);
+    return agent->follow.halted ||
+           (agent->upgrade && at_height_is_stopped_before(agent) &&
+            guard_chain_height(agent) <= at_height_find_last_old_block(agent));
+}
+
+/* Each start begins well, so after a failure only a node that runs the version shows a cure. Before
+ * any failure, KIRA's binary is enough. */
+bool situation_is_host_cured(const struct agent *agent, const struct upgrade_report *report)
+{
+    const struct halt *halt = &agent->upgrade->halt;
+    struct situation_facts facts;
+    if (!situation_gather_facts(agent, report, &facts))
+        return report->subject == REPORT_LADDER && report->binary == READY_OK;
+    if (facts.has_failed_rehearsal)
+        return false;
+    if (facts.is_started && facts.of.activity == ACTIVITY_READY && facts.of.defect == DEFECT_NONE)
+        return report->subject == REPORT_LADDER || report->diagnosis.row == SITUATION_TOO_FEW;
+    return report->subject == REPORT_LADDER && report->binary == READY_OK &&
+           halt->core.memory.ends == 0;
 }
 
 /* --- how long things have lasted --- */

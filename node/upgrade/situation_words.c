@@ -20,11 +20,12 @@
 #include "node/upgrade/missed_fork.h"
 #include "node/upgrade/old_version.h"
 
-/* Returns whether the version is at work again, after it has exited more than once. */
+/* Returns whether the version is at work again, after it has exited. */
 static bool is_start_repeated(const struct wording *w)
 {
+    bool has_ended = wording_is_in_attempt(w) && w->agent->upgrade->halt.core.memory.ends > 0;
     return w->diagnosis.situation == SITUATION_WORKING && w->facts->is_started &&
-           guard_is_crashing(w->agent);
+           (has_ended || w->agent->guard.cause.exits > 0);
 }
 
 /* --- the code --- */
@@ -81,6 +82,8 @@ static enum problem_code choose_code(const struct wording *w)
         return PROBLEM_OLD_VERSION_FAILS;
     if (situation == SITUATION_WORKING && continues)
         return PROBLEM_UPGRADE_FINISHING;
+    if (situation == SITUATION_WORKING && w->facts->has_failed_rehearsal)
+        return PROBLEM_UPGRADE_UNREADY;
     if (is_start_repeated(w) && !is_hindered)
         return PROBLEM_UPGRADE_RETRIED;
     if (situation == SITUATION_WORKING && w->diagnosis.level > DIAGNOSIS_INFO && !is_hindered)
@@ -96,6 +99,8 @@ static uint32_t choose_stage(const struct wording *w, enum problem_code code)
         return is_critical ? 4 : 0;
     if (code == PROBLEM_UPGRADE_SKIPPED)
         return 3;
+    if (code == PROBLEM_UPGRADE_UNREADY) /* as in the last hour before the halt */
+        return 1;
     if (problem_get_row(code)->kind == MESSAGE_UNREADY)
         return is_critical ? 2 : 0;
     return code == find_deadlock(w) && code != PROBLEM_GENESIS_DIFFERS;
@@ -140,13 +145,13 @@ static void explain_unknown(const struct wording *w, struct problem *problem)
         sight = "the agent cannot see whether that makes progress";
     else if (!w->facts->is_started)
         sight = "the next step has not begun";
+    else if (w->facts->of.muteness >= MUTE_ALONE)
+        sight = "its node has no peers, so the others' votes cannot be seen";
     else if (w->facts->sees_no_others)
         sight = "its node sees no other validator's vote, and nothing proves that the chain is "
                 "still halted";
     else if (w->facts->is_counted)
         sight = "enough validators vote, but they have not agreed on a block";
-    else if (witness_count_peers(w->agent) == 0)
-        sight = "its node has no peers yet, so the others' votes cannot be seen";
     else if (w->agent->guard.progress.answers)
         sight = "its node answers, and shows no votes";
     problem_explain(problem, "%s; %s", w->facts->step, sight);
@@ -209,6 +214,15 @@ static void explain_need(const struct wording *w, struct problem *problem)
     }
 }
 
+static void explain_failed_rehearsal(const struct wording *w, struct problem *problem)
+{
+    const struct rehearsal rehearsal = rehearse_get_results(&w->agent->upgrade->halt);
+    problem_explain(problem, "the agent goes ahead, although the rehearsal has failed");
+    if (problem->quoted == QUOTE_NONE)
+        problem_quote(problem, QUOTE_DRIVER,
+                      rehearsal.parts[rehearsal_find_blocker(&rehearsal)].text);
+}
+
 static void explain_cause(const struct wording *w, struct problem *problem)
 {
     static void (*const explainers[SITUATION_COUNT])(const struct wording *, struct problem *) = {
@@ -216,18 +230,23 @@ static void explain_cause(const struct wording *w, struct problem *problem)
         [SITUATION_DISAGREEMENT] = explain_dispute, [SITUATION_VERSION_FAILS] = explain_defect,
         [SITUATION_TOO_FEW] = explain_votes,        [SITUATION_UNKNOWN] = explain_unknown};
     enum situation situation = w->diagnosis.situation;
+    uint32_t exits = w->agent->guard.cause.exits;
     if (explainers[situation]) {
         explainers[situation](w, problem);
     } else if (situation == SITUATION_SKIPPED) {
         problem_explain(problem, "the chain has passed height %" PRIu64 " without it",
                         w->report->height);
-    } else if (is_start_repeated(w)) {
-        problem_explain(problem, "%s; it has exited %" PRIu32 " times", w->facts->step,
-                        w->agent->guard.cause.exits);
+    } else if (is_start_repeated(w) && exits > 0) {
+        problem_explain(problem, "%s; it has exited %" PRIu32 " time%s", w->facts->step, exits,
+                        exits == 1 ? "" : "s");
         problem_quote(problem, QUOTE_DRIVER, w->agent->guard.cause.last_exit);
     } else if (situation != SITUATION_CANNOT_VOTE) {
         problem_explain(problem, "%s", w->facts->step);
+    } else if (w->facts->of.muteness >= MUTE_ALONE) {
+        problem_explain(problem, "its node has no peers");
     }
+    if (problem->code == PROBLEM_UPGRADE_UNREADY)
+        explain_failed_rehearsal(w, problem);
     problem->tells_jail = w->facts->of.risks_jail && situation >= SITUATION_WORKING;
     if (problem->tells_jail)
         problem_warn(problem, "without chain.others the agent cannot tell whether the chain "
@@ -281,8 +300,7 @@ void situation_add_to_report(const struct agent *agent, struct upgrade_report *r
     report->others_height = facts.others_height;
     report->tells_halt = (report->subject == REPORT_HEIGHT || wording_is_in_attempt(&w)) &&
                          !halt_has_network_left(agent) &&
-                         (!is_unmanaged || agent->follow.halted ||
-                          (at_height_is_stopped_before(agent) && facts.of.course == COURSE_UNSEEN));
+                         (!is_unmanaged || situation_is_chain_halted(agent, HALT_LIKELY));
     if (report->tells_halt)
         add_problem(&w, report);
 }

@@ -55,6 +55,11 @@ void upgrade_end_change(struct agent *agent, const struct owner_change *change, 
         halt_steps_end_change(&agent->upgrade->halt, change->goal, ok);
 }
 
+void upgrade_note_restart_stop(struct agent *agent)
+{
+    at_height_install_hotfix(agent);
+}
+
 void upgrade_note_restart(struct agent *agent)
 {
     sight_forget(agent);

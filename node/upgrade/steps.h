@@ -34,6 +34,9 @@ MUST_CHECK bool upgrade_note_step(struct agent *agent);
 void upgrade_end_change(struct agent *agent, const struct owner_change *change, bool ok,
                         bool is_late, const char *text);
 
+/* Takes note that a restart without a turn has stopped the node. A hotfix need wait no longer. */
+void upgrade_note_restart_stop(struct agent *agent);
+
 /* Has the node judged from scratch, as it has been restarted without a turn. */
 void upgrade_note_restart(struct agent *agent);
 

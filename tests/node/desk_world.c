@@ -195,10 +195,9 @@ void checklist_add_own_facts(const struct agent *a, struct checklist_facts *fact
     (void)a, (void)facts;
 }
 
-bool situation_does_chain_stand(const struct agent *a)
+bool situation_is_chain_halted(const struct agent *a, enum halt_evidence evidence)
 {
-    (void)a;
-    return false;
+    return evidence == HALT_LIKELY && a->follow.halted;
 }
 
 bool at_height_is_stopped_before(const struct agent *a)

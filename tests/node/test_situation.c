@@ -151,15 +151,15 @@ static void a_provider_stops_the_time_to_jail_only_with_the_new_version(void **s
     (void)state;
     count_votes(3);
     show_provider_at(night.chain.height);
-    assert_false(situation_does_chain_stand(night.agent));
+    assert_false(situation_is_chain_halted(night.agent, HALT_PROVEN));
     night.agent->upgrade->situation.upgraded.shown_ms = agent_clock(night.agent).ms;
-    assert_true(situation_does_chain_stand(night.agent));
+    assert_true(situation_is_chain_halted(night.agent, HALT_PROVEN));
 
     night.chain.now.ms += MINUTE_MS;
     show_provider_at(night.chain.height);
-    assert_false(situation_does_chain_stand(night.agent));
+    assert_false(situation_is_chain_halted(night.agent, HALT_PROVEN));
     show_provider_at(night.chain.height + 1);
-    assert_true(situation_does_chain_stand(night.agent));
+    assert_true(situation_is_chain_halted(night.agent, HALT_PROVEN));
 }
 
 /* A sentry with the old version relays nothing, and the chain can continue behind it. */
@@ -182,6 +182,68 @@ static void votes_of_others_show_that_too_few_are_back(void **state)
     count_votes(1);
     assert_int_equal(diagnose(), SITUATION_TOO_FEW);
     assert_says("leave this node as it is");
+}
+
+static void lose_peers(void)
+{
+    night.agent->witnesses.peer_count = 0;
+    night.agent->witnesses.alone_since_ms = night.chain.now.ms - 1000;
+}
+
+static void a_node_without_peers_does_not_count_who_is_back(void **state)
+{
+    (void)state;
+    lose_peers();
+    for (int others = 0; others <= 1; others++) {
+        count_votes(others);
+        assert_int_equal(diagnose(), SITUATION_UNKNOWN);
+        assert_says("check its peers");
+    }
+}
+
+static void a_node_without_peers_lacks_blocks_unless_others_prove_a_halt(void **state)
+{
+    (void)state;
+    night.agent->guard.signing.copy.point.height = night.chain.height + 20;
+    assert_true(situation_is_signing_state_ahead(night.agent));
+    lose_peers();
+    assert_false(situation_is_signing_state_ahead(night.agent));
+    show_provider_at(night.chain.height);
+    assert_true(situation_is_signing_state_ahead(night.agent));
+}
+
+/* Returns the advice while the others have five blocks more. */
+static enum diagnosis_advice advise_node_behind(void)
+{
+    struct upgrade_report report;
+    night.agent->node.awaits_upgrade = true;
+    witness_record_height(&night.agent->guard.progress.others, night.chain.height + 4);
+    witness_record_height(&night.agent->guard.progress.others, night.chain.height + 5);
+    report_collect(night.agent, &report);
+    const struct diagnosis found = report.diagnosis;
+    report_release(&report);
+    assert_int_equal(found.situation, SITUATION_BEHIND);
+    return found.advice;
+}
+
+static void a_node_is_sent_to_its_peers_only_while_they_stand(void **state)
+{
+    (void)state;
+    struct height_report *peers = &night.agent->guard.progress.peers;
+    witness_record_height(peers, night.chain.height + 1);
+    assert_int_equal(advise_node_behind(), ADVISE_CHECK_PEERS);
+    witness_record_height(peers, night.chain.height + 5);
+    assert_int_equal(advise_node_behind(), ADVISE_RESTART);
+}
+
+static void a_node_that_freezes_after_its_first_blocks_is_restarted(void **state)
+{
+    (void)state;
+    night.agent->upgrade->at_height.plan.height -= 2;
+    night.agent->owner.life.upgrade.height -= 2;
+    assert_int_equal(advise_node_behind(), ADVISE_RESTART);
+    lose_peers();
+    assert_int_equal(advise_node_behind(), ADVISE_CHECK_PEERS);
 }
 
 static void a_node_gets_a_moment_to_show_the_first_block(void **state)
@@ -414,6 +476,10 @@ int main(void)
         TEST(a_provider_stops_the_time_to_jail_only_with_the_new_version),
         TEST(a_node_that_sees_only_its_own_vote_cannot_tell),
         TEST(votes_of_others_show_that_too_few_are_back),
+        TEST(a_node_without_peers_does_not_count_who_is_back),
+        TEST(a_node_without_peers_lacks_blocks_unless_others_prove_a_halt),
+        TEST(a_node_is_sent_to_its_peers_only_while_they_stand),
+        TEST(a_node_that_freezes_after_its_first_blocks_is_restarted),
         TEST(a_node_gets_a_moment_to_show_the_first_block),
         TEST(an_old_signing_state_is_named_at_once_if_the_peers_wait_too),
         TEST(a_node_that_stays_in_the_prevote_step_cannot_vote),
