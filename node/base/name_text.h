@@ -10,12 +10,16 @@
 
 /* It is returned by value: name_shorten(name).text */
 struct name_text {
-    char text[NAME_TEXT_BYTES + 1];
+    char text[NAME_TEXT_BYTES + 3];
 };
 
-/* These return the name in at most `bytes`, or NAME_TEXT_BYTES. A longer one is cut between two
- * characters, and ends in "...". */
+/* Returns the name in at most `bytes`, as data. A longer one is cut between two characters, and
+ * ends in "...". */
 struct name_text name_cut(const char *name, size_t bytes);
+/* Does the same for a sentence. A name that could be taken for words of ours, since it seems to end
+ * a clause, is put between quotation marks, which it cannot close. */
+struct name_text name_show(const char *name, size_t bytes);
+/* Does that with NAME_TEXT_BYTES. */
 struct name_text name_shorten(const char *name);
 
 #endif

@@ -104,11 +104,12 @@ const char *proposals_describe(const struct chain_facts *facts,
         describe_obstacle(facts, proposal, obstacle, sizeof obstacle);
         (void)proposals_describe_time(facts->proposals, proposal->height, when);
         snprintf(text + used, PROPOSALS_TEXT_MAX - used, "upgrade %s at height %" PRId64 "%s%s%s",
-                 proposal->name, proposal->height, *when ? ", " : "", when, obstacle);
+                 name_shorten(proposal->name).text, proposal->height, *when ? ", " : "", when,
+                 obstacle);
     } else if (facts->next.present) {
         snprintf(text + used, PROPOSALS_TEXT_MAX - used,
-                 "it would cancel upgrade %s at height %" PRId64, facts->next.name,
-                 facts->next.height);
+                 "it would cancel upgrade %s at height %" PRId64,
+                 name_shorten(facts->next.name).text, facts->next.height);
     } else {
         snprintf(text + used, PROPOSALS_TEXT_MAX - used,
                  "it would cancel whichever upgrade is scheduled then; none is now");

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "node/base/json_value.h"
+#include "node/base/name_text.h"
 #include "node/command/commands.h"
 #include "node/rollcall/rollcall.h"
 
@@ -18,7 +19,7 @@ static const char *format_name(const json_t *who, char text[NAME_MAX_BYTES])
     const char *moniker = in_text(who, "moniker"), *address = in_text(who, "address");
     const char *own = in_bool(who, "me") ? ", this validator" : "";
     if (*moniker)
-        snprintf(text, NAME_MAX_BYTES, "%.240s (%.8s%s)", moniker, address, own);
+        snprintf(text, NAME_MAX_BYTES, "%s (%.8s%s)", name_shorten(moniker).text, address, own);
     else
         snprintf(text, NAME_MAX_BYTES, "%.40s%s", address, own);
     return text;

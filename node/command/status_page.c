@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "node/base/name_text.h"
 #include "node/command/checklist_print.h"
 #include "node/command/control.h"
 #include "node/command/rollcall_print.h"
@@ -23,12 +24,13 @@ static void print_field_if_set(FILE *out, const char *label, const json_t *objec
     status_print_line(out, label, "%s", in_text(object, key));
 }
 
-/* Returns the validator's moniker, or else the start of its address, in `text`. */
-static const char *get_validator_name(const json_t *validator, char text[16])
+/* Returns the validator's moniker, or else the start of its address. */
+static struct name_text get_validator_name(const json_t *validator)
 {
+    char address[16];
     const char *moniker = in_text(validator, "moniker");
-    snprintf(text, 16, "%.8s", in_text(validator, "address"));
-    return *moniker ? moniker : text;
+    snprintf(address, sizeof address, "%.8s", in_text(validator, "address"));
+    return name_shorten(*moniker ? moniker : address);
 }
 
 const char *status_page_format_clock(const char *time, char text[16])
@@ -202,8 +204,7 @@ static void print_validator_list(FILE *out, const char *label, const json_t *lis
  * paused. */
 static void format_permit_holder(const json_t *v, char *text, size_t size)
 {
-    char address[16];
-    snprintf(text, size, "%s%s%s", get_validator_name(v, address),
+    snprintf(text, size, "%s%s%s", get_validator_name(v).text,
              in_bool(v, "me") ? " (this validator)" : "", in_bool(v, "used") ? " (paused)" : "");
 }
 
@@ -211,10 +212,8 @@ static void format_permit_holder(const json_t *v, char *text, size_t size)
  * It gets one even after it has cancelled its request. */
 static void format_unneeded_permit(const json_t *v, char *text, size_t size)
 {
-    char address[16];
     if (in_bool(v, "me") && !in_bool(v, "used"))
-        snprintf(text, size, "%s (this validator, which needs none)",
-                 get_validator_name(v, address));
+        snprintf(text, size, "%s (this validator, which needs none)", get_validator_name(v).text);
     else
         format_permit_holder(v, text, size);
 }
@@ -224,12 +223,12 @@ static void format_down_validator(const json_t *v, char *text, size_t size)
 {
     static const char *const reasons[] = {"silent", "not signing",    "going", "leaving the set",
                                           "left",   "out of the set", NULL};
-    char address[16], clock[16], since[64] = "";
+    char clock[16], since[64] = "";
     if (json_is_integer(json_object_get(v, "since")))
         snprintf(since, sizeof since, " since block %" PRId64 "%s%s", in_number(v, "since"),
                  *in_text(v, "since_time") ? " at " : "",
                  status_page_format_clock(in_text(v, "since_time"), clock));
-    snprintf(text, size, "%s%s %s%s%s", get_validator_name(v, address),
+    snprintf(text, size, "%s%s %s%s%s", get_validator_name(v).text,
              in_bool(v, "me") ? " (this validator)" : "",
              translate_value(in_text(v, "why"), reasons), since,
              in_bool(v, "turn") ? " on a turn" : "");
@@ -504,8 +503,7 @@ static void print_trial(FILE *out, const json_t *trial)
 
 static void format_validator_name(const json_t *v, char *text, size_t size)
 {
-    char address[16];
-    snprintf(text, size, "%s", get_validator_name(v, address));
+    snprintf(text, size, "%s", get_validator_name(v).text);
 }
 
 /* Prints how many members of the node's group are healthy, and a line for each that is not, unless

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "node/base/json_value.h"
+#include "node/base/name_text.h"
 #include "node/command/commands.h"
 #include "node/command/status_page.h"
 #include "node/notify/message.h"
@@ -66,12 +67,12 @@ bool status_has_code(const json_t *status_json, const char *code)
 static void print_names(FILE *out, const json_t *group)
 {
     const json_t *list = json_object_get(group, "list");
-    char text[LINE_BYTES] = "", name[PROBLEM_NAME_MAX + 2];
+    char text[LINE_BYTES] = "";
     int64_t named = 0;
     for (size_t used = 0; named < (int64_t)json_array_size(list) && named < PROBLEM_NAMES_MAX;
          named++)
         used += strlen(text_fit(text + used, sizeof text - used, "%s%s", named > 0 ? ", " : "",
-                                problem_show_name(in_list(list, (size_t)named), name)));
+                                name_shorten(in_list(list, (size_t)named)).text));
     if (in_number(group, "count") > named)
         status_print_line(out, "who", "%s: %s and %" PRId64 " more", in_text(group, "role"), text,
                           in_number(group, "count") - named);

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "node/base/name_text.h"
 #include "node/command/checklist_print.h"
 #include "node/command/control.h"
 #include "node/command/plan_view.h"
@@ -62,10 +63,10 @@ __attribute__((format(printf, 3, 4))) static void print_labeled_line(FILE *out, 
 }
 
 /* Returns the validator's moniker, or else its address. */
-static const char *get_validator_name(const json_t *who)
+static struct name_text get_validator_name(const json_t *who)
 {
     const char *moniker = in_text(who, "moniker");
-    return *moniker ? moniker : in_text(who, "address");
+    return name_shorten(*moniker ? moniker : in_text(who, "address"));
 }
 
 /* Prints whether the network will get through the halt, whom to call, and what can be lost. It is
@@ -77,7 +78,7 @@ static void print_outlook(FILE *out, const json_t *status)
     print_labeled_line(out, "outlook", "%s", in_text(outlook, "text"));
     json_array_foreach(json_object_get(outlook, "call"), i, one)
     {
-        print_labeled_line(out, i > 0 ? "" : "call", "%s: %s", get_validator_name(one),
+        print_labeled_line(out, i > 0 ? "" : "call", "%s: %s", get_validator_name(one).text,
                            in_text(one, "text"));
     }
     print_labeled_line(out, "loss", "%s", in_text(json_object_get(status, "loss"), "text"));
@@ -101,7 +102,7 @@ static void print_effect_and_votes(FILE *out, const json_t *upgrade)
     json_array_foreach(missing, i, who)
     {
         if (i < LISTED || in_bool(who, "fatal"))
-            print_labeled_line(out, "not YES", "%s, %s", get_validator_name(who),
+            print_labeled_line(out, "not YES", "%s, %s", get_validator_name(who).text,
                                in_text(who, "status"));
     }
     plan_view_warn_of_fatal_votes(missing, in_bool(votes, "over"), out);

@@ -91,7 +91,7 @@ static void store_status(struct agent_group *group, uint32_t index,
     if (*status->moniker) {
         char *name = group->facts[index].name;
         text_fit(name, sizeof group->facts[index].name, "%s (%s)",
-                 name_cut(status->moniker, 30).text, group->list.urls[index].shown);
+                 name_show(status->moniker, 30).text, group->list.urls[index].shown);
         stranger_disarm_text(name);
     }
     witness_note_own_node(group->agent, status->node_id);

@@ -68,7 +68,7 @@ void problem_quote(struct problem *problem, enum quote_source source, const char
     problem->quoted = source;
 }
 
-static bool has_command(const struct problem *problem, const struct shell_line *command)
+bool problem_has_command(const struct problem *problem, const struct shell_line *command)
 {
     for (const struct advice *step = problem->steps; step < problem->steps + problem->step_count;
          step++)
@@ -80,7 +80,7 @@ static bool has_command(const struct problem *problem, const struct shell_line *
 
 void problem_advise(struct problem *problem, struct advice step)
 {
-    if (!advice_exists(&step) || has_command(problem, &step.command) ||
+    if (!advice_exists(&step) || problem_has_command(problem, &step.command) ||
         problem->step_count == PROBLEM_STEPS_MAX)
         return;
     text_shown(step.sentence, step.sentence, sizeof step.sentence);

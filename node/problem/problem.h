@@ -84,6 +84,8 @@ void problem_add_name(struct problem *problem, const char *role, const char *nam
 void problem_add_validators(struct problem *problem, const char *role, const json_t *list,
                             size_t count);
 
+/* Returns whether a step has this command. */
+bool problem_has_command(const struct problem *problem, const struct shell_line *command);
 /* Returns the command to type: that of the first step which offers one. It can be empty. */
 struct shell_line problem_get_remedy(const struct problem *problem);
 
@@ -94,9 +96,6 @@ const char *problem_write_headline(enum problem_code code, const char *subject, 
                                    char text[PROBLEM_HEADLINE_MAX]);
 /* Returns the words before a quotation, such as "its node has logged". */
 const char *problem_introduce_quote(enum quote_source source);
-
-/* Writes a validator's name, between quotation marks if it could be taken for words of ours. */
-const char *problem_show_name(const char *name, char text[PROBLEM_NAME_MAX + 2]);
 
 /* Joins the fields. The command to type comes early, since a pager shows little, and the words of
  * others come after all of ours. */

@@ -33,17 +33,6 @@ const char *problem_introduce_quote(enum quote_source source)
     return openings[source];
 }
 
-const char *problem_show_name(const char *name, char text[PROBLEM_NAME_MAX + 2])
-{
-    char plain[PROBLEM_NAME_MAX];
-    text_fit(plain, sizeof plain, "%s", name);
-    if (!strpbrk(plain, ";:,`\""))
-        return text_fit(text, PROBLEM_NAME_MAX + 2, "%s", plain);
-    for (char *mark = plain; (mark = strpbrk(mark, "`\"")) != NULL;)
-        *mark = '\'';
-    return text_fit(text, PROBLEM_NAME_MAX + 2, "\"%s\"", plain);
-}
-
 /* A text in the making. It has room for all fields, and is cut only at the end. */
 struct draft {
     char text[8 * PROBLEM_TEXT_MAX];
@@ -87,10 +76,9 @@ static void append_steps(struct draft *draft, const struct problem *problem, boo
 
 static void append_names(struct draft *draft, const struct problem_names *group)
 {
-    char name[PROBLEM_NAME_MAX + 2];
     append_clause(draft, group->role);
     for (uint32_t i = 0; i < group->listed; i++)
-        append(draft, "%s%s", i == 0 ? ": " : ", ", problem_show_name(group->list[i], name));
+        append(draft, "%s%s", i == 0 ? ": " : ", ", name_shorten(group->list[i]).text);
     if (group->count > group->listed)
         append(draft, group->listed > 0 ? " and %u more" : ": %u", group->count - group->listed);
 }

@@ -40,12 +40,12 @@ static void append_voter_name(const struct halt *halt, uint32_t who, char *list,
     hex_encode(voter->validator, ADDRESS_SIZE, address);
     address[8] = '\0';
     snprintf(list + used, size - used, "%s%s", used > 0 ? ", " : "",
-             name_cut(record && *record->moniker ? record->moniker : address, 40).text);
+             name_show(record && *record->moniker ? record->moniker : address, 40).text);
 }
 
 void linger_describe(const struct halt *halt, char *text, size_t size)
 {
-    char names[NAMED_MAX * 44] = "";
+    char names[NAMED_MAX * 46] = "";
     uint32_t count = 0;
     *text = '\0';
     if (halt->core.memory.state != LADDER_PROVEN || !halt->agent->instance.suspended)

@@ -169,7 +169,7 @@ static void write_names(FILE *out, const json_t *list, size_t count, uint32_t mo
         const json_t *who = json_array_get(list, i);
         fputs(i > 0 ? ", " : "", out);
         if (*in_text(who, "moniker"))
-            fprintf(out, "%s", name_cut(in_text(who, "moniker"), 30).text);
+            fprintf(out, "%s", name_show(in_text(who, "moniker"), 30).text);
         else
             fprintf(out, "%.8s", in_text(who, "address"));
     }
