@@ -3,6 +3,8 @@
 
 #include <assert.h>
 
+#define CEASED_BLOCKS 10
+#define CEASED_MS 30000
 #define WINDOW_BLOCKS 20
 #define WINDOW_MS 120000
 #define SPAN_MS 60000
@@ -104,6 +106,20 @@ bool misses_are_sparse(const struct misses *misses)
         missed += vote == MISSES_ABSENT;
     }
     return 5 * missed < blocks;
+}
+
+bool misses_have_ceased(const struct misses *misses)
+{
+    int64_t span_ms = 0;
+    for (uint64_t back = 0; back < count_kept_blocks(misses); back++) {
+        const struct misses_entry entry = get_entry(misses, back);
+        if (entry.vote != MISSES_VOTED)
+            return false;
+        span_ms += entry.gap_ms;
+        if (back + 1 >= CEASED_BLOCKS && span_ms >= CEASED_MS)
+            return true;
+    }
+    return false;
 }
 
 uint32_t misses_count_above(const struct misses *misses, struct height height)

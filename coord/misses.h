@@ -82,6 +82,10 @@ bool misses_are_frequent(const struct misses *misses);
  * false if none is known. */
 bool misses_are_sparse(const struct misses *misses);
 
+/* Returns whether the validator has voted in each of the latest 10 blocks, and in all of the last
+ * half minute. That does not change the answer. */
+bool misses_have_ceased(const struct misses *misses);
+
 /* Returns how many of the blocks above `height` lack the validator's vote, with those of planned
  * work. The chain counts all of them towards jail. */
 uint32_t misses_count_above(const struct misses *misses, struct height height);

@@ -25,6 +25,12 @@ struct free_space {
     uint64_t limit_percent; /* what is free, in percent of the limit: below 100 it is filling up */
 };
 
+/* Returns whether less than a hundredth of the limit is left, so that writes are about to fail. */
+static inline bool free_space_is_used_up(const struct free_space *space)
+{
+    return space->limit_percent == 0;
+}
+
 /* Fills in the figures of a disk. Returns false if it reports no size. */
 bool free_space_judge_disk(const struct statvfs *disk, struct free_space *space);
 

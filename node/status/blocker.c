@@ -7,6 +7,7 @@
 #include "node/group/group.h"
 #include "node/status/follower.h"
 #include "node/status/status.h"
+#include "node/status/symptoms.h"
 #include "node/notify/alerts.h"
 #include "node/upgrade/upgrade.h"
 #include "node/guard/guard.h"
@@ -67,6 +68,9 @@ static struct agent_reason explain_node_state(const struct agent *agent, const c
         return reason_format(code, true,
                              "this node has no peers to catch up from: check that its sentries or "
                              "other peers run");
+    if (status_is_sync_stalled(agent))
+        return reason_format(code, true, "this node's sync has stalled at block %" PRIu64,
+                             agent->guard.progress.height);
     if (node->lag == 0 || (agent->feed && lag == 0))
         return reason_format(code, true,
                              "this node is catching up; the agent continues once it is in sync");
@@ -168,6 +172,7 @@ static struct agent_reason explain_reason(const struct agent *agent, enum coord_
         return why;
     snprintf(why.sentence, sizeof why.sentence, "%s", coord_reason_sentence(reason));
     why.remedy = find_core_remedy(reason);
+    why.problem = reason == REASON_FROZEN ? PROBLEM_TURNS_FROZEN : PROBLEM_NONE;
     return why;
 }
 

@@ -1,4 +1,4 @@
-/* Finds the concerns that are not urgent: endpoints, records, the web page, notifications, the
+/* Finds the concerns that are no outage: endpoints, records, the web page, notifications, the
  * host, its clock and disks, and funds. */
 #include <string.h>
 #include <sys/stat.h>
@@ -125,30 +125,35 @@ static bool is_reported_as_full(const struct agent *agent, const struct concerns
     if (agent->guard.cause.line.kind == FAILURE_DISK_FULL && concern_has_node_error(all))
         return true;
     for (uint32_t i = 0; i < all->count; i++)
+        if (all->list[i].problem.code == PROBLEM_NODE_DISK_FULL)
+            return true;
+    for (uint32_t i = 0; i < all->count; i++)
         if (problem_is_of_case(all->list[i].case_of, PROBLEM_AGENT_DISK_FULL))
             return stat(agent_dir(agent), &about) == 0 && about.st_dev == space->device;
     return false;
 }
 
-/* Warns of a disk that is filling up. The warning stays when the disk becomes full, since its end
- * would be sent as good news. */
+/* Warns of a disk that is filling up. One that is full is an error, unless a different concern says
+ * so. The warning stays then, since its end would be sent as good news. */
 static void check_free_space(const struct agent *agent, struct concerns *all)
 {
     struct free_space space;
     char figures[FAULT_MAX];
     bool has_node, was_filling = concern_measure_listed_ms(agent, PROBLEM_DISK_FILLING, "") >= 0;
     if (!free_space_find_least(agent->settings, &space, &has_node) ||
-        space.limit_percent >= (was_filling ? FREE_SPACE_RELIEF_PERCENT : 100) ||
-        (!was_filling && is_reported_as_full(agent, all, &space)))
+        space.limit_percent >= (was_filling ? FREE_SPACE_RELIEF_PERCENT : 100))
+        return;
+    bool is_told = is_reported_as_full(agent, all, &space);
+    bool is_full = free_space_is_used_up(&space);
+    if (is_told && !was_filling)
         return;
     const struct held_room *held = &agent->node.held_room;
     struct problem problem = problem_make(PROBLEM_DISK_FILLING);
     problem_explain(&problem, "%s%s", free_space_describe(&space, figures),
                     held->disk == space.device ? held->text : "");
-    add_warning(agent, problem,
-                advice_offer(free_space_make_command(&space),
-                             "make room, since a node crashes on a full disk"),
-                all);
+    problem_advise(&problem, advice_offer(free_space_make_command(&space),
+                                          "make room, since a node crashes on a full disk"));
+    concern_add(agent, all, is_full && !is_told ? MESSAGE_ERROR : MESSAGE_WARNING, problem);
 }
 
 /* Reports a node that cannot sign, while the validator's other nodes hide that. */

@@ -213,6 +213,19 @@ static struct concern *report_most_missed(const struct agent *agent, struct conc
     return concern_add(agent, all, MESSAGE_CRITICAL, problem);
 }
 
+/* Reports that most blocks were missed, while the validator signs them all again. Its alert stays
+ * open, so that a relapse belongs to the same outage. */
+static void report_past_misses(const struct agent *agent, struct concerns *all)
+{
+    const struct misses_tally *tally = &agent->alarm.misses.rule.tally;
+    struct problem problem = problem_make(PROBLEM_MISSES_BLOCKS);
+    problem_explain(&problem, "it has missed %" PRIu32 " of the last %" PRIu32 " blocks",
+                    tally->missed, tally->blocks);
+    problem_advise(&problem, advice_say("this ends by itself, unless it misses more"));
+    concerns_make_room_for_case(all, problem.code, "");
+    concern_add(agent, all, MESSAGE_WARNING, problem);
+}
+
 static bool is_signature_awaited(const struct concerns *all)
 {
     for (uint32_t i = 0; i < all->count; i++)
@@ -227,7 +240,10 @@ void concerns_check_most_missed(const struct agent *agent, struct concerns *all)
     const struct concern *listed = concerns_find_case(all, PROBLEM_MISSES_MOST);
     bool says_more = listed && listed->level == MESSAGE_CRITICAL && listed->problem.stage > 0;
     bool is_explained = concerns_find_outage(all) || is_signature_awaited(all);
-    if (answer == MISSES_RECURRING ? !says_more : answer == MISSES_IN_A_ROW && !is_explained)
+    bool has_ceased = misses_have_ceased(&agent->alarm.misses.rule) && !agent->alarm.is_silent;
+    if (answer == MISSES_RECURRING && has_ceased && !is_explained)
+        report_past_misses(agent, all);
+    else if (answer == MISSES_RECURRING ? !says_more : answer == MISSES_IN_A_ROW && !is_explained)
         (void)report_most_missed(agent, all);
 }
 

@@ -14,19 +14,22 @@
 #include "node/chain/obstacle.h"
 #include "node/backup/backup.h"
 #include "node/backup/folder.h"
+#include "node/home/free_space.h"
 #include "node/home/halt_settings.h"
 #include "node/home/places.h"
 #include "node/status/concern.h"
 #include "node/status/concern_agreed.h"
 #include "node/status/planned.h"
 #include "node/status/status.h"
+#include "node/status/symptoms.h"
 #include "proto/base/encoding.h"
 #include "proto/base/input.h"
 #include "node/upgrade/missed_fork.h"
 #include "node/upgrade/upgrade.h"
 
 #define BURST_GAP_MS 10000
-#define HANGS_BLOCKS 2 /* the lag at which a node that signs nothing counts as hanging */
+#define WRITE_BYTES (1 << 20) /* a file system can refuse a write while so many are free */
+#define HANGS_BLOCKS 2        /* the lag at which a node that signs nothing counts as hanging */
 
 /* Reports that the node signs with a different consensus key from this validator's. */
 static void report_wrong_key(const struct agent *agent, const struct feed_own *own,
@@ -142,11 +145,12 @@ static void report_new_chain(const struct agent *agent, const char *id, struct c
 }
 
 /* Reports that the node is at block `own` and does not catch up with `head`. It is critical if
- * it also signs nothing (`silent`), or if a follower takes no blocks at all. */
+ * it also signs nothing (`silent`), or if a follower or a sync takes no blocks at all. */
 static void report_node_lag(const struct agent *agent, uint64_t own, uint64_t head, bool silent,
                             struct concerns *all)
 {
-    bool hangs = silent || (agent_is_follower(agent) && guard_is_node_stalled(agent));
+    bool hangs = silent || status_is_sync_stalled(agent) ||
+                 (agent_is_follower(agent) && guard_is_node_stalled(agent));
     struct problem problem = problem_make(hangs ? PROBLEM_NODE_STUCK : PROBLEM_NODE_LAGS);
     problem_explain(
         &problem, "it %s block %" PRIu64 ", %" PRIu64 " behind the others, and is not catching up",
@@ -167,7 +171,7 @@ static void report_node_lag(const struct agent *agent, uint64_t own, uint64_t he
 
 /* Reports a node that has stopped at its halt-height, has missed an upgrade, or is behind and not
  * catching up. A smaller lag counts if it signs nothing; one that signs might only be slow to
- * report. A rising height means catching up, whatever the node says. */
+ * report. The height shows whether it is catching up, whatever the node says. */
 static void check_node_lag(const struct agent *agent, const struct feed_own *own,
                            struct concerns *all)
 {
@@ -183,7 +187,8 @@ static void check_node_lag(const struct agent *agent, const struct feed_own *own
     bool has_risen = guard_is_node_rising(agent) || own->latest.n != agent->guard.progress.height ||
                      is_recent(moved_ms, BURST_GAP_MS);
     bool rests = is_unseen ? guard_is_node_stalled(agent) : !has_risen;
-    bool lags = fresh && !own->catching_up && rests && own->latest.n + most < head;
+    bool is_syncing = own->catching_up && !status_is_sync_stalled(agent);
+    bool lags = fresh && !is_syncing && rests && own->latest.n + most < head;
     const char *missed = agent->node.missed;
     char halted[FAULT_MAX];
     if (agent->node.halted &&
@@ -305,6 +310,26 @@ static void advise_on_full_disk(const struct agent *agent, struct problem *probl
                                 "see where to make room"));
     problem_advise(problem,
                    advice_say("after that the node needs a restart, unless it gets one anyway"));
+}
+
+/* Reports a node that answers and does not do its job, if its disk has no room for a write. Such a
+ * node need not log that. */
+static void check_room_of_silent_node(const struct agent *agent, struct concerns *all)
+{
+    struct free_space space;
+    char figures[FAULT_MAX];
+    bool has_node;
+    if (!agent->alarm.is_silent || alarm_is_excuse(agent->alarm.answer) ||
+        !status_node_answers(agent) || !free_space_find_least(agent->settings, &space, &has_node) ||
+        strcmp(space.folder, agent_dir(agent)) == 0 || !free_space_is_used_up(&space) ||
+        (!space.is_of_inodes && space.free_bytes >= WRITE_BYTES))
+        return;
+    struct problem problem = problem_make(PROBLEM_NODE_DISK_FULL);
+    problem_explain(&problem, "%s, and the node %s", free_space_describe(&space, figures),
+                    agent_is_follower(agent) ? "is not in sync" : "signs nothing");
+    problem_advise(&problem, advice_offer(free_space_make_command(&space), "make room"));
+    problem_advise(&problem, advice_say("after that the node might need a restart"));
+    concern_add(agent, all, MESSAGE_CRITICAL, problem);
 }
 
 static bool has_backups(const struct settings *settings)
@@ -541,6 +566,8 @@ void concerns_check_node(const struct agent *agent, struct concerns *all)
         report_silent_rpc(agent, all);
     else if (ours && *waits && !status_is_outside_at_start(agent))
         report_agent_trouble(agent, waits, all);
+    if (ours && !concern_has_node_error(all))
+        check_room_of_silent_node(agent, all);
     if (agent->turn.started && agent->feed && agent->follow.ready)
         check_node_blocks(agent, all);
 }

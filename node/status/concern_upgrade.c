@@ -258,6 +258,9 @@ static void report_upgrade_trial(const struct agent *agent, const struct halt_su
                     "it can be rolled back until block %" PRIu64
                     ": that would lose everything since the halt",
                     plan->ladder.proof);
+    if (!agent_is_follower(agent) && plan->ladder.power.returning < plan->ladder.power.needed)
+        problem_explain(&problem, "too few agents could do that, so the operators would have to "
+                                  "return by hand");
     if (*plan->ladder.transactions)
         problem_explain(&problem, "transactions are %s", plan->ladder.transactions);
     concern_add(agent, all, MESSAGE_INFO, problem);

@@ -489,18 +489,30 @@ static void report_retried_step(const struct agent *agent, struct concerns *all)
     concern_add(agent, all, overrun ? MESSAGE_CRITICAL : MESSAGE_WARNING, problem);
 }
 
-/* Says how far the return to the previous version has come after a failed turn. */
+/* Says how far the return to the previous version has come after a failed turn. Whether the node
+ * works after that is left to its own concerns, since a later failure is not the turn's. */
 static const char *describe_return(const struct agent *agent)
 {
-    const struct trial_record *record = &agent->guard.trial.record;
     if (agent->core.memory.step == STEP_RESTORE || life_keeps_previous(&agent->owner.life))
         return guard_is_plain_restart(agent) ? "the node is being started again"
                                              : "the previous version is being restored";
-    if (record->is_unrestored)
-        return "so did the restore command (check which version runs)";
-    return status_is_version_working(agent) && !guard_shows_failure(agent)
-               ? "the node is back in its previous state"
-               : "the node does not work yet";
+    return agent->guard.trial.record.is_unrestored
+               ? "so did the restore command (check which version runs)"
+               : "the node was put back in its previous state";
+}
+
+/* Returns the version that the failed turn was to install, or "" if it had none. */
+static const char *find_failed_version(const struct agent *agent)
+{
+    const struct requests *requests = &agent->owner.requests;
+    for (uint32_t i = requests->count; i-- > 0;) {
+        const struct request *request = &requests->list[i];
+        if (request->stage == REQUEST_WAITING || request->stage == REQUEST_REPLACED)
+            continue;
+        bool is_failure = request->stage == REQUEST_CARRIED_OUT || request->stage == REQUEST_FAILED;
+        return is_failure && request->kind == REQUEST_INSTALL ? request->version : "";
+    }
+    return "";
 }
 
 /* Reports that the last turn failed, until the operator moves on. It does not advise a version
@@ -514,7 +526,8 @@ static void report_failed_turn(const struct agent *agent, struct concerns *all)
     const struct shell_line again =
         *target ? SHELL_LINE("stagger", "reboot", "--to", target) : SHELL_LINE("stagger", "reboot");
     bool is_over = agent->core.memory.step == STEP_NONE && !guard_has_previous_version(agent);
-    struct problem problem = problem_make_because(PROBLEM_TURN_FAILED, describe_return(agent));
+    struct problem problem = problem_make_about(PROBLEM_TURN_FAILED, find_failed_version(agent));
+    problem_explain(&problem, "%s", describe_return(agent));
     problem.stage = 2; /* it follows a step that has failed, even an overdue one */
     problem_quote(&problem, QUOTE_DRIVER, agent->node.failure);
     problem_advise(&problem, advice_offer(SHELL_LINE("stagger", "explain"), "see what was tried"));

@@ -305,8 +305,8 @@ static struct status_estimate estimate_return_from_work(const struct agent *agen
     int64_t left_ms =
         expected_ms + 2 * get_turn_pace_ms(agent) - instant_since(agent_chain_time(agent), since);
     if (left_ms < 0)
-        return make_estimate("return", -1, "%s, for the planned %s, which is over%s", began,
-                             expected, by_hand ? "; `stagger unpause` ends it" : "");
+        return make_estimate("return", -1, "%s, for the planned %s, which is over", began,
+                             expected);
     return make_estimate("return", left_ms + RETURN_BLOCKS * get_turn_pace_ms(agent),
                          "%s, the work is planned to take %s, and %d blocks to return", began,
                          expected, RETURN_BLOCKS);

@@ -35,6 +35,14 @@ static const char *tell_set(struct validator_status *status, const char *sentenc
     return sentence;
 }
 
+/* Returns the sentence of a maintenance, and notes what it says without its command. */
+static const char *tell_maintenance(struct validator_status *status, const char *plain,
+                                    const char *sentence)
+{
+    status->plain = plain;
+    return sentence;
+}
+
 static const char *tell_signing(struct validator_status *status)
 {
     status->is_working = true;
@@ -114,12 +122,17 @@ static const char *describe_offline_state(const struct agent *agent,
     bool is_down = agent->runtime && runtime_traits(agent->runtime)->is_parent &&
                    runtime_health(agent->runtime) == RUNTIME_DOWN;
     if ((agent_stops || (is_down && !agent->turn.until_boot[0])) && by_hand)
-        return "the node is stopped for work by hand; `stagger unpause` starts it";
+        return tell_maintenance(
+            status, "the node is stopped for work by hand",
+            "the node is stopped for work by hand; `stagger unpause` starts it");
     if (status->set == SET_SIGNING || status->set == SET_SILENT)
-        return by_hand ? "you can stop the node now; `stagger unpause` ends the maintenance"
+        return by_hand ? tell_maintenance(
+                             status, "in a maintenance",
+                             "you can stop the node now; `stagger unpause` ends the maintenance")
                        : "the node is being worked on";
     if (!by_hand)
         return tell_set(status, "out of the set; the node is being worked on");
+    status->plain = "out of the set for a maintenance";
     return agent->turn.until_boot[0]
                ? tell_set(
                      status,
@@ -245,10 +258,21 @@ struct validator_status status_compute(const struct agent *agent)
     return status;
 }
 
+static bool is_unpause_advised(const struct concerns *all)
+{
+    const struct shell_line unpause = SHELL_LINE("stagger", "unpause");
+    for (uint32_t i = 0; i < all->count; i++)
+        if (problem_has_command(&all->list[i].problem, &unpause))
+            return true;
+    return false;
+}
+
 struct validator_status status_compute_with_concerns(const struct agent *agent,
                                                      const struct concerns *all)
 {
     struct validator_status status = status_compute(agent);
+    if (status.plain && is_unpause_advised(all))
+        status.sentence = status.plain;
     if (status.is_working && !agent_is_follower(agent) && concern_has_node_error(all)) {
         status.sentence = "in the set, but its node has a problem";
         status.is_working = false;

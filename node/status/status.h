@@ -34,6 +34,7 @@ struct validator_status {
     bool wanted;          /* a turn is requested, for a restart or a maintenance */
     bool still;           /* no block comes */
     const char *sentence; /* the core's state; static */
+    const char *plain;    /* the same without `stagger unpause`; NULL: it has no command */
     bool tells_set;       /* the sentence says whether the validator is in the set */
     bool is_working;      /* it says that the node signs, or is in sync */
     bool is_rollback;     /* it says that a rollback waits for its turn */

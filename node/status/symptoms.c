@@ -5,9 +5,11 @@
 #include "node/feed/turns.h"
 #include "node/guard/guard.h"
 #include "node/guard/health.h"
+#include "node/guard/witness.h"
 #include "node/status/status.h"
 
 #define AROUND_MS 3000
+#define SYNC_PAUSE_MS 45000 /* in which a block sync replaces a peer that sends nothing */
 #define LEAST_BLOCKS 3 /* the first blocks of a chain, and of a return, lack signatures of many */
 /* A spare counts as silent after so long and so many blocks. */
 #define SILENT_MS 60000
@@ -96,6 +98,14 @@ bool status_signs_without_rpc(const struct agent *agent)
     return !status_node_answers(agent) && health_can_see_signatures(agent) &&
            status_measure_unanswered_ms(agent) >= SYMPTOM_GONE_MS &&
            status_measure_unsigned_ms(agent) == 0;
+}
+
+bool status_is_sync_stalled(const struct agent *agent)
+{
+    const struct guard_progress *progress = &agent->guard.progress;
+    int64_t limit_ms = progress->height > 0 ? SYNC_PAUSE_MS : ALARM_STATE_SYNC_MS;
+    return progress->answers && progress->catches_up && guard_is_node_stalled(agent) &&
+           !guard_is_node_executing(agent) && progress->shown_ms - progress->height_ms >= limit_ms;
 }
 
 bool status_has_node_just_signed(const struct agent *agent)

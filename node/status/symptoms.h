@@ -21,4 +21,8 @@ bool status_is_known_out_of_set(const struct agent *agent);
 /* Returns whether blocks lack the spare's signature, or no blocks can show it any more. */
 bool status_is_spare_silent(const struct agent *agent);
 
+/* Returns whether the node says that it is catching up, although its height has long stood still.
+ * A state sync shows no height before its end, so it gets much more time. */
+bool status_is_sync_stalled(const struct agent *agent);
+
 #endif

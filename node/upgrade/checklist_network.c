@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "node/base/json_value.h"
+#include "node/base/name_text.h"
 #include "node/rollcall/rollcall.h"
 #include "node/upgrade/checklist_row.h"
 
@@ -19,7 +20,9 @@ static const char *list_names(const json_t *list, int64_t count, int64_t total,
     *text = '\0';
     for (; named < json_array_size(list) && named < NAMED_MAX; named++) {
         const json_t *who = json_array_get(list, named);
-        const char *name = in_text(who, *in_text(who, "moniker") ? "moniker" : "address");
+        const struct name_text shown =
+            name_shorten(in_text(who, *in_text(who, "moniker") ? "moniker" : "address"));
+        const char *name = shown.text;
         char share[sizeof(struct rollcall_share) + 4] = "";
         if (total > 0)
             snprintf(share, sizeof share, " (%s)",
@@ -40,6 +43,14 @@ void checklist_add_differing_binaries(const struct upgrade_report *upgrade, json
     const json_t *list = upgrade->binaries;
     char names[NAMES_BYTES];
     bool has_own = false;
+    const char *release;
+    const json_t *hosts;
+    json_object_foreach(upgrade->other_releases, release, hosts)
+    {
+        int64_t count = (int64_t)json_array_size(hosts);
+        row_add_detail(row, "%" PRId64 " %s a different release, %s: %s", count,
+                       count == 1 ? "has" : "have", release, list_names(hosts, count, 0, names));
+    }
     if (json_array_size(list) < 2)
         return;
     for (size_t i = 0; i < json_array_size(list); i++)
@@ -148,6 +159,13 @@ static void add_stage_row(const struct checklist_facts *facts, json_t *rows)
     const struct stage stage = find_next_stage(facts);
     char names[NAMES_BYTES];
     json_t *row = NULL;
+    if (facts->upgrade->ladder.makes_blocks && !facts->is_stuck) {
+        row_add(rows, "network", ROW_OK, "ok",
+                "the chain makes blocks; the agents of %" PRId64 " of %" PRId64
+                " validators report that",
+                power->enrolled, power->total);
+        return;
+    }
     list_names(missing, (int64_t)json_array_size(missing), 0, names);
     if (stage.phrase) {
         bool is_enough = stage.power >= power->needed;

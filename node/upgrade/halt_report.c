@@ -298,6 +298,27 @@ static json_t *list_voter_binaries(const struct halt *halt)
     return binary_groups_finish(&groups, ready_get_digest(halt->program->ready));
 }
 
+/* Returns the voters whose release differs from this host's, as an object with a list for each
+ * release. A host that runs an image has no digest, so only this shows that it differs. */
+static json_t *list_other_releases(const struct halt *halt)
+{
+    const struct host_note own = readiness_read_note(halt->agent, halt->agent->self.validator);
+    json_t *releases = json_object();
+    for (uint32_t i = 0; i < halt->voters.roll.count; i++) {
+        const struct host_note note =
+            readiness_read_note(halt->agent, halt->voters.voters[i].validator);
+        if (!*note.release || strcmp(note.release, own.release) == 0)
+            continue;
+        if (!json_object_get(releases, note.release))
+            json_set(releases, note.release, json_array());
+        (void)json_array_append_new(json_object_get(releases, note.release),
+                                    build_voter_json(halt, i));
+    }
+    if (!*own.release && json_object_size(releases) == 1)
+        (void)json_object_clear(releases); /* it can be this host's too */
+    return releases;
+}
+
 /* --- this agent's record, and its status --- */
 
 /* Returns whether an unfinished upgrade was read from the journal, and its state machine has not
@@ -544,6 +565,8 @@ static void fill_attempt(const struct halt *halt, struct report_ladder *ladder)
     ladder->first = m->begun ? attempt.first.n : 0;
     ladder->proof = m->begun ? attempt.first.n + halt->policy.trial : 0;
     ladder->seen = m->seen.n;
+    ladder->makes_blocks = m->state == LADDER_ENROLLED && halt->agent->guard.progress.answers &&
+                           !guard_is_node_stalled(halt->agent);
     ladder->power = halt_sum_power(halt);
     const struct return_power bound = sum_return_power(halt, &ladder->power);
     ladder->power.returning = bound.able;
@@ -588,7 +611,8 @@ static void fill_preparation(const struct halt *halt, struct report_ladder *ladd
 static void fill_deadline(const struct halt *halt, struct report_ladder *ladder)
 {
     const struct instant until = ladder_patience(&halt->core);
-    if (until.ms == INSTANT_NEVER.ms || halt->core.memory.state <= LADDER_BUILDING)
+    if (until.ms == INSTANT_NEVER.ms || halt->core.memory.state <= LADDER_BUILDING ||
+        ladder->makes_blocks)
         return;
     ladder->waits_ms = instant_since(until, agent_clock(halt->agent));
     turns_time(instant_after(agent_now(), ladder->waits_ms), ladder->waits_until);
@@ -613,6 +637,7 @@ bool halt_fill_report(const struct halt *halt, struct upgrade_report *report)
     report->has_countdown = true;
     report->left_ms = m->plan.time.ms - agent_now().ms;
     report->binaries = list_voter_binaries(halt);
+    report->other_releases = report->has_halted ? list_other_releases(halt) : NULL;
     memcpy(report->own_services, halt->program->services, sizeof report->own_services);
     fill_attempt(halt, &report->ladder);
     fill_preparation(halt, &report->ladder);

@@ -68,10 +68,18 @@ const char *releases_get_leading(const struct agent *agent)
     return agent->upgrade->readiness.release;
 }
 
+/* Returns whether a host's note would have this release for the whole `name`. */
+static bool is_release_named(const char *release, const char *name)
+{
+    struct host_note note;
+    host_note_set_release(&note, name);
+    return strcasecmp(release, note.release) == 0;
+}
+
 bool releases_is_of_plan(const struct agent *agent, const char *release)
 {
-    return *release && (strcasecmp(release, agent->upgrade->halt.kept.name) == 0 ||
-                        strcasecmp(release, agent->upgrade->program.source.version) == 0);
+    return *release && (is_release_named(release, agent->upgrade->halt.kept.name) ||
+                        is_release_named(release, agent->upgrade->program.source.version));
 }
 
 bool releases_explain_own(const struct agent *agent, char text[FAULT_MAX])

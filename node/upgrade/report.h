@@ -92,6 +92,7 @@ struct report_power {
 struct report_ladder {
     enum ladder_state state;
     uint32_t attempt;
+    bool makes_blocks;           /* that attempt, now */
     uint64_t first, seen, proof; /* blocks of that attempt; 0: there is none yet */
     struct report_power power;
     json_t *missing; /* the validators that are waited for */
@@ -156,6 +157,7 @@ struct upgrade_report {
     char own_services[FAULT_MAX]; /* that the plan lists, and the operator installs */
     json_t *services;             /* those that the agent installs */
     json_t *binaries;             /* the validators, grouped by their binary */
+    json_t *other_releases;       /* those with a different one in a fork's halt, by its name */
 
     enum report_turn turn;
     bool has_name_check;

@@ -29,6 +29,7 @@ void report_release(struct upgrade_report *report)
 {
     json_decref(report->services);
     json_decref(report->binaries);
+    json_decref(report->other_releases);
     json_decref(report->ladder.missing);
     json_decref(report->readiness.not_ready.validators);
     json_decref(report->readiness.unknown.validators);
