@@ -320,7 +320,7 @@ class Warnings(Case):
             agent = self.agent(settings={"chain.node": node.here, "chain.others": self.net.urls[1]})
             agent.start().runs()
             node.changes["status"] = lambda params, answer: still.setdefault("answer", answer)
-            self.warns(agent, "behind the others, and is not catching up", "its log")
+            self.warns(agent, "behind the others", "is not catching up", "its log")
             del node.changes["status"]
             self.no_warning(agent, "behind the others")
             self.pauses(agent)
@@ -333,7 +333,7 @@ class Warnings(Case):
             node.changes["status"] = lambda params, answer: still.setdefault("answer", answer)
             commits, began = [], time.monotonic()
             node.changes["commit"] = lambda _params, answer: commits.append(answer) or answer
-            self.warns(agent, "no new blocks after", "chain.others")
+            self.warns(agent, "no new blocks come", "chain.others")
             self.assertLess(len(commits), 20 * (time.monotonic() - began + 1), "its commits move on, and are not asked for without a pause")
             del node.changes["status"]
             self.no_warning(agent, "the chain makes no new blocks")

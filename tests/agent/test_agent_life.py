@@ -76,7 +76,7 @@ class Life(unittest.TestCase):
             self.assertIn("the next start finishes it", "".join(self.agent.lines()[-2:]))
         if state not in ("OFFLINE", "SYNCING", "LEFT"):  # there the driver may be at it
             self.assertEqual(self.net.pid(0), node)
-            self.assertIn(f"the node still runs, and might sign: before its key is used on a different host, `kill {node}`", self.agent.lines()[-1])
+            self.assertIn(f"the node still runs, and might sign: before its key is used on a different host, stop it: `kill {node}`", self.agent.lines()[-1])
 
     def finishes(self, version):
         """By itself, and the chain says so too."""

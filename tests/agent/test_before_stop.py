@@ -47,7 +47,7 @@ def test_a_request_waits_for_the_repair_and_force_insists(world):
     pid = world.net.pid(0)
     expect(agent, 0, "", "reboot")
     file.write_text(TYPO)
-    world.wait_for("its restart waits.*app.toml, line 1", 20)
+    world.wait_for("turn-held", says="app.toml, line 1", limit_s=20)
     world.net.next_blocks(40, 1)
     assert world.net.pid(0) == pid and agent.status()["signing"]
     for line in ("reboot", "reboot --dry-run", "reboot --to v2", "reboot --now --to v2"):
@@ -96,7 +96,7 @@ def test_a_turn_is_given_back_after_the_pause():
         agent.says("giving this turn back")
         since = world.head()
         world.until(lambda: world.signs(since), "it signs again")
-        assert world.net.pid(0) == pid and world.shows("its restart waits")
+        assert world.net.pid(0) == pid and world.shows("turn-held")
 
 
 def test_a_hook_might_repair_it(world):
@@ -126,7 +126,7 @@ def test_settings_that_the_binary_refuses(world):
     pid = world.net.pid(0)
     expect(agent, 0, "", "reboot")
     file.write_text('pruning = "bad"\n')
-    world.wait_for("its restart waits.*refuses the settings", 20)
+    world.wait_for("turn-held", says="refuses the settings", limit_s=20)
     for line in ("reboot", "reboot --dry-run", "reboot --to v2"):
         expect(agent, 2, "refuses the settings.*--force", line)
     expect(agent, 0, "", "reboot --to v3 --dry-run")
@@ -298,7 +298,7 @@ def test_a_pending_upgrade_is_named(world):
     agent = start_agent(world, "v2.0.0")
     world.tx([1], "propose-upgrade", "--name", "v2", "--height", "100000")
     world.tx([2], "approve-upgrade", "--name", "v2")
-    world.wait_for("not ready for upgrade v2", 90)
+    world.wait_for("upgrade-unready", says="v2")
     done = world.run(0, f"stagger upgrade prepare --name v2.0.0 --file {world.program_of(0)}")
     assert done.returncode == 0 and "pending upgrade is called v2:" in done.stderr
     expect(agent, 0, "warning: upgrade v2 is pending", "reboot --to v2.0.0")
@@ -330,10 +330,13 @@ def test_an_announced_height_next_to_damaged_files(world):
         f"--checksum sha256:{hashlib.sha256(file.read_bytes()).hexdigest()}"
     )
     expect(agent, 0, "", prepare)
-    assert "--now" not in world.wait_for("no turn .*could not start again", 30)
+    said = world.wait_for(
+        "arming-late", "arming-in-doubt", says="could not start again", limit_s=30
+    )
+    assert "--now" not in said
     settings.write_text(good)
     agent.until(lambda status: status["upgrade"]["armed"], "it is armed")
     world.program_of(0, "v2").write_text(file.read_text() + "# a different build\n")
-    world.wait_for("not ready .*was replaced", 30)
+    world.wait_for("upgrade-unready", says="was replaced", limit_s=30)
     expect(agent, 0, "", prepare)
-    world.until(lambda: not world.shows("was replaced"), "the alert ends")
+    world.until(lambda: not world.shows(says="was replaced"), "the alert ends")

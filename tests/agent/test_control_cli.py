@@ -367,9 +367,9 @@ class Commands(unittest.TestCase):
         self.assertNotIn("--force", self.good("status").out, "it may still be on its way")
         until(lambda: self.place.status()["node"]["down"], "it is an emergency", 60)
         check = self.expect(CRITICAL, "status", "--check")
-        self.assertRegex(check.out, f"its node (does not answer|is down): .*`{self.place.file('runtime')}`", "with the line to type")
+        self.assertRegex(check.out, f"its node (does not answer|is down).*`{self.place.file('runtime')}`", "with the line to type")
         with open(self.place.file("news"), "a+") as news:
-            until(lambda: news.seek(0) or re.search("critical (away|node) .*its node (does not answer|is down): .*`", news.read()), "people are told", 60)
+            until(lambda: news.seek(0) or re.search("critical (away|node) .*its node (does not answer|is down).*`", news.read()), "people are told", 60)
         self.place.end(signal.SIGKILL)
         self.place.start(idle=False)
         until(lambda: starts() > 14 or self.place.on_chain()["in_set"], "it was started again and again", 600)
@@ -389,7 +389,7 @@ class Commands(unittest.TestCase):
         self.assertEqual(self.place.status()["gave_up"], True)
         self.assertEqual(self.place.on_chain()["in_set"], True)
         status = self.good("status").out
-        self.assertRegex(status, "its last turn failed, and the node is back in its previous state.*\n.* command.reinit: ended with status 3")
+        self.assertRegex(status, "its last turn failed\nwhy +the node is back in its previous state\n.*command.reinit: ended with status 3")
         self.assertNotIn("--to v3", status, "a version that has failed is not advised")
         os.unlink(self.place.file("fail"))
         self.good("reboot", "--wait", "--timeout", "90s")
@@ -404,7 +404,7 @@ class Commands(unittest.TestCase):
         os.unlink(self.place.file("stuck"))
         self.good("wait", "--for", "idle", "--timeout", "90s")
         # The file can be removed between a failed restore command and the start.
-        self.assertRegex(self.good("status").out, "its last turn failed, and (the node is back in its previous state|so did the restore command)")
+        self.assertRegex(self.good("status").out, "its last turn failed\nwhy +(the node is back in its previous state|so did the restore command)")
         os.unlink(self.place.file("fail"))
         self.good("reboot", "--wait", "--timeout", "90s")  # the next test begins without a work that was given up
 

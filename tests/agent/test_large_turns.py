@@ -106,7 +106,9 @@ class HeldUp(HostCase):
     def test_a_clock_that_is_ahead(self) -> None:
         host = self.start_host(Shape(clock_s=-45))
         host.command("reboot")
-        self.assertRegex(self.await_concern(host, "clock"), "about 4[56]s ahead.*timedatectl")
+        said = self.await_concern(host, "clock")
+        self.assertRegex(said, "about 4[56]s ahead")
+        self.assertIn("`timedatectl set-ntp true`", said)
 
     def test_thin_commits_and_the_way_out(self) -> None:
         host = self.start_host(

@@ -27,10 +27,10 @@ def test_only_a_node_without_peers_is_sent_to_its_sentries(has_peers):
         agent.until(lambda status: status.get("signing"), "it signs")
         time.sleep(10)
         peers.write_text(f"{world.head()}\n")
-        said = world.wait_for("signs nothing.* is not catching up", 180)
+        said = world.wait_for("node-stuck", "node-lags", says="signs nothing", limit_s=180)
         assert "stagger reboot" in said and (CHECK_SENTRIES in said) != has_peers, said
         assert agent.command("reboot")[0] == 0
         time.sleep(120)
-        said = world.wait_for("taking longer than", 180)
+        said = world.wait_for("turn-overdue", limit_s=180)
         assert (CHECK_SENTRIES in said) != has_peers, said
         assert ("the agent waits for it" in said) == has_peers, said

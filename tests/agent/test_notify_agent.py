@@ -71,7 +71,7 @@ class Notify(unittest.TestCase):
         self.paused()
         for name in ("webhook", "slack", "discord", "matrix", "telegram", "pagerduty"):
             (line,) = self.told(name, 1, "that it is away")
-            self.assertIn("paused by hand for longer than the planned 1s", line)
+            self.assertRegex(line, "paused by hand for longer .* planned 1s")
             self.assertIn(REASON.replace("`", "'") if name == "discord" else REASON, line)
         self.waits(0)
         self.agent.stop()
@@ -130,7 +130,7 @@ class Notify(unittest.TestCase):
             status, said = self.agent.command("tx", *words, "--wait")
             self.assertEqual(status, 0, said)
             line = self.told("webhook", 3, "that somebody wants to call it off")[2]
-            self.assertIn("proposal 2 would cancel the upgrade v*2*", line)
+            self.assertRegex(line, r"proposal 2\b.* would cancel the upgrade v\*2\*")
             self.assertIn("description: too early", line)
         self.told("pagerduty", 4, "all")
         self.assertEqual(self.services.taken("slack"), [])

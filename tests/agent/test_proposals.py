@@ -101,7 +101,7 @@ class Proposals(unittest.TestCase):
         self.assertGreater(ahead_s, 0.9 * 9000 * BLOCK_S)
         self.assertRegex(
             self.agent.command("status")[1],
-            rf"note +proposal 2 is being voted on until .*upgrade v9 at height {height}, about ",
+            rf"note .*\nwhy +proposal 2 is being voted on until .*upgrade v9 at height {height}, about ",
         )
         self.assertRegex(self.agent.command("upgrade", "status")[1], "proposed +proposal 2 is")
         self.assertNotIn("proposal", status["headline"])

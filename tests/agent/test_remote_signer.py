@@ -25,13 +25,13 @@ class WithoutQuorum(unittest.TestCase):
             with log.open("a") as file:
                 file.write("9:02AM INF SignerListener: Connected module=privval\n")
 
-        world.wait_for("hangs", 90)
+        world.wait_for("node-stuck")
         connect_signer()
         net.next_blocks(50, 1)
-        self.assertEqual(world.shows("remote signer"), "", "one connection is ordinary")
+        self.assertEqual(world.shows(says="remote signer"), "", "one connection is ordinary")
         connect_signer()
         connect_signer()
-        self.assertIn("cosigners", world.wait_for("remote signer", 60))
+        self.assertIn("cosigners", world.wait_for("signer-away", limit_s=60))
 
 
 class AwayForGood(unittest.TestCase):

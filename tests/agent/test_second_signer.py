@@ -443,7 +443,7 @@ class OnlyAGroup(Case):
 
     def test_a_member_shows_the_blocks(self):
         self.join_group(self.net.urls[1], self.net.urls[2])
-        self.await_alarm("(block ")
+        self.await_alarm("signature is for block ")
         self.assert_stays_down(1)
 
 
@@ -799,7 +799,8 @@ class MovedHome(unittest.TestCase):
         )
         world.signal(0, signal.SIGKILL)
         agent.until(
-            lambda status: "Its next start waits" in str(status["concerns"]), "the alarm rings"
+            lambda status: any(one["code"] == "key-in-doubt" for one in status["concerns"]),
+            "the alarm rings",
         )
         program.write_text(script)
         # the core hears of it within a second, in which these quick blocks would give a turn

@@ -417,7 +417,7 @@ class Jailed(unittest.TestCase):
     def test_jailed(self) -> None:
         said = self.shown(
             "JAILED",
-            "jailed this validator until 2030-03-17T17:46:40",
+            "jailed until 2030-03-17T17:46:40",
             "osmosisd tx slashing unjail --chain-id test-1 --from KEY --gas-prices PRICE",
             "shows it in the set",
         )
@@ -493,8 +493,8 @@ class Jailed(unittest.TestCase):
         self.assertRegex(said, r"(?s)^verdict +CRITICAL.*others have more stake")
         self.assertRegex(
             said,
-            "(?s)tx staking delegate osmovaloper1.* --gas-prices PRICE.*`osmosisd query tx HASH` "
-            "shows code: 0",
+            "(?s)tx staking delegate osmovaloper1.* --gas-prices PRICE.*shows code: 0: "
+            "`osmosisd query tx HASH`",
         )
 
     def test_bonded_outside_the_consensus_set(self) -> None:

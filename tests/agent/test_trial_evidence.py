@@ -178,7 +178,7 @@ class IdleChain(Case):
         own, first, second = (Account(self.net, number) for number in range(3))
         first.run(trustee(first, "Propose", own))
         second.run(trustee(second, "Approve", own))
-        await_concern(agent, "it is not in the set: the trustees have disabled")
+        await_concern(agent, "the trustees have disabled")
         time.sleep(120)
         self.assertNotIn("its turn", agent.command("status")[1])
 

@@ -198,7 +198,7 @@ class Crossing(Case):
         self.wait_state("halted")
         self.agent.kill()
         self.agent.start()
-        self.world.wait_for("is stuck in upgrade v2", PATIENCE_S)
+        self.world.wait_for("upgrade-lacks", says="v2", limit_s=PATIENCE_S)
         self.assertEqual(self.read_setting(), height)
         self.assertEqual(self.type(f"upgrade prepare --name v2 --file {self.binary}").returncode, 0)
         self.assert_upgraded(height, height)
@@ -293,7 +293,7 @@ class Recovering(Case):
         good = self.binary.read_text()
         self.binary.write_text(good.replace("\nexec ", '\n[ "$1" != start ] || exit 2\nexec ', 1))
         self.prepare(self.world.head() + 30)
-        self.world.wait_for("ended with status 2", 60)
+        self.world.wait_for(says="ended with status 2", limit_s=60)
         self.agent.stop()
         older, of_halt = sorted(one.name for one in self.home.glob("data-backup-*Z"))
         for backup, version in ((of_halt, "v2"), (older, "genesis")):
@@ -327,7 +327,8 @@ class Recovering(Case):
         self.type("unhold")
         self.obey("reboot --to v2")
         self.obey("pause")
-        last = self.world.wait_for("load a snapshot from after", 60).split("`")[1]
+        said = self.world.wait_for("height-missed", says="load a snapshot from after", limit_s=60)
+        last = said.split("`")[1]
         self.assertEqual(self.type("wait --for out").returncode, 0)
         spoiled.unlink()
         self.assertEqual(self.world.run(0, last).returncode, 0)
@@ -349,7 +350,7 @@ class Recovering(Case):
         good = self.binary.read_text()
         self.binary.write_text(good.replace("\nexec ", '\n[ "$1" != start ] || exit 2\nexec ', 1))
         self.prepare(self.world.head() + 30)
-        self.world.wait_for("does not work here", 60)
+        self.world.wait_for("upgrade-fails", limit_s=60)
         self.binary.write_text(good)
         done = self.type(f"upgrade prepare --name v2 --file {self.binary}")
         self.assertNotIn("warning", done.stdout + done.stderr)
@@ -451,7 +452,7 @@ class Changing(Case):
         self.prepare(FAR)
         self.wait_turn_after_arming()
         self.type("hold")
-        self.assertIn("no turn can come before height 100000", self.prepare(FAR + 1).stderr)
+        self.assertRegex(self.prepare(FAR + 1).stderr, "no turn can come.* height 100000")
         self.assertEqual(self.wait_state("moving")["armed_height"], FAR)
         self.type("unhold")
         self.assertEqual(self.wait_turn_after_arming()["armed_height"], FAR + 1)
@@ -538,7 +539,10 @@ class Refusing(Case):
         self.prepare(FAR)
         self.wait_concern("no turn can come.*hooks.pre_stop")
         self.assertEqual(self.type("pause --reason disk --wait").returncode, 0)
-        self.wait_concern("keeps running in its maintenance; `stagger reboot --end-maintenance`")
+        self.wait_concern("keeps running in its maintenance")
+        self.assertEqual(
+            find_advised_command(self.agent.status()), "stagger reboot --end-maintenance"
+        )
         hook.chmod(0o755)
         self.assertEqual(self.type("reboot --end-maintenance").returncode, 0)
         self.wait_state("armed")
@@ -561,4 +565,6 @@ class Refusing(Case):
         program.write_text(program.read_text().replace("exec ", "SIMD_HALT_HEIGHT=0 exec ", 1))
         self.prepare(FAR)
         self.assertFalse(self.wait_state("blocked")["armed"])
-        self.world.wait_for("reports 0: remove the flag or variable", PATIENCE_S)
+        self.world.wait_for(
+            "arming-blocked", says="reports 0: remove the flag or variable", limit_s=PATIENCE_S
+        )

@@ -143,7 +143,7 @@ class Halts:
         self.reach_halt("off", self.binary)
         net.kill_node(LARGE)
         net.restart_node(SMALL, self.binary)
-        text = self.await_situation("too_few", "info", f"missing: node{LARGE}; call")["text"]
+        text = self.await_situation("too_few", "info", f"missing: node{LARGE}")["text"]
         assert "critical" not in self.pages.read_text(), self.pages.read_text()
         for number in re.findall(r"node(\d)", text):
             net.restart_node(int(number), self.binary)

@@ -156,7 +156,7 @@ def play_releases(fleet: AskingFleet) -> None:
     for host in fleet.hosts:
         host.type("upgrade go")
     text = first.wait_for_concern("a fork needs one release")["text"]
-    assert f"{OTHER_RELEASE} (node2)" in text and f"{RELEASE} (" in text, text
+    assert f"{OTHER_RELEASE}: node2" in text and f"{RELEASE}: node" in text, text
     assert "will not continue" in text and "`stagger tx cancel-upgrade" in text, text
     report(f"{due_at - time.time():.0f} s before the halt:\n{odd.type('upgrade status')}")
     remedy = odd.wait_for_concern("this host has prepared")["remedy"]

@@ -84,7 +84,7 @@ def scene(
     chains: tuple[str, ...] = ("kira",),
 ) -> Callable[[Callable[[World], Acts | None]], Callable[[World], Acts | None]]:
     """Registers a function as a scene, once for each of `chains`. `says` tells apart the causes
-    that have one code. A scene without a code waits for those words in the headline."""
+    that have one code. A scene without a code waits for those words alone."""
 
     def register_scene(play: Callable[[World], Acts | None]) -> Callable[[World], Acts | None]:
         for chain in chains:
@@ -515,13 +515,10 @@ class World:
 
     def wait_for(self, *codes: str, says: str = "", limit_s: int = 90) -> str:
         """Waits until status shows one of these problems with a text that matches the pattern
-        `says`, and returns that text. Without a code, it looks at the headline."""
+        `says`, and returns that text."""
 
         def read_shown() -> str:
-            status = self.status()
-            if codes:
-                return find_shown(status, codes, says)
-            return str(status["headline"]) if re.search(says, status["headline"]) else ""
+            return self.shows(*codes, says=says)
 
         what = f"status shows: {' or '.join(codes)} {says}"
         try:
@@ -530,6 +527,15 @@ class World:
             return str(poll(read_shown, what, limit_s - SOON_S, 1))
         except AssertionError as error:
             raise BadAdvice(f"{error}; it shows: {self.brief()}") from None
+
+    def shows(self, *codes: str, says: str = "") -> str:
+        """Returns that text if status has it now, or else "". Without a code, any problem or the
+        headline can have it."""
+        status = self.status()
+        if codes:
+            return find_shown(status, codes, says)
+        texts = [*(one["text"] for one in status["concerns"]), status["headline"]]
+        return next((str(text) for text in texts if re.search(says, text)), "")
 
     def is_over(self, it: Scene) -> bool:
         """Returns whether an agent answers and no longer shows the scene's concern, unless that

@@ -36,13 +36,6 @@ def list_verdicts(checklist: dict[str, Any] | None) -> list[tuple[str, ...]]:
     return [(row["name"], row["state"], row["level"], row.get("command") or "") for row in rows]
 
 
-def has_last_words(status: str, problem: str) -> bool:
-    """Returns whether `status` has the end of the problem's headline. It rewords the beginning, and
-    a time in the headline moves."""
-    headline = re.split(r"[:;] |, which ", problem)[0]
-    return " ".join(headline.split()[-3:]) in status
-
-
 @dataclass
 class Views:
     checklist: dict[str, Any]
@@ -63,7 +56,8 @@ class Views:
         return any(words in self.status for words in (f"{row} {state}", cause)) or any(
             concern["kind"] == kind or (command and concern.get("remedy") == command)
             for concern in self.concerns
-            if concern["level"] != "info" and has_last_words(self.status, concern["text"])
+            if concern["level"] != "info"
+            and concern["headline"].removeprefix("its ") in self.status
         )
 
     def check(self) -> None:
