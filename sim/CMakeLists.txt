@@ -88,6 +88,7 @@ stagger_embed_text(devnet_peer rpc_peer_json devnet/node/peer.json sim/devnet/no
 stagger_embed_text(devnet_rewards rpc_rewards_json devnet/node/rewards.json sim/devnet/node/rpc_internal.h)
 
 stagger_embed_text(result_page report_page report/page.html sim/report/report.h)
+stagger_embed_text(demo_page demo_page_lines demo/page.html sim/demo/internal.h)
 
 add_library(stagger_sim STATIC
     base/common.c
@@ -117,6 +118,7 @@ add_library(stagger_sim STATIC
     demo/end.c
     demo/judge.c
     demo/options.c
+    demo/page.c
     demo/place.c
     demo/table.c
     demo/upgrade.c
@@ -283,6 +285,7 @@ add_library(stagger_sim STATIC
     "${devnet_genesis}"
     "${devnet_peer}"
     "${devnet_rewards}"
+    "${demo_page}"
     "${result_page}"
     "${scenario_table}"
 )

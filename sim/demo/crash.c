@@ -45,23 +45,24 @@ void demo_crash_await_miss(struct demo *demo)
         demo->phase = DEMO_CRASHED;
 }
 
-/* Keeps the reason in the latest status, if that is a draw without any room. */
-static void read_refusal(struct demo *demo)
+/* Keeps the verdict of the latest status, and the first refusal that comes. */
+static void read_verdict(struct demo *demo)
 {
-    json_t *status = json_load_file(demo->crash.status.log, 0, NULL);
-    const char *code, *why;
-    json_int_t budget;
-    if (json_unpack(status, "{s:{s:s, s:s}, s:{s:I}}", "why", "code", &code, "sentence", &why,
-                    "draw", "budget", &budget) == 0 &&
-        strcmp(code, view_reason_code(VIEW_BEYOND_BUDGET)) == 0 && budget == 0) {
-        (void)snprintf(demo->crash.refusal, sizeof demo->crash.refusal, "%s", why);
-        demo->crash.refused_at = judge_head(demo->judge);
+    struct demo_crash *crash = &demo->crash;
+    json_t *status = json_load_file(crash->status.log, 0, NULL);
+    json_decref(crash->verdict);
+    crash->verdict = json_incref(json_object_get(status, "verdict"));
+    crash->status.pid = 0;
+    const char *refusal = json_string_value(json_object_get(crash->verdict, "refusal"));
+    if (refusal && crash->refused_at == 0) {
+        (void)snprintf(crash->refusal, sizeof crash->refusal, "%s", refusal);
+        crash->refused_at = judge_head(demo->judge);
     }
     json_decref(status);
 }
 
-/* Asks the next validator's agent why it waits, once for each block. */
-static void ask_for_refusal(struct demo *demo)
+/* Asks the next validator's agent for its verdict, once for each block. */
+static void ask_for_verdict(struct demo *demo)
 {
     struct demo_crash *crash = &demo->crash;
     char config[DEVNET_PATH_MAX], log[DEVNET_PATH_MAX];
@@ -69,8 +70,8 @@ static void ask_for_refusal(struct demo *demo)
     if (crash->status.runs)
         return;
     if (crash->status.pid > 0)
-        read_refusal(demo);
-    if (crash->refused_at > 0 || crash->asked_at == judge_head(demo->judge))
+        read_verdict(demo);
+    if (crash->asked_at == judge_head(demo->judge))
         return;
     crash->asked_at = judge_head(demo->judge);
     demo_file(demo, "agent", NEXT, "agent.conf", config);
@@ -84,10 +85,10 @@ void demo_crash_await_refusal(struct demo *demo)
     static const char *const patch[] = {"reboot", "--to", DEMO_VERSION_NEW, NULL};
     if (!demo_order(demo, NEXT, patch))
         return;
-    if (demo->crash.refused_at == 0)
-        ask_for_refusal(demo);
-    else if (judge_head(demo->judge) >= demo->crash.refused_at + REFUSED_BLOCKS &&
-             demo_start_agent(demo, demo_crash_get_victim(demo)))
+    ask_for_verdict(demo);
+    if (demo->crash.refused_at > 0 &&
+        judge_head(demo->judge) >= demo->crash.refused_at + REFUSED_BLOCKS &&
+        demo_start_agent(demo, demo_crash_get_victim(demo)))
         demo->phase = DEMO_RECOVERING;
 }
 
@@ -95,8 +96,13 @@ void demo_crash_await_turn(struct demo *demo)
 {
     if (judge_get_recovery(demo->judge).n > 0)
         demo->nodes[demo_crash_get_victim(demo)].has_crashed = false;
-    if (judge_turn(demo->judge, NEXT).paused.n > 0)
-        demo->phase = DEMO_ASKING;
+    if (judge_turn(demo->judge, NEXT).paused.n == 0) {
+        ask_for_verdict(demo);
+        return;
+    }
+    json_decref(demo->crash.verdict);
+    demo->crash.verdict = NULL;
+    demo->phase = DEMO_ASKING;
 }
 
 const char *demo_crash_describe_node(const struct demo *demo, uint32_t validator)
@@ -124,14 +130,14 @@ bool demo_crash_was_refused(const struct demo *demo)
 void demo_crash_print_finding(const struct demo *demo)
 {
     if (demo_crash_was_refused(demo))
-        demo_finding(true, "refusal",
+        demo_finding(demo, true, "refusal",
                      "validator %d waited for the crashed validator %u, which signed block %" PRIu64
                      ", and paused in %" PRIu64,
                      NEXT, demo_crash_get_victim(demo), judge_get_recovery(demo->judge).n,
                      judge_turn(demo->judge, NEXT).paused.n);
     else
         demo_finding(
-            false, "refusal",
+            demo, false, "refusal",
             "validator %d was not seen to refuse, and to pause after validator %u was back", NEXT,
             demo_crash_get_victim(demo));
 }

@@ -346,7 +346,8 @@ static bool prepare(struct demo *demo)
     demo->start_ms = demo->said_ms = zclock_mono();
     demo->limit_ms = demo->start_ms + START_LIMIT_MS;
     if (!demo_place_make(demo) ||
-        !devnet_port_choose(2 * demo->count + 1, &demo->base_port, &demo->fault))
+        !devnet_port_choose(2 * demo->count + 2, &demo->base_port, &demo->fault) ||
+        !demo_page_open(demo))
         return demo_fail(demo);
     return network_start(demo) && demo_keys_make(demo);
 }
@@ -362,6 +363,7 @@ static void follow(struct demo *demo)
         children_check(demo);
         time_check(demo);
         demo_table(demo);
+        demo_page_serve(demo);
     }
 }
 
@@ -383,6 +385,7 @@ static void close_all(struct demo *demo)
     demo_place_remove(demo);
     demo_upgrade_clear(demo);
     json_decref(demo->emergency.roll_call);
+    json_decref(demo->crash.verdict);
     judge_destroy(&demo->judge);
     if (demo->store)
         store_close(&demo->store);
@@ -410,6 +413,7 @@ static int demo_run(struct demo *demo)
         demo_write_failure_page(demo);
     if (status == STATUS_UNTRUE && *demo->fault.text)
         printf("\nThe demo has failed: %s.\n", demo->fault.text);
+    demo_page_close(demo, status == 0);
     close_all(demo);
     if (demo->failed && demo->signal == 0)
         fprintf(stderr, "stagger demo: %s\n", demo->fault.text);

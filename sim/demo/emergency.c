@@ -207,18 +207,20 @@ bool demo_emergency_end(struct demo *demo)
     bool all_sign = has_resumed && judge_all_live(demo->judge) && upgraded == demo->count;
     bool good = all_sign && emergency->calls > 0 && emergency->resumed_with == needed;
     printf("\n%s of it is true, judged from the chain's own blocks:\n", good ? "All" : "Not all");
-    demo_finding(emergency->calls > 0, "roll call",
+    demo_finding(demo, emergency->calls > 0, "roll call",
                  "it named exactly the validators without %s before each of %u calls",
                  DEMO_VERSION_NEW, emergency->calls);
     if (has_resumed)
-        demo_finding(emergency->resumed_with == needed, "resumed",
+        demo_finding(demo, emergency->resumed_with == needed, "resumed",
                      "block %" PRId64 " came when %u of %u had %s; %u are more than two thirds",
                      emergency->height + 1, emergency->resumed_with, demo->count, DEMO_VERSION_NEW,
                      needed);
     else
-        demo_finding(false, "resumed", "block %" PRId64 " has not come", emergency->height + 1);
-    demo_finding(all_sign, "upgraded", "%u of %u nodes show %s on their RPC, and %u sign", upgraded,
-                 demo->count, DEMO_VERSION_NEW, has_resumed ? judge_live(demo->judge) : 0);
+        demo_finding(demo, false, "resumed", "block %" PRId64 " has not come",
+                     emergency->height + 1);
+    demo_finding(demo, all_sign, "upgraded", "%u of %u nodes show %s on their RPC, and %u sign",
+                 upgraded, demo->count, DEMO_VERSION_NEW,
+                 has_resumed ? judge_live(demo->judge) : 0);
     if (!demo->remove)
         printf("\nEverything else: %s\n", demo->dir);
     (void)fflush(stdout);

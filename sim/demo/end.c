@@ -14,14 +14,15 @@
 
 /* --- the summary --- */
 
-void demo_finding(bool good, const char *name, const char *format, ...)
+void demo_finding(const struct demo *demo, bool good, const char *name, const char *format, ...)
 {
     va_list arguments;
-    printf("  %s  %-12s ", good ? "ok" : "NO", name);
     va_start(arguments, format);
-    vprintf(format, arguments);
+    json_t *text = json_vsprintf(format, arguments);
     va_end(arguments);
-    putchar('\n');
+    printf("  %s  %-12s %s\n", good ? "ok" : "NO", name, text ? json_string_value(text) : "");
+    json_array_append_new(demo->page.findings,
+                          json_pack("{s:b, s:s, s:o}", "good", good, "name", name, "text", text));
 }
 
 static uint32_t violations_of(const struct result *row, const char *invariant)
@@ -50,24 +51,24 @@ static void findings_print(const struct demo *demo, const struct result *row, ui
     char time[WORDS_MAX];
     uint32_t unpermitted = violations_of(row, "pause-by-permit");
     words_duration(time, row->makespan_s < 0 ? -1 : words_ms(row->makespan_s));
-    demo_finding(upgraded == demo->count, "upgraded", "%u of %u nodes show %s on their RPC",
+    demo_finding(demo, upgraded == demo->count, "upgraded", "%u of %u nodes show %s on their RPC",
                  upgraded, demo->count, DEMO_VERSION_NEW);
-    demo_finding(!row->undone, "turns", "%u of %u validators have restarted and returned%s%s",
+    demo_finding(demo, !row->undone, "turns", "%u of %u validators have restarted and returned%s%s",
                  row->done, demo->count, row->undone ? "" : ", in ", row->undone ? "" : time);
     if (row->undone)
         undone_print(demo);
     if (demo->options.given[DEMO_CRASH])
         demo_crash_print_finding(demo);
-    demo_finding(row->blocks_below_floor == 0, "floor",
+    demo_finding(demo, row->blocks_below_floor == 0, "floor",
                  "never fewer than %" PRIu64 " live, with a floor of %" PRIu64 "; %" PRIu64
                  " of %" PRIu64 " blocks below it",
                  row->min_live, row->floor, row->blocks_below_floor, row->blocks);
-    demo_finding(row->missed_blocks_in_set == 0, "signatures",
+    demo_finding(demo, row->missed_blocks_in_set == 0, "signatures",
                  "%" PRIu64 " blocks missed by validators in the set%s", row->missed_blocks_in_set,
                  demo->options.given[DEMO_CRASH] ? ", apart from the crash" : "");
-    demo_finding(unpermitted == 0, "permits", "%" PRIu64 " pauses, %u of them without a permit",
-                 row->pauses, unpermitted);
-    demo_finding(row->left_paused == 0, "still paused", "%u validators", row->left_paused);
+    demo_finding(demo, unpermitted == 0, "permits",
+                 "%" PRIu64 " pauses, %u of them without a permit", row->pauses, unpermitted);
+    demo_finding(demo, row->left_paused == 0, "still paused", "%u validators", row->left_paused);
 }
 
 static void violations_print(const struct result *row)
@@ -121,8 +122,23 @@ static void texts_fill(const struct demo *demo, char command[COMMAND_MAX],
     (void)snprintf(charter, CHARTER_MAX, "%.399s", text);
 }
 
-static bool page_write(const struct demo *demo, struct report *report, bool good,
-                       struct fault *fault)
+/* Keeps the saved page and its path for the link on the demo's own page. */
+static void keep_saved_page(struct demo *demo, const struct report *report)
+{
+    char *html = NULL;
+    size_t size = 0;
+    FILE *out = open_memstream(&html, &size);
+    if (!out)
+        return;
+    report_html(out, report);
+    char *path = realpath(demo->options.text[DEMO_HTML], NULL);
+    if (fclose(out) == 0)
+        demo->page.saved = json_pack("{s:s, s:o*}", "html", html, "path", json_string(path));
+    free(path);
+    free(html);
+}
+
+static bool page_write(struct demo *demo, struct report *report, bool good, struct fault *fault)
 {
     const char *path = demo->options.text[DEMO_HTML];
     char failure[FAULT_MAX + 40], refusal[2 * FAULT_MAX];
@@ -138,13 +154,14 @@ static bool page_write(const struct demo *demo, struct report *report, bool good
         bool whole = !ferror(out);
         reason = fclose(out) == 0 && whole ? 0 : errno;
     }
+    if (out && reason == 0)
+        keep_saved_page(demo, report);
     return (out && reason == 0) ||
            fault_set(fault, "%s: the page cannot be written: %s; pass a different file with --html",
                      path, strerror(reason));
 }
 
-static bool turns_page(const struct demo *demo, const struct result *row, bool good,
-                       struct fault *fault)
+static bool turns_page(struct demo *demo, const struct result *row, bool good, struct fault *fault)
 {
     char command[COMMAND_MAX], charter[CHARTER_MAX];
     struct report_bar *bars;
@@ -171,7 +188,7 @@ static bool turns_page(const struct demo *demo, const struct result *row, bool g
 }
 
 /* One picture below the other. */
-static bool upgrades_page(const struct demo *demo, const struct result *rows, bool good,
+static bool upgrades_page(struct demo *demo, const struct result *rows, bool good,
                           struct fault *fault)
 {
     char block[INPUT_DURATION_MAX], command[COMMAND_MAX];
@@ -194,7 +211,7 @@ static bool upgrades_page(const struct demo *demo, const struct result *rows, bo
 
 /* --- both --- */
 
-static void write_and_name_page(const struct demo *demo, const struct result *rows, bool good)
+static void write_and_name_page(struct demo *demo, const struct result *rows, bool good)
 {
     struct fault fault;
     if (demo->options.given[DEMO_UPGRADE] ? upgrades_page(demo, rows, good, &fault)

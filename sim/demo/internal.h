@@ -9,7 +9,8 @@
  *     demo/table.c      the table in a terminal, or lines
  *     demo/upgrade.c    --upgrade: two upgrades for which the chain stops
  *     demo/emergency.c  --emergency: an upgrade at an agreed height, with its roll call
- *     demo/end.c        the summary and the page
+ *     demo/page.c       the page that tells the story while it runs
+ *     demo/end.c        the summary and the saved page
  *
  *     DIR/net/            the devnet's own directory
  *     DIR/agent/N/        agent.conf, log, what the agent keeps
@@ -147,6 +148,21 @@ struct demo_crash {
     int64_t asked_at, refused_at; /* blocks; 0: not yet */
     char refusal[FAULT_MAX];      /* in the agent's words */
     bool is_refusal_printed;
+    json_t *verdict; /* the latest of the validator that is asked first, until its turn comes */
+};
+
+struct demo_page {
+    struct MHD_Daemon *daemon;
+    uint32_t stream_count;
+    json_t *event;             /* a string: the latest state, as a stream sends it */
+    json_t *events, *findings; /* arrays of what the terminal has been told */
+    json_t *saved, *result;    /* NULL: not yet */
+};
+
+struct demo_row { /* of a validator, in the table and on the page */
+    bool is_out;
+    const char *version;
+    char doing[DEMO_DOING_MAX];
 };
 
 struct demo {
@@ -155,7 +171,7 @@ struct demo {
     enum demo_phase phase, phase_said;
     char *dir;          /* absolute */
     bool remove;        /* at the end */
-    uint16_t base_port; /* nodes, the agents' gossip, the live page */
+    uint16_t base_port; /* nodes, the agents' gossip, an agent's live page, the demo's */
     struct charter charter;
 
     int signals; /* signalfd */
@@ -170,6 +186,7 @@ struct demo {
     struct judge *judge;
     struct demo_node nodes[DEMO_VALIDATORS_MAX];
     struct demo_crash crash;
+    struct demo_page page;
     struct demo_emergency emergency;
     struct demo_chain chains[DEMO_CHAINS_MAX];
     struct demo_upgrade upgrades[DEMO_UPGRADES];
@@ -249,7 +266,9 @@ bool demo_emergency_end(struct demo *demo);
 
 MUST_CHECK bool demo_place_make(struct demo *demo); /* dir, and what the devnet does not make */
 #define DEMO_WEB_MAX 40
-const char *demo_web(const struct demo *demo, char text[DEMO_WEB_MAX]); /* of the live page */
+/* Writes the address of validator 0's live page, and returns `text`. */
+const char *demo_format_agent_page(const struct demo *demo, char text[DEMO_WEB_MAX]);
+uint16_t demo_get_page_port(const struct demo *demo); /* of the demo's own page */
 MUST_CHECK bool demo_place_agents(struct demo *demo); /* settings; the devnet is up */
 /* Puts DEMO_VERSION_NEW where this validator's agent finds it. */
 MUST_CHECK bool demo_place_new_version(struct demo *demo, uint32_t validator);
@@ -271,7 +290,19 @@ uint32_t demo_versions_new(struct demo *demo);
 /* What a validator is doing, from the blocks and its node alone. */
 void demo_doing(const struct demo *demo, uint32_t validator, char text[DEMO_DOING_MAX]);
 
+/* --- page.c --- */
+
+extern const char *const demo_page_lines[]; /* of page.html; the last is NULL */
+MUST_CHECK bool demo_page_open(struct demo *demo);
+void demo_page_serve(struct demo *demo); /* call it in each tick */
+/* Sends the result to the open pages, and stops the server. */
+void demo_page_close(struct demo *demo, bool is_good);
+
 /* --- words --- */
+
+/* Returns the floor of the latest draw, or before the first one the least that the charter allows. */
+uint32_t demo_get_floor(const struct demo *demo);
+struct demo_row demo_describe_row(const struct demo *demo, uint32_t validator);
 
 void demo_table(struct demo *demo);       /* now: the table anew, or the lines that are new */
 void demo_table_clear(struct demo *demo); /* nothing of it is in the way of what follows */
@@ -280,7 +311,7 @@ void demo_write_failure_page(struct demo *demo); /* with demo->fault as its head
 const char *demo_describe_phase(const struct demo *demo);
 
 /* A line of the summary: "  ok  floor        never fewer than ..." */
-void demo_finding(bool good, const char *name, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
+void demo_finding(const struct demo *demo, bool good, const char *name, const char *format, ...)
+    __attribute__((format(printf, 4, 5)));
 
 #endif

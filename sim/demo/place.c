@@ -197,10 +197,15 @@ static const char *endpoint(const struct demo *demo, uint32_t validator, char te
     return text;
 }
 
-const char *demo_web(const struct demo *demo, char text[DEMO_WEB_MAX])
+const char *demo_format_agent_page(const struct demo *demo, char text[DEMO_WEB_MAX])
 {
     (void)snprintf(text, DEMO_WEB_MAX, "127.0.0.1:%u", demo->base_port + 2 * demo->count);
     return text;
+}
+
+uint16_t demo_get_page_port(const struct demo *demo)
+{
+    return (uint16_t)(demo->base_port + 2 * demo->count + 1);
 }
 
 bool demo_keys_make(struct demo *demo)
@@ -252,7 +257,7 @@ static void settings_put(const struct demo *demo, uint32_t validator, FILE *out)
     fprintf(out, "[gossip]\nlisten = %s\nadvertise = %s\n", reached, reached);
     seeds_put(demo, validator, out);
     if (validator == PAGE_AGENT)
-        fprintf(out, "[web]\nlisten = %s\n", demo_web(demo, reached));
+        fprintf(out, "[web]\nlisten = %s\n", demo_format_agent_page(demo, reached));
     demo_file(demo, "net/node", validator, "", path);
     fprintf(out,
             "[runtime]\ndriver = process\n[process]\nhome = %s\nname = node\non_stop = stop\n"

@@ -40,8 +40,7 @@ static const char *elapsed_text(const struct demo *demo, char text[WORDS_MAX])
     return text;
 }
 
-/* Returns the floor of the latest draw, or before the first one the least that the charter allows. */
-static uint32_t get_floor(const struct demo *demo)
+uint32_t demo_get_floor(const struct demo *demo)
 {
     uint32_t floor = demo->judge ? judge_floor(demo->judge) : 0;
     return floor > 0 ? floor : (uint32_t)demo->charter.min_validators;
@@ -53,6 +52,8 @@ __attribute__((format(printf, 2, 3))) static void line(struct demo *demo, const 
 {
     char elapsed[WORDS_MAX], upgrade[DEMO_DOING_MAX];
     va_list arguments;
+    if (demo->terminal)
+        return; /* it has the table */
     demo->said_ms = zclock_mono();
     printf("%5s  ", elapsed_text(demo, elapsed));
     if (demo->chain_count > 0) {
@@ -62,12 +63,27 @@ __attribute__((format(printf, 2, 3))) static void line(struct demo *demo, const 
         printf("block %-4" PRId64 " ", judge_head(demo->judge));
     } else if (demo->judge && judge_head(demo->judge) > 0) {
         printf("block %-4" PRId64 " live %u/%u floor %u  ", judge_head(demo->judge),
-               judge_live(demo->judge), demo->count, get_floor(demo));
+               judge_live(demo->judge), demo->count, demo_get_floor(demo));
     }
     va_start(arguments, format);
     vprintf(format, arguments);
     va_end(arguments);
     putchar('\n');
+}
+
+/* Adds an event to the page's story, and prints its line. Those from the crash to the refusal stand
+ * out. */
+__attribute__((format(printf, 2, 3))) static void tell(struct demo *demo, const char *format, ...)
+{
+    char elapsed[WORDS_MAX], text[2 * FAULT_MAX];
+    va_list arguments;
+    va_start(arguments, format);
+    (void)vsnprintf(text, sizeof text, format, arguments);
+    va_end(arguments);
+    json_array_append_new(demo->page.events,
+                          json_pack("{s:s, s:s, s:b}", "time", elapsed_text(demo, elapsed), "text",
+                                    text, "is_key", demo->phase == DEMO_CRASHED));
+    line(demo, "%s", text);
 }
 
 /* Who waits is told once, not at every draw. */
@@ -97,7 +113,7 @@ static void print_turns(struct demo *demo, bool of_returned)
             continue;
         memcpy(node->said, doing, sizeof node->said);
         if (doing[0])
-            line(demo, "validator %u: %s", i, doing);
+            tell(demo, "validator %u: %s", i, doing);
     }
 }
 
@@ -109,7 +125,7 @@ static void upgrade_put(struct demo *demo)
     else
         demo_upgrade_news(demo, news);
     if (news[0] && strcmp(news, demo->said) != 0)
-        line(demo, "%s", news);
+        tell(demo, "%s", news);
     memcpy(demo->said, news, sizeof news);
 }
 
@@ -135,14 +151,13 @@ static void print_wait(struct demo *demo)
  * events before them. */
 static void lines_put(struct demo *demo)
 {
-    char page[DEMO_WEB_MAX];
     bool is_new_phase = demo->phase != demo->phase_said;
     bool follows_events = demo->phase == DEMO_VOTING || demo->phase == DEMO_OVER ||
                           demo->phase_said == DEMO_RECOVERING;
     if (is_new_phase && !follows_events)
-        line(demo, "%s", demo_describe_phase(demo));
+        tell(demo, "%s", demo_describe_phase(demo));
     if (is_new_phase && demo->phase == DEMO_AGENTS)
-        line(demo, "live in a browser: http://%s/", demo_web(demo, page));
+        line(demo, "live in a browser: http://127.0.0.1:%u/", demo_get_page_port(demo));
     if (demo->chain_count == 0) {
         print_turns(demo, true);
         print_turns(demo, false);
@@ -150,9 +165,9 @@ static void lines_put(struct demo *demo)
     if (demo->chain_count > 0 || demo->emergency.height > 0)
         upgrade_put(demo);
     if (is_new_phase && follows_events)
-        line(demo, "%s", demo_describe_phase(demo));
+        tell(demo, "%s", demo_describe_phase(demo));
     if (*demo->crash.refusal && !demo->crash.is_refusal_printed) {
-        line(demo, "its agent says: %s", demo->crash.refusal);
+        tell(demo, "its agent says: %s", demo->crash.refusal);
         demo->crash.is_refusal_printed = true;
     }
     if (zclock_mono() - demo->said_ms >= SILENT_MS)
@@ -199,7 +214,7 @@ static void head_put(struct demo *demo)
 {
     char elapsed[WORDS_MAX], bar[DEMO_VALIDATORS_MAX + 1], news[DEMO_DOING_MAX];
     uint32_t live = demo->judge ? judge_live(demo->judge) : 0;
-    uint32_t floor = get_floor(demo);
+    uint32_t floor = demo_get_floor(demo);
     for (uint32_t i = 0; i < demo->count; i++)
         bar[i] = i < live ? '#' : i < floor ? '!' : '-';
     bar[demo->count] = '\0';
@@ -214,32 +229,35 @@ static void head_put(struct demo *demo)
     }
 }
 
-static void validator_put(struct demo *demo, uint32_t validator)
+struct demo_row demo_describe_row(const struct demo *demo, uint32_t validator)
 {
     const struct demo_node *node = &demo->nodes[validator];
-    char doing[DEMO_DOING_MAX] = "", height[24] = "-";
-    struct judge_turn turn = {.out = true};
+    const char *version = node->version[0] ? node->version : "starts";
+    struct demo_row told = {.is_out = demo->chain_count == 0,
+                            .version = node->pid == 0 ? "down" : version};
     if (demo->chain_count > 0) {
-        (void)snprintf(doing, sizeof doing, "%s", node->crossing ? node->crossing : "");
-        turn.out = false;
+        (void)snprintf(told.doing, sizeof told.doing, "%s", node->crossing ? node->crossing : "");
     } else if (demo->judge) {
-        demo_doing(demo, validator, doing);
-        turn = judge_turn(demo->judge, validator);
+        demo_doing(demo, validator, told.doing);
+        told.is_out = judge_turn(demo->judge, validator).out;
     }
-    if (node->height > 0)
-        (void)snprintf(height, sizeof height, "%" PRId64, node->height);
-    row(demo, "%-9u  %-4s %-8.8s %-7s  %s", validator, turn.out ? "out" : "in",
-        node->pid == 0     ? "down"
-        : node->version[0] ? node->version
-                           : "starts",
-        height, doing);
+    return told;
+}
+
+static void validator_put(struct demo *demo, uint32_t validator)
+{
+    const struct demo_row told = demo_describe_row(demo, validator);
+    char height[24] = "-";
+    if (demo->nodes[validator].height > 0)
+        (void)snprintf(height, sizeof height, "%" PRId64, demo->nodes[validator].height);
+    row(demo, "%-9u  %-4s %-8.8s %-7s  %s", validator, told.is_out ? "out" : "in", told.version,
+        height, told.doing);
 }
 
 static void page_put(struct demo *demo)
 {
-    char page[DEMO_WEB_MAX];
     if (demo->phase >= DEMO_AGENTS)
-        row(demo, "live in a browser: http://%s/", demo_web(demo, page));
+        row(demo, "live in a browser: http://127.0.0.1:%u/", demo_get_page_port(demo));
 }
 
 /* Prints the agent's refusal below the table, broken between words. */
@@ -259,10 +277,9 @@ static void print_refusal_rows(struct demo *demo)
 
 void demo_table(struct demo *demo)
 {
-    if (!demo->terminal) {
-        lines_put(demo);
+    lines_put(demo);
+    if (!demo->terminal)
         return;
-    }
     if (demo->lines > 0)
         printf("\033[%uA", demo->lines);
     demo->lines = 0;

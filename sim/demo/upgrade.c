@@ -566,17 +566,17 @@ void demo_upgrade_findings(const struct demo *demo, const struct result rows[DEM
         const struct report_upgrade *u = &rows[i].upgrade;
         const struct demo_upgrade *upgrade = &demo->upgrades[i];
         if (rows[i].verdict[0]) {
-            demo_finding(false, i == 0 ? "upgraded" : "returned", "%s: %s", demo_plans[i].version,
-                         rows[i].verdict);
+            demo_finding(demo, false, i == 0 ? "upgraded" : "returned", "%s: %s",
+                         demo_plans[i].version, rows[i].verdict);
             continue;
         }
         words_duration(length, words_ms(u->standstill_s));
-        demo_finding(ended_as_expected(demo, rows, i), i == 0 ? "upgraded" : "returned",
+        demo_finding(demo, ended_as_expected(demo, rows, i), i == 0 ? "upgraded" : "returned",
                      "%s: %u of %u validators see blocks of %s, after %s without any",
                      demo_plans[i].version, u->came, demo->count,
                      demo->chains[upgrade->to].view.genesis.chain_id, length);
     }
-    demo_finding(rows[0].upgrade.signed_twice == 0, "signatures",
+    demo_finding(demo, rows[0].upgrade.signed_twice == 0, "signatures",
                  "%u heights were signed on two chains with the same name",
                  rows[0].upgrade.signed_twice);
 }

@@ -26,6 +26,8 @@ from pathlib import Path
 
 from tests.support import net
 from tests.support.bech32 import bech32_bytes  # noqa: E402  pylint: disable=wrong-import-order
+from tests.support.browser import Browser, find_chromium
+from tests.support.views import read_page_state
 
 STAGGER = os.environ.get("STAGGER", "")
 QUICK = ["--block-time", "500ms", "--reboot", "1s"]
@@ -92,17 +94,54 @@ class Case(unittest.TestCase):
 
 
 class Live(Case):
-    def test_page(self):
-        """It is there at the address that the demo names, with every validator, before the turns have begun."""
-        demo = self.start(*QUICK)
-        url = next(found[0] for found in (re.search(r"http://\S+", line) for line in demo.stdout) if found)
-        net.poll(lambda: net.fetch(url + "healthz")[0] == 200, "the page answers")
-        self.assertIn("<title>stagger</title>", net.fetch(url)[1])
+    def start_with_page(self, *words):
+        """Returns the address that the demo names."""
+        demo = self.start(*words)
+        return next(found[0] for found in (re.search(r"http://\S+", line) for line in demo.stdout) if found)
 
-        def state():
-            with urllib.request.urlopen(url + "events", timeout=60) as events:
-                return json.loads(next(line for line in events if line.startswith(b"data: "))[6:])
-        net.poll(lambda: len(state().get("states", "")) == 7, "it shows all validators")
+    def test_page(self):
+        """It leads to an agent's live page, with every validator, and says that the demo was interrupted."""
+        url = self.start_with_page(*QUICK)
+        agent = f"http://{read_page_state(url.rstrip('/'))['agent']}"
+        net.poll(lambda: len(read_page_state(agent).get("states", "")) == 7, "it shows all validators")
+        with urllib.request.urlopen(url + "events", timeout=60) as events:
+            self.child.terminate()
+            last = json.loads(events.read().split(b"\n\n")[-2].removeprefix(b"data: "))
+        self.assertEqual(last["result"], {"outcome": "interrupted"})
+
+    @unittest.skipUnless(find_chromium(), "there is no Chromium")
+    def test_the_story_in_a_browser(self):
+        """The refusal is the headline, a late visitor reads it too, and the end leads to the saved page."""
+        browser = self.enterContext(Browser())
+
+        def await_text(condition, picture):
+            browser.until(condition)
+            for width in (390, 1280):
+                browser.shape(width)
+                self.assertLessEqual(browser.evaluate("document.documentElement.scrollWidth"), width)
+                if os.environ.get("PAGE_PICTURES"):
+                    browser.picture(Path(os.environ["PAGE_PICTURES"], f"demo-{picture}-{width}.png"), width)
+            return browser.evaluate("document.body.innerText")
+
+        url = self.start_with_page("--crash", "--reboot", "1s")
+        browser.open(url)
+        refused = net.poll(lambda: (state := read_page_state(url.rstrip("/"))).get("verdict", {}).get("refused") and state,
+                           "the refusal", SECONDS_MAX)
+        await_text("document.title.includes('refuses')", "refusal")
+        net.poll(lambda: "verdict" not in read_page_state(url.rstrip("/")), "its turn", SECONDS_MAX)
+        browser.open(url + "?late")
+        text = await_text("location.search && document.querySelector('#events td')?.innerText", "late")
+        self.assertNotIn("refuses", browser.evaluate("document.title"))
+        for part in (refused["refusal"].rstrip("."), "has crashed"):
+            self.assertIn(part, text)
+
+        self.child.communicate(timeout=SECONDS_MAX)
+        self.assertEqual(self.child.returncode, 0)
+        text = await_text("document.title.includes('succeeded')", "end")
+        self.assertIn(os.path.realpath(self.page), text)
+        browser.evaluate("(link => { link.target = ''; link.click(); })(document.querySelector('#saved a'))")
+        browser.until("location.protocol == 'blob:' && document.querySelector('svg path') && document.body.innerText.includes('refused')")
+        self.assertEqual(browser.complaints, [])
 
 
 # --- a run, and its blocks ---
