@@ -138,27 +138,45 @@ bool outlook_needs_validator(const struct outlook_tally *others,
            !has_enough_with(*staying, 0);
 }
 
+#define AMOUNT_MAX 24
+
+/* Writes a number of validators, or with a `total` a share of that voting power, rounded down. Real
+ * powers have a dozen digits. Returns `text`. */
+static const char *write_amount(int64_t amount, int64_t total, char text[AMOUNT_MAX])
+{
+    int64_t unit = total > INT64_MAX / 1000 ? 1000 : 1;
+    int64_t tenths = total > 0 ? amount / unit * 1000 / (total / unit) : 0;
+    if (total <= 0)
+        snprintf(text, AMOUNT_MAX, "%" PRId64, amount);
+    else if (amount > 0 && tenths == 0)
+        snprintf(text, AMOUNT_MAX, "<0.1 %%");
+    else
+        snprintf(text, AMOUNT_MAX, "%d.%d %%", (int)(tenths / 10), (int)(tenths % 10));
+    return text;
+}
+
 const char *outlook_describe_count(const struct outlook_tally *tally, char text[OUTLOOK_TEXT_MAX])
 {
     const struct outlook outlook = outlook_decide(tally);
     bool is_by_power = tally->least_power != tally->most_power;
-    int64_t ready = tally->count[OUTLOOK_READY], all = 0;
-    char power[80] = "", margin[40] = "none to spare";
+    int64_t ready = tally->count[OUTLOOK_READY], all = 0, total = is_by_power ? outlook.total : 0;
+    char power[60] = "", margin[40] = "none to spare", amount[AMOUNT_MAX];
     for (enum outlook_part part = 0; part < OUTLOOK_PART_COUNT; part++)
         all += outlook_get_share(part) != OUTLOOK_SHARE_NONE ? tally->count[part] : 0;
     int64_t needed = is_by_power ? outlook.needed : 2 * all / 3 + 1;
     int64_t spare = (is_by_power ? outlook.ready : ready) - needed;
     if (is_by_power)
-        snprintf(power, sizeof power, ", with %" PRId64 " of %" PRId64 " voting power",
-                 outlook.ready, outlook.total);
+        snprintf(power, sizeof power, ", with %s of the voting power",
+                 write_amount(outlook.ready, total, amount));
     if (spare > 0)
-        snprintf(margin, sizeof margin, "%" PRId64 " to spare", spare);
+        snprintf(margin, sizeof margin, "%s to spare", write_amount(spare, total, amount));
     else if (spare < 0)
-        snprintf(margin, sizeof margin, "%" PRId64 " too %s", -spare,
+        snprintf(margin, sizeof margin, "%s too %s", write_amount(-spare, total, amount),
                  is_by_power ? "little" : "few");
     snprintf(text, OUTLOOK_TEXT_MAX,
-             "%" PRId64 " of %" PRId64 " validator%s %s ready%s, and %" PRId64 " %s needed: %s",
-             ready, all, all == 1 ? "" : "s", ready == 1 || all == 1 ? "is" : "are", power, needed,
-             needed == 1 || is_by_power ? "is" : "are", margin);
+             "%" PRId64 " of %" PRId64 " validator%s %s ready%s, and %s %s needed: %s", ready, all,
+             all == 1 ? "" : "s", ready == 1 || all == 1 ? "is" : "are", power,
+             write_amount(needed, total, amount), needed == 1 || is_by_power ? "is" : "are",
+             margin);
     return text;
 }

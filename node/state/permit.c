@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 
+#include "node/base/share.h"
 #include "node/state/role.h"
 #include "node/state/pace.h"
 #include "proto/base/input.h"
@@ -183,8 +184,8 @@ static bool describe_shortage(const struct agent *agent, const struct draw *draw
     if (draw->by_power && !is_at_minimum)
         text_fit(why->shortage, sizeof why->shortage,
                  "%.1f %% of the voting power is live, and the network needs %.1f %%",
-                 100 * (double)draw->live / (double)draw->reference,
-                 100 * (double)needed / (double)draw->reference);
+                 share_compute_percent(draw->live, draw->reference),
+                 share_compute_percent(needed, draw->reference));
     else
         text_fit(why->shortage, sizeof why->shortage,
                  "%u of %u validators are live, and the network needs %" PRId64, draw->live_count,

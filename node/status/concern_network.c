@@ -252,11 +252,17 @@ static void check_validator_count(const struct agent *agent, const struct draw *
         concern_add(agent, all, MESSAGE_WARNING, problem);
     } else if (live < draw->floor && !concern_has_error(all, MESSAGE_HALTED)) {
         problem.code = PROBLEM_BELOW_FLOOR; /* unless a halt is what it came to */
-        problem_explain(&problem,
-                        "only %" PRId64 " of %" PRId64 " %s live, and %" PRId64
-                        " must be; no turn starts",
-                        live, observer_count_members(view),
-                        view_by_power(view) ? "voting power is" : "validators are", draw->floor);
+        int64_t members = observer_count_members(view);
+        if (view_by_power(view))
+            problem_explain(&problem,
+                            "only %s of the voting power is live, and %s must be; no turn starts",
+                            rollcall_format_share(live, members).text,
+                            rollcall_format_share(draw->floor, members).text);
+        else
+            problem_explain(&problem,
+                            "only %" PRId64 " of %" PRId64 " validators are live, and %" PRId64
+                            " must be; no turn starts",
+                            live, members, draw->floor);
         problem_advise(&problem, advice_say("keep this node running"));
         add_down_validators(agent, &problem);
         concern_add(agent, all, MESSAGE_CRITICAL, problem);

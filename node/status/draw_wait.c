@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 
+#include "node/base/share.h"
 #include "node/state/permit.h"
 #include "node/status/status.h"
 
@@ -60,7 +61,7 @@ static void keep_figures(struct draw_wait *wait, const struct boundary *latest,
     if (obstacle == HELD_BY_THIN)
         wait->signed_percent = 100 - 100 * (double)draw->lacking / (double)draw->total;
     if (obstacle == HELD_BY_AWAY)
-        wait->away_percent = 100 * (double)draw->away / (double)draw->total;
+        wait->away_percent = share_compute_percent(draw->away, draw->total);
 }
 
 /* Returns whether a request of a KIRA or DCL validator waits, in the queue or to join it. */

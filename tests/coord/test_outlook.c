@@ -135,8 +135,11 @@ static void count_has_its_margin(void **state)
     outlook_count(&tally, OUTLOOK_OUTSIDE, 0);
     expect_count(tally, "1 of 2 validators is ready, and 2 are needed: 1 too few");
     outlook_count(&tally, OUTLOOK_READY, 10);
-    expect_count(tally, "2 of 3 validators are ready, with 11 of 12 voting power, and 9 is needed: "
-                        "2 to spare");
+    expect_count(tally, "2 of 3 validators are ready, with 91.6 % of the voting power, and 75.0 % "
+                        "is needed: 16.6 % to spare");
+    outlook_count(&tally, OUTLOOK_READY, INT64_C(100000000000000000));
+    expect_count(tally, "3 of 4 validators are ready, with 100.0 % of the voting power, and 66.6 % "
+                        "is needed: 33.3 % to spare");
 }
 
 static uint32_t choose_release(struct outlook_tally tally, struct outlook_release first,
