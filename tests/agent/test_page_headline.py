@@ -138,7 +138,7 @@ class Headline(unittest.TestCase):
         height = self.net.height(1)
         self.browser.until(f"document.querySelector('#block').innerText.includes('block {height}')")
         self.net.node("start", 2)
-        self.net.wait_for_blocks(1, 8)
+        poll(lambda: self.net.height(1) > height + 8, "the chain continues", WAIT_S)
         self.start("pause", "--reason", "a test", "--config", self.conf)
         self.assertTrue(self.compare_views(fleet, "refused", refused=True)["refusal"])
         self.assertTrue(self.signs())
