@@ -79,21 +79,25 @@ static struct agent_reason explain_node_state(const struct agent *agent, const c
         agent->feed ? lag : node->lag, node->catching_up ? " and catching up" : "");
 }
 
-/* Writes what a validator still needs to return, after the chain has paused it at an upgrade for
- * its missing YES. Returns false if stagger can still install that version; the core's own sentence
- * is better then. */
-static bool explain_pause_by_upgrade(const struct agent *agent, char *text, size_t size)
+/* Says what a validator still needs to return, after the chain has paused it at an upgrade for its
+ * missing YES. */
+static struct agent_reason explain_pause_by_upgrade(const struct agent *agent, bool lasts)
 {
     const struct settings *settings = agent->settings;
     bool installed = agent->core.own.upgraded;
     bool by_hand = settings_choice(settings, SETTING_UPGRADE_MODE) == UPGRADE_OFF ||
                    !runtime_driver(settings)->starts;
-    snprintf(
-        text, size,
+    const struct advice step =
+        by_hand ? advice_say("install it by hand") : advise_on_passed_upgrade(agent);
+    struct agent_reason why = reason_format(
+        coord_reason_code(REASON_BY_UPGRADE), lasts,
         "the chain paused this validator at an upgrade because it had not voted YES; it returns by "
-        "itself once its node %s",
-        installed ? "is in sync" : "runs that version: install it by hand");
-    return installed || by_hand;
+        "itself once its node %s%s",
+        installed ? "is in sync" : "runs that version: ",
+        installed ? "" : advice_describe(step).text);
+    if (!installed)
+        why.remedy = step.command;
+    return why;
 }
 
 /* Writes why a turn waits before a plan's height. Returns false if the plan has a time. */
@@ -133,8 +137,6 @@ static struct shell_line find_core_remedy(enum coord_reason reason)
     case REASON_BY_HAND:
     case REASON_AT_WORK:
         return SHELL_LINE("stagger", "unpause");
-    case REASON_BY_UPGRADE:
-        return SHELL_LINE("stagger", "upgrade", "go");
     default:
         return (struct shell_line){.count = 0};
     }
@@ -159,6 +161,8 @@ static struct agent_reason explain_reason(const struct agent *agent, enum coord_
 {
     struct agent_reason why = {.code = coord_reason_code(reason), .lasts = lasts};
     struct problem problem;
+    if (reason == REASON_BY_UPGRADE)
+        return explain_pause_by_upgrade(agent, lasts);
     if (reason == REASON_TRUSTEES)
         return make_reason_from_problem(why.code, lasts, status_explain_trustees(agent));
     if (reason == REASON_JAILED || reason == REASON_NOT_MEMBER)
@@ -167,7 +171,6 @@ static struct agent_reason explain_reason(const struct agent *agent, enum coord_
         (reason == REASON_NO_YES_VOTE && status_explain_vote(agent, &problem)))
         return make_reason_from_problem(why.code, lasts, problem);
     if ((reason == REASON_ALERT && alerts_explain_block(agent->alerts, why.sentence, FAULT_MAX)) ||
-        (reason == REASON_BY_UPGRADE && explain_pause_by_upgrade(agent, why.sentence, FAULT_MAX)) ||
         (reason == REASON_WINDOW && explain_close_height(agent, why.sentence, FAULT_MAX)))
         return why;
     snprintf(why.sentence, sizeof why.sentence, "%s", coord_reason_sentence(reason));

@@ -1,15 +1,19 @@
-/* Reports the diagnosis of an upgrade's halt (coord/DIAGNOSIS.md) as one concern. It judges
- * nothing: level and problem are those of the report. */
+/* Reports the diagnosis of an upgrade's halt (coord/DIAGNOSIS.md) as one concern, whose level and
+ * problem are those of the report, and a validator's return to the set after it. */
 #include "node/status/concern_halt.h"
 
 #include <string.h>
 
 #include "node/driver/remedy.h"
+#include "node/status/concern_memory.h"
 #include "node/status/concern_outlook.h"
 #include "node/status/concern_standing.h"
 #include "node/upgrade/halt.h"
 
 #define RETRY_MS 30000 /* in which a step that has failed once is tried again */
+#define ASK_WHY_MS                                                                                 \
+    45000 /* in which the agent reads the plan, its votes and the validator's state */
+#define RETURN_MS 600000 /* the others open their mempools in groups, before its unpause gets in */
 
 static bool is_same_command(const struct shell_line *one, const struct shell_line *other)
 {
@@ -163,4 +167,46 @@ json_t *concerns_name_situation(const struct agent *agent)
     const char *name = diagnosis_name_situation(upgrade.diagnosis.situation);
     report_release(&upgrade);
     return name ? json_string(name) : json_null();
+}
+
+/* --- a validator that the upgrade has paused for its missing YES --- */
+
+/* Returns whether no pause of its own has taken the validator out, and no penalty is known. */
+static bool might_be_paused_by_upgrade(const struct agent *agent)
+{
+    const struct view *view = agent_view(agent);
+    const struct chain_facts *facts = agent_facts(agent);
+    const struct coord_self *own = &agent->core.own;
+    uint32_t self = agent->core.self;
+    bool has_plan = !facts->plan_at.known || facts->current.present || facts->next.present;
+    bool has_penalty = own->known && (own->status == COORD_JAILED || own->status == COORD_INACTIVE);
+    return settings_chain(agent->settings)->plans_have_time && has_plan && !has_penalty &&
+           !agent_is_in_maintenance(agent) &&
+           (view_back_since_pause(view, self) ||
+            (view_is_whole(view) && view_validator(view, self)->pause.n == 0));
+}
+
+/* Returns whether the node has the upgrade's version or is getting it, so that no one is needed. */
+static bool is_return_under_way(const struct agent *agent)
+{
+    const struct coord_memory *memory = &agent->core.memory;
+    return agent->core.own.upgraded || memory->errand == ERRAND_REBOOT ||
+           !coord_between_turns(memory->state);
+}
+
+bool concerns_report_return_after_upgrade(const struct agent *agent, struct concerns *all)
+{
+    const struct known_concern *known = concerns_find_remembered(agent, PROBLEM_OUT_OF_SET, "");
+    int64_t listed_ms = concern_measure_listed_ms(agent, PROBLEM_OUT_OF_SET, "");
+    if (!agent_is_ready(agent) || !might_be_paused_by_upgrade(agent) || *agent->node.missed ||
+        (known && known->level > MESSAGE_INFO))
+        return false;
+    bool returns = is_return_under_way(agent);
+    if (listed_ms >= (returns ? RETURN_MS + agent->core.memory.expected_ms : ASK_WHY_MS))
+        return false;
+    const char *why = returns ? "the chain has paused it at an upgrade, and the agent returns it"
+                              : "the agent is asking the chain why";
+    concern_add(agent, all, MESSAGE_INFO, problem_make_because(PROBLEM_OUT_OF_SET, why))
+        ->settle_ms = PROBLEM_NEVER_SENT;
+    return true;
 }

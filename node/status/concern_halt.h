@@ -15,6 +15,10 @@ void concerns_add_page_for_halt(const struct agent *agent, struct concerns *all)
 /* Moves a critical diagnosis in the sorted list before the missed blocks that it explains. */
 void concerns_put_halt_first(const struct agent *agent, struct concerns *all);
 
+/* If the chain has taken the validator out of the set at an upgrade, and the agent is returning it
+ * in good time, adds that as a note and returns true. */
+bool concerns_report_return_after_upgrade(const struct agent *agent, struct concerns *all);
+
 /* Returns the key `situation` of the status (JSON.md) as a new value. */
 json_t *concerns_name_situation(const struct agent *agent);
 

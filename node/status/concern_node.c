@@ -84,9 +84,9 @@ static void report_missed_upgrade(const struct agent *agent, const char *name, b
 {
     bool by_hand = settings_choice(agent->settings, SETTING_UPGRADE_MODE) == UPGRADE_OFF;
     struct problem problem = problem_make_about(PROBLEM_MISSED_UPGRADE, name);
-    problem_advise(&problem, advice_offer(by_hand ? SHELL_LINE("stagger", "reboot", "--to", name)
-                                                  : SHELL_LINE("stagger", "upgrade", "go"),
-                                          "once its binary is in place, install it"));
+    problem_advise(&problem, by_hand ? advice_offer(SHELL_LINE("stagger", "reboot", "--to", name),
+                                                    "once its binary is in place, install it")
+                                     : advise_on_passed_upgrade(agent));
     if (by_hand || down)
         concern_add(agent, all, MESSAGE_CRITICAL, problem);
 }

@@ -17,6 +17,7 @@
 #include "node/upgrade/loss.h"
 #include "node/upgrade/missed_fork.h"
 #include "node/upgrade/readiness.h"
+#include "node/upgrade/situation.h"
 #include "node/upgrade/upgrade.h"
 #include "node/upgrade/versions.h"
 
@@ -221,19 +222,17 @@ static int64_t estimate_time_to_act_ms(const struct agent *agent, const struct u
 }
 
 /* Before a halt, reports whether this node and the network are ready. In the halt, a concern about
- * readiness ends only when this host lacks nothing, and has KIRA's binary or waits for others. */
-static void check_upgrade_plan(const struct agent *agent, const struct halt_summary *summary,
-                               const struct upgrade_report *plan, struct concerns *all)
+ * readiness ends only when its cause has. */
+static void check_upgrade_plan(const struct agent *agent, const struct upgrade_report *plan,
+                               struct concerns *all)
 {
     const struct chain_facts *facts = agent_facts(agent);
     /* a plan that the others have carried out, and that is being looked at again for this node */
     bool passes = facts->next.present && plan->subject == REPORT_NOTHING &&
                   settings_chain(agent->settings)->plans_have_time;
     bool known = agent->turn.started && facts->plan_at.known && !passes;
-    bool stands = agent->follow.halted || plan->tells_halt;
-    bool there = (summary->ladder && plan->binary == READY_OK) ||
-                 plan->diagnosis.situation == SITUATION_TOO_FEW;
-    concern_mark_known(all, MESSAGE_UNREADY, stands && there);
+    bool stands = situation_is_chain_halted(agent, HALT_LIKELY) || plan->tells_halt;
+    concern_mark_known(all, MESSAGE_UNREADY, stands && situation_is_host_cured(agent, plan));
     if (halt_has_network_left(agent))
         return; /* that is the node's concern */
     if (!stands && known) {
@@ -309,6 +308,31 @@ static void report_upgrade_verdict(const struct agent *agent, const struct halt_
     }
 }
 
+/* --- a node that it has left behind --- */
+
+static struct advice advise_by_report(const struct agent *agent, const struct upgrade_report *plan)
+{
+    const struct shell_line show = SHELL_LINE("stagger", "upgrade", "status");
+    if (plan->subject != REPORT_ROLLING)
+        return advice_offer(show, "see how far its installation is");
+    if (plan->asks)
+        return advice_offer(SHELL_LINE("stagger", "upgrade", "go"),
+                            "once its binary is in place, install it");
+    if (plan->lacks_binary)
+        return advice_offer(versions_advise(agent, plan->name), "bring its binary");
+    return *plan->needs ? advice_offer(show, "see what its installation still needs")
+                        : advice_say("wait, since the agent installs it");
+}
+
+struct advice advise_on_passed_upgrade(const struct agent *agent)
+{
+    struct upgrade_report plan;
+    report_collect(agent, &plan);
+    const struct advice step = advise_by_report(agent, &plan);
+    report_release(&plan);
+    return step;
+}
+
 /* --- the entry point --- */
 
 /* Returns whether an attempt has failed, and no later one has made a block. Each attempt begins
@@ -336,7 +360,7 @@ void concerns_check_upgrade(const struct agent *agent, struct concerns *all)
         report_upgrade_trial(agent, &summary, plan, all);
         report_unsaved_settings(agent, &summary, all);
     }
-    check_upgrade_plan(agent, &summary, plan, all);
+    check_upgrade_plan(agent, plan, all);
     if (some && is_between_attempts(&summary.ladder->memory))
         all->known &= ~(1u << MESSAGE_UNREADY | 1u << MESSAGE_DIGEST);
     concerns_check_loss(agent, all);

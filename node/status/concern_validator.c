@@ -9,6 +9,7 @@
 #include "node/guard/evidence.h"
 #include "node/runtime/services.h"
 #include "node/status/concern.h"
+#include "node/status/concern_halt.h"
 #include "node/status/concern_misses.h"
 #include "node/status/planned.h"
 #include "node/status/status.h"
@@ -294,8 +295,7 @@ static struct problem explain_out_of_set(const struct agent *agent)
         problem_explain(&problem,
                         "its node has halted for upgrade %s, and the others continue without it",
                         name_shorten(missed).text);
-        problem_advise(&problem,
-                       advice_offer(SHELL_LINE("stagger", "upgrade", "go"), "install it"));
+        problem_advise(&problem, advise_on_passed_upgrade(agent));
     } else if (agent->core.own.by_trustees) {
         problem = status_explain_trustees(agent);
     } else if (agent->core.own.status == COORD_JAILED) { /* whatever else holds the turn up */
@@ -394,6 +394,8 @@ static void check_set_membership(const struct agent *agent, struct concerns *all
         check_turn_progress(agent, all);
     if (!is_excluded &&
         (turn || !ready || agent_in_set(agent) || agent->core.memory.state == COORD_SETTLING))
+        return;
+    if (!inactive && concerns_report_return_after_upgrade(agent, all))
         return;
     struct concern *concern =
         is_reason_outdated(agent)

@@ -153,6 +153,9 @@ struct advice advise_undo_or_restart(const struct agent *agent);
 struct advice advise_on_no_signature(const struct agent *agent);
 /* Advises installing the only unused version, for a node that has stopped at its halt-height. */
 struct advice advise_next_version(const struct agent *agent);
+/* Advises what the installation of an upgrade still needs, which KIRA has passed without this node.
+ * It asks for a confirmation only if that is missing. */
+struct advice advise_on_passed_upgrade(const struct agent *agent);
 
 /* Returns whether the node follows the chain, and the validator signs with it if it is in the
  * set. If its RPC does not answer, only its signatures show that. */

@@ -185,8 +185,8 @@ static void fill_unmanaged(const struct agent *agent, struct upgrade_report *rep
         return;
     report->is_proposed = plan != &agent_facts(agent)->next && plan != &agent_facts(agent)->current;
     report->kind = report->is_proposed ? "proposed" : chain_upgrade_kind(plan);
-    snprintf(text, sizeof text, "upgrade %s %s %s, and this agent does not install it", plan->name,
-             report->is_proposed ? "is proposed for" : "comes at",
+    snprintf(text, sizeof text, "upgrade %s %s %s, and this agent does not install it",
+             name_shorten(plan->name).text, report->is_proposed ? "is proposed for" : "comes at",
              turns_time(chain_upgrade_time(plan), report->time));
     report_begin(report, REPORT_UNMANAGED, plan->name, READY_NOTHING, text);
     report_set_needs(report, "");

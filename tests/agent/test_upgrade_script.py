@@ -395,6 +395,7 @@ exec {program}.later "$@"
             *("--process-home", str(self.dcl), "--process-name", "dcld"),
         )
         self.assertEqual(status, 0, said)
+        self.assertIn("stagger reboot --now", said)
         return notes
 
     def bring_hotfix_during_migration(self) -> Path:
@@ -414,7 +415,8 @@ exec {program}.later "$@"
     def test_the_operator_ends_that_wait(self) -> None:
         notes = self.bring_hotfix_during_migration()
         self.assertEqual(self.agent.command("reboot", "--now")[0], 0)
-        poll(lambda: "hotfix" in notes.read_text(), "the hotfix starts")
+        self.agent.says("has succeeded")
+        self.assertEqual(notes.read_text().split(), ["first", "hotfix"])
 
     def test_a_version_that_hangs_gets_its_hotfix(self) -> None:
         notes = self.bring_hotfix_during("sleep 1000")
