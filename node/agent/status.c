@@ -6,6 +6,7 @@
 #include "node/agent/internal.h"
 #include "node/agent/page.h"
 #include "node/base/json_value.h"
+#include "node/binary/plan_info.h"
 #include "node/feed/turns.h"
 #include "node/group/group.h"
 #include "node/guard/boot_bar.h"
@@ -401,6 +402,8 @@ json_t *agent_status(const struct agent *agent)
                                              "journal", journal_json(agent)));
     json_t *report = rollcall_get(agent->rollcall);
     status_add_upgrade(agent, all, &upgrade, object);
+    upgrade_add_checksums(agent, &upgrade, json_object_get(object, "upgrade"));
+    json_set(object, "platform", json_string(plan_info_get_platform()));
     report_release(&upgrade);
     json_set(object, "prepared", status_list_prepared_versions(agent));
     json_set(object, "evidence", alarm_build_json(agent));

@@ -6,7 +6,9 @@
 #include "node/agent/internal.h"
 #include "node/agent/page.h"
 #include "node/base/json_value.h"
+#include "node/binary/plan_info.h"
 #include "node/chain/proposals.h"
+#include "node/state/sight.h"
 #include "node/status/checklist.h"
 #include "node/status/concern.h"
 #include "node/upgrade/checklist.h"
@@ -33,6 +35,29 @@ static void on_readyz(void *owner, struct web_exchange *exchange)
         web_answer_line(exchange, 503, *waits ? waits : status_compute(agent).sentence);
 }
 
+/* Adds what `stagger watch` needs to compare this node's upgrades with those of others. */
+static void add_plans_to_compare(const struct upgrade_report *upgrade, json_t *summary,
+                                 json_t *answer)
+{
+    const struct report_announced *announced = &upgrade->announced;
+    bool is_cancelled = announced->arming == ARMING_CANCELLED;
+    json_set(summary, "cancelled", json_boolean(announced->is_shown && is_cancelled));
+    if (announced->arming != ARMING_ABSENT && !announced->is_shown && !is_cancelled)
+        json_set(answer, "later_upgrade",
+                 json_pack("{s:o, s:s, s:o, s:n}", "name", json_text(announced->name), "kind",
+                           "agreed", "height", json_number(announced->height), "ready"));
+}
+
+/* Adds what the node runs, on which kind of processor, and how far it is. */
+static void add_running_version(const struct agent *agent, json_t *answer)
+{
+    const struct feed_own *own = agent_get_own_node(agent);
+    json_set(answer, "version", json_some(agent_page_get_version(agent)));
+    json_set(answer, "version_is_name", json_boolean(!*sight_get_version(agent)));
+    json_set(answer, "platform", json_string(plan_info_get_platform()));
+    json_set(answer, "head", own->ours ? json_number(own->latest.n) : json_null());
+}
+
 /* Adds the keys upgrade, proposed and checklist. Once the plan is scheduled, the checklist decides
  * whether the node is ready. During the vote it might not know, but scripts expect a boolean. */
 static void add_upgrade(const struct agent *agent, const struct concerns *all, json_t *answer)
@@ -44,6 +69,9 @@ static void add_upgrade(const struct agent *agent, const struct concerns *all, j
     if (json_is_object(checklist) && json_is_object(summary) &&
         strcmp(in_text(checklist, "phase"), "proposed") != 0)
         (void)json_object_set(summary, "ready", json_object_get(checklist, "ready"));
+    upgrade_add_checksums(agent, &upgrade, summary);
+    if (json_is_object(summary))
+        add_plans_to_compare(&upgrade, summary, answer);
     json_set(answer, "upgrade", summary);
     json_set(answer, "proposed", proposals_summarize(agent_facts(agent)));
     json_set(answer, CHECKLIST_KEY, checklist);
@@ -63,7 +91,7 @@ static void on_concerns(void *owner, struct web_exchange *exchange)
         object, json_pack("{s:o, s:o, s:s, s:s}", "time", agent_time_json(agent_now()), "moniker",
                           json_text(agent->self.moniker), "chain_id", agent->self.chain_id, "signs",
                           agent->page ? agent->page->signs : ""));
-    json_set(object, "version", json_some(agent_page_get_version(agent)));
+    add_running_version(agent, object);
     json_t *trial = agent_trial_json(agent);
     if (json_is_object(trial))
         json_set(object, "trial", trial);

@@ -3,6 +3,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "node/base/json_value.h"
 #include "node/base/name_text.h"
 #include "node/binary/unchanged.h"
 #include "node/driver/binary_command.h"
@@ -152,6 +153,23 @@ static void compare_with_running(const struct agent *agent, const char *name)
     else
         unchanged_poll_binary(program->unchanged,
                               cosmovisor_find_around(&tree, binary.path) ? &tree : NULL, name);
+}
+
+void upgrade_add_checksums(const struct agent *agent, const struct upgrade_report *report,
+                           json_t *object)
+{
+    const struct next_binary *program = &agent->upgrade->program;
+    bool is_ready = report->binary == READY_OK && report->subject != REPORT_MEMPOOL;
+    const uint8_t *digest = is_ready ? ready_get_digest(program->ready) : NULL;
+    char hex[HEX_TEXT(HASH_SIZE)] = "";
+    if (!json_is_object(object))
+        return;
+    if (digest)
+        hex_encode(digest, HASH_SIZE, hex);
+    if (!json_object_get(object, "sha256")) /* that of KIRA's halt has it, in upper case */
+        json_set(object, "sha256", json_some(hex));
+    json_set(object, "image_id",
+             json_some(is_ready ? unchanged_get_image_id(program->unchanged) : ""));
 }
 
 void next_binary_prepare(struct agent *agent, const char *name, const char *info)

@@ -67,4 +67,11 @@ bool upgrade_is_reopening(const struct agent *agent);
  * rolled that back. */
 void upgrade_explain_pause(const struct agent *agent, struct coord_self *own);
 
+struct upgrade_report;
+
+/* Adds the keys `sha256` and `image_id` of the version that is ready for the report's upgrade to
+ * `object`, unless that is JSON's null. */
+void upgrade_add_checksums(const struct agent *agent, const struct upgrade_report *report,
+                           json_t *object);
+
 #endif

@@ -190,6 +190,12 @@ void report_collect_any_plan(const struct agent *a, struct upgrade_report *repor
     report_collect(a, report);
 }
 
+void upgrade_add_checksums(const struct agent *a, const struct upgrade_report *report,
+                           json_t *object)
+{
+    (void)a, (void)report, (void)object;
+}
+
 void checklist_add_own_facts(const struct agent *a, struct checklist_facts *facts)
 {
     (void)a, (void)facts;
