@@ -151,13 +151,30 @@ static struct stage find_next_stage(const struct checklist_facts *facts)
     return facts->is_stuck && stage.power >= power->needed ? after_start : stage;
 }
 
+/* Names those of the missing validators that have an agent, or the others. Of those nothing is
+ * known here, and the roll call can count them as back. */
+static void add_missing_names(json_t *row, const json_t *missing, bool has_agent)
+{
+    json_t *some = json_array(), *who;
+    char names[NAMES_BYTES];
+    size_t i;
+    json_array_foreach(missing, i, who)
+    {
+        if (in_bool(who, "agent") == has_agent)
+            json_array_append(some, who);
+    }
+    if (*list_names(some, (int64_t)json_array_size(some), 0, names))
+        row_add_detail(row, "%s: %s", has_agent ? "not there yet" : "no report from an agent",
+                       names);
+    json_decref(some);
+}
+
 /* Adds how far the other agents are, once there is no answer any more. */
 static void add_stage_row(const struct checklist_facts *facts, json_t *rows)
 {
     const struct report_power *power = &facts->upgrade->ladder.power;
     const json_t *missing = facts->upgrade->ladder.missing;
     const struct stage stage = find_next_stage(facts);
-    char names[NAMES_BYTES];
     json_t *row = NULL;
     if (facts->upgrade->ladder.makes_blocks && !facts->is_stuck) {
         row_add(rows, "network", ROW_OK, "ok",
@@ -166,17 +183,19 @@ static void add_stage_row(const struct checklist_facts *facts, json_t *rows)
                 power->enrolled, power->total);
         return;
     }
-    list_names(missing, (int64_t)json_array_size(missing), 0, names);
     if (stage.phrase) {
         bool is_enough = stage.power >= power->needed;
         row = row_add(rows, "network", is_enough ? ROW_OK : ROW_OPEN, is_enough ? "ok" : "waits",
-                      "%" PRId64 " of %" PRId64 " validators %s, and %" PRId64 " are needed",
+                      "by their agents' reports, %" PRId64 " of %" PRId64
+                      " validators %s, and %" PRId64 " are needed",
                       stage.power, power->total, stage.phrase, power->needed);
-    } else if (*names) {
+    } else if (json_array_size(missing) > 0) {
         row = row_add(rows, "network", ROW_OPEN, "waits", "some have not abandoned this attempt");
     }
-    if (row && *names)
-        row_add_detail(row, "not there yet: %s", names);
+    if (row) {
+        add_missing_names(row, missing, true);
+        add_missing_names(row, missing, false);
+    }
 }
 
 /* --- the fallback --- */
