@@ -9,6 +9,7 @@
 #include "node/home/free_space.h"
 #include "node/state/damage.h"
 #include "node/status/concern.h"
+#include "node/status/concern_memory.h"
 #include "node/status/concern_standing.h"
 #include "node/status/planned.h"
 #include "node/status/status.h"
@@ -40,9 +41,23 @@ static bool lags_as_usual(const struct chain_comparison *all, uint32_t endpoint)
     return blocks > 0 && blocks < SOURCE_BEHIND_BLOCKS;
 }
 
+/* A different node can be in a turn of its own. So its absence is a note that no one is sent, until
+ * it has lasted longer than a turn is expected to take. */
+static void add_absent_source(const struct agent *agent, struct concerns *all,
+                              struct problem problem, const char *url)
+{
+    const struct known_concern *known = concerns_find_remembered(agent, problem.code, url);
+    int64_t expected_ms = settings_ms(agent->settings, SETTING_AGENT_EXPECTED);
+    bool is_overdue = (known && known->level >= MESSAGE_WARNING) ||
+                      concern_measure_listed_ms(agent, problem.code, url) >= expected_ms;
+    if (!is_overdue)
+        problem_explain(&problem, "it can be in a turn of its own");
+    concern_add(agent, all, is_overdue ? MESSAGE_WARNING : MESSAGE_INFO, problem)->settle_ms =
+        is_overdue ? expected_ms : INT64_MAX;
+}
+
 /* Reports the warnings from the periodic comparison of endpoints. Whether the own node answers
- * and is in sync is left to the feed, which knows better. A different node can be in a turn of its
- * own, so its absence is notified only after the time that a turn is expected to take. */
+ * and is in sync is left to the feed, which knows better. */
 static void check_endpoints(const struct agent *agent, struct concerns *all)
 {
     const char *line;
@@ -76,9 +91,10 @@ static void check_endpoints(const struct agent *agent, struct concerns *all)
         struct problem problem = problem_make_about(
             endpoint > 0 ? PROBLEM_SOURCE_TROUBLE : PROBLEM_OWN_SOURCE_TROUBLE, url);
         problem_explain(&problem, "%s%s%s", named ? "" : url, named ? "" : ": ", line);
-        struct concern *concern = concern_add(agent, all, MESSAGE_WARNING, problem);
         if (endpoint > 0 && is_endpoint_absent(witness->verdict))
-            concern->settle_ms = settings_ms(agent->settings, SETTING_AGENT_EXPECTED);
+            add_absent_source(agent, all, problem, url);
+        else
+            concern_add(agent, all, MESSAGE_WARNING, problem);
     }
 }
 

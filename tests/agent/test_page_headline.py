@@ -33,7 +33,7 @@ class Headline(unittest.TestCase):
         self.conf.write_text(
             (self.net.dir / "agents" / "0.conf").read_text()
             + (
-                f"[agent]\ndir = {self.net.home / 'agent'}\n[gossip]\noff = yes\n[limits]\n"
+                f"[agent]\ndir = {self.net.home / 'agent'}\nexpected = 15s\n[gossip]\noff = yes\n[limits]\n"
                 "retry = 1s\n"
                 f"[web]\nlisten = 127.0.0.1:{port}\n"
             )
@@ -85,7 +85,7 @@ class Headline(unittest.TestCase):
 
     def signs(self) -> bool:
         """Returns whether the validator's signature is in the latest commit of a different node."""
-        commit = self.net.call(3, "commit")["signed_header"]["commit"]
+        commit = self.net.call(1, "commit")["signed_header"]["commit"]
         return any(one["validator_address"] == self.net.address(0) for one in commit["signatures"])
 
     def await_headline(self, pattern: str, picture: str) -> str:
@@ -143,6 +143,16 @@ class Headline(unittest.TestCase):
         self.assertTrue(self.compare_views(fleet, "refused", refused=True)["refusal"])
         self.assertTrue(self.signs())
         self.assertEqual(self.browser.complaints, [])
+
+    def test_a_different_node_is_only_a_note_while_it_can_be_in_its_turn(self) -> None:
+        def read_levels() -> list[str]:
+            return [one["level"] for one in self.status()["concerns"] if one["code"] == code]
+
+        code = "source-trouble"
+        self.await_headline("^OK", "before")
+        self.net.node("kill", 1)
+        self.assertEqual(poll(read_levels, "the absence is listed", WAIT_S), ["info"])
+        poll(lambda: read_levels() == ["warning"], "a turn would be over", WAIT_S, 1)
 
     def test_a_page_claims_nothing_that_it_has_not_seen(self) -> None:
         self.await_headline("^OK", "before")
