@@ -56,6 +56,13 @@ static bool has_reason_code(const json_t *status_json, const char *code)
     return strcmp(in_text(json_object_get(status_json, "why"), "code"), code) == 0;
 }
 
+/* Returns whether the code of that reason is of the family that begins with `prefix`. */
+static bool has_reason_family(const json_t *status_json, const char *prefix)
+{
+    const char *code = in_text(json_object_get(status_json, "why"), "code");
+    return strncmp(code, prefix, strlen(prefix)) == 0;
+}
+
 /* Returns whether the status shows a request for a turn, that is, for planned downtime. */
 static bool is_turn_requested(const json_t *status_json)
 {
@@ -537,11 +544,10 @@ static void print_group(FILE *out, const json_t *group, bool is_the_reason)
 static bool is_gossip_the_reason(const json_t *status_json)
 {
     const json_t *g = json_object_get(status_json, "gossip");
-    const char *code = in_text(json_object_get(status_json, "why"), "code");
     if (strcmp(in_text(g, "level"), "off") == 0)
         return false;
     return in_bool(json_object_get(status_json, "upgrade"), "stands") ||
-           strncmp(code, "peers-", strlen("peers-")) == 0 ||
+           has_reason_family(status_json, "peers-") ||
            status_has_problem(status_json, PROBLEM_GOSSIP_ALONE) ||
            json_array_size(json_object_get(g, "equivocators")) > 0 ||
            json_array_size(json_object_get(g, "other_charters")) > 0 ||
@@ -589,7 +595,7 @@ static void print_page(FILE *out, const json_t *status, bool wants_details)
     print_runtime(out, status);
     print_own_version(out, json_object_get(status, "runtime"));
     print_trial(out, json_object_get(status, "trial"));
-    print_group(out, json_object_get(status, "group"), has_reason_code(status, "group"));
+    print_group(out, json_object_get(status, "group"), has_reason_family(status, "group-"));
     if (!is_follower(status) && (wants_details || is_gossip_the_reason(status)))
         print_gossip(out, json_object_get(status, "gossip"));
     status_print_past(out, status, wants_details);

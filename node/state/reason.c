@@ -2,6 +2,7 @@
 
 #include <stdarg.h>
 #include <stdio.h>
+#include <string.h>
 
 struct agent_reason reason_format(const char *code, bool lasts, const char *format, ...)
 {
@@ -11,4 +12,21 @@ struct agent_reason reason_format(const char *code, bool lasts, const char *form
     vsnprintf(why.sentence, sizeof why.sentence, format, list);
     va_end(list);
     return why;
+}
+
+const char *reason_get_cause(const struct agent_reason *why)
+{
+    static const char *const causes[REASON_COUNT] = {
+        [REASON_HOLD] = "turns are on hold",
+        [REASON_FROZEN] = "turns are frozen, since too many validators are overdue from theirs",
+        [REASON_BY_HAND] = "this validator was paused by hand, and stays paused until you end that",
+        [REASON_AT_WORK] = "this validator is paused for work by hand",
+        [REASON_BY_UPGRADE] =
+            "the chain paused this validator at an upgrade because it had not voted YES; it "
+            "returns by itself once its node runs that version"};
+    for (enum coord_reason reason = 0; shell_has_command(&why->remedy) && reason < REASON_COUNT;
+         reason++)
+        if (causes[reason] && strcmp(why->code, coord_reason_code(reason)) == 0)
+            return causes[reason];
+    return why->sentence;
 }

@@ -20,4 +20,7 @@ __attribute__((format(printf, 3, 4))) struct agent_reason reason_format(const ch
                                                                         bool lasts,
                                                                         const char *format, ...);
 
+/* Returns the sentence without the remedy, for a problem that has the remedy as a step. */
+const char *reason_get_cause(const struct agent_reason *why);
+
 #endif

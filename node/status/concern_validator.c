@@ -134,7 +134,7 @@ static void explain_turn_delay(const struct agent *agent, const struct validator
     if (guard_is_signer_away(agent))
         problem_explain(problem, "its remote signer is away");
     else if (status->why.code)
-        problem_explain(problem, "%s", status->why.sentence);
+        problem_explain(problem, "%s", reason_get_cause(&status->why));
     else if (*reported)
         problem_quote(problem, QUOTE_DRIVER, reported);
     else
@@ -307,7 +307,7 @@ static struct problem explain_out_of_set(const struct agent *agent)
     } else if (status.why.problem == PROBLEM_OUT_OF_SET) {
         problem = status_explain_outside_set(agent);
     } else if (status.why.code) {
-        problem_explain(&problem, "%s", status.why.sentence);
+        problem_explain(&problem, "%s", reason_get_cause(&status.why));
         problem_advise(&problem, (struct advice){.command = status.why.remedy});
     } else {
         problem_advise(&problem, advice_offer(SHELL_LINE("stagger", "explain"), "see why"));

@@ -267,6 +267,31 @@ static bool is_unpause_advised(const struct concerns *all)
     return false;
 }
 
+/* Returns whether this problem has the reason for the agent's state as its cause. */
+static bool does_tell_reason(const struct agent *agent, enum problem_code code,
+                             const struct agent_reason *why)
+{
+    switch (code) {
+    case PROBLEM_OUT_OF_SET:
+    case PROBLEM_INACTIVE:
+    case PROBLEM_DISABLED:
+    case PROBLEM_JAILED:
+    case PROBLEM_TURN_OVERDUE:
+        return true;
+    case PROBLEM_TURN_HELD:
+        return strcmp(why->code, "cannot-start") == 0;
+    case PROBLEM_TURN_HELD_BY_GROUP:
+        return strncmp(why->code, "group-", strlen("group-")) == 0;
+    case PROBLEM_TURN_HELD_BY_DRAW:
+        return !settings_watches_only(agent->settings);
+    case PROBLEM_ARMING_LATE:
+    case PROBLEM_ARMING_IN_DOUBT:
+        return why->lasts;
+    default:
+        return false;
+    }
+}
+
 struct validator_status status_compute_with_concerns(const struct agent *agent,
                                                      const struct concerns *all)
 {
@@ -277,6 +302,9 @@ struct validator_status status_compute_with_concerns(const struct agent *agent,
         status.sentence = "in the set, but its node has a problem";
         status.is_working = false;
     }
+    for (uint32_t i = 0; status.why.code && i < all->count; i++)
+        if (does_tell_reason(agent, all->list[i].problem.code, &status.why))
+            status.why.problem = all->list[i].problem.code;
     return status;
 }
 

@@ -12,7 +12,7 @@ import threading
 import unittest
 from typing import Any
 
-from tests.support.mock_agents import answer_in_failed_upgrade, check_failed_upgrade_is_told_once
+from tests.support.mock_agents import BRING, answer_in_failed_upgrade
 
 STAGGER = os.environ.get("STAGGER", "")
 
@@ -55,10 +55,11 @@ class Status(unittest.TestCase):
 
     def test_a_halt_has_its_command_and_its_roll_call_once(self) -> None:
         told = answer_in_failed_upgrade()
+        row = told["checklist"]["rows"][0]
+        row["reason"] = "v2 does not work here; bring a binary that works"
         lines = self.say(told["upgrade"], checklist=told["checklist"])
-        check_failed_upgrade_is_told_once("\n".join(lines))
-        reason = "v2 waits: 55 % of the voting power is back, and 12 % is lacking; missing: bert"
-        told["checklist"]["rows"][0] |= {"reason": f"{reason}; call them", "command": None}
+        self.assertEqual(lines[1:], [f"progress stuck {row['reason']}", f"to type {BRING}"])
+        row |= {"reason": "v2 waits; call them", "command": None}
         call = {"state": "counted", "back": 55, "lacking": 12, "total": 100, "missing_count": 1}
         call["missing"] = [{"moniker": "bert", "address": "AB" * 20, "power": 45}]
         lines = self.say(told["upgrade"], checklist=told["checklist"], roll_call=call)
