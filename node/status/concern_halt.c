@@ -23,8 +23,9 @@ static bool is_same_command(const struct shell_line *one, const struct shell_lin
 /* Gives the halt's problem the command to type of a symptom, after its own steps and before the one
  * that only shows the log. Returns false if it has no room for that. */
 static bool take_over_command(const struct agent *agent, const struct problem *symptom,
-                              struct problem *halt)
+                              struct upgrade_report *upgrade)
 {
+    struct problem *halt = &upgrade->problem;
     const struct advice log = remedy_advise_log(agent->settings), *step = symptom->steps;
     struct problem joined = *halt;
     while (step < symptom->steps + symptom->step_count && !advice_offers_command(step))
@@ -43,7 +44,12 @@ static bool take_over_command(const struct agent *agent, const struct problem *s
         return false;
     bool shows_log = joined.step_count < halt->step_count;
     bool has_remedy = problem_get_remedy(&joined).count > 0;
-    problem_advise(&joined, advice_add_condition(has_remedy ? "or else " : "", *step));
+    /* A skip needs its own steps first, and a first block can be a migration. */
+    bool must_wait = upgrade->diagnosis.situation == SITUATION_SKIPPED ||
+                     (upgrade->facts.activity == ACTIVITY_UNSEEN && !upgrade->facts.is_frozen);
+    const char *condition = must_wait ? "if it still takes no blocks after that, " : "";
+    problem_advise(&joined, advice_add_condition(has_remedy ? "or else " : condition,
+                                                 advice_withhold_if(must_wait, *step)));
     problem_advise(&joined, shows_log ? log : ADVICE_NONE);
     *halt = joined;
     return true;
@@ -51,16 +57,17 @@ static bool take_over_command(const struct agent *agent, const struct problem *s
 
 /* Removes the symptoms that the halt's problem explains (C1), which keeps their commands and the
  * node's words. Missed blocks are still paged (C8). */
-static void absorb_symptoms(const struct agent *agent, struct problem *halt, struct concerns *all)
+static void absorb_symptoms(const struct agent *agent, struct upgrade_report *upgrade,
+                            struct concerns *all)
 {
     uint32_t kept = 0;
     for (uint32_t i = 0; i < all->count; i++) {
         const struct problem *symptom = &all->list[i].problem;
         if (!concern_get_case(&all->list[i])->is_told_by_halt || symptom->stage > 0 ||
-            !take_over_command(agent, symptom, halt))
+            !take_over_command(agent, symptom, upgrade))
             all->list[kept++] = all->list[i];
-        else if (halt->quoted == QUOTE_NONE)
-            problem_quote(halt, symptom->quoted, symptom->quote);
+        else if (upgrade->problem.quoted == QUOTE_NONE)
+            problem_quote(&upgrade->problem, symptom->quoted, symptom->quote);
     }
     all->count = kept;
 }
@@ -121,7 +128,7 @@ void concerns_check_halt(const struct agent *agent, struct concerns *all)
     }
     if (upgrade.tells_halt && !is_return && !is_told_by_node(diagnosis, all)) {
         if (names_cause)
-            absorb_symptoms(agent, &upgrade.problem, all);
+            absorb_symptoms(agent, &upgrade, all);
         report_situation(agent, &upgrade, all);
     }
     report_release(&upgrade);
