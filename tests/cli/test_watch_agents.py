@@ -534,17 +534,19 @@ class Slow(Case):
                 {"moniker": f"<b>late-{i}", "address": "AB" * 20, "power": 12 - i} for i in range(9)
             ],
         }
-        down = concern(
-            "critical",
-            "its node is down: " + "a long line of its log " * 9 + "; `stagger reboot` restarts it",
-            remedy="stagger reboot",
-        )
+        down = concern("critical", "its node is down", remedy="stagger reboot") | {
+            "code": "node-down",
+            "headline": "its node is down",
+            "quote": {"from": "node", "text": "a long line of its log " * 9},
+            "steps": [{"command": "stagger reboot"}],
+        }
+        verdict = {"word": "CRITICAL", "sentence": "this node is down", "problem": "node-down"}
         urls = [
             self.mocks.add(
                 answer(
                     f"node-{i}", *[down] * (i < 3), coming=upgrade("v22", 7200, i != 4, 28400000)
                 )
-                | {"roll_call": call}
+                | {"roll_call": call, "verdict": verdict if i < 3 else None}
             )
             for i in range(20)
         ]
