@@ -598,6 +598,7 @@ add_library(stagger_node STATIC
     control/control_wait.c
     web/day_chart.c
     notify/message.c
+    notify/open_alerts.c
     notify/queue.c
     notify/queue_file.c
     notify/reported.c

@@ -23,7 +23,7 @@ lints="$making ccache clang-format clang-tidy iproute2 iptables python3-venv lin
 presets="$making $foreign clang libclang-rt-dev gcovr"
 extras="$lints $presets libopenmpi-dev openmpi-bin"
 real="$presets ansible-core arch-test busybox-static chromium docker.io docker-compose faketime gpg gpg-agent iproute2 iptables libinih-dev mmdebstrap
-python3-pycparser strace"
+prometheus prometheus-alertmanager python3-pycparser strace"
 
 case "${1-}" in
 "") ;;

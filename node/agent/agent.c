@@ -179,7 +179,7 @@ static void judge_facts(struct agent *agent)
     agent_page_poll(agent);
     agent_control_changed(agent);
     agent_notifications_poll(agent);
-    alerts_poll_if_due(agent->alerts, agent->turn.hasty);
+    alerts_poll_if_due(agent->alerts, &agent->open_alerts->origin, agent->turn.hasty);
     agent_host_beat(agent);
     agent_poll_backups(agent);
     if (agent->journal && journal_is_long(agent->journal) && agent->follow.ready &&
@@ -386,6 +386,7 @@ void agent_destroy(struct agent **a)
     agent_peers_stop(agent);
     agent_blocks_stop(agent);
     upgrade_destroy(agent);
+    free(agent->open_alerts);
     alerts_destroy(&agent->alerts);
     group_close(agent);
     agent_host_end(agent);

@@ -6,6 +6,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -14,10 +15,14 @@
 #include "node/guard/witness.h"
 #include "node/agent/page.h"
 #include "node/base/disk.h"
+#include "node/base/field.h"
 #include "node/base/json_value.h"
 #include "node/feed/observer.h"
 #include "node/feed/turns.h"
+#include "node/notify/open_alerts.h"
+#include "node/state/pace.h"
 #include "node/status/concern.h"
+#include "node/status/verdict.h"
 #include "node/upgrade/upgrade.h"
 
 /* Writes a gauge in seconds from a value in milliseconds. */
@@ -94,7 +99,7 @@ static void write_network_metrics(struct metrics *metrics, const struct agent *a
 {
     const struct view *view = agent_view(agent);
     metrics_begin_family(metrics, "stagger_chain", METRIC_INFO, "The chain that is followed.");
-    metrics_write_sample(metrics, "chain_id", agent->self.chain_id, 1);
+    metrics_write_sample(metrics, NULL, NULL, 1);
     metrics_write_gauge(metrics, "stagger_chain_height", "The latest block.",
                         (int64_t)view_head(view).n);
     const struct view_pulse *pulse = view_pulse(view, view_head(view));
@@ -159,6 +164,25 @@ static void write_turn_metrics(struct metrics *metrics, const struct agent *agen
                             agent->core.own.funded);
 }
 
+static void write_block_counters(struct metrics *metrics, const struct alarm_misses *misses)
+{
+    metrics_begin_family(metrics, "stagger_signed_blocks", METRIC_COUNTER,
+                         "Blocks with this validator's vote, since the agent's start.");
+    metrics_write_sample(metrics, NULL, NULL, misses->signed_count);
+    metrics_begin_family(metrics, "stagger_missed_blocks", METRIC_COUNTER,
+                         "Blocks that it has missed while in the set, also in turns, since then.");
+    metrics_write_sample(metrics, NULL, NULL, misses->missed_count);
+}
+
+/* Writes the version that the node has reported last, or else the installed one. */
+static void write_node_version(struct metrics *metrics, const struct agent *agent)
+{
+    const char *version = *agent->sight.version ? agent->sight.version : agent->owner.life.version;
+    metrics_begin_family(metrics, "stagger_node", METRIC_INFO, "The node's version.");
+    if (*version)
+        metrics_write_sample(metrics, "version", version, 1);
+}
+
 /* Writes whether the node's RPC answers and, if the node is on this chain, its height. */
 static void write_node_metrics(struct metrics *metrics, const struct agent *agent)
 {
@@ -204,6 +228,42 @@ static void write_upgrade_power_metrics(struct metrics *metrics,
                         "Voting power for which no agent reports.", sums->unknown.power);
 }
 
+/* Returns the block that the chain will have at about this time, or 0 if that is not known. */
+static int64_t estimate_height(const struct agent *agent, int64_t time_ms)
+{
+    int64_t block_ms = agent_is_ready(agent) ? pace_estimate_far_block_ms(agent) : 0;
+    int64_t left_ms = time_ms - agent_now().ms;
+    if (time_ms == 0 || block_ms <= 0)
+        return 0;
+    return (int64_t)view_head(agent_view(agent)).n + (left_ms > 0 ? left_ms / block_ms : 0);
+}
+
+/* Writes the name, height and time of the next upgrade, as `stagger watch` shows it. A plan has
+ * either a height or a time, so the other is an estimate. */
+static void write_upgrade_schedule(struct metrics *metrics, const struct agent *agent)
+{
+    json_t *next = concerns_summarize_upgrade(agent);
+    const char *time = in_text(next, "time");
+    struct time_stamp stamp;
+    int64_t time_ms = field_parse_time(time, strlen(time), &stamp) ? stamp.seconds * 1000 : 0;
+    int64_t height = in_number(next, "height");
+    if (height <= 0)
+        height = estimate_height(agent, time_ms);
+    if (json_is_object(next)) {
+        metrics_begin_family(metrics, "stagger_upgrade", METRIC_INFO, "The next upgrade.");
+        metrics_write_sample(metrics, "name", in_text(next, "name"), 1);
+    }
+    if (height > 0)
+        metrics_write_gauge(metrics, "stagger_upgrade_height",
+                            "At which block the upgrade comes; estimated if it has a time.",
+                            height);
+    if (time_ms > 0)
+        write_seconds_gauge(metrics, "stagger_upgrade_timestamp_seconds",
+                            "When the upgrade comes, since 1970; estimated if it has a height.",
+                            time_ms);
+    json_decref(next);
+}
+
 /* Writes the gauges of the next upgrade: a missing vote, what it needs, when it comes, and who is
  * ready. */
 static void write_upgrade_metrics(struct metrics *metrics, const struct agent *agent)
@@ -211,20 +271,13 @@ static void write_upgrade_metrics(struct metrics *metrics, const struct agent *a
     struct problem vote;
     struct upgrade_report upgrade;
     report_collect(agent, &upgrade);
-    const struct chain_facts *facts = agent_facts(agent);
-    const struct query_plan *plan = facts->ballot_count > 0 ? &facts->ballots->plan : NULL;
     bool lacks = *upgrade.needs || upgrade.asks || upgrade.lacks_binary;
     metrics_write_gauge(metrics, "stagger_vote_missing",
                         "1: an upgrade comes, and this validator has not voted YES.",
                         agent->turn.started && status_explain_vote(agent, &vote));
     metrics_write_gauge(metrics, "stagger_upgrade_needs_operator",
                         "1: this node lacks something for the upgrade that comes.", lacks);
-    if (plan && plan->height > 0)
-        metrics_write_gauge(metrics, "stagger_upgrade_height", "At which block the upgrade comes.",
-                            plan->height);
-    else if (plan && plan->upgrade_time_s > 0)
-        write_seconds_gauge(metrics, "stagger_upgrade_timestamp_seconds",
-                            "When the upgrade comes, since 1970.", chain_upgrade_time(plan).ms);
+    write_upgrade_schedule(metrics, agent);
     write_upgrade_power_metrics(metrics, &upgrade);
     report_release(&upgrade);
 }
@@ -254,7 +307,33 @@ static void write_process_metrics(struct metrics *metrics)
 
 /* --- what the operator should know --- */
 
-/* Writes the level of the most urgent concern of each kind, and the number of warnings. */
+/* Returns whether an earlier entry has the same series, as two problems with different subjects
+ * can. */
+static bool is_series_repeated(const struct reported_list *list, const struct reported_concern *one)
+{
+    for (const struct reported_concern *other = list->entries; other < one; other++)
+        if (other->code == one->code && other->kind == one->kind &&
+            other->sent_level == one->sent_level)
+            return true;
+    return false;
+}
+
+static void write_open_alerts(struct metrics *metrics, const struct reported_list *list)
+{
+    metrics_begin_family(metrics, "stagger_problem", METRIC_GAUGE,
+                         "1 while the agent has an alert open for it, with or without receivers.");
+    for (uint32_t i = 0; i < list->count; i++) {
+        const struct reported_concern *one = &list->entries[i];
+        const struct metrics_label labels[] = {{"code", problem_get_row(one->code)->code},
+                                               {"kind", message_kind_name(one->kind)},
+                                               {"level", message_level_name(one->sent_level)}};
+        if (!is_series_repeated(list, one))
+            metrics_write_labeled_sample(metrics, labels, sizeof labels / sizeof *labels, 1);
+    }
+}
+
+/* Writes the level of the most urgent concern of each kind, the number of warnings, and the
+ * verdict. */
 static void write_concern_metrics(struct metrics *metrics, const struct agent *agent)
 {
     struct concerns *all = concerns_collect(agent);
@@ -273,6 +352,11 @@ static void write_concern_metrics(struct metrics *metrics, const struct agent *a
         warnings += all->list[i].level > MESSAGE_INFO;
     metrics_write_gauge(metrics, "stagger_warnings", "How many warnings stagger status shows.",
                         warnings);
+    json_t *verdict = verdict_build_json(agent, all);
+    metrics_begin_family(metrics, "stagger_verdict", METRIC_INFO,
+                         "The first word of stagger status.");
+    metrics_write_sample(metrics, "verdict", in_text(verdict, "word"), 1);
+    json_decref(verdict);
     free(all);
 }
 
@@ -282,6 +366,14 @@ void agent_on_metrics(void *owner, struct web_exchange *exchange)
     const struct agent *agent = owner;
     struct metrics *metrics = metrics_begin(web_get_header(exchange, "Accept"));
     const char *type = metrics_get_content_type(metrics);
+    const struct alert_origin *origin = &agent->open_alerts->origin;
+    const struct metrics_label common[] = {
+        {"chain_id", *agent->self.chain_id ? agent->self.chain_id : origin->chain_id},
+        {"moniker", *agent->self.moniker ? agent->self.moniker : origin->moniker}};
+    metrics_set_common_labels(metrics, common, sizeof common / sizeof *common);
+    metrics_begin_family(metrics, "stagger_agent", METRIC_INFO,
+                         "A name for this agent, by which it recognizes its own alerts.");
+    metrics_write_sample(metrics, "agent", origin->agent, 1);
     metrics_write_gauge(metrics, "stagger_ready",
                         "1: the agent follows the chain, and its core runs.",
                         agent_is_following(agent));
@@ -289,7 +381,11 @@ void agent_on_metrics(void *owner, struct web_exchange *exchange)
         metrics_write_gauge(metrics, "stagger_is_validator",
                             "1: the node is a validator; 0: a sentry, an RPC node or a spare.",
                             !agent_is_follower(agent));
+    write_open_alerts(metrics, &agent->open_alerts->list);
     write_concern_metrics(metrics, agent);
+    write_node_version(metrics, agent);
+    if (agent->self.known && !agent_is_follower(agent))
+        write_block_counters(metrics, &agent->alarm.misses);
     if (agent_is_ready(agent) && agent->feed)
         write_network_metrics(metrics, agent);
     if (agent->turn.started)

@@ -1,8 +1,9 @@
-/* Reports the agent's concerns (concern.h) to the log and to the notifier (notify/queue.h),
- * which knows what has been sent before. */
+/* Reports the agent's concerns (concern.h) to the log, to the metrics (notify/open_alerts.h), and
+ * to the notifier (notify/queue.h), which knows what has been sent before. */
 #include "node/agent/internal.h"
 #include "node/status/concern_halt.h"
 #include "node/status/concern_misses.h"
+#include "node/notify/open_alerts.h"
 #include "node/notify/queue.h"
 #include "proto/base/text.h"
 
@@ -54,13 +55,14 @@ void agent_notifications_poll(struct agent *agent)
         (urgent || zclock_mono() - log->warned_ms >= WARN_MS))
         log_new_warnings(agent, all);
     concerns_remember(agent, all);
-    if (agent->messages) {
-        concerns_add_pages_for_misses(agent, all);
-        concerns_add_page_before_jail(agent, all);
-        concerns_add_page_for_halt(agent, all);
+    concerns_add_pages_for_misses(agent, all);
+    concerns_add_page_before_jail(agent, all);
+    concerns_add_page_for_halt(agent, all);
+    open_alerts_update(agent->open_alerts, agent_dir(agent), agent->self.moniker,
+                       agent->self.chain_id, all);
+    if (agent->messages)
         message_queue_report_changes(agent->messages, agent->self.moniker, agent->self.chain_id,
                                      all);
-    }
     free(all);
 }
 
@@ -78,5 +80,8 @@ void agent_notifications_start(struct agent *agent)
                                                 .say = on_notifier_log,
                                                 .ended = concerns_describe_end};
     concerns_load_memory(agent);
+    agent->open_alerts = malloc(sizeof *agent->open_alerts);
+    assert(agent->open_alerts);
+    open_alerts_load(agent->open_alerts, agent_dir(agent));
     agent->messages = message_queue_create(&config);
 }

@@ -2,6 +2,7 @@
 #include "node/notify/alerts.h"
 
 #include <assert.h>
+#include <ctype.h>
 #include <curl/curl.h>
 #include <jansson.h>
 #include <regex.h>
@@ -9,6 +10,7 @@
 #include <string.h>
 
 #include "proto/base/shown.h"
+#include "node/base/json_value.h"
 #include "node/rpc/http.h"
 #include "node/rpc/rpc.h"
 
@@ -19,9 +21,12 @@
 #define NAME_MAX_BYTES 120
 #define WHY_MAX 200
 
-/* The query gives one sample for each alert name, however many instances fire. */
-#define FIRING_QUERY "count by (alertname, alertstate) (ALERTS{alertstate=\"firing\"})"
-#define MANAGER_PATH "/api/v2/alerts?active=true&silenced=false&inhibited=false"
+/* The query keeps only the labels that are read, so an alert of many instances is one sample. */
+#define FIRING_QUERY                                                                               \
+    "count by (alertname, alertstate, chain_id, moniker, agent, code) "                            \
+    "(ALERTS{alertstate=\"firing\"})"
+#define MANAGER_PATH "/api/v2/alerts"
+#define MANAGER_QUERY "active=true&silenced=false&inhibited=false"
 
 struct alerts {
     struct alerts_config config;
@@ -31,6 +36,7 @@ struct alerts {
     struct rpc_http *http;
     bool has_pattern, inverted, go_if_unreachable; /* inverted: names that match do not count */
     regex_t pattern;
+    struct alert_origin own;
     bool in_flight;
     int64_t asked_ms, answered_ms; /* zclock_mono(); answered_ms 0: never */
     uint32_t count;                /* of firing alerts that count */
@@ -49,9 +55,9 @@ static bool matches_alert_filter(const struct alerts *alerts, const char *name)
            (regexec(&alerts->pattern, name, 0, NULL, 0) == 0) != alerts->inverted;
 }
 
-/* Returns the name of an alert in the service's answer, or NULL if it is not firing or is
+/* Returns the labels of an alert in the service's answer, or NULL if it is not firing or is
  * silenced. */
-static const char *get_firing_alert_name(const struct alerts *alerts, const json_t *alert)
+static const json_t *get_firing_alert_labels(const struct alerts *alerts, const json_t *alert)
 {
     const json_t *labels = json_object_get(alert, alerts->manager ? "labels" : "metric");
     const json_t *state = alerts->manager
@@ -60,7 +66,28 @@ static const char *get_firing_alert_name(const struct alerts *alerts, const json
     const char *text = json_string_value(state);
     bool fires =
         text && (alerts->manager ? strcmp(text, "suppressed") != 0 : strcmp(text, "firing") == 0);
-    return fires ? json_string_value(json_object_get(labels, "alertname")) : NULL;
+    return fires ? labels : NULL;
+}
+
+static bool has_label(const json_t *labels, const char *name, const char *value)
+{
+    return strcmp(in_text(labels, name), value) == 0;
+}
+
+/* Returns whether an alert of the shipped rules is about this node, or about a held turn. */
+static bool is_alert_exempt(const struct alert_origin *own, const json_t *labels)
+{
+    if (!has_label(labels, "alertname", "StaggerProblem") &&
+        !has_label(labels, "alertname", "StaggerAgentDown") &&
+        !has_label(labels, "alertname", "StaggerNotReady"))
+        return false;
+    enum problem_code code = problem_parse_code(in_text(labels, "code"));
+    if (code != PROBLEM_NONE && problem_get_row(code)->reports_held_turn)
+        return true;
+    if (*in_text(labels, "agent"))
+        return has_label(labels, "agent", own->agent) && has_label(labels, "moniker", own->moniker);
+    return *own->chain_id && has_label(labels, "chain_id", own->chain_id) &&
+           has_label(labels, "moniker", own->moniker);
 }
 
 /* Stores how many relevant alerts in `list` fire, and the alphabetically first name. Returns false,
@@ -70,8 +97,9 @@ static bool store_firing_alerts(struct alerts *alerts, const json_t *list, bool 
     const char *first = NULL;
     uint32_t count = 0;
     for (size_t i = 0; i < json_array_size(list); i++) {
-        const char *name = get_firing_alert_name(alerts, json_array_get(list, i));
-        if (!name || !matches_alert_filter(alerts, name))
+        const json_t *labels = get_firing_alert_labels(alerts, json_array_get(list, i));
+        const char *name = json_string_value(json_object_get(labels, "alertname"));
+        if (!name || !matches_alert_filter(alerts, name) || is_alert_exempt(&alerts->own, labels))
             continue;
         count++;
         if (!first || strcmp(name, first) < 0)
@@ -185,7 +213,7 @@ bool alerts_explain_block(const struct alerts *alerts, char *text, size_t size)
     return true;
 }
 
-void alerts_poll_if_due(struct alerts *alerts, bool wants_turn)
+void alerts_poll_if_due(struct alerts *alerts, const struct alert_origin *own, bool wants_turn)
 {
     if (!alerts)
         return;
@@ -194,6 +222,7 @@ void alerts_poll_if_due(struct alerts *alerts, bool wants_turn)
                                                            (wants_turn ? POLL_FAST_MS : POLL_MS)))
         return;
     const struct rpc_http_request request = {.url = &alerts->query_url, .method = "GET"};
+    alerts->own = *own;
     alerts->in_flight = true;
     alerts->asked_ms = zclock_mono();
     (void)rpc_http_send(alerts->http, &request, alerts);
@@ -254,20 +283,39 @@ static bool compile_alert_filter(struct alerts *alerts, struct fault *fault)
         why);
 }
 
-/* Returns the URL that lists the firing alerts of the Prometheus or Alertmanager at `base`. The
- * caller frees it. */
-static char *make_query_url(const char *base, bool manager)
+/* Writes the parameters of a URL, in which an operator can have left characters such as " and |
+ * as they are. A + is that of a regular expression, and no blank. */
+static void write_parameters(FILE *out, const char *parameters)
 {
-    char *question = curl_easy_escape(NULL, FIRING_QUERY, 0);
-    size_t length = strlen(base), size = length + 2 * sizeof FIRING_QUERY * 3;
-    char *url = malloc(size);
-    assert(question && url);
+    for (const char *c = parameters; *c; c++)
+        if (isalnum((unsigned char)*c) || strchr("%&=-._~", *c))
+            fputc(*c, out);
+        else
+            fprintf(out, "%%%02X", (unsigned char)*c);
+}
+
+/* Returns the URL that lists the firing alerts of the Prometheus or Alertmanager at `base`. The
+ * caller frees it. Of a repeated parameter, Alertmanager takes the last, so ours follow the
+ * operator's `filters`. */
+static char *make_query_url(const char *base, const char *filters, bool manager)
+{
+    char *question = curl_easy_escape(NULL, FIRING_QUERY, 0), *url = NULL;
+    size_t length = strlen(base), size = 0, path_length = strlen(MANAGER_PATH);
+    FILE *out = open_memstream(&url, &size);
+    assert(question && out);
     while (length > 0 && base[length - 1] == '/')
         length--;
-    if (manager)
-        snprintf(url, size, "%.*s" MANAGER_PATH, (int)length, base);
-    else
-        snprintf(url, size, "%.*s/api/v1/query?query=%s", (int)length, base, question);
+    if (manager) {
+        bool has_path = length > path_length &&
+                        strncmp(base + length - path_length, MANAGER_PATH, path_length) == 0;
+        fprintf(out, "%.*s%s?", (int)length, base, has_path ? "" : MANAGER_PATH);
+        write_parameters(out, filters);
+        fprintf(out, "%s" MANAGER_QUERY, *filters ? "&" : "");
+    } else {
+        fprintf(out, "%.*s/api/v1/query?query=%s", (int)length, base, question);
+    }
+    int failed = fclose(out);
+    assert(failed == 0);
     curl_free(question);
     return url;
 }
@@ -285,10 +333,16 @@ static bool init_from_settings(struct alerts *alerts, struct fault *fault)
     alerts->manager = settings_given(settings, SETTING_LIMITS_ALERTMANAGER);
     const char *url = settings_text(settings, alerts->manager ? SETTING_LIMITS_ALERTMANAGER
                                                               : SETTING_LIMITS_PROMETHEUS);
-    if (!compile_alert_filter(alerts, fault) || !rpc_url_parse(url, &alerts->url, fault))
+    size_t length = strcspn(url, "?");
+    char *base = strndup(url, length);
+    assert(base);
+    bool is_valid = compile_alert_filter(alerts, fault) && rpc_url_parse(base, &alerts->url, fault);
+    free(base);
+    if (!is_valid)
         return false;
     alerts->query_url = alerts->url;
-    alerts->query_url.text = make_query_url(alerts->url.text, alerts->manager);
+    alerts->query_url.text =
+        make_query_url(alerts->url.text, url[length] ? url + length + 1 : "", alerts->manager);
     alerts->go_if_unreachable = settings_choice(settings, SETTING_LIMITS_PROMETHEUS_AWAY) == 1;
     alerts->blocked = alerts_block(alerts);
     alerts->http = rpc_http_create(alerts->config.loop, &http, on_poll_answered, alerts);

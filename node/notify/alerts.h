@@ -10,12 +10,17 @@
  * that nothing does. After ALERTS_UNREACHABLE_MS without an answer the operator's choice applies:
  * `wait`, since an alert might be firing, or `go`.
  *
+ * An alert of the shipped rules (monitoring/alerts.yml) does not count for its own node, whose turn
+ * might be the cure. One that reports a held turn counts for none, or two nodes would hold each
+ * other for ever. The query of Alertmanager's URL, such as ?filter=chain_id="x", is passed on.
+ *
  * Alerts only delay new turns: a turn in progress continues, and a paused validator returns. */
 #ifndef STAGGER_NODE_NOTIFY_ALERTS_H
 #define STAGGER_NODE_NOTIFY_ALERTS_H
 
 #include <czmq.h>
 
+#include "node/notify/open_alerts.h"
 #include "node/settings/settings.h"
 
 #define ALERTS_UNREACHABLE_MS 60000
@@ -39,8 +44,8 @@ MUST_CHECK bool alerts_create(const struct alerts_config *config, struct alerts 
 void alerts_destroy(struct alerts **alerts); /* not from within changed() */
 
 /* Polls for alerts when that is due; call it every second. `alerts` can be NULL. The interval is
- * shorter with `wants_turn`, while this validator waits to go down. */
-void alerts_poll_if_due(struct alerts *alerts, bool wants_turn);
+ * shorter with `wants_turn`, while this validator waits to go down. `own` names this node. */
+void alerts_poll_if_due(struct alerts *alerts, const struct alert_origin *own, bool wants_turn);
 
 /* Returns whether planned downtime must not start, because an alert is firing, or the service does
  * not answer and limits.prometheus_away is not "go". It is false for NULL. */

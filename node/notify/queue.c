@@ -91,16 +91,16 @@ static bool is_in_flight(const struct message_queue *queue, const struct queued_
  */
 static void mark_unsent(struct queue_file *file, const struct message *message, uint32_t receivers)
 {
-    for (uint32_t i = 0; i < file->reported_count; i++)
-        if (strcmp(file->reported[i].id, message->id) == 0)
-            file->reported[i].sent_to &= ~receivers;
+    for (uint32_t i = 0; i < file->told.count; i++)
+        if (strcmp(file->told.entries[i].id, message->id) == 0)
+            file->told.entries[i].sent_to &= ~receivers;
 }
 
 /* Returns whether a message is a critical alert about a problem that is not over. */
 static bool is_open_page(const struct queue_file *file, const struct message *message)
 {
-    for (uint32_t i = 0; message->level == MESSAGE_CRITICAL && i < file->reported_count; i++)
-        if (strcmp(file->reported[i].id, message->began) == 0)
+    for (uint32_t i = 0; message->level == MESSAGE_CRITICAL && i < file->told.count; i++)
+        if (strcmp(file->told.entries[i].id, message->began) == 0)
             return true;
     return false;
 }
@@ -161,14 +161,10 @@ static struct queued_message *enqueue_message(struct message_queue *queue, struc
 /* Queues the message about a problem's start for the receivers `due`. A single event also gets its
  * end, but only for a receiver that has opened an incident (N4). */
 static void enqueue_beginning(struct message_queue *queue, const struct problem *problem,
-                              enum message_level level, struct reported_concern *reported,
-                              uint32_t due)
+                              struct reported_concern *reported, uint32_t due)
 {
-    struct message message = {.kind = reported->kind, .level = level};
+    struct message message = {.kind = reported->kind, .level = reported->sent_level};
     text_fit(message.text, sizeof message.text, "%s", problem_describe(*problem).text);
-    reported->code = problem->code;
-    reported->stage = problem->stage;
-    memcpy(reported->subject, problem->subject, sizeof reported->subject);
     (void)enqueue_message(queue, &message, reported, problem, due);
     reported->sent_to |= due;
     uint32_t opened = due & KEEPING_INCIDENTS;
@@ -186,7 +182,7 @@ static struct queued_message *find_next_message(const struct message_queue *queu
 {
     const struct queue_file *file = &queue->file;
     int64_t now_ms = zclock_time();
-    bool is_paged = reported_list_paged_receivers(file) >> type & 1;
+    bool is_paged = reported_list_paged_receivers(&file->told) >> type & 1;
     for (uint32_t i = 0; i < file->count; i++) {
         struct queued_message *queued = file->queue[i];
         if (!((queued->due & ~queued->refused) >> type & 1) || (queued->is_all_clear && is_paged))
@@ -325,17 +321,6 @@ static void on_send_timer(void *owner)
 
 /* --- comparing concerns with what was reported --- */
 
-/* Returns the entry for the same problem as `concern` among those already reported, or NULL. */
-static struct reported_concern *find_reported(struct queue_file *file,
-                                              const struct concern *concern)
-{
-    for (uint32_t i = 0; i < file->reported_count; i++)
-        if (file->reported[i].kind == concern->kind &&
-            strcmp(file->reported[i].about, concern->about) == 0)
-            return &file->reported[i];
-    return NULL;
-}
-
 /* Returns the receivers at which the alert about a problem waits for the end of quiet hours. */
 static uint32_t find_sleeping_receivers(const struct message_queue *queue,
                                         const struct reported_concern *reported)
@@ -351,74 +336,32 @@ static uint32_t find_sleeping_receivers(const struct message_queue *queue,
     return sleeping;
 }
 
-/* Returns the receivers that are to get an alert about a concern. It leaves out those that have
- * one about the same outage (N3), and for a receiver's failure those that fail (N7). */
-static uint32_t select_receivers(const struct message_queue *queue, const struct concern *concern)
+/* Returns who can get an alert about a concern. A receiver's failure is not for those that fail
+ * (N7), and an alert that waits for the end of quiet hours stands for no urgent one (N3). */
+static struct audience select_audience(const struct message_queue *queue,
+                                       const struct concern *concern)
 {
-    const struct queue_file *file = &queue->file;
+    const struct reported_list *told = &queue->file.told;
     const struct message alert = {.kind = concern->kind, .level = concern->level};
-    uint32_t due = receivers_select_for_message(&queue->receivers, &alert);
+    struct audience audience = {.due = receivers_select_for_message(&queue->receivers, &alert)};
     bool is_urgent = receivers_get_quiet_delay_ms(&queue->receivers, &alert, zclock_time()) == 0;
-    for (uint32_t i = 0; i < file->reported_count; i++) {
-        const struct reported_concern *earlier = &file->reported[i];
-        if (!earlier->is_outage || !(concern->same_outage_as >> earlier->kind & 1))
-            continue;
-        uint32_t sleeping = is_urgent ? find_sleeping_receivers(queue, earlier) : 0;
-        due &= ~(earlier->sent_to & ~sleeping & queue->receivers.routes[earlier->kind]);
-    }
-    for (enum message_kind kind = 0; kind < MESSAGE_KIND_COUNT; kind++)
-        if (concern->repeated_kinds >> kind & 1)
-            due &= ~queue->receivers.routes[kind];
-    if (concern->case_of != PROBLEM_RECEIVER_FAILS)
-        return due;
+    memcpy(audience.routes, queue->receivers.routes, sizeof audience.routes);
+    for (uint32_t i = 0; is_urgent && i < told->count; i++)
+        audience.sleeping[i] = find_sleeping_receivers(queue, &told->entries[i]);
     for (enum receiver_type type = 0; type < RECEIVER_TYPE_COUNT; type++)
-        if (queue->channels[type].failing_ms != 0)
-            due &= ~(1u << type);
-    return due;
+        if (concern->case_of == PROBLEM_RECEIVER_FAILS && queue->channels[type].failing_ms != 0)
+            audience.due &= ~(1u << type);
+    return audience;
 }
 
-/* Returns whether a problem is more urgent than it was reported, and notes since when its level is
- * higher. That has to last like a new problem. */
-static bool track_worsening(struct reported_concern *reported, const struct concern *concern)
-{
-    if (concern->level <= reported->level)
-        reported->worse_ms = 0;
-    else if (reported->worse_ms == 0)
-        reported->worse_ms = zclock_mono();
-    return concern->problem.stage > reported->stage ||
-           (reported->worse_ms != 0 && zclock_mono() - reported->worse_ms >= MESSAGE_SETTLE_MS);
-}
-
-/* Queues a message for a problem that is new and has lasted long enough, or has become more urgent,
- * and records it as reported. An outage or a critical problem also goes to each receiver that has
- * no alert about it. Returns whether it did, which needs a receiver that is to get it. */
+/* Queues a message about a problem if one is due, and returns whether it did. */
 static bool report_begin_if_due(struct message_queue *queue, const struct concern *concern)
 {
-    struct queue_file *file = &queue->file;
-    struct reported_concern *reported = find_reported(file, concern);
-    int64_t settle_ms = concern->settle_ms > 0 ? concern->settle_ms : MESSAGE_SETTLE_MS;
-    uint32_t due = select_receivers(queue, concern);
-    bool is_event = concern_get_row(concern)->is_event;
-    bool is_page =
-        reported && reported->level == MESSAGE_CRITICAL && concern->level == MESSAGE_CRITICAL;
-    if (reported && !concern->is_recovering && !track_worsening(reported, concern))
-        due &= concern->is_outage || is_page ? ~reported->sent_to : 0;
-    if (concern->is_recovering || due == 0 || (!reported && file->reported_count == REPORTED_MAX) ||
-        (!is_event && concern->listed_ms < settle_ms))
-        return false;
-    if (!reported) {
-        reported = &file->reported[file->reported_count++];
-        *reported = (struct reported_concern){.kind = concern->kind};
-    }
-    reported->once = is_event;
-    reported->relapse_ms = concern->relapse_ms; /* the concern can be gone at the next look */
-    reported->is_outage |= concern->is_outage;
-    reported->worse_ms = 0;
-    if (concern->level > reported->level)
-        reported->level = concern->level;
-    snprintf(reported->about, sizeof reported->about, "%s", concern->about);
-    enqueue_beginning(queue, &concern->problem, concern->level, reported, due);
-    return true;
+    struct audience audience = select_audience(queue, concern);
+    struct reported_concern *reported = reported_open_if_due(&queue->file.told, concern, &audience);
+    if (reported)
+        enqueue_beginning(queue, &concern->problem, reported, audience.due);
+    return reported != NULL;
 }
 
 /* Returns the receivers that have got the alert about a problem, and still exist. They get its end
@@ -435,9 +378,9 @@ static uint32_t select_receivers_of_end(const struct message_queue *queue,
 
 /* Queues the end of a reported problem. Only if the validator `is_well` does it show the
  * validator's status, which makes it an all-clear (N8). */
-static void enqueue_end(struct message_queue *queue, struct reported_concern *reported,
-                        bool is_well)
+static void enqueue_end(void *owner, struct reported_concern *reported, bool is_well)
 {
+    struct message_queue *queue = owner;
     struct message message = {.kind = reported->kind, .level = MESSAGE_INFO, .over = true};
     (void)queue->config.ended(queue->config.owner, reported->kind, reported->about, is_well,
                               message.text);
@@ -445,32 +388,6 @@ static void enqueue_end(struct message_queue *queue, struct reported_concern *re
         enqueue_message(queue, &message, reported, NULL, select_receivers_of_end(queue, reported));
     if (queued)
         queued->is_all_clear = is_well;
-}
-
-/* Removes the reported problems that are over, and queues their ends. A single event has none.
- * Returns whether the file has changed. */
-static bool report_ends(struct message_queue *queue, const struct concerns *all)
-{
-    struct queue_file *file = &queue->file;
-    bool changed = false;
-    for (uint32_t i = 0; i < file->reported_count; i++)
-        changed |= reported_track(&file->reported[i], all);
-    bool is_well = reported_is_outage_over(file, all);
-    for (uint32_t i = 0; i < file->reported_count; i++) {
-        struct reported_concern *reported = &file->reported[i];
-        if (!reported->is_over)
-            continue;
-        if (!is_well && reported_ends_with_outage(reported)) {
-            changed |= reported_withhold_end(reported);
-            continue;
-        }
-        if (!reported->once)
-            enqueue_end(queue, reported, is_well);
-        memmove(reported, reported + 1, (--file->reported_count - i) * sizeof *reported);
-        i--;
-        changed = true;
-    }
-    return changed;
 }
 
 /* Returns whether a critical concern is meant for receivers, and all of them are misconfigured. */
@@ -491,7 +408,7 @@ void message_queue_report_changes(struct message_queue *queue, const char *monik
 {
     queue->moniker = moniker;
     queue->chain_id = chain_id;
-    bool changed = report_ends(queue, all);
+    bool changed = reported_close_ended(&queue->file.told, all, enqueue_end, queue);
     for (uint32_t i = 0; i < all->count; i++)
         changed |= report_begin_if_due(queue, &all->list[i]);
     (void)reported_track_duration_ms(&queue->stranded_ms, has_stranded_concern(queue, all));
@@ -509,7 +426,8 @@ void message_queue_report_event(struct message_queue *queue, const char *moniker
     const struct message message = {.kind = event.kind, .level = MESSAGE_WARNING};
     queue->moniker = moniker;
     queue->chain_id = chain_id;
-    enqueue_beginning(queue, problem, message.level, &event,
+    reported_note_problem(&event, problem, message.level);
+    enqueue_beginning(queue, problem, &event,
                       receivers_select_for_message(&queue->receivers, &message));
     save_queue(queue);
     send_due_messages(queue);

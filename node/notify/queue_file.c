@@ -61,12 +61,12 @@ static uint32_t parse_receiver_list(const json_t *list)
 
 /* Adds one stored entry to the problems that were already reported, unless its kind is unknown or
  * the list is full. */
-static void load_reported_concern(struct queue_file *file, const json_t *object)
+static void load_reported_concern(struct reported_list *list, const json_t *object)
 {
     enum message_kind kind = message_parse_kind(in_text(object, "kind"));
-    if (kind >= MESSAGE_TEST || file->reported_count == REPORTED_MAX)
+    if (kind >= MESSAGE_TEST || list->count == REPORTED_MAX)
         return;
-    struct reported_concern *reported = &file->reported[file->reported_count++];
+    struct reported_concern *reported = &list->entries[list->count++];
     reported->kind = kind;
     reported->once = in_bool(object, "once");
     reported->is_outage = in_bool(object, "outage");
@@ -74,12 +74,20 @@ static void load_reported_concern(struct queue_file *file, const json_t *object)
     reported->sent_to = sent_to ? parse_receiver_list(sent_to) : UINT32_MAX;
     const char *level = in_text(object, "level"); /* earlier releases have not stored it */
     reported->level = *level ? message_parse_level(level) : MESSAGE_CRITICAL;
+    const char *sent_level = in_text(object, "sent_level");
+    reported->sent_level = *sent_level ? message_parse_level(sent_level) : reported->level;
     copy_string_member(object, "id", reported->id, sizeof reported->id);
     reported->stage = problem_read_stored_case(object, reported->about);
     reported->code = problem_parse_code(in_text(object, "code"));
     copy_string_member(object, "subject", reported->subject, sizeof reported->subject);
     if (reported->code == PROBLEM_NONE)
         reported->code = problem_find_by_case(kind, reported->about, reported->subject);
+}
+
+void queue_file_load_reported(struct reported_list *list, const json_t *array)
+{
+    for (size_t i = 0; i < json_array_size(array); i++)
+        load_reported_concern(list, json_array_get(array, i));
 }
 
 /* Returns the problem of a stored message. Earlier releases have stored none, so it is that of the
@@ -90,9 +98,9 @@ static json_t *load_problem(const struct queue_file *file, const json_t *object,
     struct reported_concern unknown = {.kind = message->kind};
     if (json_is_object(json_object_get(object, "problem")))
         return json_incref(json_object_get(object, "problem"));
-    for (uint32_t i = 0; i < file->reported_count; i++)
-        if (strcmp(file->reported[i].id, message->began) == 0)
-            return queue_file_describe_problem(&file->reported[i]);
+    for (uint32_t i = 0; i < file->told.count; i++)
+        if (strcmp(file->told.entries[i].id, message->began) == 0)
+            return queue_file_describe_problem(&file->told.entries[i]);
     unknown.code = problem_find_by_case(message->kind, "", unknown.subject);
     return queue_file_describe_problem(&unknown);
 }
@@ -137,8 +145,7 @@ static bool load_file_content(struct queue_file *file, const json_t *object)
         !json_is_array(reported) || !json_is_array(queue))
         return false;
     file->next = (uint64_t)next;
-    for (size_t i = 0; i < json_array_size(reported); i++)
-        load_reported_concern(file, json_array_get(reported, i));
+    queue_file_load_reported(&file->told, reported);
     for (size_t i = 0; i < json_array_size(queue); i++)
         load_queued_message(file, json_array_get(queue, i));
     return true;
@@ -199,20 +206,26 @@ static json_t *make_queued_message_json(const struct queued_message *queued)
                      queued->is_all_clear, "problem", m->problem);
 }
 
+json_t *queue_file_describe_reported(const struct reported_list *list)
+{
+    json_t *reported = json_array();
+    for (uint32_t i = 0; i < list->count; i++) {
+        const struct reported_concern *one = &list->entries[i];
+        json_array_append_new(
+            reported,
+            json_pack("{s:s, s:s, s:s, s:b, s:b, s:s, s:o, s:s, s:s, s:i, s:s}", "kind",
+                      message_kind_name(one->kind), "id", one->id, "about", one->about, "once",
+                      one->once, "outage", one->is_outage, "level", message_level_name(one->level),
+                      "to", make_receiver_list(one->sent_to), "code",
+                      problem_get_row(one->code)->code, "subject", one->subject, "stage",
+                      (int)one->stage, "sent_level", message_level_name(one->sent_level)));
+    }
+    return reported;
+}
+
 static json_t *make_file_json(const struct queue_file *file)
 {
-    json_t *reported = json_array(), *queue = json_array();
-    for (uint32_t i = 0; i < file->reported_count; i++) {
-        const struct reported_concern *one = &file->reported[i];
-        json_array_append_new(reported,
-                              json_pack("{s:s, s:s, s:s, s:b, s:b, s:s, s:o, s:s, s:s, s:i}",
-                                        "kind", message_kind_name(one->kind), "id", one->id,
-                                        "about", one->about, "once", one->once, "outage",
-                                        one->is_outage, "level", message_level_name(one->level),
-                                        "to", make_receiver_list(one->sent_to), "code",
-                                        problem_get_row(one->code)->code, "subject", one->subject,
-                                        "stage", (int)one->stage));
-    }
+    json_t *reported = queue_file_describe_reported(&file->told), *queue = json_array();
     for (uint32_t i = 0; i < file->count; i++)
         json_array_append_new(queue, make_queued_message_json(file->queue[i]));
     return json_pack("{s:i, s:s, s:I, s:o, s:o}", "version", VERSION, "name", file->name, "next",

@@ -1,30 +1,10 @@
 /* The file DIR/messages, which stores what has been reported and what waits for delivery
- * (node/journal/code.h has its format). Only the queue uses it. */
+ * (node/journal/code.h has its format). */
 #ifndef STAGGER_NODE_NOTIFY_QUEUE_FILE_H
 #define STAGGER_NODE_NOTIFY_QUEUE_FILE_H
 
 #include "node/notify/queue.h"
-
-#define REPORTED_MAX 32
-
-/* A concern that has been reported and is not over. */
-struct reported_concern {
-    enum message_kind kind;
-    enum message_level level; /* the highest that was reported, and that still stands */
-    bool once, is_outage;
-    bool is_over;       /* it has been gone for long enough; not stored */
-    uint32_t sent_to;   /* a bit for each receiver that has got its alert, or will get it */
-    int64_t relapse_ms; /* that of its concern; not stored */
-    int64_t calm_ms;    /* since when nothing is left of its outage, or 0; not stored */
-    int64_t worse_ms;   /* since when its level is higher; 0: it is not; not stored */
-    int64_t gone_ms;    /* since when it is absent; 0: it is present; not stored */
-    char id[MESSAGE_ID_MAX];
-    char about[PROBLEM_ABOUT_MAX];
-    /* These are of the problem that was sent last. */
-    enum problem_code code;
-    uint32_t stage;
-    char subject[PROBLEM_SUBJECT_MAX];
-};
+#include "node/notify/reported.h"
 
 struct queued_message {
     struct message message;
@@ -38,8 +18,7 @@ struct queued_message {
 struct queue_file {
     char name[20]; /* random, chosen when the file is created; ids are NAME-NUMBER */
     uint64_t next;
-    struct reported_concern reported[REPORTED_MAX];
-    uint32_t reported_count;
+    struct reported_list told;
     struct queued_message *queue[MESSAGE_QUEUE_MAX]; /* owned, the oldest first */
     uint32_t count;
 };
@@ -52,6 +31,10 @@ MUST_CHECK bool queue_file_write(const struct queue_file *file, const char *dir,
                                  struct fault *fault);
 /* Returns a new object with the code, subject and stage of a reported problem. */
 json_t *queue_file_describe_problem(const struct reported_concern *reported);
+/* Returns the stored form of reported problems, as a new array. */
+json_t *queue_file_describe_reported(const struct reported_list *list);
+/* Adds the problems of such an array to the list. */
+void queue_file_load_reported(struct reported_list *list, const json_t *array);
 /* Frees all queued messages. */
 void queue_file_clear(struct queue_file *file);
 /* Removes and frees the queued message at the index `place`. */

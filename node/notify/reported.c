@@ -1,5 +1,93 @@
-/* Follows the reported problems to their ends (reported.h). */
+/* Follows the reported problems from their beginnings to their ends (reported.h). */
 #include "node/notify/reported.h"
+
+#include <string.h>
+
+#include "node/notify/queue.h"
+
+/* --- beginnings --- */
+
+/* Returns the entry for the same problem as `concern` among those already reported, or NULL. */
+static struct reported_concern *find_reported(struct reported_list *list,
+                                              const struct concern *concern)
+{
+    for (uint32_t i = 0; i < list->count; i++)
+        if (list->entries[i].kind == concern->kind &&
+            strcmp(list->entries[i].about, concern->about) == 0)
+            return &list->entries[i];
+    return NULL;
+}
+
+/* Returns the receivers that need no alert about a concern, because they have one about the same
+ * outage (N3), or get the concern that it repeats. */
+static uint32_t find_informed_receivers(const struct reported_list *list,
+                                        const struct concern *concern,
+                                        const struct audience *audience)
+{
+    uint32_t informed = 0;
+    for (uint32_t i = 0; i < list->count; i++) {
+        const struct reported_concern *earlier = &list->entries[i];
+        if (earlier->is_outage && (concern->same_outage_as >> earlier->kind & 1))
+            informed |= earlier->sent_to & ~audience->sleeping[i] & audience->routes[earlier->kind];
+    }
+    for (enum message_kind kind = 0; kind < MESSAGE_KIND_COUNT; kind++)
+        if (concern->repeated_kinds >> kind & 1)
+            informed |= audience->routes[kind];
+    return informed;
+}
+
+/* Returns whether a problem is more urgent than it was reported, and notes since when its level is
+ * higher. That has to last like a new problem. */
+static bool track_worsening(struct reported_concern *reported, const struct concern *concern)
+{
+    if (concern->level <= reported->level)
+        reported->worse_ms = 0;
+    else if (reported->worse_ms == 0)
+        reported->worse_ms = zclock_mono();
+    return concern->problem.stage > reported->stage ||
+           (reported->worse_ms != 0 && zclock_mono() - reported->worse_ms >= MESSAGE_SETTLE_MS);
+}
+
+void reported_note_problem(struct reported_concern *reported, const struct problem *problem,
+                           enum message_level level)
+{
+    reported->code = problem->code;
+    reported->sent_level = level;
+    reported->stage = problem->stage;
+    memcpy(reported->subject, problem->subject, sizeof reported->subject);
+}
+
+struct reported_concern *reported_open_if_due(struct reported_list *list,
+                                              const struct concern *concern,
+                                              struct audience *audience)
+{
+    struct reported_concern *reported = find_reported(list, concern);
+    int64_t settle_ms = concern->settle_ms > 0 ? concern->settle_ms : MESSAGE_SETTLE_MS;
+    bool is_event = concern_get_row(concern)->is_event;
+    bool is_page =
+        reported && reported->level == MESSAGE_CRITICAL && concern->level == MESSAGE_CRITICAL;
+    audience->due &= ~find_informed_receivers(list, concern, audience);
+    if (reported && !concern->is_recovering && !track_worsening(reported, concern))
+        audience->due &= concern->is_outage || is_page ? ~reported->sent_to : 0;
+    if (concern->is_recovering || audience->due == 0 ||
+        (!reported && list->count == REPORTED_MAX) || (!is_event && concern->listed_ms < settle_ms))
+        return NULL;
+    if (!reported) {
+        reported = &list->entries[list->count++];
+        *reported = (struct reported_concern){.kind = concern->kind};
+    }
+    reported->once = is_event;
+    reported->relapse_ms = concern->relapse_ms; /* the concern can be gone at the next look */
+    reported->is_outage |= concern->is_outage;
+    reported->worse_ms = 0;
+    if (concern->level > reported->level)
+        reported->level = concern->level;
+    snprintf(reported->about, sizeof reported->about, "%s", concern->about);
+    reported_note_problem(reported, &concern->problem, concern->level);
+    return reported;
+}
+
+/* --- ends --- */
 
 /* Returns the concern of the same case as a reported problem, or NULL if the list has none. */
 static const struct concern *find_concern(const struct concerns *all,
@@ -60,7 +148,9 @@ static int64_t choose_wait_ms(const struct reported_concern *reported, const str
     return reported->relapse_ms > 0 ? reported->relapse_ms : MESSAGE_SETTLE_MS;
 }
 
-bool reported_track(struct reported_concern *reported, const struct concerns *all)
+/* Compares a reported problem with the present concerns, and sets its `is_over`. Returns whether a
+ * stored field has changed. */
+static bool track_end(struct reported_concern *reported, const struct concerns *all)
 {
     const struct concern *concern = find_concern(all, reported);
     bool is_gone =
@@ -78,25 +168,30 @@ static bool is_absence_paged(enum message_kind kind, enum message_level level, b
     return is_outage || (kind == MESSAGE_AWAY && level == MESSAGE_CRITICAL);
 }
 
-bool reported_is_outage_over(const struct queue_file *file, const struct concerns *all)
+/* Returns whether an all-clear would be true and final: no concern says that the validator is out
+ * of work, and each alert about an outage is over. Track all problems first. */
+static bool is_outage_over(const struct reported_list *list, const struct concerns *all)
 {
     for (const struct concern *one = all->list; one < all->list + all->count; one++)
         if (one->is_recovering || is_absence_paged(one->kind, one->level, one->is_outage))
             return false;
-    for (uint32_t i = 0; i < file->reported_count; i++)
-        if (file->reported[i].is_outage && !file->reported[i].is_over)
+    for (uint32_t i = 0; i < list->count; i++)
+        if (list->entries[i].is_outage && !list->entries[i].is_over)
             return false;
     return true;
 }
 
-bool reported_ends_with_outage(const struct reported_concern *reported)
+/* Returns whether the end of this problem reads as an all-clear, whatever its text. */
+static bool ends_with_outage(const struct reported_concern *reported)
 {
     return !reported->once &&
            (reported->kind == MESSAGE_NODE || reported->kind == MESSAGE_AWAY ||
             reported->kind == MESSAGE_SIGNING || reported->kind == MESSAGE_FAILED);
 }
 
-bool reported_withhold_end(struct reported_concern *reported)
+/* Notes that the end of a problem has to wait, so that its return counts as news. That of an outage
+ * does not, since its alert still stands. Returns whether a stored field has changed. */
+static bool withhold_end(struct reported_concern *reported)
 {
     if (reported->is_outage || reported->level == MESSAGE_INFO)
         return false;
@@ -104,11 +199,35 @@ bool reported_withhold_end(struct reported_concern *reported)
     return true;
 }
 
-uint32_t reported_list_paged_receivers(const struct queue_file *file)
+bool reported_close_ended(struct reported_list *list, const struct concerns *all,
+                          reported_end_handler *on_end, void *owner)
+{
+    bool changed = false;
+    for (uint32_t i = 0; i < list->count; i++)
+        changed |= track_end(&list->entries[i], all);
+    bool is_well = is_outage_over(list, all);
+    for (uint32_t i = 0; i < list->count; i++) {
+        struct reported_concern *reported = &list->entries[i];
+        if (!reported->is_over)
+            continue;
+        if (!is_well && ends_with_outage(reported)) {
+            changed |= withhold_end(reported);
+            continue;
+        }
+        if (on_end && !reported->once)
+            on_end(owner, reported, is_well);
+        memmove(reported, reported + 1, (--list->count - i) * sizeof *reported);
+        i--;
+        changed = true;
+    }
+    return changed;
+}
+
+uint32_t reported_list_paged_receivers(const struct reported_list *list)
 {
     uint32_t paged = 0;
-    for (const struct reported_concern *one = file->reported;
-         one < file->reported + file->reported_count; one++)
+    for (const struct reported_concern *one = list->entries; one < list->entries + list->count;
+         one++)
         if (is_absence_paged(one->kind, one->level, one->is_outage))
             paged |= one->sent_to;
     return paged;

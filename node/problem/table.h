@@ -71,10 +71,11 @@ struct problem_row {
     enum problem_owner whose;
     enum problem_topic topic;
     enum problem_rows tells_rows;
-    bool is_event;      /* its end is not reported */
-    bool is_aside;      /* as a note, it is not the headline of a status */
-    int64_t settle_ms;  /* it is not sent before it lasts this long; 0: the default */
-    const char *manual; /* its entry in OPERATOR.md, or NULL */
+    bool is_event;          /* its end is not reported */
+    bool is_aside;          /* as a note, it is not the headline of a status */
+    bool reports_held_turn; /* so its alert in Prometheus holds no turn (notify/alerts.h) */
+    int64_t settle_ms;      /* it is not sent before it lasts this long; 0: the default */
+    const char *manual;     /* its entry in OPERATOR.md, or NULL */
 
     /* The rest belongs to its case, and is the same in all rows of that. */
     enum message_kind kind;

@@ -162,8 +162,10 @@ IS_DURATION(LIMITS_TRIAL, "limits", "trial", "trial", "10m", 1000, 86400000,
 /* node/notify/alerts.h */
 IS_URL(LIMITS_PROMETHEUS, "limits", "prometheus", "prometheus", NULL,
        "a Prometheus such as http://127.0.0.1:9090: no turn starts while an alert is firing there")
-IS_URL(LIMITS_ALERTMANAGER, "limits", "alertmanager", "alertmanager", NULL,
-       "an Alertmanager to ask instead of Prometheus; silenced alerts do not count")
+IS_URL(
+    LIMITS_ALERTMANAGER, "limits", "alertmanager", "alertmanager", NULL,
+    "an Alertmanager to ask instead of Prometheus; silenced alerts do not count, nor those that a "
+    "?filter= in its URL leaves out")
 IS_TEXT(LIMITS_ALERTS, "limits", "alerts", "alerts", NULL, 1, 400, "PATTERN",
         "which alerts prevent a turn: a regular expression for their names, such as "
         "^Node|DiskFull; !Watchdog means all except Watchdog; default all")

@@ -137,6 +137,16 @@ static bool url_is_good(const char *url)
     return host_is_good(host, length);
 }
 
+/* Returns whether a URL is valid up to its query, which can have Alertmanager's filters. */
+static bool is_filtered_url_good(const char *url)
+{
+    char *base = strndup(url, strcspn(url, "?"));
+    assert(base);
+    bool is_base_good = url_is_good(base);
+    free(base);
+    return is_base_good && is_good(VALUE_TEXT, url);
+}
+
 /* "KEY@ENDPOINT" */
 static bool seed_is_good(const char *seed)
 {
@@ -276,7 +286,8 @@ static bool kind_parse(const struct setting_row *row, const char *text, enum set
     case SETTING_IS_COMMAND:
         return command_check(row, text, fault);
     case SETTING_IS_URL:
-        good = url_is_good(text);
+        good =
+            strcmp(row->key, "alertmanager") == 0 ? is_filtered_url_good(text) : url_is_good(text);
         break;
     case SETTING_IS_ADDRESS:
         good = address_is_good(text);

@@ -71,6 +71,7 @@ struct alarm_misses {
     bool is_planned;     /* work explains the missed blocks that are read now */
     /* The time of the latest block that finished work explains. A new agent reads it again. */
     struct instant planned_until;
+    int64_t signed_count, missed_count; /* of the blocks that were made since the agent's start */
 };
 
 struct agent_alarm {

@@ -384,6 +384,7 @@ struct agent {
     struct agent_host *host; /* agent/host.h: requests to reboot this host */
     struct web *web;         /* NULL: no listener is configured */
     struct agent_page *page;
+    struct open_alerts *open_alerts; /* notify/open_alerts.h */
     struct message_queue *messages;  /* notify/queue.h; NULL: no receiver is configured */
     struct concern_memory *concerns; /* status/concern.h */
 };

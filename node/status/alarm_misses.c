@@ -56,6 +56,17 @@ static struct instant find_end_of_planned_misses(const struct agent *agent, cons
     return agent->alarm.misses.rule.latest.time;
 }
 
+/* Adds a block to the counters, unless an earlier agent might have counted it. */
+static void count_vote(struct agent *agent, enum misses_vote vote, struct instant time)
+{
+    struct alarm_misses *misses = &agent->alarm.misses;
+    int64_t run_ms = agent->alarm.started_ms != 0 ? zclock_mono() - agent->alarm.started_ms : 0;
+    if (time.ms < agent_now().ms - run_ms)
+        return;
+    misses->signed_count += vote == MISSES_VOTED;
+    misses->missed_count += vote == MISSES_ABSENT || vote == MISSES_PLANNED;
+}
+
 void alarm_count_misses(struct agent *agent, const struct view *view)
 {
     struct alarm_misses *misses = &agent->alarm.misses;
@@ -68,9 +79,9 @@ void alarm_count_misses(struct agent *agent, const struct view *view)
     misses->is_planned = is_planned;
     for (uint64_t back = count_new_blocks(agent, view); back-- > 0;) {
         const struct view_pulse *block = view_pulse(view, height_before(view_head(view), back));
-        misses_take_block(&misses->rule,
-                          (struct misses_block){block->height, block->time,
-                                                classify_vote(agent, view, self, block)});
+        enum misses_vote vote = classify_vote(agent, view, self, block);
+        misses_take_block(&misses->rule, (struct misses_block){block->height, block->time, vote});
+        count_vote(agent, vote, block->time);
     }
     if (misses->rule.answer == MISSES_FEW)
         misses->critical_ms = 0;

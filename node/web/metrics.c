@@ -20,6 +20,8 @@ struct metrics {
     size_t size;
     const char *name;
     enum metric_type type;
+    const struct metrics_label *common;
+    size_t common_count;
 };
 
 /* Returns the q value that an Accept header gives a media type, in thousandths, or -1 if it does
@@ -47,6 +49,13 @@ struct metrics *metrics_begin(const char *accept)
     assert(metrics->out);
     metrics->open = open > 0 && open >= parse_accept_weight(accept, "text/plain");
     return metrics;
+}
+
+void metrics_set_common_labels(struct metrics *metrics, const struct metrics_label *labels,
+                               size_t count)
+{
+    metrics->common = labels;
+    metrics->common_count = count;
 }
 
 const char *metrics_get_content_type(const struct metrics *metrics)
@@ -103,21 +112,35 @@ static void write_label(struct metrics *metrics, const struct metrics_label *lab
     fputc('"', metrics->out);
 }
 
-static void write_sample_name(struct metrics *metrics)
+static bool has_label(const struct metrics_label *labels, size_t count, const char *name)
 {
+    for (size_t i = 0; i < count; i++)
+        if (strcmp(labels[i].name, name) == 0)
+            return true;
+    return false;
+}
+
+/* Writes a sample up to its value: the name, its own labels, and the other common ones. */
+static void write_series(struct metrics *metrics, const struct metrics_label *labels, size_t count)
+{
+    size_t written = 0;
     assert(metrics->name);
     fprintf(metrics->out, "%s%s", metrics->name, get_name_suffix(metrics->type));
+    for (size_t i = 0; i < count + metrics->common_count; i++) {
+        const struct metrics_label *label = i < count ? &labels[i] : &metrics->common[i - count];
+        if (i >= count && has_label(labels, count, label->name))
+            continue;
+        fputc(written++ == 0 ? '{' : ',', metrics->out);
+        write_label(metrics, label);
+    }
+    fputs(written > 0 ? "} " : " ", metrics->out);
 }
 
 void metrics_write_labeled_sample(struct metrics *metrics, const struct metrics_label *labels,
                                   size_t count, int64_t number)
 {
-    write_sample_name(metrics);
-    for (size_t i = 0; i < count; i++) {
-        fputc(i == 0 ? '{' : ',', metrics->out);
-        write_label(metrics, &labels[i]);
-    }
-    fprintf(metrics->out, "%s %" PRId64 "\n", count > 0 ? "}" : "", number);
+    write_series(metrics, labels, count);
+    fprintf(metrics->out, "%" PRId64 "\n", number);
 }
 
 void metrics_write_sample(struct metrics *metrics, const char *label, const char *value,
@@ -129,8 +152,8 @@ void metrics_write_sample(struct metrics *metrics, const char *label, const char
 
 void metrics_write_duration(struct metrics *metrics, int64_t ms)
 {
-    write_sample_name(metrics);
-    fprintf(metrics->out, " %" PRId64 ".%03d\n", ms / THOUSAND, (int)(ms % THOUSAND));
+    write_series(metrics, NULL, 0);
+    fprintf(metrics->out, "%" PRId64 ".%03d\n", ms / THOUSAND, (int)(ms % THOUSAND));
 }
 
 void metrics_write_gauge(struct metrics *metrics, const char *name, const char *help,

@@ -28,6 +28,9 @@ struct metrics_label {
 
 /* Starts a metrics document in the format that the Accept header prefers. `accept` can be NULL. */
 struct metrics *metrics_begin(const char *accept);
+/* Gives these labels to every later sample that has none of the same name. They are borrowed. */
+void metrics_set_common_labels(struct metrics *metrics, const struct metrics_label *labels,
+                               size_t count);
 /* Returns the Content-Type of the document. */
 const char *metrics_get_content_type(const struct metrics *metrics);
 /* Frees the writer and returns the document, which the caller frees. */

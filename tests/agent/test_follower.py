@@ -9,6 +9,7 @@ import unittest
 from tests.runbook.world import PACE, World
 from tests.support.agent_case import CLEAN, Agent
 from tests.support.gossip_net import free_ports
+from tests.support.metrics import find_value
 from tests.support.net import STAGGER, fetch, need_stagger
 from tests.support.wire import Account, disable
 
@@ -153,8 +154,8 @@ class Turns(Case):
         url = f"127.0.0.1:{free_ports(1)[0]}"
         agent = self.start_sentry(web__listen=url, web__fleet_lock="local")
         metrics = fetch(f"http://{url}/metrics")[1]
-        self.assertIn("\nstagger_is_validator 0\n", metrics)
-        self.assertNotIn("stagger_in_set", metrics)  # which an alert watches
+        self.assertEqual(find_value(metrics, "stagger_is_validator"), 0)
+        self.assertNotIn("stagger_in_set", metrics)
 
         def call(path):
             return (

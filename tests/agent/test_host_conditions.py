@@ -35,6 +35,8 @@ class Prometheus(http.server.ThreadingHTTPServer):
     def __init__(self) -> None:
         super().__init__(("127.0.0.1", 0), PrometheusHandler)
         self.alerts: list[tuple[str, str]] | None = []  # None: answer with 503
+        self.labels: dict[str, str] = {}  # further ones of each alert
+        self.asked: dict[str, list[str]] = {}  # the parameters of the latest request
         self.half: dict[str, object] = {}  # extra fields that mark a partial answer
         self.url = f"http://127.0.0.1:{self.server_port}/prefix"
         threading.Thread(target=self.serve_forever, daemon=True).start()
@@ -48,13 +50,13 @@ class PrometheusHandler(http.server.BaseHTTPRequestHandler):
 
     def do_GET(self) -> None:
         url = urllib.parse.urlsplit(self.path)
-        asked = urllib.parse.parse_qs(url.query)
+        asked = self.server.asked = urllib.parse.parse_qs(url.query)
         if url.path == "/prefix/api/v2/alerts":
             self.answer(
                 200,
                 [
                     {
-                        "labels": {"alertname": name},
+                        "labels": {"alertname": name, **self.server.labels},
                         "status": {"state": state, "silencedBy": [], "inhibitedBy": []},
                     }
                     for name, state in self.server.alerts or ()
@@ -64,7 +66,10 @@ class PrometheusHandler(http.server.BaseHTTPRequestHandler):
             return
         good = url.path == "/prefix/api/v1/query" and "ALERTS" in asked["query"][0]
         result = [
-            {"metric": {"alertname": name, "alertstate": state}, "value": [1.5, "1"]}
+            {
+                "metric": {"alertname": name, "alertstate": state, **self.server.labels},
+                "value": [1.5, "1"],
+            }
             for name, state in self.server.alerts or ()
         ]
         self.answer(
@@ -162,6 +167,43 @@ class Host(unittest.TestCase):
         manager.alerts[1] = ("DiskFull", "suppressed")
         agent.until(lambda s: s["state"] == "OFFLINE", "it goes on when it is silenced")
         self.does(agent, "unpause")
+
+    def test_shipped_alerts_hold_neither_their_own_node_nor_for_a_held_turn(self) -> None:
+        service = self.prometheus()
+        own = {"chain_id": self.net.public["chain_id"], "moniker": "validator-0"}
+        other = {**own, "moniker": "sentry"}
+        cases = (
+            ("StaggerProblem", {**other, "code": "node-down"}, True),
+            ("StaggerProblem", {**own, "code": "node-down"}, False),
+            ("StaggerProblem", {**own, "code": "node-down", "agent": "a namesake"}, True),
+            ("StaggerProblem", {**other, "code": "turn-held-by-group"}, False),
+            ("DiskFull", {**own, "code": "turn-held"}, True),
+            ("StaggerAgentDown", own, False),
+            ("StaggerAgentDown", {**own, "chain_id": "other-1"}, True),
+            ("StaggerNotReady", own, False),
+        )
+        for setting, state in (("prometheus", "firing"), ("alertmanager", "active")):
+            agent = self.begin({f"limits__{setting}": service.url})
+            for name, labels, holds in cases:
+                service.alerts, service.labels = [(name, state)], labels
+                agent.asked(
+                    lambda agent=agent, holds=holds: (
+                        holds
+                        == any(
+                            one["code"] == "alert" for one in agent.talk("ok-to-stop")["reasons"]
+                        )
+                    ),
+                    f"{name} with {labels} holds a turn: {holds}",
+                )
+            agent.stop()
+
+    def test_filters_are_passed_on(self) -> None:
+        manager = self.prometheus()
+        query = 'filter=chain_id=~"a|b.+"&filter=team%3D%22x%22&receiver=night'
+        self.begin({"limits__alertmanager": f"{manager.url}/?{query}"})
+        asked = poll(lambda: manager.asked, "the agent asks")
+        self.assertEqual(asked["filter"], ['chain_id=~"a|b.+"', 'team="x"'])
+        self.assertEqual((asked["receiver"], asked["silenced"]), (["night"], ["false"]))
 
     def test_half_an_answer(self) -> None:
         """A partial answer of VictoriaMetrics or Thanos can prove that an alert fires, but never

@@ -13,6 +13,7 @@ import unittest
 import urllib.request
 
 from tests.support.agent_case import CLEAN, Agent
+from tests.support.metrics import find_value, parse_samples
 from tests.support.net import (
     PATIENCE_S,
     SOURCE,
@@ -24,8 +25,10 @@ from tests.support.net import (
 
 RULES, BOARD = SOURCE / "node/monitoring/alerts.yml", SOURCE / "node/monitoring/grafana.json"
 OPEN = "application/openmetrics-text;version=1.0.0,text/plain;version=0.0.4;q=0.5,*/*;q=0.1"
-NAME = re.compile(r"\b(?:stagger|process)_[a-z_]+\b")
+NAME = re.compile(r"\b(?:stagger|process)_[a-z_]+\b(?!:)")
 UPGRADE = {
+    "stagger_upgrade_info",
+    "stagger_upgrade_height",
     "stagger_upgrade_timestamp_seconds",
     "stagger_upgrade_ready_power",
     "stagger_upgrade_needed_power",
@@ -33,12 +36,9 @@ UPGRADE = {
 }
 # These exist only around a halt; test_roll_call_agent.py reads them there.
 HALT = {
-    "stagger_upgrade_power",
-    "stagger_upgrade_not_ready_power",
     "stagger_roll_call_back_power",
     "stagger_roll_call_needed_power",
     "stagger_roll_call_missing_power",
-    "stagger_roll_call_own_vote",
 }
 BY_POWER = {"stagger_live_power", "stagger_floor_power"}  # these exist only where powers differ
 OK, WARNING, CRITICAL, UNKNOWN = range(4)
@@ -98,13 +98,16 @@ def run_promtool(*words: str, text: str | None = None) -> None:
 class Metrics(unittest.TestCase):
     def test_text(self) -> None:
         # a slow machine misses a block
-        poll(lambda: "\nstagger_live_validators 4\n" in fetch_metrics()[1], "all are live")
+        poll(lambda: find_value(fetch_metrics()[1], "stagger_live_validators") == 4, "all are live")
         kind, text = fetch_metrics()
         self.assertEqual(kind, "text/plain; version=0.0.4; charset=utf-8")
-        self.assertRegex(text, r'(?m)^stagger_chain_info\{chain_id="[^"]+"\} 1$')
+        self.assertEqual(
+            {(labels["chain_id"], labels["moniker"]) for _, labels, _ in parse_samples(text)},
+            {(net.public["chain_id"], "validator-0")},
+        )
         for line in text.splitlines():
             self.assertRegex(
-                line, r'^(# (HELP|TYPE) [a-z_]+ [^"\\]+|[a-z_]+(\{[a-z_]+="[^"]*"\})? -?[0-9.]+)$'
+                line, r'^(# (HELP|TYPE) [a-z_]+ [^"\\]+|[a-z_]+\{([a-z_]+="[^"]*",?)+\} -?[0-9.]+)$'
             )
         run_promtool("check", "metrics", text=text)
 
@@ -113,7 +116,7 @@ class Metrics(unittest.TestCase):
         self.assertEqual(kind, "application/openmetrics-text; version=1.0.0; charset=utf-8")
         self.assertTrue(text.endswith("\n# EOF\n"))
         self.assertIn("# TYPE stagger_chain info\n", text)
-        self.assertIn("# TYPE process_cpu_seconds counter\nprocess_cpu_seconds_total ", text)
+        self.assertIn("# TYPE process_cpu_seconds counter\nprocess_cpu_seconds_total{", text)
         self.assertEqual(
             fetch_metrics("application/openmetrics-text;q=0.1, text/plain")[0][:10], "text/plain"
         )
@@ -123,7 +126,9 @@ class Metrics(unittest.TestCase):
         known = set(NAME.findall(fetch_metrics()[1])) | UPGRADE | HALT | BY_POWER
         expressions = re.findall(r"expr: (?:>-\n)?((?:.+\n?)(?: {10}.+\n)*)", RULES.read_text())
         board = json.loads(BOARD.read_text())
-        expressions += [target["expr"] for panel in board["panels"] for target in panel["targets"]]
+        expressions += [
+            target["expr"] for panel in board["panels"] for target in panel.get("targets", ())
+        ]
         self.assertGreater(len(expressions), 20)
         for expression in expressions:
             self.assertLessEqual(set(NAME.findall(expression)), known, expression)

@@ -14,6 +14,7 @@ from tests.agent import test_idle_chain as idle
 from tests.agent.test_trial_evidence import NEW, OLD, PLAN
 from tests.support.agent_case import Agent, Proxy
 from tests.support.gossip_net import free_ports
+from tests.support.metrics import find_value
 from tests.support.net import ask, fetch, poll
 from tests.support.wire import Account, trustee
 
@@ -239,7 +240,9 @@ class Readiness(Prepared):
         self.schedule_upgrade(1000)
         self.prepare(agent, NEW)
         agent.says("the check of its binary: passed")
-        self.assertIn("\nstagger_upgrade_needs_operator 0", fetch(f"http://{address}/metrics")[1])
+        self.assertEqual(
+            find_value(fetch(f"http://{address}/metrics")[1], "stagger_upgrade_needs_operator"), 0
+        )
         self.send_as(1, "propose-upgrade", "--name", "later", "--height", "2000")
         self.send_as(2, "approve-upgrade", "--name", "later")
         agent.says("upgrade later", "there is no such file")
@@ -247,7 +250,9 @@ class Readiness(Prepared):
         program = self.net.home / f"dcld-{NEW}"
         agent.command("upgrade", "prepare", "--name", "later", "--file", str(program))
         agent.until(lambda status: status["upgrade"]["program"] == "unfit", "it lacks that name")
-        self.assertIn("\nstagger_upgrade_needs_operator 1", fetch(f"http://{address}/metrics")[1])
+        self.assertEqual(
+            find_value(fetch(f"http://{address}/metrics")[1], "stagger_upgrade_needs_operator"), 1
+        )
 
     def test_the_answer_needs_hosts_that_work(self) -> None:
         first, *others = agents = self.start_connected_agents(3)

@@ -19,6 +19,7 @@ from typing import Any
 from tests.devnet.upgrade import Homes
 from tests.support.agent_case import CLEAN, Agent, Proxy
 from tests.support.browser import Browser, find_chromium
+from tests.support.metrics import parse_samples
 from tests.support.net import STAGGER, claim_ports, fetch, poll
 from tests.support.roll_call import Status, get_state, list_missing
 from tests.support.rpc_server import Reply
@@ -104,11 +105,14 @@ class Night(unittest.TestCase):
             self.browser.open(f"{url}/")
 
     def read_metrics(self) -> dict[str, str]:
-        return dict(
-            line.rsplit(" ", 1)
-            for line in fetch(f"{self.web}/metrics")[1].splitlines()
-            if not line.startswith("#")
-        )
+        """Returns the values by name. That of a missing validator ends with its labels."""
+        return {
+            name
+            + (
+                f" {labels['moniker']} {labels['address']}" if "address" in labels else ""
+            ): f"{value:g}"
+            for name, labels, value in parse_samples(fetch(f"{self.web}/metrics")[1])
+        }
 
     def schedule_upgrade(self) -> int:
         height: int = self.net.height(3) + AHEAD_BLOCKS
@@ -193,12 +197,7 @@ class Night(unittest.TestCase):
         )
         self.assertEqual(metrics["stagger_roll_call_own_vote"], "1")
         self.assertEqual(
-            metrics[
-                (
-                    'stagger_roll_call_missing_power{moniker="validator-2",'
-                    f'address="{self.net.address(2)}"}}'
-                )
-            ],
+            metrics[f"stagger_roll_call_missing_power validator-2 {self.net.address(2)}"],
             "10",
         )
         text += self.read_page("#call", "50 %[^]*its vote counts[^]*validator-[23]", "halt")

@@ -578,6 +578,7 @@ static void stop_agent(struct agent *agent)
     agent->page->day.count = 0;
     agent_page_stop(agent);
     message_queue_destroy(&agent->messages);
+    free(agent->open_alerts);
     concerns_destroy(agent);
     chain_destroy(&agent->chain);
     rpc_destroy(&agent->rpc);

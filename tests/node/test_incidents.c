@@ -79,12 +79,13 @@ static const char *get_json_text(const json_t *object, const char *key)
 static void expect_metrics(const struct night_outputs *outputs, const struct night *one)
 {
     for (enum message_kind kind = 0; kind < MESSAGE_TEST; kind++) {
-        char line[80];
+        char series[80];
         int value = one && kind == one->kind ? (int)one->level + 1 : 0;
-        snprintf(line, sizeof line, "stagger_concern{kind=\"%s\"} %d\n", message_kind_name(kind),
-                 value);
+        snprintf(series, sizeof series, "stagger_concern{kind=\"%s\",", message_kind_name(kind));
+        const char *line = strstr(outputs->metrics, series);
         if (!one || !one->allows_more || value)
-            expect_that(outputs, strstr(outputs->metrics, line), "metrics lack %s", line);
+            expect_that(outputs, line && strchr(line, '\n')[-1] == '0' + value,
+                        "metrics lack %s with %d", series, value);
     }
 }
 

@@ -14,6 +14,7 @@ from typing import Any
 from tests.real.open import OpenNet
 from tests.real.sdk_fleet import TEST_KEYS
 from tests.support.agent_case import Agent, Proxy
+from tests.support.metrics import find_value
 from tests.support.net import claim_ports, poll
 
 GOV = "cosmos10d07y265gmmuvt4z0w9aw880jnsr700j6zn9kn"  # the module's account
@@ -123,7 +124,7 @@ class Proposals(unittest.TestCase):
             time.time() + 800000 * status["block_ms"] / 3000,
         )
         with urllib.request.urlopen(f"http://127.0.0.1:{self.port}/metrics", timeout=30) as answer:
-            self.assertIn("\nstagger_validators 2\n", answer.read().decode())
+            self.assertEqual(find_value(answer.read().decode(), "stagger_validators"), 2)
 
     def test_sdk_0_47(self) -> None:
         self.play(
