@@ -22,6 +22,7 @@
 #include "node/upgrade/prospect.h"
 #include "node/upgrade/readiness.h"
 #include "node/upgrade/turn_refusal.h"
+#include "node/upgrade/situation.h"
 #include "node/upgrade/upgrade.h"
 #include "node/state/permit.h"
 
@@ -194,6 +195,17 @@ void upgrade_add_checksums(const struct agent *a, const struct upgrade_report *r
                            json_t *object)
 {
     (void)a, (void)report, (void)object;
+}
+
+void upgrade_note_restart_stop(struct agent *a)
+{
+    (void)a;
+}
+
+bool situation_is_host_cured(const struct agent *a, const struct upgrade_report *report)
+{
+    (void)a, (void)report;
+    return false;
 }
 
 void checklist_add_own_facts(const struct agent *a, struct checklist_facts *facts)
