@@ -434,6 +434,9 @@ bool coord_makes_blocks(const struct coord *core, const struct view *view);
 /* Returns whether a turn would not be over, with a margin, before the height of core->plan. */
 bool coord_is_height_too_close(const struct coord *core, const struct view *view);
 
+/* Returns whether the chain would make no blocks without this member, or that cannot be seen. */
+bool coord_is_needed_for_blocks(const struct coord *core, const struct view *view);
+
 /* Where nobody can be paused, and for a follower: would the member stop its node by a permit? */
 enum coord_reason coord_may_stop(const struct coord *core, const struct view *view);
 /* And does it need one? Not when it has signed nothing for a while; who cannot know that takes it for missed. */

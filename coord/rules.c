@@ -429,6 +429,12 @@ static bool others_make_blocks(const struct coord *c, const struct view *view,
     return 3 * others > 2 * needed_of;
 }
 
+bool coord_is_needed_for_blocks(const struct coord *c, const struct view *view)
+{
+    const struct view_pulse *pulse = view_pulse(view, c->head);
+    return !pulse || (coord_in_set(c, view) && !others_make_blocks(c, view, pulse));
+}
+
 enum coord_reason rules_fatal(const struct coord *c, const struct view *view,
                               struct instant chain_now)
 {

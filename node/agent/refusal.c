@@ -104,7 +104,8 @@ static json_t *refuse_for_group(const struct agent *agent, const struct agent_re
     if (undoes_turn(agent, request))
         why = group_explain_refusal(agent, GROUP_DEMAND_UNDO);
     else if (agent_request_skips_turn(request))
-        why = group_explain_refusal(agent, GROUP_DEMAND_FORCE);
+        why = group_explain_refusal(agent, request->question == ASK_PAUSE ? GROUP_DEMAND_FORCE
+                                                                          : GROUP_DEMAND_URGENT);
     else if (request->question == ASK_REBOOT)
         why = group_explain_refusal(agent, GROUP_DEMAND_RESTART);
     else if (request->question == ASK_PAUSE)

@@ -84,8 +84,9 @@ struct agent_reason group_explain_trouble(const struct agent *agent);
 enum group_demand {
     GROUP_DEMAND_RESTART,
     GROUP_DEMAND_PAUSE,
-    GROUP_DEMAND_FORCE,
-    GROUP_DEMAND_UNDO, /* a rollback within the turn, which stops the node at once */
+    GROUP_DEMAND_FORCE,  /* of a pause */
+    GROUP_DEMAND_URGENT, /* a patch or a rollback without a turn on the chain */
+    GROUP_DEMAND_UNDO,   /* a rollback within the turn, which stops the node at once */
 };
 
 /* Returns why such a command has to be refused. */

@@ -247,7 +247,11 @@ struct agent_reason group_explain_refusal(const struct agent *agent, enum group_
                              "node itself: set a driver");
     if (answer.reason == GROUP_TOO_SMALL)
         return why;
-    /* Without a pause on the chain, what the force was checked against is outdated by the slot. */
+    if (demand == GROUP_DEMAND_URGENT && !group_is_ready(answer.reason))
+        return reason_format(why.code, true,
+                             "--now skips the turn on the chain, and not the group: %s",
+                             why.sentence);
+    /* Whoever forces a pause is about to work on the node, which would still run until its slot. */
     bool would_stop_late = answer.reason == GROUP_WAIT_SLOT &&
                            settings_watches_only(agent->settings) && !agent_is_follower(agent);
     if (demand == GROUP_DEMAND_FORCE && (!group_is_ready(answer.reason) || would_stop_late))

@@ -427,6 +427,35 @@ class Links(Case):
         self.assertTrue(has_stalled.is_set())
 
 
+class Urgent(Case):
+    def test_an_urgent_patch_waits_for_its_slot(self):
+        self.start_devnet("cosmos")
+        urls = [self.net.urls[number] for number in (0, 4, 5)]
+        agent = self.start_member(
+            0, urls, "v9", group__validators=urls[0], group__slot="3m", agent__expected="20s"
+        )
+        self.await_group(agent, 3)
+        agent.until(lambda status: status["signing"], "it signs")
+        for code in (None, "group-slot"):
+            poll(lambda c=code: agent.status()["group"]["code"] == c, "its slot passes", 600, 1)
+        pid = self.net.pid(0)
+        self.expect(agent, 0, "", "reboot", "--now", "--to", "v9")
+        self.await_code(agent, "group-slot")
+        self.expect(agent, 0, "", "cancel")
+        self.await_done(agent)
+        self.assertEqual(self.net.pid(0), pid)
+
+        self.expect(agent, 0, "", "reboot", "--now", "--to", "v9")
+        seen = []
+        poll(
+            lambda: self.net.pid(0) != pid or seen.append(agent.status()), "its slot comes", 600, 5
+        )
+        self.assertGreater(len(seen), 30)
+        self.assertEqual({status["verdict"]["word"] for status in seen}, {"OK"})
+        self.await_done(agent)
+        self.assertEqual(agent.status()["runtime"]["installed"], "v9")
+
+
 class Paused(Case):
     def test_the_agent_stops_the_node_of_a_paused_validator_itself(self):
         self.start_devnet("kira", 7)
