@@ -14,7 +14,7 @@
 #include "proto/base/shown.h"
 
 #define CELL_BYTES 600
-#define LINE_BYTES 4096
+#define LINE_BYTES 8192
 #define INDENT "          " /* below the column of names */
 #define GAP 2
 #define CELL_COLUMNS_MIN 5
@@ -32,30 +32,109 @@ static enum message_level get_level(const json_t *row)
     return message_parse_level(in_text(row, "level"));
 }
 
+static const json_t *get_worst_concern(const json_t *row)
+{
+    return json_array_get(json_object_get(row, "concerns"), 0);
+}
+
+/* Returns the level that the agent itself gives. One that does not answer is critical. */
+static enum message_level get_agents_level(const json_t *row)
+{
+    return in_bool(row, "answers") ? message_parse_level(in_text(get_worst_concern(row), "level"))
+                                   : get_level(row);
+}
+
+/* Returns the agent's verdict, or NULL if it is of 0.7.0 or does not answer now. */
+static const json_t *get_verdict(const json_t *row)
+{
+    return json_object_get(row, "verdict");
+}
+
+static const char *name_level(enum message_level level)
+{
+    static const char *const words[] = {"NO ALARM", "WARNING", "ERROR", "CRITICAL"};
+    return words[level];
+}
+
+static const char *get_agents_word(const json_t *row)
+{
+    const char *word = in_text(get_verdict(row), "word");
+    return *word ? word : name_level(get_agents_level(row));
+}
+
+/* Returns whether the comparison with other nodes has found something worse than the agent has. */
+static bool is_difference_worst(const json_t *row)
+{
+    return get_level(row) > get_agents_level(row);
+}
+
 static const char *name_state(const json_t *row)
 {
-    static const char *const words[] = {"well", "warning", "error", "CRITICAL"};
-    return json_object_get(row, "answers") ? words[get_level(row)] : "asked";
+    if (!json_object_get(row, "answers"))
+        return "asked";
+    return is_difference_worst(row) ? name_level(get_level(row)) : get_agents_word(row);
 }
 
-/* Returns the row's worst concern, or NULL if all goes as planned. */
+/* Returns the concern that the verdict is about, or NULL if all goes as planned. */
 static const json_t *find_problem(const json_t *row)
 {
-    return get_level(row) > MESSAGE_INFO ? json_array_get(json_object_get(row, "concerns"), 0)
-                                         : NULL;
+    bool is_named = *in_text(get_verdict(row), "problem");
+    return is_named || get_agents_level(row) > MESSAGE_INFO ? get_worst_concern(row) : NULL;
 }
 
-/* Writes the row's verdict, and the fields of its problem apart from the command to type. An agent
- * of 0.7.0 has only a text. */
+/* Writes the verdict's sentence, and after it the fields of its problem apart from the command to
+ * type, or why a turn is refused. An agent of 0.7.0 has only a text. */
 static const char *describe_state(const json_t *row, char line[LINE_BYTES])
 {
-    const json_t *problem = find_problem(row), *verdict = json_object_get(row, "verdict");
-    const char *summary = in_text(problem, "summary");
+    const json_t *problem = find_problem(row), *verdict = get_verdict(row);
+    const char *more = problem ? in_text(problem, "summary") : in_text(verdict, "refusal");
     if (!verdict)
         return text_fit(line, LINE_BYTES, "%s",
                         problem ? in_text(problem, "text") : in_text(row, "headline"));
-    return text_fit(line, LINE_BYTES, "%s%s%s", in_text(verdict, "sentence"), *summary ? ": " : "",
-                    summary);
+    return text_fit(line, LINE_BYTES, "%s%s%s", in_text(verdict, "sentence"), *more ? ": " : "",
+                    more);
+}
+
+/* Writes why a turn is refused if describe_state() does not, and otherwise "". */
+static const char *describe_refusal(const json_t *row, char line[LINE_BYTES])
+{
+    const char *refusal = find_problem(row) ? in_text(get_verdict(row), "refusal") : "";
+    return text_fit(line, LINE_BYTES, "%s%s", *refusal ? "its turn is refused: " : "", refusal);
+}
+
+/* Writes the agent's own verdict, for a row whose state is that of a difference. */
+static const char *describe_agents_verdict(const json_t *row, char line[LINE_BYTES])
+{
+    char state[LINE_BYTES];
+    return text_fit(line, LINE_BYTES, "its agent says %s: %s", get_agents_word(row),
+                    describe_state(row, state));
+}
+
+static const json_t *get_difference(const json_t *row, size_t index)
+{
+    return json_array_get(json_object_get(row, "differences"), index);
+}
+
+static const char *describe_difference(const json_t *difference, char line[LINE_BYTES])
+{
+    bool is_note = message_parse_level(in_text(difference, "level")) == MESSAGE_INFO;
+    return text_fit(line, LINE_BYTES, "%s: %s", is_note ? "note" : "warning",
+                    in_text(difference, "text"));
+}
+
+/* Writes what explains the row's state: the agent's verdict, or else the first difference. */
+static const char *describe_lead(const json_t *row, char line[LINE_BYTES])
+{
+    return is_difference_worst(row)
+               ? text_fit(line, LINE_BYTES, "%s", in_text(get_difference(row, 0), "text"))
+               : describe_state(row, line);
+}
+
+/* Returns the command that belongs to describe_lead(), or "". */
+static const char *get_leading_remedy(const json_t *row)
+{
+    return is_difference_worst(row) ? in_text(get_difference(row, 0), "command")
+                                    : in_text(find_problem(row), "remedy");
 }
 
 /* Returns whether a text is one of the commands that agents advise, and that take nothing from it:
@@ -88,7 +167,7 @@ static const char *describe_remedy(const char *remedy, size_t columns, char line
 /* Returns the remedy of the row's problem if describe_remedy() shows it, and otherwise "". */
 static const char *get_shown_remedy(const json_t *row)
 {
-    const char *remedy = in_text(find_problem(row), "remedy");
+    const char *remedy = get_leading_remedy(row);
     return watch_row_is_plain_call(remedy) ? remedy : "";
 }
 
@@ -115,13 +194,16 @@ static const char *get_text_or(const json_t *object, const char *key, const char
     return *in_text(object, key) ? in_text(object, key) : fallback;
 }
 
-/* Returns one of three words for the row's upgrade: ready, not ready, or not known. */
-static const char *name_readiness(const json_t *row, const char *const words[3])
+/* Returns one of four words for the row's upgrade: ready, not ready, not known, or ready with a
+ * binary that differs. */
+static const char *name_readiness(const json_t *row, const char *const words[4])
 {
     const json_t *ready = json_object_get(json_object_get(row, "upgrade"), "ready");
     if (!ready || json_is_null(json_object_get(json_object_get(row, CHECKLIST_KEY), "ready")))
         return words[2];
-    return json_is_true(ready) ? words[0] : words[1];
+    if (!json_is_true(ready))
+        return words[1];
+    return watch_row_has_difference(row, WATCH_BINARIES_DIFFER) ? words[3] : words[0];
 }
 
 /* Writes how soon the row's upgrade is due: "in 3h", "in ~3h" for an estimate, "5m ago", "now". */
@@ -129,7 +211,7 @@ static void describe_due_time(const json_t *row, char text[CELL_BYTES])
 {
     const json_t *upgrade = json_object_get(row, "upgrade");
     const char *about = in_bool(upgrade, "estimated") ? "~" : "";
-    int64_t due_ms = watch_row_get_due_ms(row), now_ms = zclock_time();
+    int64_t due_ms = watch_row_get_upgrade_due_ms(upgrade), now_ms = zclock_time();
     char span[INPUT_DURATION_MAX];
     if (due_ms == WATCH_TIME_UNKNOWN)
         snprintf(text, CELL_BYTES, "time unknown");
@@ -147,7 +229,8 @@ static void describe_due_time(const json_t *row, char text[CELL_BYTES])
 /* Writes "upgrade v2 at height 500, in ~3h (2026-11-21 19:15 UTC): ready", or that none comes. */
 static void describe_upgrade(const json_t *row, char text[LINE_BYTES])
 {
-    static const char *const words[] = {"ready", "NOT READY", "not known to be ready"};
+    static const char *const words[] = {"ready", "NOT READY", "not known to be ready",
+                                        "its binary differs"};
     const json_t *upgrade = json_object_get(row, "upgrade");
     const char *time = in_text(upgrade, "time");
     char height[48] = "", due[CELL_BYTES], clock[48] = "";
@@ -187,22 +270,38 @@ static void print_checklist_lines(const json_t *row, FILE *out)
     }
 }
 
+/* Prints what is known of a row besides its first line and the command for that. */
+static void print_further_lines(const json_t *row, FILE *out)
+{
+    char line[LINE_BYTES];
+    const json_t *difference;
+    if (is_difference_worst(row))
+        print_line(out, "%-8s %s", "", describe_agents_verdict(row, line));
+    if (*describe_refusal(row, line))
+        print_line(out, "%-8s %s", "", line);
+    for (size_t i = is_difference_worst(row); (difference = get_difference(row, i)) != NULL; i++) {
+        print_line(out, "%-8s %s", "", describe_difference(difference, line));
+        if (*describe_remedy(in_text(difference, "command"), LINE_BYTES, line))
+            print_line(out, "%-8s %s", "", line);
+    }
+}
+
 void watch_print_lines(const json_t *rows, FILE *out)
 {
     char upgrade[LINE_BYTES], line[LINE_BYTES], state[LINE_BYTES];
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const json_t *row = json_array_get(rows, i);
         const char *url = in_text(row, "url"), *chain = in_text(row, "chain_id");
-        const char *remedy =
-            describe_remedy(in_text(find_problem(row), "remedy"), LINE_BYTES, line);
+        const char *remedy = describe_remedy(get_leading_remedy(row), LINE_BYTES, line);
         describe_upgrade(row, upgrade);
-        describe_state(row, state);
+        describe_lead(row, state);
         print_line(out, "%-8s %s%s%s: %s [%s; version %s%s; %s]", name_state(row),
                    get_text_or(row, "moniker", url), *chain ? " on " : "", chain, state, url,
                    get_text_or(row, "version", "unknown"),
                    in_bool(row, "on_trial") ? ", on trial" : "", upgrade);
         if (*remedy)
             print_line(out, "%-8s %s", "", remedy);
+        print_further_lines(row, out);
         print_checklist_lines(row, out);
     }
 }
@@ -257,7 +356,7 @@ static uint32_t print_detail(FILE *out, const char *text, uint32_t columns, uint
 
 static void fill_cells(const json_t *row, struct cells *cells)
 {
-    static const char *const words[] = {"yes", "NO", "?"};
+    static const char *const words[] = {"yes", "NO", "?", "differs"};
     const json_t *upgrade = json_object_get(row, "upgrade");
     const char *host = strstr(in_text(row, "url"), "://");
     const char *const texts[COLUMN_COUNT] = {
@@ -318,10 +417,46 @@ static void print_cells(FILE *out, const struct cells *cells, const uint32_t wid
 static const char *find_fitting_remedy(const json_t *row, uint32_t columns, char line[LINE_BYTES])
 {
     const char *remedy =
-        find_problem(row)
-            ? in_text(find_problem(row), "remedy")
+        find_problem(row) || is_difference_worst(row)
+            ? get_leading_remedy(row)
             : in_text(checklist_find_task(json_object_get(row, CHECKLIST_KEY)), "command");
     return describe_remedy(remedy, columns > strlen(INDENT) ? columns - strlen(INDENT) : 0, line);
+}
+
+/* Returns whether the table's cells do not tell the row's state, as they do for a node that simply
+ * works. */
+static bool needs_sentence(const json_t *row)
+{
+    const json_t *verdict = get_verdict(row);
+    return get_level(row) > MESSAGE_INFO || *in_text(verdict, "work") ||
+           in_bool(verdict, "refused") || (verdict && strcmp(get_agents_word(row), "OK") != 0);
+}
+
+/* Prints a text below a row if lines are left, and takes those that it needs. */
+static void print_if_room(FILE *out, const char *text, uint32_t columns, uint32_t *spare_lines)
+{
+    char shown[LINE_BYTES];
+    if (*text && *spare_lines > 0)
+        *spare_lines -=
+            1 + print_detail(out, text_shown(text, shown, sizeof shown), columns, *spare_lines - 1);
+}
+
+/* Prints the lines below a row. Its sentence and its command have one each for certain. */
+static void print_details(FILE *out, const json_t *row, uint32_t columns, uint32_t *spare_lines)
+{
+    char line[LINE_BYTES], shown[LINE_BYTES];
+    const json_t *difference;
+    if (needs_sentence(row))
+        *spare_lines -= print_detail(out, text_shown(describe_lead(row, line), shown, sizeof shown),
+                                     columns, *spare_lines);
+    print_if_room(out, summarize_checklist(row, line), columns, spare_lines);
+    if (*find_fitting_remedy(row, columns, line))
+        (void)print_detail(out, line, columns, 0);
+    if (is_difference_worst(row))
+        print_if_room(out, describe_agents_verdict(row, line), columns, spare_lines);
+    print_if_room(out, describe_refusal(row, line), columns, spare_lines);
+    for (size_t i = is_difference_worst(row); (difference = get_difference(row, i)) != NULL; i++)
+        print_if_room(out, describe_difference(difference, line), columns, spare_lines);
 }
 
 /* Returns how many rows fit into `lines`, with one line for each problem, and takes theirs from
@@ -332,7 +467,7 @@ static size_t count_fitting_rows(const json_t *rows, uint32_t columns, uint32_t 
     size_t count = 0;
     for (; count < json_array_size(rows); count++) {
         const json_t *row = json_array_get(rows, count);
-        uint32_t needed = get_level(row) > MESSAGE_INFO ? 2 : 1;
+        uint32_t needed = needs_sentence(row) ? 2 : 1;
         needed += *find_fitting_remedy(row, columns, line) ? 1 : 0;
         if (needed > *lines)
             break;
@@ -367,14 +502,13 @@ static void print_tally(FILE *out, const char *title, const json_t *rows, size_t
 void watch_print_screen(const json_t *rows, uint32_t columns, uint32_t lines, FILE *out)
 {
     static const struct cells headings = {
-        {"STATE   ", "NODE", "CHAIN", "VERSION", "UPGRADE", "WHEN", "READY"}};
+        {"VERDICT ", "NODE", "CHAIN", "VERSION", "UPGRADE", "WHEN", "READY"}};
     const uint32_t other_lines = 3; /* two tallies and the headings */
     uint32_t spare_lines = lines - other_lines;
     size_t count = count_fitting_rows(rows, columns, &spare_lines);
     bool has_upgrade = false;
     uint32_t widths[COLUMN_COUNT] = {0};
     struct cells cells;
-    char problem[LINE_BYTES], remedy[LINE_BYTES], state[LINE_BYTES];
     widen_columns(&headings, widths);
     for (size_t i = 0; i < count; i++) {
         fill_cells(json_array_get(rows, i), &cells);
@@ -391,14 +525,7 @@ void watch_print_screen(const json_t *rows, uint32_t columns, uint32_t lines, FI
         const json_t *row = json_array_get(rows, i);
         fill_cells(row, &cells);
         print_cells(out, &cells, widths, columns);
-        bool has_remedy = *find_fitting_remedy(row, columns, remedy);
-        text_shown(describe_state(row, state), problem, sizeof problem);
-        if (get_level(row) > MESSAGE_INFO)
-            spare_lines -= print_detail(out, problem, columns, spare_lines);
-        if (spare_lines > 0 && *summarize_checklist(row, problem))
-            spare_lines -= 1 + print_detail(out, problem, columns, spare_lines - 1);
-        if (has_remedy)
-            (void)print_detail(out, remedy, columns, 0);
+        print_details(out, row, columns, &spare_lines);
     }
     if (count < json_array_size(rows))
         print_tally(out, "more, which `| less` shows", rows, count, columns);

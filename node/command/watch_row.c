@@ -13,61 +13,122 @@
 #include "node/upgrade/checklist.h"
 
 #define NAME_BYTES 256
+#define SENTENCE_BYTES CHECKLIST_REASON_MAX /* no agent writes a longer one */
 #define COMMAND_BYTES 400
 #define ROWS_MAX 16   /* of a checklist */
 #define DETAILS_MAX 4 /* of one of those */
 
 /* --- reading --- */
 
-/* Copies at most `size` bytes of the text. A cut within a command leaves all of that out, since a
- * part of one must not be typed. Returns `cut`. */
-static const char *cut_outside_commands(char *cut, size_t size, const char *text)
+/* Returns the sentence whole or not at all, since a part of its advice can mislead. */
+static json_t *make_sentence(const char *text)
 {
-    char *opened = NULL;
-    text_fit(cut, size, "%s", text);
-    for (char *at = strchr(cut, '`'); at; at = strchr(at + 1, '`'))
-        opened = opened ? NULL : at;
-    if (opened && strlen(text) >= size)
-        snprintf(opened, size - (size_t)(opened - cut), "...");
-    return cut;
+    return json_text(strlen(text) < SENTENCE_BYTES ? text : "(its text is too long to be shown)");
 }
 
-/* Sets a key to the text, cut to `size` bytes. An empty text sets nothing. */
-static void set_text(json_t *object, const char *key, const char *text, size_t size)
+/* These copy a key, unless its text is empty. */
+
+static void copy_sentence(json_t *object, const json_t *from, const char *key)
 {
-    char cut[CHECKLIST_REASON_MAX];
-    assert(size <= sizeof cut);
-    if (*text)
-        json_set(object, key, json_text(cut_outside_commands(cut, size, text)));
+    if (*in_text(from, key))
+        json_set(object, key, make_sentence(in_text(from, key)));
+}
+
+static void set_name(json_t *object, const char *key, const char *name)
+{
+    char cut[NAME_BYTES];
+    if (*name)
+        json_set(object, key, json_text(text_fit(cut, sizeof cut, "%s", name)));
 }
 
 static void copy_name(json_t *object, const json_t *from, const char *key)
 {
-    set_text(object, key, in_text(from, key), NAME_BYTES);
+    set_name(object, key, in_text(from, key));
 }
 
-/* Sets the row's worst concern and their number. A remedy that is too long is left out, since a
- * part of a command must not be typed. */
+/* A command is copied whole, and only if a shell would see nothing but words in it. */
+static void copy_command(json_t *object, const json_t *from)
+{
+    const char *command = in_text(from, "command");
+    if (watch_row_is_plain_call(command) && strlen(command) < COMMAND_BYTES)
+        json_set(object, "command", json_string(command));
+}
+
+static void copy_if_true(json_t *object, const json_t *from, const char *key)
+{
+    if (in_bool(from, key))
+        json_set(object, key, json_true());
+}
+
+static void copy_if_positive(json_t *object, const json_t *from, const char *key)
+{
+    if (in_number(from, key) > 0)
+        json_set(object, key, json_integer(in_number(from, key)));
+}
+
+static json_t *copy_steps(const json_t *from)
+{
+    json_t *steps = json_array();
+    for (size_t i = 0; i < json_array_size(from) && i < PROBLEM_STEPS_MAX; i++) {
+        json_t *step = json_object();
+        copy_sentence(step, json_array_get(from, i), "text");
+        copy_command(step, json_array_get(from, i));
+        json_array_append_new(steps, step);
+    }
+    return steps;
+}
+
+static json_t *copy_groups_of_names(const json_t *from)
+{
+    json_t *groups = json_array();
+    char cut[NAME_BYTES];
+    for (size_t i = 0; i < json_array_size(from) && i < PROBLEM_GROUPS_MAX; i++) {
+        const json_t *told = json_array_get(from, i), *names = json_object_get(told, "list");
+        json_t *list = json_array();
+        for (size_t n = 0; n < json_array_size(names) && n < PROBLEM_NAMES_MAX; n++)
+            json_array_append_new(list,
+                                  json_text(text_fit(cut, sizeof cut, "%s", in_list(names, n))));
+        json_t *group =
+            json_pack("{s:o, s:I}", "list", list, "count", (json_int_t)in_number(told, "count"));
+        copy_name(group, told, "role");
+        json_array_append_new(groups, group);
+    }
+    return groups;
+}
+
+/* A remedy that is too long is left out, since a part of a command must not be typed. */
+static json_t *copy_concern(const json_t *from)
+{
+    static const char *const names[] = {"kind", "whose", "level", "since", "code", "manual"};
+    static const char *const sentences[] = {"headline", "why", "votes", "risk", "summary", "text"};
+    const json_t *quote = json_object_get(from, "quote");
+    json_t *concern = json_object();
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+        copy_name(concern, from, names[i]);
+    for (size_t i = 0; i < sizeof sentences / sizeof *sentences; i++)
+        copy_sentence(concern, from, sentences[i]);
+    if (strlen(in_text(from, "remedy")) < MESSAGE_TEXT_MAX)
+        copy_sentence(concern, from, "remedy");
+    copy_if_true(concern, from, "in_repair");
+    if (*in_text(quote, "text")) {
+        json_set(concern, "quote", json_object());
+        copy_name(json_object_get(concern, "quote"), quote, "from");
+        copy_sentence(json_object_get(concern, "quote"), quote, "text");
+    }
+    if (json_is_array(json_object_get(from, "steps")))
+        json_set(concern, "steps", copy_steps(json_object_get(from, "steps")));
+    if (json_is_array(json_object_get(from, "names")))
+        json_set(concern, "names", copy_groups_of_names(json_object_get(from, "names")));
+    return concern;
+}
+
+/* Sets the row's worst concern, their number, and the level. */
 static void set_worst_concern(json_t *row, const json_t *worst, size_t count)
 {
-    json_t *list = json_array();
-    json_set(row, "concerns", list);
+    json_set(row, "concerns", worst ? json_pack("[o]", copy_concern(worst)) : json_array());
     json_set(row, "concern_count", json_number(count));
     json_set(row, "level",
              json_string(message_level_name(message_parse_level(in_text(worst, "level")))));
-    if (!worst)
-        return;
-    json_t *concern = json_object();
-    copy_name(concern, worst, "kind");
-    copy_name(concern, worst, "whose");
-    copy_name(concern, worst, "level");
-    copy_name(concern, worst, "since");
-    copy_name(concern, worst, "code");
-    set_text(concern, "summary", in_text(worst, "summary"), MESSAGE_TEXT_MAX);
-    set_text(concern, "text", in_text(worst, "text"), MESSAGE_TEXT_MAX);
-    if (strlen(in_text(worst, "remedy")) < MESSAGE_TEXT_MAX)
-        set_text(concern, "remedy", in_text(worst, "remedy"), MESSAGE_TEXT_MAX);
-    json_array_append_new(list, concern);
 }
 
 /* Returns a row's upgrade, which lacks `ready` if the agent does not know that. */
@@ -80,9 +141,11 @@ static json_t *copy_upgrade(const json_t *from)
     copy_name(upgrade, from, "name");
     copy_name(upgrade, from, "kind");
     copy_name(upgrade, from, "time");
-    set_text(upgrade, "text", in_text(from, "text"), MESSAGE_TEXT_MAX);
-    if (in_number(from, "height") > 0)
-        json_set(upgrade, "height", json_integer(in_number(from, "height")));
+    copy_name(upgrade, from, "sha256");
+    copy_name(upgrade, from, "image_id");
+    copy_sentence(upgrade, from, "text");
+    copy_if_positive(upgrade, from, "height");
+    copy_if_true(upgrade, from, "cancelled");
     return upgrade;
 }
 
@@ -93,25 +156,18 @@ bool watch_row_is_plain_call(const char *text)
     return strncmp(text, "stagger ", strlen("stagger ")) == 0 && text[strspn(text, plain)] == '\0';
 }
 
-/* A sentence has as much room as an agent gives it, since its last words can be the needed step. A
- * command is copied whole, and only if a shell would see nothing but words in it. */
 static json_t *copy_checklist_row(const json_t *from)
 {
-    const char *command = in_text(from, "command");
     const json_t *details = json_object_get(from, "details");
     json_t *row = json_pack("{s:[]}", "details");
-    char cut[CHECKLIST_REASON_MAX];
     copy_name(row, from, "name");
     copy_name(row, from, "state");
     copy_name(row, from, "level");
     copy_name(row, from, "problem");
-    set_text(row, "reason", in_text(from, "reason"), CHECKLIST_REASON_MAX);
-    if (watch_row_is_plain_call(command) && strlen(command) < COMMAND_BYTES)
-        set_text(row, "command", command, COMMAND_BYTES);
+    copy_sentence(row, from, "reason");
+    copy_command(row, from);
     for (size_t i = 0; i < json_array_size(details) && i < DETAILS_MAX; i++)
-        json_array_append_new(
-            json_object_get(row, "details"),
-            json_text(cut_outside_commands(cut, sizeof cut, in_list(details, i))));
+        json_array_append_new(json_object_get(row, "details"), make_sentence(in_list(details, i)));
     return row;
 }
 
@@ -136,8 +192,8 @@ static json_t *copy_verdict(const json_t *from)
     copy_name(verdict, from, "word");
     copy_name(verdict, from, "problem");
     copy_name(verdict, from, "work");
-    set_text(verdict, "sentence", in_text(from, "sentence"), MESSAGE_TEXT_MAX);
-    set_text(verdict, "refusal", in_text(from, "refusal"), MESSAGE_TEXT_MAX);
+    copy_sentence(verdict, from, "sentence");
+    copy_sentence(verdict, from, "refusal");
     return verdict;
 }
 
@@ -149,8 +205,12 @@ json_t *watch_row_read_concerns(const json_t *answer)
     copy_name(row, answer, "moniker");
     copy_name(row, answer, "chain_id");
     copy_name(row, answer, "version");
+    copy_if_true(row, answer, "version_is_name");
+    copy_name(row, answer, "sha256");
+    copy_name(row, answer, "platform");
+    copy_if_positive(row, answer, "head");
     copy_name(row, answer, "signs");
-    set_text(row, "headline", in_text(answer, "headline"), MESSAGE_TEXT_MAX);
+    copy_sentence(row, answer, "headline");
     if (json_is_object(json_object_get(answer, "verdict")))
         json_set(row, "verdict", copy_verdict(json_object_get(answer, "verdict")));
     set_worst_concern(row, json_array_get(concerns, 0), json_array_size(concerns));
@@ -161,7 +221,9 @@ json_t *watch_row_read_concerns(const json_t *answer)
     if (json_is_object(told))
         json_set(row, "upgrade", copy_upgrade(told));
     else
-        set_text(row, "proposed", in_text(json_object_get(answer, "proposed"), "name"), NAME_BYTES);
+        set_name(row, "proposed", in_text(json_object_get(answer, "proposed"), "name"));
+    if (json_is_object(json_object_get(answer, "later_upgrade")))
+        json_set(row, "later_upgrade", copy_upgrade(json_object_get(answer, "later_upgrade")));
     copy_checklist(row, json_object_get(answer, CHECKLIST_KEY));
     return row;
 }
@@ -174,9 +236,17 @@ bool watch_row_is_unready(const json_t *row)
     return upgrade && !in_bool(upgrade, "ready");
 }
 
-int64_t watch_row_get_due_ms(const json_t *row)
+bool watch_row_has_difference(const json_t *row, const char *code)
 {
-    const json_t *upgrade = json_object_get(row, "upgrade");
+    const json_t *differences = json_object_get(row, "differences");
+    for (size_t i = 0; i < json_array_size(differences); i++)
+        if (strcmp(in_text(json_array_get(differences, i), "code"), code) == 0)
+            return true;
+    return false;
+}
+
+int64_t watch_row_get_upgrade_due_ms(const json_t *upgrade)
+{
     const char *text = in_text(upgrade, "time");
     struct time_stamp time;
     if (in_bool(upgrade, "stands"))
@@ -202,7 +272,7 @@ static struct ranked_row rank_row(json_t *row)
                               .chain_id = in_text(row, "chain_id"),
                               .url = in_text(row, "url")};
     if (rank.is_unready)
-        rank.due_ms = watch_row_get_due_ms(row);
+        rank.due_ms = watch_row_get_upgrade_due_ms(upgrade);
     if (rank.due_ms > 0 && in_bool(upgrade, "estimated"))
         rank.height = in_number(upgrade, "height");
     return rank;

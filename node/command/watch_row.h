@@ -10,6 +10,12 @@
 
 #define WATCH_TIME_UNKNOWN INT64_MAX
 
+/* The codes of a row's `differences` (watch_compare.h). */
+#define WATCH_UPGRADE_LACKING "upgrade-lacking"
+#define WATCH_HEIGHTS_DIFFER "heights-differ"
+#define WATCH_BINARIES_DIFFER "binaries-differ"
+#define WATCH_VERSIONS_DIFFER "versions-differ"
+
 /* Returns a new row from an answer to /concerns. */
 json_t *watch_row_read_concerns(const json_t *answer);
 
@@ -18,9 +24,10 @@ bool watch_row_is_plain_call(const char *text);
 
 /* Returns whether the row has an upgrade for which the node is not known to be ready. */
 bool watch_row_is_unready(const json_t *row);
-/* Returns when the row's upgrade is due, in Unix milliseconds: 0 if the node has halted for it,
+/* Returns when a row's upgrade is due, in Unix milliseconds: 0 if the node has halted for it,
  * WATCH_TIME_UNKNOWN if there is no time. */
-int64_t watch_row_get_due_ms(const json_t *row);
+int64_t watch_row_get_upgrade_due_ms(const json_t *upgrade);
+bool watch_row_has_difference(const json_t *row, const char *code);
 
 /* Returns a new array of the rows, and releases the given one. Upgrades that are not ready come
  * first, the soonest on top; then the worst problems; then the addresses decide. */

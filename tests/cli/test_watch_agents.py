@@ -230,7 +230,7 @@ class Rows(Case):
             concern("warning", "not ready", "unready", "stagger upgrade go"),
         )
         urls = [
-            self.mocks.add(told)
+            self.mocks.add(told | ({} if told["upgrade"] else {"chain_id": "test-2"}))
             for told in (
                 answer("well"),
                 answer("ready", coming=upgrade("v2", 60, True)),
@@ -255,13 +255,13 @@ class Rows(Case):
         )
         self.assertRegex(
             lines[0],
-            rf"^warning  soon on test-1: not ready \[{urls[5]}; version v1.5.2; "
+            rf"^WARNING  soon on test-1: not ready \[{urls[5]}; version v1.5.2; "
             r"upgrade v2 at height 500, in ~2h \(.* UTC\): NOT READY]$",
         )
         self.assertEqual(lines[1], "         stagger upgrade go")
         self.assertEqual(
             lines[3],
-            f"well     well on test-1: in the set and signing [{urls[0]}; version v1.5.2; "
+            f"NO ALARM well on test-2: in the set and signing [{urls[0]}; version v1.5.2; "
             "no upgrade known]",
         )
 
@@ -345,13 +345,11 @@ class Remedies(Case):
         self.assertEqual(self.rows(url)[0]["checklist"]["rows"], rows)
         self.assertIn(reason, self.watch("--text", *PATIENT, "--agent", url).stdout)
 
-    def test_a_long_reason_is_not_cut_within_its_command(self):
-        start = "a long line of its log " * 138
-        rows = [
-            {"name": "progress", "reason": f"{start}`stagger reboot --to v1 --file FILE` helps"}
-        ]
+    def test_a_reason_that_is_too_long_is_not_shown_in_part(self):
+        reason = "a long line of its log " * 138 + "`stagger reboot --to v1 --file FILE` helps"
+        rows = [{"name": "progress", "reason": reason}]
         url = self.mocks.add(answer("anna") | {"checklist": {"rows": rows}})
-        self.assertEqual(self.rows(url)[0]["checklist"]["rows"][0]["reason"], start + "...")
+        self.assertNotRegex(self.rows(url)[0]["checklist"]["rows"][0]["reason"], "log|stagger")
 
     def test_a_problem_its_cause_and_its_command_stand_once(self):
         url = self.mocks.add(answer_in_failed_upgrade())
@@ -402,7 +400,10 @@ class Terminal(Case):
                     "\u4e16\u754c\033[31m" * 20, problem, coming=upgrade("v2-" * 20, 7230, False, 9)
                 )
             ),
-            *(self.mocks.add(answer(f"node-{number}")) for number in range(40)),
+            *(
+                self.mocks.add(answer(f"node-{number}") | {"chain_id": "test-2"})
+                for number in range(40)
+            ),
         ]
         screens = {
             columns: Screen(self, columns, 12, "--timeout", "5m", "--agent", *urls)
@@ -410,9 +411,9 @@ class Terminal(Case):
         }
         lines = screens[80].shows("42 agents: 1 not ready, 1 with a warning, 40 well, 1 asked")
         self.assertEqual(
-            lines[1].split(), ["STATE", "NODE", "CHAIN", "VERSION", "UPGRADE", "WHEN", "READY"]
+            lines[1].split(), ["VERDICT", "NODE", "CHAIN", "VERSION", "UPGRADE", "WHEN", "READY"]
         )
-        self.assertRegex(lines[2], r"^warning .*test-1 +v1.5.2 +v2-.* in ~2h +NO$")
+        self.assertRegex(lines[2], r"^WARNING .*test-1 +v1.5.2 +v2-.* in ~2h +NO$")
         self.assertTrue(lines[-1].startswith("35 more"), lines)
         self.assertNotIn("stagger upgrade", "".join(lines), "a remedy is shown whole or not at all")
         for columns, picture in ((80, lines), (40, screens[40].shows("1 not ready"))):
@@ -449,7 +450,10 @@ class Terminal(Case):
         lines = Screen(self, 80, 24, *PATIENT, "--agent", url).shows("the reason")
         self.assertEqual(
             [line.split() for line in lines[1:3]],
-            [["STATE", "NODE", "CHAIN", "VERSION"], ["CRITICAL", name, chain, "v1.5.2", "(trial)"]],
+            [
+                ["VERDICT", "NODE", "CHAIN", "VERSION"],
+                ["CRITICAL", name, chain, "v1.5.2", "(trial)"],
+            ],
         )
         self.assertEqual(" ".join(line.strip() for line in lines[3:]), problem)
 

@@ -55,7 +55,7 @@ def upgrade(name: str, in_s: float, ready: bool, height: int | None = None) -> J
 
 
 def answer(moniker: str, *concerns: Json, coming: Json | None = None) -> Json:
-    """Returns an answer to /concerns."""
+    """Returns an answer to /concerns of an agent of 0.7.0."""
     text = concerns[0]["text"] if concerns else "in the set and signing"
     return {
         "headline": re.split("[:;.] ", text)[0],  # an agent takes the first clause
@@ -71,23 +71,46 @@ def answer(moniker: str, *concerns: Json, coming: Json | None = None) -> Json:
     }
 
 
+def answer_with_verdict(moniker: str, *concerns: Json, coming: Json | None = None) -> Json:
+    """Returns an answer to /concerns of a present agent. Its concerns need their fields."""
+    worst = concerns[0] if concerns else {}
+    verdict = {
+        "word": worst.get("level", "ok").upper(),
+        "sentence": worst.get("headline", "this validator is signing blocks"),
+        "problem": worst.get("code"),
+        "work": None,
+        "refused": False,
+        "refusal": None,
+    }
+    return answer(moniker, *concerns, coming=coming) | {
+        "verdict": verdict,
+        "version_is_name": False,
+        "platform": "linux/amd64",
+        "head": 100,
+    }
+
+
 BRING = "stagger upgrade prepare --name v2 --file FILE"
 
 
 def answer_in_failed_upgrade() -> Json:
     """Returns the answer of an agent whose new version fails, in the words of a real one."""
-    headline, cause = "upgrade v2 does not work here", "its binary has no handler: simd has ended"
-    rest = (
-        'its last line: Error: UPGRADE "v2" NEEDED at height: 60: ; it is started again in 8s; '
-        f'bring a binary that works: `{BRING}` ("The new version fails" in OPERATOR.md); '
-        "then restore the backup"
-    )
-    jail = "a chain that continues jails the validator in about 6h"
-    alert = concern("critical", f"{headline}; {rest}; {jail}. Details: {cause}", "halted", BRING)
+    headline, why = "upgrade v2 does not work here", "its binary has no handler"
+    quote, last = 'UPGRADE "v2" NEEDED at height: 60', "then restore the backup"
+    steps = [{"text": "bring a binary that works", "command": BRING}, {"text": last}]
+    summary = f"{why}; its node has logged: {quote}; {steps[0]['text']}; {last}"
+    alert = concern("critical", f"{headline}: `{BRING}`; {summary}", "halted", BRING) | {
+        "code": "upgrade-fails",
+        "headline": headline,
+        "why": why,
+        "quote": {"from": "node", "text": quote},
+        "steps": steps,
+        "summary": summary,
+    }
     row = {"name": "progress", "state": "stuck", "level": "task", "command": BRING}
-    rows = [row | {"reason": f"{headline}: {cause}; {rest}"}]
+    rows = [row | {"reason": f"{headline}: {summary}", "problem": alert["code"]}]
     coming = upgrade("v2", 0, False, 60) | {"stands": True}
-    return answer("anna", alert, coming=coming) | {
+    return answer_with_verdict("anna", alert, coming=coming) | {
         "checklist": {"name": "v2", "phase": "running", "rows": rows}
     }
 
