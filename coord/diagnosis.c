@@ -96,19 +96,18 @@ static enum diagnosis_advice advise_on_data(const struct diagnosis_facts *facts)
 static enum diagnosis_advice advise_on_defect(const struct diagnosis_facts *facts)
 {
     static const enum diagnosis_advice by_cause[DEFECT_COUNT] = {
-        [DEFECT_BINARY] = ADVISE_FIX_BINARY,
-        [DEFECT_TOO_EARLY] = ADVISE_EARLIER_VERSION,
-        [DEFECT_SETTING] = ADVISE_FIX_SETTING,
-        [DEFECT_RESOURCES] = ADVISE_GIVE_RESOURCES,
-        [DEFECT_STATE] = ADVISE_REPLACE_STATE};
+        [DEFECT_UNKNOWN] = ADVISE_FIND_CAUSE,        [DEFECT_BINARY] = ADVISE_FIX_BINARY,
+        [DEFECT_TOO_EARLY] = ADVISE_EARLIER_VERSION, [DEFECT_SETTING] = ADVISE_FIX_SETTING,
+        [DEFECT_RESOURCES] = ADVISE_GIVE_RESOURCES,  [DEFECT_STATE] = ADVISE_REPLACE_STATE};
     enum halt_defect defect = facts->defect;
     if (defect == DEFECT_STATE && facts->way_back != RETURN_NEVER)
         defect = DEFECT_BINARY;
-    bool is_shared = defect == DEFECT_BINARY && facts->course != COURSE_CONTINUES;
+    bool is_shared =
+        (defect == DEFECT_BINARY || defect == DEFECT_UNKNOWN) && facts->course != COURSE_CONTINUES;
     if (is_shared && is_return_held(facts))
         return ADVISE_FIX_OR_LOSE;
-    if (is_shared && facts->way_back == RETURN_CALLED && !facts->is_return)
-        return ADVISE_GIVE_UP;
+    if (is_shared && facts->way_back == RETURN_CALLED)
+        return facts->is_return ? ADVISE_FIX_BINARY : ADVISE_GIVE_UP;
     return defect == DEFECT_DATA ? advise_on_data(facts) : by_cause[defect];
 }
 

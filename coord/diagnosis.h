@@ -15,7 +15,8 @@
  *   D3 a snapshot is advised only while the chain continues, and on KIRA only once the upgrade is
  *      final.
  *   D4 giving up is advised only if other agents report a failure too, and never to a host that is
- *      working or only lacks the votes of others. Nor is it in a return, which it would only repeat. */
+ *      working or only lacks the votes of others. Nor is it in a return, which it would only repeat.
+ *   D5 an error that is not known blames the binary only if other agents report a failure too. */
 #ifndef STAGGER_COORD_DIAGNOSIS_H
 #define STAGGER_COORD_DIAGNOSIS_H
 
@@ -54,6 +55,7 @@ enum diagnosis_advice {
     ADVISE_MEND_STEP,
     ADVISE_CHOOSE_SIGNING_STATE,
     /* These follow from the cause of the node's failure. */
+    ADVISE_FIND_CAUSE, /* the log, the checksum, and a different binary only on a condition */
     ADVISE_FIX_BINARY,
     ADVISE_EARLIER_VERSION,
     ADVISE_FIX_SETTING,
@@ -107,7 +109,8 @@ enum halt_need {
 /* Why the version exits or hangs. */
 enum halt_defect {
     DEFECT_NONE,
-    DEFECT_BINARY, /* that includes any cause that is not known */
+    DEFECT_UNKNOWN,
+    DEFECT_BINARY, /* it lacks a handler, expects other stores, or cannot be loaded */
     DEFECT_TOO_EARLY,
     DEFECT_SETTING,
     DEFECT_RESOURCES, /* memory, descriptors, a right or a port */

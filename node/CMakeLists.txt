@@ -135,7 +135,9 @@ add_library(stagger_node STATIC
     base/marked.c
     base/name_text.c
     base/named.c
+    base/node_line.c
     base/node_options.c
+    base/node_words.c
     base/packages.c
     base/phrase.c
     base/prompt.c
@@ -389,6 +391,7 @@ add_library(stagger_node STATIC
     guard/key_record.c
     guard/key_scan.c
     guard/key_start.c
+    guard/last_words.c
     guard/life.c
     guard/loaded.c
     guard/maintenance.c

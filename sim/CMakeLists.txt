@@ -176,6 +176,7 @@ add_library(stagger_sim STATIC
     devnet/node/heights.c
     devnet/node/http.c
     devnet/node/ledger.c
+    devnet/node/log.c
     devnet/node/node.c
     devnet/node/pool.c
     devnet/node/remote_signer.c

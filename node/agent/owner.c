@@ -9,6 +9,7 @@
 #include "node/group/group.h"
 #include "node/guard/boot_bar.h"
 #include "node/guard/guard.h"
+#include "node/guard/last_words.h"
 #include "node/notify/queue.h"
 #include "node/runtime/start_obstacle.h"
 #include "node/upgrade/steps.h"
@@ -86,8 +87,10 @@ static void begin_turn_step(struct agent *agent, enum coord_step_kind step)
     }
     if (step == STEP_STOP && attempts == 0)
         node->failure[0] = '\0'; /* of an earlier turn */
-    if (doing.goal == WANT_RESTORE && attempts == 0)
+    if (doing.goal == WANT_RESTORE && attempts == 0) {
         memcpy(node->cause, node->failure, sizeof node->cause);
+        agent->guard.last_words.of_cause = agent->guard.last_words.of_failure;
+    }
     if (node->held)
         wake_set(node->wake, LAST_SIGNATURE_MS);
     else
@@ -358,7 +361,7 @@ static void note_driver_step(struct agent *agent, bool ok, const char *text)
     bool is_as_wanted = ok || agent->owner.doing.is_interrupted;
     agent_say(agent, is_as_wanted ? LEVEL_INFO : LEVEL_UNUSUAL, "%s", text);
     if (ok && agent->owner.doing.goal == WANT_RESTORE)
-        memcpy(node->failure, node->cause, sizeof node->failure);
+        last_words_set_failure(agent, node->cause, &agent->guard.last_words.of_cause);
     if (ok && (step == STEP_START || step == STEP_RESTORE) && agent->turn.started)
         agent_node_restarted(agent);
 }
@@ -395,18 +398,26 @@ void agent_end_step(struct agent *agent, bool ok, const char *text)
     bool is_upgrade = owner_is_upgrade(&done);
     bool was_restarting = agent->owner.owes_start;
     uint32_t failed_starts = agent->owner.failed_starts;
+    struct guard_last_words *last = &agent->guard.last_words;
+    bool has_exited = !ok && last->is_of_step;
+    const struct runtime_text told = runtime_describe_failure(
+        text, has_exited ? &last->words : &(struct node_words){.rank = WORDS_NONE});
+    last->is_of_step = false;
     if (step != STEP_NONE)
-        note_driver_step(agent, ok, text);
-    bool is_late = !ok && step != STEP_NONE && is_disk_at_fault(agent, text);
+        note_driver_step(agent, ok, told.text);
+    bool is_late = !ok && step != STEP_NONE && is_disk_at_fault(agent, told.text);
     if (done.cause == CAUSE_HEIGHT && step == STEP_START) /* no later turn leads back over it */
         (void)!runtime_aim(agent->runtime, "", NULL);
     if (is_upgrade && ok)
         ok = upgrade_note_step(agent);
     bool is_over = owner_end_step(&agent->owner, ok);
-    if (!ok && is_over && !is_late && !is_withdrawn)
-        text_fit(agent->node.failure, sizeof agent->node.failure, "%s", text);
+    bool has_failed = !ok && is_over && !is_late && !is_withdrawn;
+    if (has_failed && has_exited)
+        last_words_blame_exit(agent, text);
+    else if (has_failed)
+        last_words_set_failure(agent, text, NULL);
     if (was_restarting)
-        restart_note_step_end(agent, ok || !is_over || is_withdrawn, failed_starts, text);
+        restart_note_step_end(agent, ok || !is_over || is_withdrawn, failed_starts, told.text);
     if (is_over && is_upgrade)
         upgrade_end_change(agent, &done, ok, is_late, text);
     if (is_over && done.cause == CAUSE_TURN && !is_late)

@@ -7,6 +7,7 @@
 #include "node/base/json_value.h"
 #include "node/group/group.h"
 #include "node/guard/guard.h"
+#include "node/guard/last_words.h"
 #include "node/guard/unseen.h"
 #include "node/runtime/start_obstacle.h"
 #include "node/state/permit.h"
@@ -275,7 +276,7 @@ json_t *restart_judge_outcome(const struct agent *agent)
             owner_repeats_start(&agent->owner) ? "; the start is repeated until it succeeds" : "");
     if (guard_is_crashing(agent))
         return json_refusal(COMMAND_FAILED, "node", "the node keeps exiting: %s",
-                            agent->guard.cause.last_exit);
+                            last_words_describe_exit(agent).text);
     if (!has_node_answered_since(agent, started_ms))
         return judge_overdue_node(agent, started_ms, RESTARTED);
     /* A block has the signatures for the previous block, which can be from before the stop. */

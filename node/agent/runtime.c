@@ -14,6 +14,7 @@
 #include "node/upgrade/agreed.h"
 #include "node/upgrade/steps.h"
 #include "node/guard/guard.h"
+#include "node/guard/last_words.h"
 #include "node/state/permit.h"
 
 #define SILENT_MS 5000 /* in which a node that has ended answers nobody any more */
@@ -102,6 +103,10 @@ static void on_ended(void *owner, enum coord_step_kind step, bool ok, const char
     bool is_by_hand = agent_is_follower(agent) && !runtime_traits(agent->runtime)->starts;
     bool doubted = ok && step == STEP_STOP && !agent_upgrade_has_node(agent) && !commands &&
                    !is_by_hand && agent_get_own_node(agent)->answers;
+    const struct runtime_exit exit = runtime_take_exit(agent->runtime);
+    agent->guard.last_words.is_of_step = !ok && (exit.has_words || step == STEP_START);
+    if (agent->guard.last_words.is_of_step)
+        last_words_note_exit(agent, text, &exit);
     if (!ok && agent->node.step == STEP_START && !guard_explain_exit(agent)) {
         text_fit(agent->node.text, sizeof agent->node.text, "%s", text);
         wake_set(agent->node.wake, EXPLAIN_LOOK_MS);
@@ -128,14 +133,25 @@ static void on_changed(void *owner, enum runtime_health health, const char *text
 {
     struct agent *agent = owner;
     bool up = health == RUNTIME_UP, expected = agent->node.step != STEP_NONE;
+    const struct runtime_exit exit =
+        expected ? (struct runtime_exit){.has_words = false} : runtime_take_exit(agent->runtime);
+    struct guard_last_words *last = &agent->guard.last_words;
+    bool has_fallen = runtime_falls(agent->runtime) > last->falls;
+    last->falls = runtime_falls(agent->runtime);
+    last->is_down &= !up;
     if (up || !expected)
-        text_fit(agent->node.trouble, sizeof agent->node.trouble, "%s", up ? "" : text);
-    const char *again = strstr(text, RUNTIME_AGAIN);
+        text_fit(agent->node.trouble, sizeof agent->node.trouble, "%s",
+                 up ? "" : runtime_describe_exit(text, &exit, false).text);
+    if (!up && (has_fallen || exit.has_words))
+        last_words_note_exit(agent, text, &exit);
     /* It may be what the turn, or the attempt of an upgrade, fails with. */
-    if (!up && !expected && (agent->core.memory.trial || agent->instance.suspended))
-        text_fit(agent->node.failure, sizeof agent->node.failure, "%.*s",
-                 (int)(again ? (size_t)(again - text) : strlen(text)), text);
-    agent_say(agent, expected ? LEVEL_DEBUG : (up ? LEVEL_INFO : LEVEL_UNUSUAL), "%s", text);
+    bool is_failure = !up && !expected && (agent->core.memory.trial || agent->instance.suspended);
+    if (is_failure && last->is_down)
+        last_words_blame_exit(agent, text);
+    else if (is_failure)
+        last_words_set_failure(agent, text, NULL);
+    agent_say(agent, expected ? LEVEL_DEBUG : (up ? LEVEL_INFO : LEVEL_UNUSUAL), "%s",
+              runtime_describe_exit(text, &exit, true).text);
     if (!expected)
         agent->queries.node_since = HEIGHT_NONE; /* what it has shown was before */
     if (agent->feed && !expected)

@@ -6,6 +6,7 @@
 #include "node/agent/internal.h"
 #include "node/agent/peers.h"
 #include "node/guard/guard.h"
+#include "node/guard/last_words.h"
 #include "node/state/permit.h"
 #include "node/status/planned.h"
 #include "node/state/role.h"
@@ -24,7 +25,7 @@ static bool say_of_plain_restart(struct agent *agent, const struct coord_say *wh
                   what->number[1], what->number[2]);
     else if (what->line == SAY_STALLED || what->line == SAY_MUTE)
         agent_say(agent, what->level, "the node does not work after its restart%s%s",
-                  *agent->node.failure ? ": " : "", agent->node.failure);
+                  *agent->node.failure ? ": " : "", last_words_describe_failure(agent).text);
     else if (what->line == SAY_RESTORING)
         agent_say(agent, what->level, "the restart has failed; starting the node again as it is");
     else
@@ -51,7 +52,7 @@ static void say(struct agent *agent, const struct coord_say *what)
                      verdict == VERDICT_CONSENSUS_FAILURE || verdict == VERDICT_SIGNS_TOO_LITTLE ||
                      verdict == VERDICT_OVER_BUDGET))
         agent_say(agent, what->level, "the new version has failed its trial: %s",
-                  agent->node.failure);
+                  last_words_describe_failure(agent).text);
     else if (what->line == SAY_RESTORING && agent->runtime && runtime_has_backup(agent->runtime))
         agent_say(agent, what->level, "restoring the previous version and its data");
     else if (what->line == SAY_MAINTENANCE)

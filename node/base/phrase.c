@@ -19,13 +19,23 @@ static const char *const *const wordings[PHRASE_COUNT] = {
                "resource temporarily unavailable", "fatal error: newosproc", "permission denied"),
     [PHRASE_CANNOT_LOAD] =
         ANY_OF("exec format error", "version `GLIBC_", "error while loading shared libraries",
-               "missing dynamic library?"),
+               "missing dynamic library?", "Failed at step EXEC ", "SIGILL: illegal instruction"),
     [PHRASE_NEEDS_NEWER_LIBC] = ANY_OF("version `GLIBC_"),
 
     [PHRASE_PANIC] = ANY_OF("panic: ", "fatal error: "),
     [PHRASE_STACK] = ANY_OF("goroutine "),
     [PHRASE_STACK_LINE] = ANY_OF("\ngoroutine "),
     [PHRASE_STACK_FIELD] = ANY_OF(" stack="),
+    [PHRASE_STACK_OR_USAGE] =
+        ANY_OF("goroutine ", "created by ", "runtime stack:", "[signal ", "Usage:", "Flags:",
+               "Global Flags:", "Aliases:", "Examples:", "Available Commands:", "Use \"", "--"),
+    [PHRASE_LOGGED_EXIT] = ANY_OF("failure when running app"),
+    [PHRASE_EXIT_STATUS] = ANY_OF("exit status ", "signal: killed"),
+    [PHRASE_UNIT_NEWS] =
+        ANY_OF(": Main process exited", ": Failed with result", ": Scheduled restart job",
+               ": Start request repeated", ": Deactivated successfully", ".service: Consumed ",
+               ".service: Succeeded", ".service - "),
+    [PHRASE_UNIT_JOB] = ANY_OF("Starting ", "Started ", "Stopping ", "Stopped "),
     [PHRASE_COMMAND_ERROR] = ANY_OF("Error: "),
     [PHRASE_ERROR_LINE] = ANY_OF("Error: ", "Error response"),
     [PHRASE_NO_IMAGE] = ANY_OF("No such image", "image not known"),
@@ -36,28 +46,28 @@ static const char *const *const wordings[PHRASE_COUNT] = {
         ANY_OF("set min gas price", "minimum gas price", "minimum-gas-prices", "error in app.toml",
                "error in config file", "while parsing config", "failed to merge configuration",
                "config.toml", "app.toml", "client.toml", "unknown db_backend", "invalid pruning",
-               "failed to parse log level", "unknown shorthand flag", "flag needs an argument"),
+               "failed to parse log level", "unknown pruning strategy", "unknown shorthand flag",
+               "flag needs an argument", "bad flag syntax", "\" flag: "),
     [PHRASE_DATABASE_BROKEN] =
         ANY_OF("failed to initialize database", "leveldb", "failed to load latest version",
                "failed to load store", "version does not exist", "value missing for hash",
                "can't get node", "failed to get commit info", "no commit info found",
                "pebble: ", "corruption: ", "DataCorruptionError", "database is corrupt"),
     [PHRASE_WRONG_STORES] = ANY_OF("got 0; new stores should be added", "initial version set to"),
-    /* These are the words of the drivers `process`, `systemd` and `docker`. */
-    [PHRASE_KILLED] = ANY_OF("killed by signal 9 ", "(oom-kill)", "ended with status 137"),
 
     [PHRASE_CONSENSUS_FAILURE] = ANY_OF("CONSENSUS FAILURE"),
     [PHRASE_WRONG_HASH] = ANY_OF("wrong Block.Header.AppHash", "wrong Block.Header.LastResultsHash",
                                  "AppHash does not match"),
     [PHRASE_APP_HASH] = ANY_OF("AppHash", "app hash"),
     [PHRASE_PROPOSAL_REJECTED] = ANY_OF("prevoting nil", "ProposalBlock is invalid"),
+    [PHRASE_BLOCK_COMMITTED] = ANY_OF("committed state"),
     [PHRASE_WAL_REPLAYED] = ANY_OF("Replay: Done"),
     [PHRASE_ROUND_WAS_SIGNED] =
         ANY_OF("round regression", "step regression", "vote: conflicting data"),
     /* Tendermint has used the second wording up to 0.33. */
     [PHRASE_VOTE_NOT_SIGNED] = ANY_OF("failed signing vote", "error signing vote"),
     [PHRASE_SIGNATURE_FOUND] = ANY_OF("found signature from the same key"),
-    [PHRASE_BEFORE_HEIGHT] = ANY_OF(" height=", "\"height\":"),
+    [PHRASE_BEFORE_HEIGHT] = ANY_OF(" height="),
     /* These are from Tendermint 0.32 to CometBFT 1, and their forks. */
     [PHRASE_SIGNER_AWAY] = ANY_OF(
         "error with private validator", "failed to start private validator", "can't get pubkey",
@@ -71,8 +81,9 @@ static const char *const *const wordings[PHRASE_COUNT] = {
 
     /* The quotation mark ends the plan's name. The words alone are ordinary English. */
     [PHRASE_UPGRADE_NEEDED] = ANY_OF("\" NEEDED at ", " instate upgrade is not set"),
-    [PHRASE_BEFORE_NEEDED_PLAN] = ANY_OF("UPGRADE \"", "UPGRADE \\\""),
+    [PHRASE_BEFORE_NEEDED_PLAN] = ANY_OF("UPGRADE \""),
     [PHRASE_UPGRADE_NEEDED_AT_HEIGHT] = ANY_OF("\" NEEDED at height"),
+    [PHRASE_UPGRADE_SKIPPED_AT] = ANY_OF("\" SKIPPED at "),
     [PHRASE_APPLYING_UPGRADE] = ANY_OF("applying upgrade "),
     [PHRASE_BINARY_TOO_EARLY] = ANY_OF("BINARY UPDATED BEFORE TRIGGER"),
     [PHRASE_BEFORE_MISSING_PLAN] = ANY_OF("upgrade handler is missing for "),

@@ -23,9 +23,14 @@ enum phrase {
 
     /* programs in Go */
     PHRASE_PANIC,
-    PHRASE_STACK,       /* begins the stack of a goroutine */
-    PHRASE_STACK_LINE,  /* the same after a line break */
-    PHRASE_STACK_FIELD, /* begins the stack that a logger appends to a line */
+    PHRASE_STACK,          /* begins the stack of a goroutine */
+    PHRASE_STACK_LINE,     /* the same after a line break */
+    PHRASE_STACK_FIELD,    /* begins the stack that a logger appends to a line */
+    PHRASE_STACK_OR_USAGE, /* begins a line of either */
+    PHRASE_LOGGED_EXIT,    /* begins the line in which a node logs its command's error */
+    PHRASE_EXIT_STATUS,    /* of a child, as cosmovisor tells it */
+    PHRASE_UNIT_NEWS,      /* systemd tells of the node's exit, and not why */
+    PHRASE_UNIT_JOB,       /* begins a line of systemd about a start or a stop */
     PHRASE_COMMAND_ERROR,
     PHRASE_ERROR_LINE, /* of such a command, or of Docker's */
     PHRASE_HELP_HINT,
@@ -34,13 +39,13 @@ enum phrase {
     PHRASE_BAD_SETTING,     /* the node refuses its configuration */
     PHRASE_DATABASE_BROKEN, /* as a copy can be that was made while the node wrote */
     PHRASE_WRONG_STORES,    /* the binary expects other stores than the data have */
-    PHRASE_KILLED,          /* by SIGKILL, which the kernel sends for lack of memory */
 
     /* consensus */
     PHRASE_CONSENSUS_FAILURE,
     PHRASE_WRONG_HASH,
     PHRASE_APP_HASH, /* any mention of it */
     PHRASE_PROPOSAL_REJECTED,
+    PHRASE_BLOCK_COMMITTED,
     PHRASE_WAL_REPLAYED,
     PHRASE_ROUND_WAS_SIGNED,
     PHRASE_VOTE_NOT_SIGNED,
@@ -53,6 +58,7 @@ enum phrase {
     PHRASE_UPGRADE_NEEDED,
     PHRASE_BEFORE_NEEDED_PLAN, /* the Cosmos SDK names a plan between this and the next */
     PHRASE_UPGRADE_NEEDED_AT_HEIGHT,
+    PHRASE_UPGRADE_SKIPPED_AT,
     PHRASE_APPLYING_UPGRADE,
     PHRASE_BINARY_TOO_EARLY,
     PHRASE_BEFORE_MISSING_PLAN, /* the Cosmos SDK names a plan between this and the next */

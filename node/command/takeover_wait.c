@@ -6,7 +6,7 @@
 #include "node/base/identity.h"
 #include "node/base/json_value.h"
 #include "node/base/node_options.h"
-#include "node/base/reason.h"
+#include "node/base/node_words.h"
 #include "node/command/takeover.h"
 #include "node/driver/node_output.h"
 #include "node/runtime/start_gate.h"
@@ -182,7 +182,7 @@ static const char *quote_journal(const struct watch *watch, char text[FAULT_MAX]
         if (output && sources[i].takes_first)
             output[strcspn(output, "\n")] = '\0';
         if (output)
-            reason_find(line, sizeof line, output);
+            text_fit(line, sizeof line, "%s", node_words_find_in_text(output).quote);
         free(output);
     }
     return quote_line(line, text);
@@ -192,12 +192,10 @@ static const char *quote_journal(const struct watch *watch, char text[FAULT_MAX]
  * once. */
 static const char *quote_exit(const struct watch *watch, char text[FAULT_MAX])
 {
-    char line[FAULT_MAX] = "";
     if (*watch->report)
         return text_fit(text, FAULT_MAX, ": %s", watch->report);
-    node_output_read_reason(settings_text(watch->takeover->settings, SETTING_AGENT_DIR),
-                            watch->log_size, line, sizeof line);
-    return quote_line(line, text);
+    const char *dir = settings_text(watch->takeover->settings, SETTING_AGENT_DIR);
+    return quote_line(node_output_read_last_words(dir, watch->log_size).quote, text);
 }
 
 static void explain_failure(const struct watch *watch, enum takeover_outcome outcome,

@@ -6,16 +6,20 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "node/base/phrase.h"
-#include "node/base/reason.h"
-
 #define LINES 500          /* enough for a long stack trace */
 #define CRASH_LINES 100000 /* a fatal error prints the stack of every goroutine */
 #define HEADER_SIZE 8      /* the stream, three zeros, and the size with its high byte first */
 #define TIMEOUT_MS 5000
 
-/* Appends a byte to the current line. At a newline it updates the exit reason from the line and
- * passes it to line_read(). */
+static void on_line(void *owner, const struct node_line *line)
+{
+    struct exit_reason *reader = owner;
+    node_words_follow(&reader->words, line);
+    if (reader->line_read)
+        reader->line_read(reader->owner, line);
+}
+
+/* Appends a byte to the current line, and passes that on at a newline. */
 static void add_log_byte(struct exit_reason *reader, char c)
 {
     if (c != '\n') {
@@ -23,14 +27,8 @@ static void add_log_byte(struct exit_reason *reader, char c)
             reader->line[reader->size++] = c ? c : '?';
         return;
     }
-    while (reader->size > 0 && reader->line[reader->size - 1] == '\r') /* a terminal's */
-        reader->size--;
     reader->line[reader->size] = '\0';
-    if (reader->size > 0)
-        reason_follow_node(reader->reason, sizeof reader->reason, reader->line);
-    reader->has_stacks |= phrase_begins_line(reader->line, PHRASE_STACK);
-    if (reader->size > 0 && reader->line_read)
-        reader->line_read(reader->owner, reader->line);
+    node_line_pass(reader->line, on_line, reader);
     reader->size = 0;
 }
 
@@ -57,7 +55,7 @@ static void on_log_bytes(void *owner, const char *bytes, size_t size)
 
 static void request_tail(struct exit_reason *reader, uint32_t lines);
 
-/* Reports the failure to the owner, with the reason from the log if one was found. If the lines
+/* Reports the failure to the owner. If the lines
  * were the end of a crash, it first reads further back, unless the owner would get lines twice. */
 static void on_log_ended(void *owner, const struct docker_reply *reply)
 {
@@ -65,13 +63,11 @@ static void on_log_ended(void *owner, const struct docker_reply *reply)
     struct fault text = reader->text;
     (void)reply; /* some logs cannot be read */
     add_log_byte(reader, '\n');
-    if (reader->has_stacks && !reason_is_crash(reader->reason) && reader->lines < CRASH_LINES &&
+    if (node_words_lack_crash(&reader->words) && reader->lines < CRASH_LINES &&
         !reader->line_read) {
         request_tail(reader, CRASH_LINES);
         return;
     }
-    if (*reader->reason != '\0')
-        (void)fault_set(&text, "%.250s; it said: %s", reader->text.text, reader->reason);
     reader->done(reader->owner, false, text.text);
 }
 
@@ -80,11 +76,10 @@ static void request_tail(struct exit_reason *reader, uint32_t lines)
     const struct docker_request request = {
         .timeout_ms = TIMEOUT_MS, .part = on_log_bytes, .owner = reader, .done = on_log_ended};
     reader->lines = lines;
-    reader->has_stacks = false;
     reader->head = reader->left = 0;
     reader->plain = false;
     reader->size = 0;
-    reader->reason[0] = '\0';
+    reader->words = (struct node_words){.rank = WORDS_NONE};
     char since[32] = "";
     if (reader->since_s > 0)
         (void)snprintf(since, sizeof since, "&since=%" PRId64, reader->since_s);
@@ -97,6 +92,7 @@ void exit_reason_read(struct exit_reason *reader, const char *id, const char *te
 {
     assert(reader->call == NULL);
     if (*id == '\0') {
+        reader->words = (struct node_words){.rank = WORDS_NONE};
         reader->done(reader->owner, false, text);
         return;
     }

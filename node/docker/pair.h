@@ -36,6 +36,7 @@
 #include <jansson.h>
 
 #include "coord/coord.h"
+#include "node/base/node_words.h"
 #include "proto/base/fault.h"
 
 #define DOCKER_PREVIOUS ".stagger-previous"
@@ -58,18 +59,17 @@ struct docker_container {
     bool running; /* also when paused or restarting */
     bool paused, restarting;
     enum docker_health health;
-    bool auto_remove;  /* --rm: gone once it is stopped */
-    bool swarm;        /* a service's: others decide about it */
-    bool compose;      /* Docker Compose's */
-    char hash[80];     /* of its file's part for the container, as a label says; "" */
-    bool has_data;     /* has a volume or a directory of the host */
-    int32_t exit_code; /* of its last run, */
-    bool stopped;      /* which somebody has ended, as events tell */
-    char said
-        [300]; /* "; it said: ..." of why it ended; "" where nobody has asked, or it is not known */
-    int32_t restarts; /* by the Engine */
-    int64_t stop_s;   /* its own time to stop; 0: it has none; negative: no limit */
-    int32_t pid;      /* of its first process on the Engine's host; 0: none */
+    bool auto_remove;        /* --rm: gone once it is stopped */
+    bool swarm;              /* a service's: others decide about it */
+    bool compose;            /* Docker Compose's */
+    char hash[80];           /* of its file's part for the container, as a label says; "" */
+    bool has_data;           /* has a volume or a directory of the host */
+    int32_t exit_code;       /* of its last run, */
+    bool stopped;            /* which somebody has ended, as events tell */
+    struct node_words words; /* about why it has ended; empty where nobody has asked */
+    int32_t restarts;        /* by the Engine */
+    int64_t stop_s;          /* its own time to stop; 0: it has none; negative: no limit */
+    int32_t pid;             /* of its first process on the Engine's host; 0: none */
     char id[DOCKER_ID_MAX], image[DOCKER_ID_MAX];
     char image_name[DOCKER_IMAGE_MAX]; /* as it was asked for */
     char started_at[40];               /* when it last was; year 1: never */

@@ -33,8 +33,8 @@ static bool has_ended(const struct docker_container *container)
 static void on_words(void *owner, bool ok, const char *text)
 {
     struct docker_watch *watch = owner;
-    (void)ok;
-    (void)text_fit(watch->ended.said, sizeof watch->ended.said, "%s", text);
+    (void)ok, (void)text;
+    watch->ended.words = watch->words.words;
     watch->seen(watch->owner, &watch->ended);
 }
 
@@ -50,7 +50,7 @@ static void tell(struct docker_watch *watch, const struct docker_container *cont
     }
     watch->ended = *container;
     if (known) {
-        memcpy(watch->ended.said, before.said, sizeof before.said);
+        watch->ended.words = before.words;
         watch->seen(watch->owner, &watch->ended);
     } else {
         watch->words =

@@ -70,15 +70,15 @@ static void describe_state(struct container *container, const char *name,
     if (seen->restarting)
         (void)snprintf(text, room,
                        "the container %s ended with status %" PRId32
-                       " and is about to be restarted%s",
-                       name, seen->exit_code, seen->said);
+                       " and is about to be restarted",
+                       name, seen->exit_code);
     else if (seen->paused)
         (void)snprintf(text, room, "the container %s is paused", name);
     else if (seen->running)
         (void)snprintf(text, room, "the container %s %s", name, checks[seen->health]);
     else
-        (void)snprintf(text, room, "the container %s is stopped; its exit status is %" PRId32 "%s",
-                       name, seen->exit_code, seen->said);
+        (void)snprintf(text, room, "the container %s is stopped; its exit status is %" PRId32, name,
+                       seen->exit_code);
 }
 
 /* Returns whether the container has exited without being told to stop. Status 0 counts too, because

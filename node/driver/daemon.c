@@ -41,7 +41,7 @@ struct daemon {
     struct wake *due; /* SIGKILL, or another look for who holds the lock */
     struct node_output *output;
     char text[DAEMON_TEXT_MAX]; /* how it has ended */
-    bool has_ended_by_signal;
+    int end_signal;             /* that has ended it, or 0 */
 };
 
 /* --- the lock --- */
@@ -114,7 +114,7 @@ static int on_process(zloop_t *loop, zmq_pollitem_t *item, void *argument)
     unwatch(daemon);
     if (!daemon->leftover) {
         spawn_status_text(status, daemon->text, sizeof daemon->text);
-        daemon->has_ended_by_signal = status < 0 && status != INT_MIN;
+        daemon->end_signal = status < 0 && status != INT_MIN ? -status : 0;
     }
     daemon->leftover = true;
     daemon->identity.pid = 0;
@@ -191,12 +191,13 @@ static void on_due(void *owner)
 
 /* --- the log --- */
 
-void daemon_last_words(const struct daemon *daemon, char out[DAEMON_TEXT_MAX])
+struct node_words daemon_find_last_words(const struct daemon *daemon)
 {
-    char line[DAEMON_TEXT_MAX - 20];
-    node_output_find_reason(daemon->output, line, sizeof line);
-    bool tells = *line && !daemon->has_ended_by_signal;
-    snprintf(out, DAEMON_TEXT_MAX, "%s%s", tells ? "; its last line: " : "", tells ? line : "");
+    const struct node_words words = node_output_find_last_words(daemon->output);
+    if (daemon->end_signal == 0)
+        return words;
+    return (struct node_words){.cause =
+                                   daemon->end_signal == SIGKILL ? ERROR_KILLED : ERROR_UNKNOWN};
 }
 
 /* --- life --- */

@@ -20,6 +20,7 @@
 
 #include <czmq.h>
 
+#include "node/base/node_words.h"
 #include "proto/base/fault.h"
 
 #define DAEMON_TEXT_MAX 400
@@ -58,9 +59,8 @@ void daemon_kill(struct daemon *daemon);
 /* Stops it at once, for our own end: waits, no longer than the grace and a moment, and calls nothing. */
 void daemon_stop_waiting(struct daemon *daemon);
 
-/* "; its last line: ...", or the line before that says why it ended (node/base/reason.h). "" when that is not known, or if a
- * signal has ended it. */
-void daemon_last_words(const struct daemon *daemon, char out[DAEMON_TEXT_MAX]);
+/* Returns the words that say why it has ended. They have no quotation if a signal has ended it. */
+struct node_words daemon_find_last_words(const struct daemon *daemon);
 
 /* Returns the process of the node that an agent has started in this home, which can be NULL; 0 if none runs. */
 int daemon_find(const char *home);

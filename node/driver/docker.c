@@ -8,6 +8,7 @@
  */
 #include <assert.h>
 #include <inttypes.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -33,11 +34,23 @@ static void look(void *driver);
 
 /* --- what the node is --- */
 
+/* Tells the runtime why the container has ended, if its log or its status shows that. */
+static void tell_last_words(struct driver *d, const struct node_words *words, int32_t exit_code)
+{
+    struct runtime_exit exit = {.words = *words};
+    if (exit_code == 128 + SIGKILL)
+        exit.words = (struct node_words){.cause = ERROR_KILLED};
+    exit.has_words = *exit.words.quote || exit.words.cause != ERROR_UNKNOWN;
+    runtime_note_exit(d->runtime, &exit);
+}
+
 /* What a step sees itself is the step's to tell. */
 static void note_node(struct driver *d, const struct docker_container *node)
 {
     char text[RUNTIME_TEXT_MAX];
     bool fell = container_update(&d->node, d->name, node, d->upgrade, text) && d->job == NULL;
+    if (d->job == NULL && d->node.has_exited)
+        tell_last_words(d, &node->words, node->exit_code);
     if (fell)
         runtime_fell(d->runtime, "%s", text);
     if (!fell || d->node.health == RUNTIME_UP)
@@ -207,6 +220,15 @@ static void on_told(void *owner, bool ok, const char *text)
         look(d);
     else
         end_step(d, false, text);
+}
+
+static void on_words_read(void *owner, bool ok, const char *text)
+{
+    struct driver *d = owner;
+    const struct docker_container *node = &d->look.seen.node;
+    (void)ok;
+    tell_last_words(d, &d->words.words, d->look.seen.started ? node->exit_code : 0);
+    end_step(d, false, text);
 }
 
 static void pull_one(struct driver *d)
@@ -666,7 +688,7 @@ static void *create(struct runtime *runtime, const struct runtime_config *config
                                     .owner = d,
                                     .say = on_recreate_say,
                                     .done = on_done};
-    d->words = (struct exit_reason){.docker = docker, .owner = d, .done = on_told};
+    d->words = (struct exit_reason){.docker = docker, .owner = d, .done = on_words_read};
     create_inside(d, config->dir);
     docker_watch_begin(&d->watch, config->loop);
     return d;

@@ -17,7 +17,11 @@
 
 #define TAIL_BYTES ((int64_t)256 << 10)
 #define TAIL_LINES "1000"
+#define CRASH_BYTES ((int64_t)16 << 20) /* a fatal error prints the stack of every goroutine */
+#define CRASH_LINES "100000"
 #define PATIENCE_MS 5000
+#define JOURNAL_SCRIPT                                                                             \
+    "journalctl \"$@\" --output=cat --all --quiet --no-pager --reverse | head -n "
 #define JOURNAL_OUTPUT "journalctl.log"
 
 /* Writes the path of the node's log. Returns false if its output goes to no file. */
@@ -55,50 +59,52 @@ static int open_log(const char *path)
 }
 
 /* Checks one line of the node's output for a known failure, and passes it on. */
-static void on_line(void *owner, const char *line)
+static void on_line(void *owner, const struct node_line *line)
 {
     struct node_log *log = owner;
     failure_update_from_line(&log->found, line);
+    if (log->seeks_crash)
+        node_words_follow(&log->words, line);
     if (log->line)
         log->line(log->owner, line);
 }
 
 /* Looks for failures in the log's tail after offset `since`, and calls done() if there was anything
- * to read. A file that has become shorter was cut or replaced, so all of its tail is new. */
+ * to read. */
 static void scan_log_file(struct node_log *log, const char *path, int64_t since)
 {
     int OPENED file = open_log(path);
-    int64_t size = file < 0 ? -1 : lseek(file, 0, SEEK_END);
-    int64_t from = since <= size ? since : 0;
-    if (size - from > TAIL_BYTES)
-        from = size - TAIL_BYTES;
-    if (size <= from)
+    if (!node_line_pass_file(file, since, TAIL_BYTES, on_line, log))
         return;
-    char *text = calloc(1, (size_t)(size - from) + 1), *rest = NULL;
-    assert(text);
-    if (pread(file, text, (size_t)(size - from), from) > 0)
-        for (char *line = strtok_r(text, "\n", &rest); line; line = strtok_r(NULL, "\n", &rest))
-            on_line(log, line);
-    free(text);
+    if (log->seeks_crash)
+        log->words = node_words_find_in_file(file, since);
     log->done(log->owner, &log->found);
+}
+
+static const char *name_journal_output(const struct node_log *log)
+{
+    return log->journal_output ? log->journal_output : JOURNAL_OUTPUT;
 }
 
 /* Reads what journalctl has printed, newest line first, in the order in which the node wrote it. */
 static void scan_journal_output(struct node_log *log)
 {
-    char path[PATH_MAX], *text = calloc(1, TAIL_BYTES + 1);
+    size_t size = (size_t)(log->is_far_back ? CRASH_BYTES : TAIL_BYTES);
+    char path[PATH_MAX], *text = calloc(1, size + 1);
     assert(text);
-    snprintf(path, sizeof path, "%s/" JOURNAL_OUTPUT, log->dir);
+    snprintf(path, sizeof path, "%s/%s", log->dir, name_journal_output(log));
     RIGHTS_OF_AGENT(log->dir);
     int OPENED file = open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK);
-    for (ssize_t at = file < 0 ? 0 : read(file, text, TAIL_BYTES); at-- > 0;) {
+    for (ssize_t at = file < 0 ? 0 : read(file, text, size); at-- > 0;) {
         if (text[at] == '\n')
             text[at] = '\0';
         else if (at == 0 || text[at - 1] == '\n')
-            on_line(log, text + at);
+            node_line_pass(text + at, on_line, log);
     }
     free(text);
 }
+
+static void start_journal_scan(struct node_log *log, int64_t since_ms);
 
 /* Passes the failure found in the journal, if any, to the owner once `journalctl` has exited. */
 static void on_journal_read(void *owner, bool ok, const char *text)
@@ -107,6 +113,12 @@ static void on_journal_read(void *owner, bool ok, const char *text)
     (void)ok, (void)text; /* a user who is not allowed to read the journal gets no lines */
     log->errand = NULL;
     scan_journal_output(log);
+    if (node_words_lack_crash(&log->words) && !log->is_far_back) {
+        log->is_far_back = true;
+        log->words = (struct node_words){.rank = WORDS_NONE};
+        start_journal_scan(log, log->since_ms);
+        return;
+    }
     log->done(log->owner, &log->found);
 }
 
@@ -119,20 +131,19 @@ static void start_journal_scan(struct node_log *log, int64_t since_ms)
     snprintf(unit, sizeof unit, "--unit=%s", settings_text(log->settings, SETTING_SYSTEMD_UNIT));
     snprintf(since, sizeof since, "--since=@%" PRId64 ".%03d", since_ms / 1000,
              (int)(since_ms % 1000));
-    static const char script[] =
-        "journalctl \"$@\" --output=cat --all --quiet --no-pager --reverse | head -n " TAIL_LINES;
+    const char *script = log->is_far_back ? JOURNAL_SCRIPT CRASH_LINES : JOURNAL_SCRIPT TAIL_LINES;
     const char *argv[] = {"sh", "-c", script, "sh", unit, since, NULL};
     const struct errand_config config = {.loop = log->loop,
                                          .argv = (char *const *)argv,
                                          .timeout_ms = PATIENCE_MS,
                                          .dir = log->dir,
-                                         .output = JOURNAL_OUTPUT,
+                                         .output = name_journal_output(log),
                                          .tied = true,
                                          .as_agent = true,
                                          .owner = log,
                                          .done = on_journal_read};
     struct fault unused;
-    (void)!file_remove(log->dir, JOURNAL_OUTPUT);
+    (void)!file_remove(log->dir, name_journal_output(log));
     log->errand = errand_run(&config, &unused);
 }
 
@@ -153,20 +164,20 @@ static void start_container_scan(struct node_log *log, int64_t since_ms)
                                     PATIENCE_MS, &unused);
     if (!log->docker)
         return;
-    if (!log->words)
-        log->words = calloc(1, sizeof *log->words);
-    assert(log->words);
-    *log->words = (struct exit_reason){.docker = log->docker,
-                                       .owner = log,
-                                       .line_read = on_line,
-                                       .since_s = since_ms / 1000,
-                                       .done = on_container_read};
-    exit_reason_read(log->words, settings_text(log->settings, SETTING_DOCKER_CONTAINER), "");
+    if (!log->container)
+        log->container = calloc(1, sizeof *log->container);
+    assert(log->container);
+    *log->container = (struct exit_reason){.docker = log->docker,
+                                           .owner = log,
+                                           .line_read = on_line,
+                                           .since_s = since_ms / 1000,
+                                           .done = on_container_read};
+    exit_reason_read(log->container, settings_text(log->settings, SETTING_DOCKER_CONTAINER), "");
 }
 
 bool node_log_is_reading(const struct node_log *log)
 {
-    return log->errand || (log->words && log->words->call);
+    return log->errand || (log->container && log->container->call);
 }
 
 void node_log_read(struct node_log *log, struct log_position since)
@@ -176,6 +187,9 @@ void node_log_read(struct node_log *log, struct log_position since)
     if (node_log_is_reading(log))
         return;
     log->found = (struct failure_line){.kind = FAILURE_NONE};
+    log->words = (struct node_words){.rank = WORDS_NONE};
+    log->since_ms = since.unix_ms;
+    log->is_far_back = false;
     if (find_log_file(log, path))
         scan_log_file(log, path, since.offset);
     else if (keeper == KEEPER_UNIT)
@@ -188,6 +202,6 @@ void node_log_close(struct node_log *log)
 {
     errand_cancel(&log->errand);
     docker_destroy(&log->docker);
-    free(log->words);
-    log->words = NULL;
+    free(log->container);
+    log->container = NULL;
 }

@@ -28,12 +28,17 @@ struct node_log {
     const char *dir; /* the agent's */
     void *owner;
     void (*done)(void *owner, const struct failure_line *found);
-    void (*line)(void *owner, const char *line); /* gets each line that is read; can be NULL */
+    node_line_taker *line;      /* gets each line that is read; can be NULL */
+    const char *journal_output; /* a file of its own in `dir`, to search next to others; or NULL */
+    bool seeks_crash; /* it reads back to the cause of a long stack; not together with `line` */
     /* while it reads */
     struct errand *errand;
     struct docker *docker;
-    struct exit_reason *words;
+    struct exit_reason *container;
+    int64_t since_ms;
+    bool is_far_back;
     struct failure_line found;
+    struct node_words words; /* those that would explain an exit */
 };
 
 /* Returns whether the agent knows where the node's output goes. */

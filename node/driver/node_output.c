@@ -12,8 +12,6 @@
 
 #include "node/base/disk.h"
 #include "node/base/log_writer.h"
-#include "node/base/phrase.h"
-#include "node/base/reason.h"
 #include "node/base/secret.h"
 #include "node/base/spawn.h"
 #include "node/base/stderr.h"
@@ -29,7 +27,6 @@
 #define AFTER_WRITE_MS 5 /* so that many lines share one check */
 #define BACKLOG_MS 20
 #define PIECE_BYTES 65536
-#define STACKS_MAX (16 * MIB) /* that a crash prints after its cause */
 #define PIECES_AT_ONCE 8
 #define BACKLOG_MAX (16 * MIB) /* older lines are only in the file */
 
@@ -179,36 +176,17 @@ int node_output_open(struct node_output *output, struct fault *fault)
     return file;
 }
 
-/* Finds the reason in the last `size` bytes of the latest run's output. Returns whether they have
- * stacks of goroutines without the crash that has printed them. */
-static bool find_reason_in_tail(const struct node_output *output, int64_t size, char *line,
-                                size_t room)
-{
-    char *text = calloc(1, (size_t)size + 1);
-    assert(text);
-    int OPENED file = open(output->path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-    int64_t from = file < 0 ? 0 : lseek(file, 0, SEEK_END) - size;
-    if (file >= 0 &&
-        pread(file, text, (size_t)size, from > output->begun ? from : output->begun) < 0)
-        *text = '\0';
-    bool has_stacks = phrase_is_in(text, PHRASE_STACK_LINE);
-    reason_find(line, room, text);
-    free(text);
-    return has_stacks && !reason_is_crash(line);
-}
-
-static void find_reason(const struct node_output *output, char *line, size_t room)
-{
-    int64_t size = PIECE_BYTES;
-    while (find_reason_in_tail(output, size, line, room) && size < STACKS_MAX)
-        size *= 4;
-}
-
-void node_output_find_reason(struct node_output *output, char *line, size_t room)
+static struct node_words find_last_words(const struct node_output *output)
 {
     RIGHTS_OF(output->user);
+    int OPENED file = open(output->path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    return node_words_find_in_file(file, output->begun);
+}
+
+struct node_words node_output_find_last_words(struct node_output *output)
+{
     forward_and_trim_log(output); /* the node's last lines come before the agent's about its exit */
-    find_reason(output, line, room);
+    return find_last_words(output);
 }
 
 static void locate_log(struct node_output *output, const char *dir)
@@ -226,13 +204,11 @@ int64_t node_output_measure(const char *dir)
     return stat(output.path, &about) == 0 ? about.st_size : 0;
 }
 
-void node_output_read_reason(const char *dir, int64_t since, char *line, size_t room)
+struct node_words node_output_read_last_words(const char *dir, int64_t since)
 {
-    /* A file that has become shorter is a new one. */
-    struct node_output output = {.begun = node_output_measure(dir) < since ? 0 : since};
+    struct node_output output = {.begun = since};
     locate_log(&output, dir);
-    RIGHTS_OF(output.user);
-    find_reason(&output, line, room);
+    return find_last_words(&output);
 }
 
 struct node_output *node_output_create(zloop_t *loop, const char *dir)

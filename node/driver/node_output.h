@@ -11,6 +11,7 @@
 
 #include <czmq.h>
 
+#include "node/base/node_words.h"
 #include "proto/base/fault.h"
 
 struct node_output;
@@ -24,16 +25,15 @@ void node_output_destroy(struct node_output **output);
  * node.log.1. Records where this start's output begins. Returns -1 with a fault. */
 int node_output_open(struct node_output *output, struct fault *fault);
 
-/* Writes the line that says best why the node that was started last has exited
- * (node/base/reason.h), or "". */
-void node_output_find_reason(struct node_output *output, char *line, size_t room);
+/* Returns the words that say best why the node that was started last has exited. */
+struct node_words node_output_find_last_words(struct node_output *output);
 
 /* The following serve a command, which has no `struct node_output`. */
 
 /* Returns the size of node.log in the agent's folder `dir`, or 0. */
 int64_t node_output_measure(const char *dir);
 
-/* Finds the reason for an exit in what was written since node.log had the size `since`. */
-void node_output_read_reason(const char *dir, int64_t since, char *line, size_t room);
+/* Returns the words about an exit in what was written since node.log had the size `since`. */
+struct node_words node_output_read_last_words(const char *dir, int64_t since);
 
 #endif

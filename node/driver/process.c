@@ -6,7 +6,6 @@
 
 #include "node/base/argv.h"
 #include "node/base/quote.h"
-#include "node/base/reason.h"
 #include "node/base/version_env.h"
 #include "node/base/wake.h"
 #include "node/backup/backup.h"
@@ -119,6 +118,18 @@ static bool launch(struct process *process, struct fault *fault)
     return true;
 }
 
+/* Returns the cause for which a binary could not be run, from the system's words in the fault. */
+static struct node_words judge_failed_launch(const struct fault *fault)
+{
+    bool is_of_host = node_words_find_cause(fault->text) == ERROR_HOST_LACKS;
+    return (struct node_words){.cause = is_of_host ? ERROR_HOST_LACKS : ERROR_CANNOT_LOAD};
+}
+
+static void tell_last_words(struct process *process, struct node_words words)
+{
+    runtime_note_exit(process->runtime, &(struct runtime_exit){.has_words = true, .words = words});
+}
+
 static void say_runs(struct process *process)
 {
     runtime_changed(process->runtime, "%s runs (pid %d)", process->tree.name,
@@ -126,17 +137,18 @@ static void say_runs(struct process *process)
 }
 
 /* After it ended by itself, or could not be started. */
-static void start_later(struct process *process, const char *why)
+static void start_later(struct process *process, const char *why, struct node_words words)
 {
-    char pause[INPUT_DURATION_MAX];
     int64_t pause_ms = process->pause_ms;
     process->pause_ms = pause_ms * 2 < PAUSE_MAX_MS ? pause_ms * 2 : PAUSE_MAX_MS;
     if (process->pause_ms < pause_ms)
         process->pause_ms = pause_ms; /* the first pause may be longer than that */
     process->due_to_start = true;
     wake_set(process->wake, pause_ms);
-    input_duration_text(pause_ms, pause);
-    runtime_fell(process->runtime, "%s" RUNTIME_AGAIN "%s", why, pause);
+    runtime_note_exit(
+        process->runtime,
+        &(struct runtime_exit){.has_words = true, .words = words, .pause_ms = pause_ms});
+    runtime_fell(process->runtime, "%s", why);
 }
 
 static void end(struct process *process, bool ok, const char *text)
@@ -184,7 +196,7 @@ static void start_now(struct process *process)
     if (is_refused(process))
         return;
     if (!launch(process, &fault)) {
-        start_later(process, fault.text);
+        start_later(process, fault.text, judge_failed_launch(&fault));
         return;
     }
     wake_set(process->wake, process->stay_ms);
@@ -222,6 +234,7 @@ static void start_step(struct process *process)
     if (process->due_to_start || (!daemon_runs(process->daemon) && is_refused(process)))
         return; /* it ends again and again: the pause is kept, and the step with it */
     if (!daemon_runs(process->daemon) && !launch(process, &fault)) {
+        tell_last_words(process, judge_failed_launch(&fault));
         fail(process, &fault);
         return;
     }
@@ -362,38 +375,37 @@ static void step(void *driver, const struct runtime_job *job)
 
 /* --- what happens --- */
 
-static void on_start_failed(struct process *process, const char *text)
+static void on_start_failed(struct process *process, const char *text, struct node_words words)
 {
-    char why[DAEMON_TEXT_MAX], told[RUNTIME_TEXT_MAX];
-    daemon_last_words(process->daemon, why);
-    quote_shorten_program_paths(why, process->tree.name);
-    snprintf(told, sizeof told, "%s %.60s right after its start%s", process->tree.name, text, why);
+    char told[RUNTIME_TEXT_MAX];
+    snprintf(told, sizeof told, "%s %.60s right after its start", process->tree.name, text);
     process->wanted = false;
     wake_stop(process->wake);
     runtime_changed(process->runtime, "%s is down", process->tree.name);
+    tell_last_words(process, words);
     end(process, false, told);
 }
 
 static void on_ended(void *owner, const char *text)
 {
     struct process *process = owner;
-    char words[DAEMON_TEXT_MAX], why[RUNTIME_TEXT_MAX], line[FAILURE_TEXT_MAX];
-    daemon_last_words(process->daemon, words);
-    quote_shorten_program_paths(words, process->tree.name);
-    snprintf(why, sizeof why, "%s %.100s%.460s", process->tree.name, text, words);
+    char why[RUNTIME_TEXT_MAX];
+    struct node_words words = daemon_find_last_words(process->daemon);
+    quote_shorten_program_paths(words.quote, process->tree.name);
+    snprintf(why, sizeof why, "%s %.100s", process->tree.name, text);
     if (process->doing == DOING_STOP) {
         process->ended_ms = zclock_mono();
         runtime_changed(process->runtime, "%s %.100s", process->tree.name, text);
         stopped(process);
     } else if (process->doing == DOING_START) {
-        on_start_failed(process, text);
+        on_start_failed(process, text, words);
     } else if (process->wanted) {
         /* A remote signer can return at any moment, and the node has to be listening then. */
-        if (zclock_mono() - process->begun_ms >= SETTLED_MS ||
-            reason_read_signer_news(words, line) == SIGNER_IS_AWAY)
+        if (zclock_mono() - process->begun_ms >= SETTLED_MS || words.cause == ERROR_SIGNER_AWAY)
             process->pause_ms = process->pause_first_ms;
-        start_later(process, why);
+        start_later(process, why, words);
     } else {
+        tell_last_words(process, words);
         runtime_changed(process->runtime, "%s", why);
     }
 }

@@ -110,6 +110,9 @@ static void note_health(struct driver *d)
     if (d->job == NULL && is_up(state))
         state->job_result[0] = '\0'; /* of its start */
     const char *why = (failed || loops) && state->result[0] != '\0' ? state->result : state->sub;
+    if (fell && is(state->result, "oom-kill"))
+        runtime_note_exit(d->runtime,
+                          &(struct runtime_exit){.has_words = true, .words.cause = ERROR_KILLED});
     if (fell && d->job == NULL && is_up(state))
         runtime_fell(d->runtime, "the unit %s has exited, and was restarted: %u times so far",
                      d->name, state->restarts);

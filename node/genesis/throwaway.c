@@ -135,8 +135,9 @@ static enum rehearsal_obstacle find_obstacle_in_status(const char *program, int 
 /* Returns what the binary's own error shows to be lacking here, if anything. */
 static enum rehearsal_obstacle find_obstacle_in_log(const char *log, bool reads_copy)
 {
-    char reason[FAULT_MAX * 2] = "", *text = read_log_tail(log);
-    reason_find(reason, sizeof reason, text);
+    char *text = read_log_tail(log);
+    const struct node_words words = node_words_find_in_text(text);
+    const char *reason = words.quote;
     free(text);
     if (phrase_is_in(reason, PHRASE_DISK_FULL))
         return REHEARSAL_NO_ROOM;
@@ -194,13 +195,17 @@ static uint64_t read_signed_height(const struct trial_node *node)
     return is_known ? height : 0;
 }
 
+static void on_log_line(void *found, const struct node_line *line)
+{
+    failure_update_from_line(found, line);
+}
+
 /* Returns the worst failure in the node's log. After most of them a node keeps running. */
 static struct failure_line find_logged_failure(const char *log)
 {
     struct failure_line found = {.kind = FAILURE_NONE};
-    char *text = read_log_tail(log), *rest = text;
-    for (const char *line; (line = strsep(&rest, "\n")) != NULL;)
-        failure_update_from_line(&found, line);
+    char *text = read_log_tail(log);
+    node_line_pass_text(text, on_log_line, &found);
     free(text);
     return found;
 }

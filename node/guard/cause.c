@@ -9,6 +9,7 @@
 #include "node/base/light_save.h"
 #include "node/guard/evidence.h"
 #include "node/guard/guard.h"
+#include "node/guard/last_words.h"
 #include "proto/base/encoding.h"
 
 #define NAME "failure.json"
@@ -29,6 +30,8 @@ static void record_cause(struct agent *agent, const struct failure_line *found)
     agent->witnesses.failed_ms = zclock_mono();
     json_t *record = json_pack("{s:i, s:i, s:o, s:o}", "version", 1, "kind", found->kind, "text",
                                json_text(found->text), "height", json_number(cause->height));
+    if (found->is_measured)
+        json_set(record, "measured", json_true());
     (void)!light_save_json(agent_dir(agent), NAME, record, NULL);
     agent_changed(agent);
 }
@@ -41,6 +44,7 @@ static void end_search(struct agent *agent)
     struct guard_cause *cause = &agent->guard.cause;
     if (cause->signer.search == EXIT_BEING_READ)
         cause->signer.search = EXIT_READ;
+    guard_end_signer_search(agent);
     if (guard_end_upgrade_search(agent) || cause->signer.is_in_search)
         cause->since = cause->next_since = cause->read_to;
     if (!cause->signer.is_in_search)
@@ -58,6 +62,7 @@ static void begin_search(struct agent *agent)
         return;
     if (cause->signer.search == EXIT_ASKED)
         cause->signer.search = EXIT_BEING_READ;
+    guard_begin_signer_search(agent);
     guard_begin_upgrade_search(agent);
     cause->read_to = node_log_find_end(&cause->log);
     node_log_read(&cause->log, cause->since);
@@ -72,31 +77,12 @@ static void on_log_read(void *owner, const struct failure_line *found)
     end_search(owner);
 }
 
-/* Returns whether the driver's message about an exit always has the node's own error. */
-static bool does_driver_quote_node(const struct agent *agent)
-{
-    return runtime_driver(agent->settings)->is_parent;
-}
-
-/* Keeps a line with which the node exits as the message of its latest exit. */
-static void take_last_words(struct agent *agent, const char *line)
-{
-    struct guard_cause *cause = &agent->guard.cause;
-    char words[RUNTIME_TEXT_MAX] = "";
-    if (cause->exits == 0 || does_driver_quote_node(agent))
-        return;
-    reason_follow_node(words, sizeof words, line);
-    if (reason_is_last_word(words))
-        text_fit(cause->last_exit, sizeof cause->last_exit, "it has exited: %s", words);
-}
-
 /* Notes why the node has rejected a proposed block, which explains a halt. It is not saved, since
  * the node repeats it in later rounds. Nor is what it says about its signer or an upgrade. */
-static void on_log_line(void *owner, const char *line)
+static void on_log_line(void *owner, const struct node_line *line)
 {
     struct agent *agent = owner;
     failure_update_from_rejection(&agent->guard.cause.rejection, line);
-    take_last_words(agent, line);
     guard_take_signer_news(agent, line);
     guard_take_upgrade_news(agent, line);
     guard_take_key_news(agent, line);
@@ -125,6 +111,7 @@ void guard_forget_failure_cause(struct agent *agent)
     cause->signer = (struct guard_remote_signer){.search = EXIT_NOT_ASKED};
     if (cause->log.settings)
         cause->since = cause->next_since = node_log_find_end(&cause->log);
+    last_words_outdate(agent, cause->since);
 }
 
 void guard_load_failure_cause(struct agent *agent)
@@ -139,9 +126,12 @@ void guard_load_failure_cause(struct agent *agent)
                                    .line = on_log_line,
                                    .done = on_log_read};
     cause->since = cause->next_since = node_log_find_end(&cause->log);
+    last_words_outdate(agent, cause->since);
     if (kind > FAILURE_NONE && kind <= FAILURE_DISK_FULL) {
         cause->line.kind = (enum failure_kind)kind;
         text_fit(cause->line.text, sizeof cause->line.text, "%s", in_text(kept, "text"));
+        cause->line.cause = node_words_find_cause(cause->line.text);
+        cause->line.is_measured = in_bool(kept, "measured");
         cause->height = (uint64_t)in_number(kept, "height");
         agent->witnesses.failed_ms = INT64_MAX; /* it might be the same run */
     }
@@ -155,7 +145,8 @@ void guard_load_failure_cause(struct agent *agent)
 static void check_app_hash(struct agent *agent, const json_t *header)
 {
     const struct guard_cause *cause = &agent->guard.cause;
-    struct failure_line found = {.kind = FAILURE_WRONG_HASH};
+    struct failure_line found = {
+        .kind = FAILURE_WRONG_HASH, .cause = ERROR_WRONG_HASH, .is_measured = true};
     char height[24], ours[HEX_TEXT(GUARD_HASH_MAX)];
     const char *theirs = in_text(header, "app_hash");
     snprintf(height, sizeof height, "%" PRIu64, cause->app_height + 1);
@@ -236,27 +227,21 @@ static void clear_cause_if_height_rose(struct agent *agent)
     bool had_cause = cause->line.kind != FAILURE_NONE;
     int64_t marked_ms = zclock_time() - cause->next_since.unix_ms;
     clear_cause(agent);
-    if (!had_cause && marked_ms >= 0 && marked_ms < SEEN_LATE_MS)
-        return;
-    cause->since = cause->next_since;
-    cause->next_since = node_log_find_end(&cause->log);
+    if (had_cause || marked_ms < 0 || marked_ms >= SEEN_LATE_MS) {
+        cause->since = cause->next_since;
+        cause->next_since = node_log_find_end(&cause->log);
+    }
+    last_words_outdate(agent, cause->since);
 }
 
-/* Counts the node's exits since the last call, and keeps the driver's message until the log has a
- * better one. Returns whether there were any. */
+/* Counts the node's exits since the last call. Returns whether there were any. */
 static bool record_new_exits(struct agent *agent)
 {
     struct guard_cause *cause = &agent->guard.cause;
     uint64_t falls = runtime_falls(agent->runtime);
     bool has_exited = falls > cause->falls;
-    const char *again = strstr(agent->node.trouble, RUNTIME_AGAIN);
-    bool is_news = has_exited && (cause->exits == 0 || does_driver_quote_node(agent));
     cause->exits += has_exited ? (uint32_t)(falls - cause->falls) : 0;
     cause->falls = falls;
-    if (is_news)
-        text_fit(cause->last_exit, sizeof cause->last_exit, "%.*s",
-                 again ? (int)(again - agent->node.trouble) : RUNTIME_TEXT_MAX,
-                 agent->node.trouble);
     return has_exited;
 }
 
@@ -275,6 +260,9 @@ void guard_find_failure_cause(struct agent *agent)
     const struct guard_progress *progress = &agent->guard.progress;
     clear_cause_if_height_rose(agent);
     bool has_exited = record_new_exits(agent);
+    last_words_poll(agent);
+    if (has_exited) /* a node starts only once it has its signer */
+        cause->signer.vote_at_complaint = (struct own_vote){.height = 0};
     if (has_exited || !progress->answers)
         cause->signer.connections = 0;
     bool works = progress->answers && !is_idle_on_trial(agent) &&

@@ -45,7 +45,7 @@ bool guard_might_need_upgrade(const struct agent *agent);
 /* These three follow a search of the node's log: its beginning, each line, and its end. The last
  * returns whether the next search has to begin after this one, so that no line counts twice. */
 void guard_begin_upgrade_search(struct agent *agent);
-void guard_take_upgrade_news(struct agent *agent, const char *line);
+void guard_take_upgrade_news(struct agent *agent, const struct node_line *line);
 bool guard_end_upgrade_search(struct agent *agent);
 
 /* --- new_chain.c --- */

@@ -28,6 +28,7 @@ void guard_close(struct agent *agent)
     boot_bar_close(agent);
     guard_forget_version_name(agent);
     node_log_close(&agent->guard.cause.log);
+    node_log_close(&agent->guard.last_words.log);
     node_log_close(&agent->guard.signing_errors.log);
 }
 

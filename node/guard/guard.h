@@ -94,8 +94,12 @@ bool guard_explain_exit(struct agent *agent);
 
 /* Returns whether the node has a remote signer, or nothing shows that it has none. */
 bool guard_might_sign_remotely(const struct agent *agent);
+/* These enclose a search of the node's log. A vote that is newer than a complaint ends it, since
+ * the node logs the return of its signer only at the level info. */
+void guard_begin_signer_search(struct agent *agent);
+void guard_end_signer_search(struct agent *agent);
 /* Notes what a line of the node's log says about its remote signer. */
-void guard_take_signer_news(struct agent *agent, const char *line);
+void guard_take_signer_news(struct agent *agent, const struct node_line *line);
 /* Returns whether the node has lately logged that it lacks its remote signer, and has taken no
  * block since. */
 bool guard_is_signer_away(const struct agent *agent);
@@ -193,7 +197,7 @@ struct instant guard_get_down_since(const struct agent *agent);
 /* Returns whether the node would look for a second signer itself if it were started now. */
 bool guard_will_node_check_key(const struct agent *agent);
 /* Takes note of what a line of the node's log says about that check. */
-void guard_take_key_news(struct agent *agent, const char *line);
+void guard_take_key_news(struct agent *agent, const struct node_line *line);
 
 /* --- key_record.c --- */
 

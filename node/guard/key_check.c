@@ -137,14 +137,14 @@ void key_prepare_check(struct agent *agent)
 
 /* --- the verdict --- */
 
-void guard_take_key_news(struct agent *agent, const char *line)
+void guard_take_key_news(struct agent *agent, const struct node_line *line)
 {
     struct key_check *check = &agent->guard.key.check;
     uint64_t height = 0;
     if (!check->is_armed)
         return;
     if (!reason_read_found_signature(line, &height)) {
-        check->facts.has_other_failure |= reason_is_last_word(line);
+        check->facts.has_other_failure |= node_words_are_last(line);
         return;
     }
     check->facts.has_hit = true;

@@ -86,13 +86,13 @@ void guard_begin_upgrade_search(struct agent *agent)
     needed->exits = exits;
 }
 
-void guard_take_upgrade_news(struct agent *agent, const char *line)
+void guard_take_upgrade_news(struct agent *agent, const struct node_line *line)
 {
     struct guard_needed_upgrade *needed = &agent->guard.needed;
     struct height_plan plan = {.height = 0};
     bool is_needed = reason_read_needed_upgrade(line, plan.name, sizeof plan.name, &plan.height);
     bool has_asked = needed->is_in_search || needed->logged.height > 0;
-    if (is_needed || (has_asked && reason_is_crash(line))) {
+    if (is_needed || (has_asked && node_words_begin_crash(line->text))) {
         needed->found = plan;
         needed->is_in_search = true;
     }

@@ -9,10 +9,12 @@
 #include <unistd.h>
 
 #include "node/base/disk.h"
+#include "node/base/json_value.h"
 #include "node/base/node_options.h"
 #include "node/base/rights.h"
 #include "node/guard/guard.h"
 #include "node/home/places.h"
+#include "node/rollcall/rollcall.h"
 
 /* A node repeats its complaint every few seconds, or once in each start. */
 #define AWAY_MS 180000
@@ -41,22 +43,43 @@ static bool count_vain_connection(struct agent *agent)
     return ++cause->signer.connections >= VAIN_CONNECTIONS;
 }
 
-void guard_take_signer_news(struct agent *agent, const char *line)
+void guard_begin_signer_search(struct agent *agent)
+{
+    const json_t *call = agent->rollcall ? rollcall_get(agent->rollcall) : NULL;
+    struct own_vote vote = {.height = 0};
+    if (agent->guard.progress.answers && in_bool(call, "own_vote"))
+        vote = (struct own_vote){in_number(call, "height"), in_number(call, "round")};
+    agent->guard.cause.signer.vote = vote;
+}
+
+void guard_take_signer_news(struct agent *agent, const struct node_line *line)
 {
     struct guard_remote_signer *signer = &agent->guard.cause.signer;
-    char text[FAILURE_TEXT_MAX];
-    enum signer_news news = reason_read_signer_news(line, text);
-    if (reason_is_signer_connection(line) && count_vain_connection(agent)) {
+    enum signer_news news = reason_read_signer_news(line);
+    if (reason_is_signer_connection(line->text) && count_vain_connection(agent))
         news = SIGNER_IS_AWAY;
-        text_fit(text, sizeof text, SIGNER_CONNECTED);
-    }
     if (news == SIGNER_IS_NOT_TO_BLAME)
         signer->line[0] = '\0';
     if (news != SIGNER_IS_AWAY || (!signer->is_in_search && !guard_might_sign_remotely(agent)))
         return;
-    memcpy(signer->line, text, sizeof text);
+    if (!*signer->line)
+        signer->vote_at_complaint = signer->vote;
+    text_fit(signer->line, sizeof signer->line, "%s", node_words_quote(line->text).quote);
     signer->seen_ms = zclock_mono();
     signer->is_line_new = signer->is_in_search = true;
+}
+
+void guard_end_signer_search(struct agent *agent)
+{
+    struct guard_remote_signer *signer = &agent->guard.cause.signer;
+    const struct own_vote *now = &signer->vote, *before = &signer->vote_at_complaint;
+    bool is_newer = now->height > before->height ||
+                    (now->height == before->height && now->round > before->round);
+    if (!*signer->line || !is_newer)
+        return;
+    signer->line[0] = '\0';
+    signer->connections = 0;
+    agent_changed(agent);
 }
 
 bool guard_is_signer_away(const struct agent *agent)

@@ -9,15 +9,13 @@
 #define STRETCH_MS 15000
 #define FAILING_STRETCHES 2
 
-static void on_log_line(void *owner, const char *line)
+static void on_log_line(void *owner, const struct node_line *line)
 {
     struct guard_signing_errors *errors = owner;
-    const char *at = phrase_find(line, PHRASE_VOTE_NOT_SIGNED);
-    if (!at)
+    if (!phrase_is_in(line->text, PHRASE_VOTE_NOT_SIGNED))
         return;
     errors->count++;
-    errors->line[0] = '\0';
-    reason_follow_node(errors->line, sizeof errors->line, at);
+    text_fit(errors->line, sizeof errors->line, "%s", node_words_quote(line->text).quote);
 }
 
 /* Judges the stretch that was read. The error of its last block can still be to come. */

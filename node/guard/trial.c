@@ -5,6 +5,7 @@
 
 #include "node/guard/evidence.h"
 #include "node/guard/guard.h"
+#include "node/guard/last_words.h"
 #include "node/guard/refresh.h"
 #include "node/guard/witness.h"
 #include "node/home/halt_settings.h"
@@ -306,18 +307,19 @@ static void record_failure_reason(struct agent *agent, enum verdict verdict)
 {
     const struct guard_trial *trial = &agent->guard.trial;
     const struct failure_line *cause = &agent->guard.cause.line;
-    char *text = agent->node.failure;
-    size_t room = sizeof agent->node.failure;
-    if (verdict != VERDICT_WRONG_HASH && guard_is_signer_away(agent))
-        text_fit(text, room, "its remote signer was away %s, so the version could not be tried: %s",
+    char text[RUNTIME_TEXT_MAX];
+    size_t room = sizeof text;
+    struct node_words words = {.cause = cause->cause};
+    bool lacks_signer = verdict != VERDICT_WRONG_HASH && guard_is_signer_away(agent);
+    if (lacks_signer)
+        text_fit(text, room, "its remote signer was away %s, so the version could not be tried",
                  verdict == VERDICT_OVER_BUDGET ? "until the budget of missed blocks was used up"
-                                                : "for too long",
-                 agent->guard.cause.signer.line);
+                                                : "for too long");
     else if (verdict == VERDICT_WRONG_HASH)
-        text_fit(text, room, "its state differed from the chain's: %s", cause->text);
+        text_fit(text, room, "its state differed from the chain's%s%s",
+                 cause->is_measured ? ": " : "", cause->is_measured ? cause->text : "");
     else if (verdict == VERDICT_CONSENSUS_FAILURE)
-        text_fit(text, room, "the node stopped taking blocks, and the others continued: %s",
-                 cause->text);
+        text_fit(text, room, "the node stopped taking blocks, and the others continued");
     else if (verdict == VERDICT_SIGNS_NOTHING && trial->has_voted_nil)
         text_fit(text, room, "the validator voted for nil with it, and for no block");
     else if (verdict == VERDICT_SIGNS_TOO_LITTLE && trial->has_voted_nil)
@@ -330,15 +332,18 @@ static void record_failure_reason(struct agent *agent, enum verdict verdict)
                  trial->evidence.signatures, trial->evidence.signatures + trial->evidence.misses);
     else if (verdict == VERDICT_OVER_BUDGET)
         text_fit(text, room,
-                 "the validator missed about %" PRIu64 " blocks, and its budget was %" PRIu64
-                 "%s%s",
+                 "the validator missed about %" PRIu64 " blocks, and its budget was %" PRIu64,
                  trial->record.account.missed + guard_count_unseen_misses(agent),
-                 trial->record.account.budget, *cause->text ? ": " : "", cause->text);
+                 trial->record.account.budget);
     else
-        text_fit(text, room, "it was running, but %s with it%s%s",
+        text_fit(text, room, "it was running, but %s with it",
                  agent_is_follower(agent) ? "the node took no blocks"
-                                          : "the validator signed nothing",
-                 *cause->text ? ": " : "", cause->text);
+                                          : "the validator signed nothing");
+    if (lacks_signer)
+        words = node_words_quote(agent->guard.cause.signer.line);
+    else if (!cause->is_measured)
+        memcpy(words.quote, cause->text, sizeof words.quote);
+    last_words_set_failure(agent, text, &words);
 }
 
 /* Returns whether the step in progress has cost more missed blocks than the change may, and must be
@@ -420,7 +425,7 @@ static void add_trial_state(struct agent *agent, struct coord_node *node)
     const char *defect = has_other_version(agent) ? find_defect(agent, sight.limit_ms) : NULL;
     if (defect) {
         node->stalled = node->overdue = true;
-        text_fit(agent->node.failure, sizeof agent->node.failure, "%s", defect);
+        last_words_set_failure(agent, defect, NULL);
         return;
     }
     trial->verdict = judge_version(agent, &sight);

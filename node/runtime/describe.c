@@ -1,4 +1,5 @@
 /* Puts the parts of a step into words (describe.h). */
+#include "proto/base/shown.h"
 #include "node/runtime/describe.h"
 
 #include <stdarg.h>
@@ -135,4 +136,27 @@ void describe_step(const struct runtime *runtime, const struct described_step *s
     if (kind == STEP_START || kind == STEP_RESTORE)
         describe_start(runtime, list);
     describe_command(runtime, "hook", hooks->post, list);
+}
+
+struct runtime_text runtime_describe_failure(const char *sentence, const struct node_words *words)
+{
+    struct runtime_text joined;
+    bool quotes = *sentence && *words->quote;
+    const char *joint = words->rank != WORDS_NONE ? "; its last line: " : ": ";
+    text_fit(joined.text, sizeof joined.text, "%s%s%s", sentence, quotes ? joint : "",
+             quotes ? words->quote : "");
+    return joined;
+}
+
+struct runtime_text runtime_describe_exit(const char *sentence, const struct runtime_exit *exit,
+                                          bool quotes_node)
+{
+    struct runtime_text joined;
+    char pause[INPUT_DURATION_MAX] = "";
+    if (exit->pause_ms > 0)
+        input_duration_text(exit->pause_ms, pause);
+    text_fit(joined.text, sizeof joined.text, "%s%s%s",
+             quotes_node ? runtime_describe_failure(sentence, &exit->words).text : sentence,
+             *pause ? "; it is started again in " : "", pause);
+    return joined;
 }

@@ -81,6 +81,7 @@ struct runtime {
     struct run runs[3]; /* of the step, of health, of a stop that cannot wait for the step */
     enum runtime_health told;
     char told_text[RUNTIME_TEXT_MAX];
+    struct runtime_exit exit; /* runtime_note_exit() */
     uint64_t falls;
 };
 

@@ -156,6 +156,7 @@ static void job_begin(struct runtime *runtime, const struct runtime_job *job)
     enum coord_step_kind step = job->step;
     assert(runtime->phase == PHASE_IDLE);
     runtime->job = *job;
+    (void)runtime_take_exit(runtime);
     runtime->job.is_urgent = step == STEP_STOP && runtime->config.facts->must_not_sign &&
                              runtime->config.facts->is_restart;
     runtime->again =
@@ -322,6 +323,8 @@ void runtime_changed(struct runtime *runtime, const char *format, ...)
     va_end(arguments);
     if (health != runtime->told || strcmp(text, runtime->told_text) != 0)
         tell_changed(runtime, health, text);
+    if (runtime->phase == PHASE_IDLE)
+        (void)runtime_take_exit(runtime); /* a repetition is not told */
 }
 
 void runtime_fell(struct runtime *runtime, const char *format, ...)
@@ -334,6 +337,18 @@ void runtime_fell(struct runtime *runtime, const char *format, ...)
     va_end(arguments);
     runtime->falls++;
     tell_changed(runtime, health == RUNTIME_UP ? RUNTIME_STARTING : health, text);
+}
+
+void runtime_note_exit(struct runtime *runtime, const struct runtime_exit *exit)
+{
+    runtime->exit = *exit;
+}
+
+struct runtime_exit runtime_take_exit(struct runtime *runtime)
+{
+    const struct runtime_exit exit = runtime->exit;
+    runtime->exit = (struct runtime_exit){.has_words = false};
+    return exit;
 }
 
 uint64_t runtime_falls(const struct runtime *runtime)

@@ -66,6 +66,7 @@
 #include "node/settings/settings.h"
 #include "coord/start.h"
 #include "node/backup/node_health.h"
+#include "node/base/node_words.h"
 #include "node/driver/driver.h"
 #include "node/home/version_name.h"
 
@@ -250,6 +251,27 @@ enum runtime_health runtime_health(const struct runtime *runtime);
  * counted: the step fails then. */
 uint64_t runtime_falls(const struct runtime *runtime);
 
+/* What a driver knows about an exit, besides its own sentence. */
+struct runtime_exit {
+    bool has_words; /* it has looked, so the node's log would tell no more */
+    struct node_words words;
+    int64_t pause_ms; /* until the driver starts the node again; 0: it does not */
+};
+
+struct runtime_text {
+    char text[RUNTIME_TEXT_MAX];
+};
+
+/* Returns what belongs to the text of the present changed() or ended(), and forgets it. */
+struct runtime_exit runtime_take_exit(struct runtime *runtime);
+
+/* Joins a sentence and the node's words. */
+struct runtime_text runtime_describe_failure(const char *sentence, const struct node_words *words);
+
+/* Joins a sentence, the node's words if it `quotes_node`, and when the node is started again. */
+struct runtime_text runtime_describe_exit(const char *sentence, const struct runtime_exit *exit,
+                                          bool quotes_node);
+
 /* Returns whether the node is down, or waits for its restart, because it has exited by itself. It
  * is false if someone has stopped it, and where the driver cannot tell. */
 bool runtime_has_exited(const struct runtime *runtime);
@@ -307,11 +329,13 @@ __attribute__((format(printf, 3, 4))) void runtime_progress(struct runtime *runt
 __attribute__((format(printf, 2, 3))) void runtime_changed(struct runtime *runtime,
                                                            const char *format, ...);
 
-/* A node that is meant to run has exited by itself. Told each time; if it runs again by now, runtime_changed() follows. Behind
- * the reason there may be when the driver starts it: RUNTIME_AGAIN and a time. */
-#define RUNTIME_AGAIN "; it is started again in "
+/* A node that is meant to run has exited by itself. Told each time; if it runs again by now, runtime_changed() follows. */
 __attribute__((format(printf, 2, 3))) void runtime_fell(struct runtime *runtime, const char *format,
                                                         ...);
+
+/* Adds what the driver knows about an exit to its next runtime_fell(), runtime_changed() or
+ * runtime_ended(). The node's words never go into the driver's sentence. */
+void runtime_note_exit(struct runtime *runtime, const struct runtime_exit *exit);
 
 /* config.note() */
 __attribute__((format(printf, 2, 3))) void runtime_note(struct runtime *runtime, const char *format,

@@ -56,20 +56,27 @@ struct guard_signing_errors {
     uint64_t height;           /* and at which block; 0: the node is not in sync */
     uint64_t blocks, count;    /* of the stretch that was read last */
     uint32_t stretches;        /* in a row with an error for each block */
-    char line[FAILURE_TEXT_MAX];
+    char line[NODE_QUOTE_MAX];
 };
 
 /* How far the search for the reason of an exit has come. Only one that begins after the exit
  * counts. */
 enum exit_search { EXIT_NOT_ASKED, EXIT_ASKED, EXIT_BEING_READ, EXIT_READ };
 
+/* The round in which the node shows its validator's vote. All zero: it shows none. */
+struct own_vote {
+    int64_t height, round;
+};
+
 /* What the node's log says about its remote signer. */
 struct guard_remote_signer {
-    char line[FAILURE_TEXT_MAX]; /* the latest that says that it is away; "": none counts */
-    int64_t seen_ms;             /* when that was read */
-    bool is_line_new;            /* it has explained no exit yet */
-    bool is_in_search;           /* the present search of the log has met such a line */
-    uint32_t connections;        /* of the signer, since the node's latest block or start */
+    char line[NODE_QUOTE_MAX]; /* the latest that says that it is away; "": none counts */
+    int64_t seen_ms;           /* when that was read */
+    bool is_line_new;          /* it has explained no exit yet */
+    bool is_in_search;         /* the present search of the log has met such a line */
+    uint32_t connections;      /* of the signer, since the node's latest block or start */
+    /* The validator's own vote when the present search began, and when the complaint did. */
+    struct own_vote vote, vote_at_complaint;
     enum exit_search search;
     bool has_caused_exit; /* the latest exit or failed start; a hit of key_check.c counts too */
 };
@@ -78,10 +85,10 @@ struct guard_remote_signer {
  * is installed. */
 struct guard_cause {
     struct failure_line line;
-    struct failure_line rejection; /* of a proposed block; it is no failure of this node */
-    uint64_t height;               /* of the node then */
-    uint32_t exits;                /* since its height last rose */
-    char last_exit[RUNTIME_TEXT_MAX];
+    struct failure_line rejection;    /* of a proposed block; it is no failure of this node */
+    uint64_t height;                  /* of the node then */
+    uint32_t exits;                   /* since its height last rose */
+    char last_exit[RUNTIME_TEXT_MAX]; /* the driver's sentence */
     struct guard_remote_signer signer;
     /* These serve the search for the cause. */
     struct node_log log;
@@ -93,6 +100,23 @@ struct guard_cause {
     uint64_t app_height;
     uint8_t app_hash[GUARD_HASH_MAX];
     size_t app_hash_size;
+};
+
+/* The node's own words about its exits (guard/last_words.h). */
+struct guard_last_words {
+    struct node_words words; /* of the latest exit */
+    bool is_current;         /* the node has taken no block since, and has the same version */
+    bool is_down;            /* nor has it been up */
+    bool is_from_driver;
+    bool is_of_step; /* that exit has failed the step which is ending */
+    uint64_t falls;  /* runtime_falls() when the driver last told anything */
+    /* These belong to node.failure and node.cause. */
+    struct node_words of_failure, of_cause;
+    bool is_of_failure; /* node.failure is about the latest exit */
+    /* These serve the search of the log. */
+    struct node_log log;
+    struct log_position run_since, next_since; /* of the run that has ended, and of the next */
+    uint32_t polls_left;                       /* until it is repeated; 0: it is not */
 };
 
 /* The upgrade that the node says it needs (guard/needed_upgrade.c). A run of the node has the
@@ -281,6 +305,7 @@ struct guard_state {
     struct guard_naming naming;
     struct guard_progress progress;
     struct guard_cause cause;
+    struct guard_last_words last_words;
     struct guard_needed_upgrade needed;
     struct guard_signing_errors signing_errors;
     struct guard_signing signing;

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "node/guard/guard.h"
+#include "node/guard/last_words.h"
 #include "node/home/halt_settings.h"
 #include "node/home/places.h"
 #include "node/status/concern.h"
@@ -42,10 +43,9 @@ static struct advice advise_if_safe(const struct agent *agent, struct shell_line
 static struct advice advise_earlier_version(const struct agent *agent)
 {
     const struct guard_cause *cause = &agent->guard.cause;
-    const char *const texts[] = {agent->node.trouble,
-                                 cause->line.kind != FAILURE_NONE ? cause->line.text : "",
-                                 guard_is_crashing(agent) ? cause->last_exit : "",
-                                 agent_turn_cannot_start(agent) ? agent->node.failure : ""};
+    const char *const texts[] = {
+        last_words_get(agent)->quote, cause->line.kind != FAILURE_NONE ? cause->line.text : "",
+        agent_turn_cannot_start(agent) ? agent->guard.last_words.of_failure.quote : ""};
     for (size_t i = 0; i < sizeof texts / sizeof *texts && !guard_is_patch_on_trial(agent); i++) {
         const struct shell_line line = versions_advise_earlier(agent, texts[i]);
         if (shell_has_command(&line))

@@ -11,6 +11,7 @@
 #include "node/notify/alerts.h"
 #include "node/upgrade/upgrade.h"
 #include "node/guard/guard.h"
+#include "node/guard/last_words.h"
 #include "node/guard/health.h"
 #include "node/runtime/start_obstacle.h"
 #include "node/state/permit.h"
@@ -306,7 +307,7 @@ static struct agent_reason explain_step_delay(const struct agent *agent)
         return permit_decide(agent, agent->core.memory.expected_ms).why;
     if (agent->core.again.ms != INSTANT_NEVER.ms)
         return reason_format("step", true, "%s the node has failed%s%.200s%s", steps[step],
-                             *node->failure ? ": " : "", node->failure,
+                             *node->failure ? ": " : "", last_words_describe_failure(agent).text,
                              format_retry_time(agent->core.again, again));
     if (agent->owner.wanted[CAUSE_TURN] != WANT_NOTHING && agent_upgrade_has_node(agent))
         return reason_format("upgrade", true,

@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "node/base/name_text.h"
-#include "node/base/phrase.h"
 #include "node/guard/guard.h"
 #include "node/state/pace.h"
 #include "node/status/concern.h"
@@ -46,8 +45,9 @@ bool advise_after_missed_height(const struct agent *agent, struct problem *probl
     const struct agreed_summary summary = agreed_summarize(agent);
     const struct shell_line cancel = SHELL_LINE("stagger", "upgrade", "cancel");
     const char *name = summary.can_name_it ? summary.record->plan.name : "VERSION";
-    bool is_hash_wrong = agent->guard.cause.line.kind == FAILURE_WRONG_HASH ||
-                         phrase_is_in(agent->node.failure, PHRASE_APP_HASH);
+    bool is_hash_wrong =
+        agent->guard.cause.line.kind == FAILURE_WRONG_HASH ||
+        (*agent->node.failure && agent->guard.last_words.of_failure.cause == ERROR_WRONG_HASH);
     if (summary.record->stage != AGREED_MISSED)
         return false;
     if (agent_is_in_maintenance(agent)) {

@@ -12,6 +12,7 @@
 #include "node/status/status.h"
 #include "node/status/symptoms.h"
 #include "node/guard/guard.h"
+#include "node/guard/last_words.h"
 #include "node/guard/unseen.h"
 #include "node/guard/witness.h"
 #include "node/upgrade/situation.h"
@@ -126,35 +127,43 @@ static struct problem explain_voting_node(const struct agent *agent)
     return problem;
 }
 
+/* Adds where to look, and what to compare, if the node has exited with an error that is not known. */
+static void advise_on_unknown_error(const struct agent *agent, const struct node_words *words,
+                                    struct problem *problem)
+{
+    if (words->cause != ERROR_UNKNOWN || words->rank < WORDS_ERROR)
+        return;
+    problem_advise(problem, remedy_advise_log(agent->settings));
+    problem_advise(problem, situation_advise_comparison(agent));
+}
+
 /* Explains that the node is down because of `trouble`, and how to start it. If its own settings
  * have halted it, `trouble` already says what to do. */
-static struct problem explain_exited_node(const struct agent *agent, const char *trouble)
+static struct problem explain_exited_node(const struct agent *agent, const char *trouble,
+                                          const struct node_words *words)
 {
     struct problem problem =
         problem_make(agent->node.halted ? PROBLEM_NODE_HALTED : PROBLEM_NODE_DOWN);
-    struct advice cure = situation_advise_on_exit(trouble);
-    const char *last_exit = agent->guard.cause.last_exit;
-    const struct advice cure_by_log = situation_advise_on_exit(last_exit);
-    if (!advice_exists(&cure) && guard_is_crashing(agent) && advice_exists(&cure_by_log)) {
-        trouble = last_exit; /* only the node's log has its error */
-        cure = cure_by_log;
-    }
-    if (agent->node.halted)
+    if (agent->node.halted) {
         problem_explain(&problem, "%s", trouble);
-    else
-        problem_quote(&problem, QUOTE_DRIVER, trouble);
-    problem_advise(&problem, cure);
-    problem_advise(&problem, agent->node.halted ? advise_next_version(agent) : advise_start(agent));
+        problem_advise(&problem, advise_next_version(agent));
+        return problem;
+    }
+    last_words_explain(&problem, trouble, words);
+    problem_advise(&problem, situation_advise_on_exit(agent, words->cause));
+    problem_advise(&problem, advise_start(agent));
+    advise_on_unknown_error(agent, words, &problem);
     return problem;
 }
 
 /* Explains why the start that the agent owes has failed, and how to end its repetitions. */
-static struct problem explain_owed_start(const struct agent *agent, const char *trouble)
+static struct problem explain_owed_start(const struct agent *agent, const char *trouble,
+                                         const struct node_words *words)
 {
     struct problem problem = problem_make(PROBLEM_NODE_DOWN);
     problem_explain(&problem, "its start is owed, and is repeated until it succeeds");
-    problem_quote(&problem, QUOTE_DRIVER, trouble);
-    problem_advise(&problem, situation_advise_on_exit(trouble));
+    last_words_explain(&problem, trouble, words);
+    problem_advise(&problem, situation_advise_on_exit(agent, words->cause));
     problem_advise(&problem, remedy_advise_log(agent->settings));
     problem_advise(&problem, advice_mention(SHELL_LINE("stagger", "pause", "--reason", "repair"),
                                             "to end the repetitions, which needs no turn"));
@@ -230,7 +239,7 @@ static bool explain_stray_node(const struct agent *agent, const char *trouble,
         return false;
     *problem = problem_make(PROBLEM_NODE_STRAY);
     problem_explain(problem, "it is %s", holder.text);
-    problem_quote(problem, QUOTE_DRIVER, trouble);
+    last_words_explain(problem, trouble, last_words_get(agent));
     problem_advise(problem, advice_say("if something else has started it, stop that"));
     problem_advise(problem, remedy_advise_log(agent->settings));
     return true;
@@ -245,8 +254,11 @@ bool status_explain_node_down(const struct agent *agent, bool lasts, struct prob
     bool is_owed =
         owner_repeats_start(&agent->owner) && !agent->node.halted && !can_runtime_see_node(agent);
     /* A driver that is the node's parent repeats the start itself, and has the later reason. */
-    if (is_owed && !(*trouble && runtime_traits(agent->runtime)->is_parent))
-        trouble = agent->node.restart.failure;
+    const struct node_words *words = last_words_get(agent);
+    if (is_owed && !(*trouble && runtime_traits(agent->runtime)->is_parent)) {
+        trouble = *agent->node.restart.failure ? agent->node.failure : "";
+        words = *trouble ? &agent->guard.last_words.of_failure : words;
+    }
     if (!*trouble && guard_is_crashing(agent))
         trouble = agent->guard.cause.last_exit;
     /* A stop does not reach a stray node, so it explains nothing about that. */
@@ -265,9 +277,9 @@ bool status_explain_node_down(const struct agent *agent, bool lasts, struct prob
     if (agent->node.agreed.is_start_unsafe)
         *problem = explain_unsafe_start(agent);
     else if (is_owed)
-        *problem = explain_owed_start(agent, trouble);
+        *problem = explain_owed_start(agent, trouble, words);
     else if (*trouble)
-        *problem = explain_exited_node(agent, trouble);
+        *problem = explain_exited_node(agent, trouble, words);
     else if (status_is_node_starting(agent) &&
              (can_runtime_see_node(agent) || !planned_is_overdue(agent)))
         *problem = status_explain_start(agent);

@@ -401,7 +401,10 @@ static void report_logged_failure(const struct agent *agent, struct concerns *al
     } else {
         advise_on_failure(agent, cause->kind, &problem);
     }
-    problem_quote(&problem, QUOTE_NODE, cause->text);
+    if (cause->is_measured)
+        problem_explain(&problem, "%s", cause->text);
+    else
+        problem_quote(&problem, QUOTE_NODE, cause->text);
     if (problem_get_remedy(&problem).count == 0)
         problem_advise(&problem, remedy_advise_log(agent->settings));
     concern_add(agent, all, MESSAGE_CRITICAL, problem)->since_ms = get_down_since_ms(agent);

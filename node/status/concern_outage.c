@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "node/guard/guard.h"
+#include "node/guard/last_words.h"
 #include "node/status/alarm.h"
 #include "node/status/concern.h"
 #include "node/status/concern_misses.h"
@@ -37,7 +38,7 @@ static void check_repeated_exits(const struct agent *agent, struct concerns *all
     struct problem problem = problem_make(PROBLEM_NODE_EXITS);
     problem_explain(&problem, "%d times within %s", ALARM_EXITS_KEPT,
                     concern_format_duration(exits_ms[0] - first_ms, span));
-    problem_quote(&problem, QUOTE_DRIVER, agent->guard.cause.last_exit);
+    last_words_explain(&problem, agent->guard.cause.last_exit, &agent->guard.last_words.words);
     problem_advise(&problem, advice_say("check whether the host runs out of memory, or something "
                                         "stops the node"));
     problem_advise(&problem, remedy_advise_log(agent->settings));

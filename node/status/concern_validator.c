@@ -18,6 +18,7 @@
 #include "proto/base/shown.h"
 #include "node/guard/absence.h"
 #include "node/guard/guard.h"
+#include "node/guard/last_words.h"
 
 #define SILENT_MS 15000 /* the blocks that a restart costs are not reported */
 #define MUTE_MS 60000
@@ -128,15 +129,16 @@ static void explain_turn_delay(const struct agent *agent, const struct validator
                                struct problem *problem)
 {
     const char *progress = agent->node.step != STEP_NONE ? agent->node.text : "";
-    const char *reported = *agent->node.trouble   ? agent->node.trouble
-                           : *agent->node.failure ? agent->node.failure
-                                                  : progress;
     if (guard_is_signer_away(agent))
         problem_explain(problem, "its remote signer is away");
     else if (status->why.code)
         problem_explain(problem, "%s", reason_get_cause(&status->why));
-    else if (*reported)
-        problem_quote(problem, QUOTE_DRIVER, reported);
+    else if (*agent->node.trouble)
+        last_words_explain(problem, agent->node.trouble, last_words_get(agent));
+    else if (*agent->node.failure)
+        last_words_explain_failure(agent, problem);
+    else if (*progress)
+        problem_quote(problem, QUOTE_DRIVER, progress);
     else
         problem_explain(problem, "%s", status->sentence);
 }
@@ -478,7 +480,7 @@ static void report_retried_step(const struct agent *agent, struct concerns *all)
     problem_explain(&problem, "try %" PRIu32 "%s of %s has failed", m->attempts, of,
                     back && !guard_is_plain_restart(agent) ? "the return to its previous version"
                                                            : "its turn");
-    problem_quote(&problem, QUOTE_DRIVER, agent->node.failure);
+    last_words_explain_failure(agent, &problem);
     if (back)
         advise_on_return(agent, &problem);
     else if (can_return)
@@ -531,7 +533,7 @@ static void report_failed_turn(const struct agent *agent, struct concerns *all)
     struct problem problem = problem_make_about(PROBLEM_TURN_FAILED, find_failed_version(agent));
     problem_explain(&problem, "%s", describe_return(agent));
     problem.stage = 2; /* it follows a step that has failed, even an overdue one */
-    problem_quote(&problem, QUOTE_DRIVER, agent->node.failure);
+    last_words_explain_failure(agent, &problem);
     problem_advise(&problem, advice_offer(SHELL_LINE("stagger", "explain"), "see what was tried"));
     if (!rolled && !agent->guard.trial.record.is_unrestored && advice_is_safe(agent, &again))
         problem_advise(&problem, advice_mention(again, "fix the cause, then try again"));

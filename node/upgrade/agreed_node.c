@@ -101,10 +101,10 @@ static void on_config_answered(void *owner, const struct rpc_answer *answer)
 
 /* --- the node's output --- */
 
-static void on_log_line(void *owner, const char *line)
+static void on_log_line(void *owner, const struct node_line *line)
 {
     struct agent *agent = owner;
-    uint64_t height = halt_settings_parse_log_line(line);
+    uint64_t height = halt_settings_parse_log_line(line->text);
     if (height > 0)
         agent->upgrade->agreed->watch.logged = height;
 }

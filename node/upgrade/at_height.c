@@ -10,6 +10,7 @@
 #include "node/base/node_options.h"
 #include "node/base/phrase.h"
 #include "node/guard/guard.h"
+#include "node/guard/last_words.h"
 #include "node/home/halt_settings.h"
 #include "node/home/places.h"
 #include "node/upgrade/agreed_internal.h"
@@ -203,8 +204,10 @@ static void follow_new_version(struct agent *agent)
     if (!agent_get_own_node(agent)->answers)
         at_height->answers_ms = zclock_mono();
     failure = failure ? failure : at_height_explain_verdict(agent, verdict);
-    if (!failure || *failure)
-        (void)fault_set(&at_height->failure, "%.300s", failure ? failure : "");
+    if (failure && !*failure)
+        return;
+    (void)fault_set(&at_height->failure, "%.300s", failure ? failure : "");
+    at_height->is_failure_exit = at_height->facts.node == HEIGHT_NODE_ENDS;
 }
 
 /* Brings the record up to date with the node. One that was stopped for a switch that is dropped is
@@ -360,7 +363,7 @@ static void find_upgrade_in_log(struct agent *agent)
 {
     const struct cosmovisor *tree = &agent->upgrade->program.tree;
     const struct height_facts *facts = &agent->upgrade->at_height.facts;
-    const char *at = phrase_find_end(agent->node.trouble, PHRASE_BEFORE_MISSING_PLAN);
+    const char *at = phrase_find_end(last_words_quote_driver(agent), PHRASE_BEFORE_MISSING_PLAN);
     const char *end = at ? phrase_find(at, PHRASE_AFTER_MISSING_PLAN) : NULL;
     struct height_plan plan = {.height = place_signed_height(tree->home)};
     plan.height = plan.height > 0 ? plan.height : 1;
@@ -423,7 +426,7 @@ static void gather_facts(struct agent *agent, bool ours)
     bool is_in_tree = agent->upgrade->program.kind == VERSIONS_IN_TREE;
     bool says_so = agent->guard.needed.height > 0 ||
                    agent->guard.cause.line.kind == FAILURE_NEEDS_UPGRADE ||
-                   phrase_is_in(agent->node.trouble, PHRASE_UPGRADE_NEEDED_AT_HEIGHT);
+                   phrase_is_in(last_words_quote_driver(agent), PHRASE_UPGRADE_NEEDED_AT_HEIGHT);
     if (sight_is_fresh(agent) || at_height->heard_ms == 0)
         at_height->heard_ms = zclock_mono();
     if (ours && own->ours && is_in_tree)
@@ -671,6 +674,7 @@ void at_height_end_change(struct agent *agent, bool ok, const char *text)
     sight_forget(agent);
     if (!ok) {
         (void)fault_set(&at_height->failure, "%s", text);
+        at_height->is_failure_exit = agent->guard.last_words.is_of_failure;
         input_duration_text(instant_since(at_height->machine.again, now), pause);
         agent_say(agent, LEVEL_UNUSUAL, "upgrade %s is tried again in %s", name_shorten(name).text,
                   pause);

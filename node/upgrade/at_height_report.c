@@ -5,6 +5,7 @@
 
 #include "node/base/name_text.h"
 #include "node/guard/guard.h"
+#include "node/guard/last_words.h"
 #include "node/home/places.h"
 #include "node/upgrade/agreed_internal.h"
 #include "node/upgrade/internal.h"
@@ -23,7 +24,6 @@ bool at_height_is_on_trial(const struct agent *agent)
 const char *at_height_explain_verdict(const struct agent *agent, enum verdict verdict)
 {
     const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
-    const struct failure_line *line = &agent->guard.cause.line;
     if (agent->node.halted || guard_is_signer_away(agent))
         return NULL;
     if (agent->alarm.is_migrating && agent->guard.cause.exits > 0)
@@ -32,7 +32,7 @@ const char *at_height_explain_verdict(const struct agent *agent, enum verdict ve
         (*agent->node.trouble || !at_height->is_supervised))
         return agent->node.trouble;
     if (at_height->facts.node == HEIGHT_NODE_ENDS)
-        return line->kind != FAILURE_NONE ? line->text : "it has exited";
+        return "it has exited";
     if (verdict == VERDICT_NO_PROGRESS)
         return agent_get_own_node(agent)->answers
                    ? "it hung, and took no further block"
@@ -209,6 +209,14 @@ const char *at_height_describe_step(const struct agent *agent)
     return steps[step];
 }
 
+static struct runtime_text describe_failure(const struct agent *agent)
+{
+    const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
+    const struct node_words none = {.rank = WORDS_NONE};
+    return runtime_describe_failure(at_height->failure.text,
+                                    at_height->is_failure_exit ? last_words_get(agent) : &none);
+}
+
 /* In a halt the diagnosis replaces this sentence, unless someone else upgrades the host. */
 bool at_height_describe(const struct agent *agent, char *text, size_t size)
 {
@@ -221,8 +229,8 @@ bool at_height_describe(const struct agent *agent, char *text, size_t size)
     if (!at_height->manages)
         describe_reminder(agent, text, size);
     else if (at_height_has_failed(at_height))
-        snprintf(text, size, "upgrade %s at height %" PRIu64 " does not work here: %.200s",
-                 name_shorten(plan->name).text, plan->height, at_height->failure.text);
+        snprintf(text, size, "upgrade %s at height %" PRIu64 " does not work here: %.400s",
+                 name_shorten(plan->name).text, plan->height, describe_failure(agent).text);
     else if (at_height_is_on_trial(agent) && !at_height_is_switching(agent))
         snprintf(text, size, "upgrade %s at height %" PRIu64 ": %s", name_shorten(plan->name).text,
                  plan->height, readiness);

@@ -591,7 +591,6 @@ void halt_close(struct halt *halt)
         rpc_cancel(halt->agent->rpc, halt->follow.ticket);
     if (halt->next_plan.ticket != 0)
         rpc_cancel(halt->agent->rpc, halt->next_plan.ticket);
-    node_log_close(&halt->last_exit.log);
     errand_cancel(&halt->announced.errand);
     if (halt->rehearsal.errand)
         errand_end(halt->rehearsal.errand); /* it cleans up behind itself */

@@ -92,13 +92,6 @@ struct halt_follow {
     int64_t asked_ms;
 };
 
-/* The latest exit of the node in an attempt (halt_exit.c). */
-struct halt_exit {
-    char error[FAILURE_TEXT_MAX]; /* the node's own, if it was read from the log */
-    struct node_log log;
-    struct log_position since; /* the node's latest start */
-};
-
 /* A further plan with a halt on the attempt's chain (halt_next_plan.c). */
 struct halt_next_plan {
     uint64_t ticket;
@@ -133,7 +126,6 @@ struct halt {
     struct halt_checksum announced;
     struct halt_steps work;
     struct halt_follow follow;
-    struct halt_exit last_exit;
     struct halt_next_plan next_plan;
 };
 
@@ -215,10 +207,6 @@ void linger_describe(const struct halt *halt, char *text, size_t size);
 
 /* --- halt_exit.c, halt_next_plan.c --- */
 
-/* Notes where the output of the node begins that is started now. */
-void halt_exit_note_start(struct halt *halt);
-/* Looks for the node's error after an exit or a failed start, unless the driver has quoted it. */
-void halt_exit_record(struct halt *halt);
 /* Writes why the attempt has last failed on this host: the error of its build, or that of its node.
  * Writes "" if it has not failed since its latest block. Returns `text`. */
 const char *halt_describe_failure(const struct halt *halt, char text[HALT_FAILURE_MAX]);

@@ -344,7 +344,6 @@ bool halt_steps_prepare(struct halt *halt, struct node_step *step, struct fault 
         return true;
     if (halt->work.served.form != FORM_DATA)
         adapt_settings_to_genesis(halt);
-    halt_exit_note_start(halt);
     node_height_schedule_poll(agent);
     return attempt_unhide_signing_state(halt->home, fault);
 }
@@ -428,7 +427,6 @@ void halt_steps_report_exit(struct halt *halt)
     bool is_in_doubt = halt->kept.placed == 0 && halt->core.memory.ends == 0;
     if ((is_missing || is_in_doubt) && ready_get_state(halt->program->ready) == READY_OK)
         ready_poll_binary(halt->program->ready, "", NULL, false); /* it is looked for again */
-    halt_exit_record(halt);
     halt->event(halt, (struct ladder_event){.kind = is_missing ? LADDER_PREPARED : LADDER_ENDED});
 }
 

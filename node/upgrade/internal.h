@@ -271,6 +271,7 @@ struct upgrade_at_height {
     bool is_stuck;          /* the node has to be restarted as it is */
     bool early;             /* its program is current before its height */
     struct fault failure;   /* of the latest try, "" once it is through or not asked for */
+    bool is_failure_exit;   /* that is an exit of the node, which can have last words */
     struct fault hindrance; /* what has to come before the new program, and cannot; or "" */
     struct name_check name_check;
     struct watch *asked; /* upgrade-info.json */

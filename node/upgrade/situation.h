@@ -61,7 +61,8 @@ static inline bool situation_is_as_mute(const struct situation_watch *watch,
 /* The facts, with what is needed to put them into words. */
 struct situation_facts {
     struct diagnosis_facts of;
-    char cause[2 * FAULT_MAX]; /* of the need or the defect, in the words of whatever has failed */
+    char cause[2 * FAULT_MAX]; /* of the need or the defect, in our words or the driver's */
+    struct node_words words;   /* the node's own about it */
     const char *step;          /* what this host is doing, or has done; static */
     bool is_started;           /* the node was started for the upgrade, or for a return */
     bool is_counted;           /* the votes are those of the roll call, and not agents' reports */
@@ -99,12 +100,15 @@ void situation_add_to_report(const struct agent *agent, struct upgrade_report *r
 
 /* --- situation_cause.c --- */
 
-/* Returns the cause that a node's error shows. It is DEFECT_BINARY if it shows no other. */
-enum halt_defect situation_classify_failure(const char *error);
+/* Returns the defect that an error with this cause shows. */
+enum halt_defect situation_classify_failure(enum error_cause cause);
 
-/* Returns the cure for the cause that this error shows, which can be empty. It is for a
- * node that keeps exiting outside of an upgrade. */
-struct advice situation_advise_on_exit(const char *error);
+/* Returns the cure for this cause, which can be empty. It is for a node that keeps exiting outside
+ * of an upgrade. */
+struct advice situation_advise_on_exit(const struct agent *agent, enum error_cause cause);
+
+/* Advises comparing the installed version with that of other operators. */
+struct advice situation_advise_comparison(const struct agent *agent);
 
 /* Advises correcting a setting or a flag, and what makes the node's next start use that. */
 struct advice situation_advise_on_setting(const struct settings *settings);

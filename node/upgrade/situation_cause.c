@@ -1,63 +1,74 @@
 /* Finds why a node does not run or cannot vote, in an upgrade or outside of one (situation.h). */
 #include <inttypes.h>
 
-#include "node/base/phrase.h"
+#include "node/driver/remedy.h"
 #include "node/guard/guard.h"
 #include "node/guard/witness.h"
+#include "node/upgrade/internal.h"
 #include "node/upgrade/situation.h"
 
-/* The order matters: a database that is locked, lacks a right or lacks room is not damaged. Nor is
- * one that the binary cannot load because it registers the wrong stores. */
-enum halt_defect situation_classify_failure(const char *error)
+enum halt_defect situation_classify_failure(enum error_cause cause)
 {
-    static const struct {
-        enum phrase phrase;
-        enum halt_defect defect;
-    } causes[] = {{PHRASE_BINARY_TOO_EARLY, DEFECT_TOO_EARLY},
-                  {PHRASE_DISK_FULL, DEFECT_RESOURCES},
-                  {PHRASE_HOST_LACKS, DEFECT_RESOURCES},
-                  {PHRASE_ADDRESS_IN_USE, DEFECT_RESOURCES},
-                  {PHRASE_UNKNOWN_FLAG, DEFECT_SETTING},
-                  {PHRASE_BAD_SETTING, DEFECT_SETTING},
-                  {PHRASE_WRONG_STORES, DEFECT_BINARY},
-                  {PHRASE_DATABASE_BROKEN, DEFECT_DATA},
-                  {PHRASE_WRONG_HASH, DEFECT_STATE},
-                  {PHRASE_APP_HASH, DEFECT_STATE},
-                  {PHRASE_KILLED, DEFECT_RESOURCES}};
-    for (size_t i = 0; i < sizeof causes / sizeof *causes; i++)
-        if (phrase_is_in(error, causes[i].phrase))
-            return causes[i].defect;
-    return DEFECT_BINARY;
+    static const enum halt_defect defects[] = {
+        [ERROR_UNKNOWN] = DEFECT_UNKNOWN,        [ERROR_NO_HANDLER] = DEFECT_BINARY,
+        [ERROR_OLDER_THAN_DATA] = DEFECT_BINARY, [ERROR_WRONG_STORES] = DEFECT_BINARY,
+        [ERROR_CANNOT_LOAD] = DEFECT_BINARY,     [ERROR_TOO_EARLY] = DEFECT_TOO_EARLY,
+        [ERROR_HOST_LACKS] = DEFECT_RESOURCES,   [ERROR_KILLED] = DEFECT_RESOURCES,
+        [ERROR_SETTING] = DEFECT_SETTING,        [ERROR_SIGNER_AWAY] = DEFECT_UNKNOWN,
+        [ERROR_DATABASE] = DEFECT_DATA,          [ERROR_WRONG_HASH] = DEFECT_STATE};
+    return defects[cause];
 }
 
 struct advice situation_advise_on_setting(const struct settings *settings)
 {
+    static const char correct[] = "correct that setting in the node's configuration or arguments";
     const struct runtime_driver *driver = runtime_driver(settings);
-    const char *then = "";
+    char service[SETTINGS_SERVICE_MAX];
     if (driver->is_parent)
-        then = "; after a change of process.args, restart the agent";
-    else if (driver->keeper == KEEPER_UNIT)
-        then = "; after a change of its unit, let systemd reload its units (daemon-reload)";
-    else if (driver->keeper == KEEPER_CONTAINER)
-        then = "; for different arguments, create its container again";
-    return advice_say("correct that setting in the node's configuration or arguments%s", then);
+        return advice_mention(remedy_find_service(settings, service)
+                                  ? SHELL_LINE("systemctl", "restart", service)
+                                  : (struct shell_line){.count = 0},
+                              "%s; after a change of process.args, restart the agent", correct);
+    if (driver->keeper == KEEPER_UNIT)
+        return advice_mention(SHELL_LINE("systemctl", "daemon-reload"),
+                              "%s; after a change of its unit, let systemd read that", correct);
+    if (driver->keeper == KEEPER_CONTAINER)
+        return advice_say("%s; for different arguments, create its container again", correct);
+    return advice_say("%s", correct);
 }
 
-struct advice situation_advise_on_exit(const char *error)
+struct advice situation_advise_on_exit(const struct agent *agent, enum error_cause cause)
 {
-    enum halt_defect defect = situation_classify_failure(error);
-    if (defect == DEFECT_DATA)
+    switch (cause) {
+    case ERROR_DATABASE:
         return advice_say("unless its binary is the wrong one, its data are damaged, and need a "
                           "backup or a snapshot");
-    if (defect == DEFECT_SETTING)
-        return advice_say("correct that setting in the node's configuration or arguments");
-    if (phrase_is_in(error, PHRASE_WRONG_STORES))
+    case ERROR_SETTING:
+        return situation_advise_on_setting(agent->settings);
+    case ERROR_WRONG_STORES:
         return advice_say(
             "its binary expects other stores than its data have, so install the right version");
-    return phrase_is_in(error, PHRASE_BEFORE_MISSING_PLAN)
-               ? advice_say(
-                     "its binary is older than its data, so install the version of that upgrade")
-               : ADVICE_NONE;
+    case ERROR_OLDER_THAN_DATA:
+        return advice_say(
+            "its binary is older than its data, so install the version of that upgrade");
+    case ERROR_CANNOT_LOAD:
+        return advice_say("its binary cannot be loaded, so install one that is made for this host");
+    default:
+        return ADVICE_NONE;
+    }
+}
+
+struct advice situation_advise_comparison(const struct agent *agent)
+{
+    const struct next_binary *program = agent->upgrade ? &agent->upgrade->program : NULL;
+    char path[COSMOVISOR_PATH_MAX];
+    if (program && program->has_tree && cosmovisor_binary(&program->tree, NULL, path, NULL))
+        return advice_mention(
+            SHELL_LINE("sha256sum", path),
+            "the cause is not known, so compare the checksum of its binary with other operators");
+    return advice_say("the cause is not known, so compare the checksum of its %s with other "
+                      "operators",
+                      runtime_driver(agent->settings)->takes_image ? "image" : "binary");
 }
 
 bool situation_is_signing_state_ahead(const struct agent *agent)

@@ -2,9 +2,9 @@
 #include <string.h>
 
 #include "node/base/json_value.h"
-#include "node/base/phrase.h"
 #include "node/base/recent.h"
 #include "node/guard/guard.h"
+#include "node/guard/last_words.h"
 #include "node/guard/witness.h"
 #include "node/rollcall/rollcall.h"
 #include "node/upgrade/agreed_internal.h"
@@ -170,10 +170,36 @@ static bool is_node_frozen(const struct agent *agent, enum halt_activity activit
                         : activity == ACTIVITY_READY && do_peers_continue;
 }
 
-static void add_defect(const char *error, struct situation_facts *facts)
+/* Why a node exits or hangs, as the agent or the driver says it. */
+struct node_trouble {
+    const char *sentence; /* NULL: it does neither */
+    bool is_exit;
+};
+
+static void add_logged_line(const struct failure_line *line, struct situation_facts *facts)
 {
-    facts->of.defect = situation_classify_failure(error);
-    SET_TEXT(facts->cause, error);
+    facts->words = (struct node_words){.cause = line->cause};
+    if (line->is_measured)
+        SET_TEXT(facts->cause, line->text);
+    else
+        SET_TEXT(facts->words.quote, line->text);
+}
+
+/* Adds a defect with the node's own words: those of its exit, or else the failure in its log. A
+ * node that answers has outlived its exits, and a known cause is better than an unknown one. */
+static void add_defect(const struct agent *agent, struct node_trouble trouble,
+                       const struct failure_line *logged, struct situation_facts *facts)
+{
+    const struct node_words *last = last_words_get(agent);
+    bool has_words = trouble.is_exit && (*last->quote || last->cause != ERROR_UNKNOWN);
+    bool is_log_better = !has_words || agent->guard.progress.answers ||
+                         (last->cause == ERROR_UNKNOWN && logged->cause != ERROR_UNKNOWN);
+    SET_TEXT(facts->cause, trouble.sentence ? trouble.sentence : "");
+    if (logged->kind != FAILURE_NONE && is_log_better)
+        add_logged_line(logged, facts);
+    else if (has_words)
+        facts->words = *last;
+    facts->of.defect = situation_classify_failure(facts->words.cause);
 }
 
 /* Returns whether the failure in the log is over, given that the node votes. Its consensus can fail
@@ -189,10 +215,9 @@ static bool is_logged_failure_past(const struct agent *agent)
     return kind == FAILURE_DISK_FULL ? has_restarted : kind != FAILURE_WRONG_HASH;
 }
 
-/* Adds the facts about a node that was started for the upgrade. `error` says why it exits or hangs,
- * and is NULL if it does not. While the chain stands, a wrong hash can be the proposer's. A node
+/* Adds the facts about a node that was started for the upgrade. While the chain stands, a wrong hash can be the proposer's. A node
  * that votes has not failed, whatever its earlier runs did. */
-static void add_started_node(const struct agent *agent, const char *error,
+static void add_started_node(const struct agent *agent, struct node_trouble trouble,
                              struct situation_facts *facts)
 {
     const struct guard_cause *cause = &agent->guard.cause;
@@ -209,20 +234,17 @@ static void add_started_node(const struct agent *agent, const char *error,
     add_votes(agent, facts);
     if (logged->kind == FAILURE_DISK_FULL) {
         facts->of.need = NEEDS_ROOM;
-        SET_TEXT(facts->cause, logged->text);
+        add_logged_line(logged, facts);
     } else if (rejects && !is_recent(progress->height_ms, HALTED_MS)) {
         facts->of.dispute = DISPUTE_HASH;
-        SET_TEXT(facts->cause, logged->text);
+        add_logged_line(logged, facts);
     } else if (facts->of.muteness == MUTE_SIGNER || agent->node.halted) {
         return;
-    } else if (error && !votes) {
-        bool has_cause = cause->exits > 0 &&
-                         is_recent(agent->alarm.exits.latest_ms, STEP_PAUSE_MS) &&
-                         !runtime_driver(agent->settings)->is_parent && *cause->last_exit;
-        add_defect(has_cause ? cause->last_exit : error, facts);
+    } else if (trouble.sentence && !votes) {
+        add_defect(agent, trouble, &cause->line, facts);
     } else if (!rejects && progress->answers &&
                (has_failed || (logged->kind == FAILURE_WRONG_HASH && !votes))) {
-        add_defect(logged->text, facts);
+        add_defect(agent, (struct node_trouble){.sentence = NULL}, logged, facts);
     }
 }
 
@@ -245,10 +267,10 @@ static bool is_node_held_at_height(const struct agent *agent)
            agent_silent_ms(agent, HALTED_MS) > 0;
 }
 
-/* Returns why the version exits or hangs, or NULL. The pause between its starts can be long, so one
+/* Returns why the version exits or hangs. The pause between its starts can be long, so one
  * that keeps exiting has to stay up for a while before its work is believed. The failure of an
  * earlier try is kept until the start has ended, and says nothing about a new start. */
-static const char *explain_failure_at_height(const struct agent *agent)
+static struct node_trouble explain_failure_at_height(const struct agent *agent)
 {
     const char *failure = agent->upgrade->at_height.failure.text;
     const char *last_exit = agent->guard.cause.last_exit;
@@ -258,11 +280,12 @@ static const char *explain_failure_at_height(const struct agent *agent)
          is_recent(agent->alarm.exits.latest_ms, STEP_PAUSE_MS) && /* a hang shows only later */
          (agent->alarm.is_loading || is_recent(agent->alarm.node_started_ms, BEGINS_MS)));
     if (*failure && !(is_starting && agent->guard.cause.exits == 0))
-        return failure;
+        return (struct node_trouble){failure, agent->upgrade->at_height.is_failure_exit};
     bool is_in_doubt = guard_is_crashing(agent) && !agent->guard.progress.answers &&
                        is_recent(agent->alarm.node_started_ms, BEGINS_MS);
-    return is_in_doubt && *last_exit && !phrase_is_in(last_exit, PHRASE_SIGNER_AWAY) ? last_exit
-                                                                                     : NULL;
+    bool lacks_signer = last_words_get(agent)->cause == ERROR_SIGNER_AWAY;
+    return (struct node_trouble){is_in_doubt && *last_exit && !lacks_signer ? last_exit : NULL,
+                                 true};
 }
 
 static void add_host_at_height(const struct agent *agent, const struct upgrade_report *report,
@@ -287,6 +310,8 @@ static void add_host_at_height(const struct agent *agent, const struct upgrade_r
         add_started_node(agent, explain_failure_at_height(agent), facts);
     } else if (has_step_failed) {
         add_need(NEEDS_STEP, failure, facts);
+        if (at_height->is_failure_exit)
+            facts->words = *last_words_get(agent);
     } else if (at_height_is_switching(agent)) {
         facts->of.activity = find_activity_of_step(agent);
     } else if (is_unready && !(at_height->manages && at_height->facts.there)) {
@@ -465,11 +490,11 @@ static enum halt_way_back find_way_back(const struct agent *agent,
 
 /* --- KIRA's fork or switch: this host --- */
 
-/* Returns why the attempt's node exits or hangs, or NULL. Its exits are counted until its next
+/* Returns why the attempt's node exits or hangs. Its exits are counted until its next
  * block, so they are past if it has stayed up for a while, and answers or migrates. The ladder
  * also counts the steps that have failed before its start. */
-static const char *explain_attempt_failure(const struct agent *agent,
-                                           const struct halt_summary *summary)
+static struct node_trouble explain_attempt_failure(const struct agent *agent,
+                                                   const struct halt_summary *summary)
 {
     const struct agent_alarm *alarm = &agent->alarm;
     const struct guard_progress *progress = &agent->guard.progress;
@@ -478,13 +503,15 @@ static const char *explain_attempt_failure(const struct agent *agent,
         (progress->answers ? !is_recent(progress->height_ms, BEGINS_MS) : alarm->is_migrating);
     bool is_of_steps = !is_recent(alarm->exits.latest_ms, STEP_PAUSE_MS) && is_node_up(agent);
     if (summary->ladder->memory.ends >= EXITS_MIN && !is_past && !is_of_steps)
-        return *summary->failure ? summary->failure : "it keeps exiting";
+        return (struct node_trouble){*summary->failure ? agent->node.failure : "it keeps exiting",
+                                     true};
     bool hangs = !progress->answers && !alarm->might_migrate_unseen &&
                  is_recent(alarm->node_started_ms, INT64_MAX) &&
                  !is_recent(alarm->node_started_ms, STEP_PAUSE_MS) &&
                  !is_recent(alarm->worked_ms, STEP_PAUSE_MS) &&
                  !is_recent(progress->shown_ms, STEP_PAUSE_MS);
-    return hangs ? "it hangs, without an answer and without any work" : NULL;
+    return (struct node_trouble){
+        .sentence = hangs ? "it hangs, without an answer and without any work" : NULL};
 }
 
 static void add_host_in_attempt(const struct agent *agent, const struct upgrade_report *report,

@@ -131,6 +131,27 @@ static void advise_binary(const struct wording *w, const char *sentence, bool is
     }
 }
 
+/* An error that is not known blames nothing. So the command to type shows the log, and a different
+ * binary is only named with its condition. */
+static void advise_on_unknown_error(const struct wording *w, struct problem *problem)
+{
+    const struct shell_line bring = versions_advise(w->agent, w->report->name);
+    bool is_return = wording_is_in_attempt(w) && w->report->ladder.attempt > 0;
+    problem_advise(problem, remedy_advise_log(w->agent->settings));
+    if (!is_return)
+        problem_advise(
+            problem, advice_mention(bring, "compare its checksum with the other operators, and "
+                                           "only if theirs differs or they have the same failure, "
+                                           "bring a different binary"));
+    else if (old_version_can_be_replaced(w->agent, ""))
+        problem_advise(problem, advice_mention(old_version_make_command(w->agent),
+                                               "if the other operators have the same failure, "
+                                               "bring a fixed build of the old version"));
+    if (wording_is_in_attempt(w) || !shell_has_command(&bring))
+        problem_advise(problem, advice_mention(SHELL_LINE("stagger", "upgrade", "retry"),
+                                               "once you have mended the cause, try again"));
+}
+
 /* Returns whether the upgrade's binary was put in place after the halt had begun. A copy can keep
  * its time of modification. */
 static bool is_binary_brought_in_halt(const struct wording *w)
@@ -324,6 +345,8 @@ static void add_next_steps(const struct wording *w, struct problem *problem)
         advise_skip(w, problem);
     else if (advice == ADVISE_MEND_STEP)
         advise_on_step(w, problem);
+    else if (advice == ADVISE_FIND_CAUSE)
+        advise_on_unknown_error(w, problem);
     else if (advice == ADVISE_FIX_BINARY)
         advise_binary(w,
                       w->diagnosis.situation == SITUATION_BEHIND
@@ -423,9 +446,9 @@ struct advice situation_advise_by_hand(const struct wording *w)
     if (w->report->asks)
         return advice_offer(SHELL_LINE("stagger", "upgrade", "go"), "confirm it");
     enum halt_defect defect = w->facts->of.defect;
-    bool is_binary_good =
-        defect == DEFECT_DATA || defect == DEFECT_SETTING || defect == DEFECT_RESOURCES;
-    if (w->report->lacks_binary && !is_binary_good && runtime_driver(w->agent->settings)->starts)
+    bool can_be_binary = defect == DEFECT_NONE || defect == DEFECT_BINARY ||
+                         defect == DEFECT_TOO_EARLY || defect == DEFECT_STATE;
+    if (w->report->lacks_binary && can_be_binary && runtime_driver(w->agent->settings)->starts)
         return offer_or_say(versions_advise(w->agent, w->report->name), "bring its binary", "");
     if (agent_is_in_maintenance(w->agent))
         return advice_offer(SHELL_LINE("stagger", "unpause"),

@@ -6,9 +6,9 @@
 #include "coord/upgrade_say.h"
 #include "node/base/json_value.h"
 #include "node/base/name_text.h"
-#include "node/base/phrase.h"
 #include "node/chain/unexported.h"
 #include "node/guard/guard.h"
+#include "node/guard/last_words.h"
 #include "node/guard/witness.h"
 #include "node/home/places.h"
 #include "node/rollcall/rollcall.h"
@@ -161,7 +161,7 @@ static void explain_dispute(const struct wording *w, struct problem *problem)
 {
     if (w->facts->of.dispute == DISPUTE_HASH) {
         problem_explain(problem, "its node rejects the proposed blocks");
-        problem_quote(problem, QUOTE_NODE, w->facts->cause);
+        last_words_explain(problem, w->facts->cause, &w->facts->words);
         return;
     }
     problem_explain(problem,
@@ -170,15 +170,35 @@ static void explain_dispute(const struct wording *w, struct problem *problem)
                     w->facts->other_genesis, w->report->ladder.power.total, w->facts->same_genesis);
 }
 
+/* Names what the operators can compare: the checksum of the upgrade's binary, or its image. A return
+ * runs the old version instead. */
+static void explain_checksum(const struct wording *w, struct problem *problem)
+{
+    const struct agent *agent = w->agent;
+    const struct ready *ready = agent->upgrade->program.ready;
+    const uint8_t *digest = ready && !w->facts->of.is_return ? ready_get_digest(ready) : NULL;
+    char digits[HEX_TEXT(HASH_SIZE)];
+    if (digest) {
+        hex_encode(digest, HASH_SIZE, digits);
+        problem_explain(problem, "its binary has the SHA-256 %s", digits);
+    } else if (agent->runtime && runtime_driver(agent->settings)->takes_image &&
+               *runtime_installed(agent->runtime)) {
+        problem_explain(problem, "its image is %s", runtime_installed(agent->runtime));
+    }
+}
+
 static void explain_defect(const struct wording *w, struct problem *problem)
 {
-    const char *cause = w->facts->cause;
-    if (phrase_is_in(cause, PHRASE_KILLED))
+    enum error_cause cause = w->facts->words.cause;
+    last_words_explain(problem, w->facts->cause, &w->facts->words);
+    if (cause == ERROR_KILLED)
         problem_explain(problem, "it might have run out of memory");
-    else if (phrase_is_in(cause, PHRASE_UPGRADE_NEEDED) ||
-             phrase_is_in(cause, PHRASE_BEFORE_MISSING_PLAN))
+    else if (cause == ERROR_NO_HANDLER || cause == ERROR_OLDER_THAN_DATA)
         problem_explain(problem, "its binary has no handler for this upgrade");
-    problem_quote(problem, QUOTE_DRIVER, cause);
+    if (w->diagnosis.advice != ADVISE_FIND_CAUSE)
+        return;
+    problem_explain(problem, "the cause is not known");
+    explain_checksum(w, problem);
 }
 
 static void explain_lag(const struct wording *w, struct problem *problem)
@@ -206,9 +226,12 @@ static void explain_need(const struct wording *w, struct problem *problem)
         problem_explain(problem, "%s, and the agent keeps trying",
                         w->report->ladder.state == LADDER_BUILDING ? "its data cannot be built"
                                                                    : "a step has failed");
-        problem_quote(problem, QUOTE_DRIVER, w->facts->cause);
+        if (*w->facts->words.quote)
+            last_words_explain(problem, w->facts->cause, &w->facts->words);
+        else
+            problem_quote(problem, QUOTE_DRIVER, w->facts->cause);
     } else if (need == NEEDS_ROOM) {
-        problem_quote(problem, QUOTE_NODE, w->facts->cause);
+        problem_quote(problem, QUOTE_NODE, w->facts->words.quote);
     } else {
         problem_explain(problem, "%s", w->facts->cause);
     }
@@ -239,7 +262,7 @@ static void explain_cause(const struct wording *w, struct problem *problem)
     } else if (is_start_repeated(w) && exits > 0) {
         problem_explain(problem, "%s; it has exited %" PRIu32 " time%s", w->facts->step, exits,
                         exits == 1 ? "" : "s");
-        problem_quote(problem, QUOTE_DRIVER, w->agent->guard.cause.last_exit);
+        last_words_explain(problem, w->agent->guard.cause.last_exit, last_words_get(w->agent));
     } else if (situation != SITUATION_CANNOT_VOTE) {
         problem_explain(problem, "%s", w->facts->step);
     } else if (w->facts->of.muteness >= MUTE_ALONE) {

@@ -11,6 +11,7 @@
 #include "node/base/rights.h"
 #include "node/driver/preupgrade.h"
 #include "node/guard/guard.h"
+#include "node/guard/last_words.h"
 #include "node/base/json_value.h"
 #include "node/home/places.h"
 #include "node/upgrade/history.h"
@@ -318,7 +319,7 @@ static bool has_folders(const struct next_binary *program)
 }
 
 /* Returns the history's latest entry of the upgrade whose name a message of the node quotes, or
- * NULL. A log in JSON has a backslash before each quotation mark. */
+ * NULL. */
 static const json_t *find_quoted_upgrade(const json_t *history, const char *message)
 {
     const char *name = message + strcspn(message, "\"");
@@ -370,10 +371,17 @@ struct shell_line versions_advise_earlier(const struct agent *agent, const char 
     return line;
 }
 
+/* Returns the error with which the node hangs or has exited, or "". */
+static const char *find_nodes_error(const struct agent *agent)
+{
+    const struct failure_line *line = &agent->guard.cause.line;
+    return line->cause == ERROR_TOO_EARLY ? line->text : last_words_get(agent)->quote;
+}
+
 struct shell_line versions_advise(const struct agent *agent, const char *name)
 {
-    const struct shell_line earlier =
-        versions_advise_earlier(agent, agent->upgrade->at_height.failure.text);
+    const struct shell_line earlier = versions_advise_earlier(
+        agent, at_height_has_failed(&agent->upgrade->at_height) ? find_nodes_error(agent) : "");
     if (shell_has_command(&earlier))
         return earlier;
     if (find_in_inner_tree(agent, name) != READY_NOTHING)

@@ -123,6 +123,9 @@ static bool is_advice_sound(const struct diagnosis_facts *f, struct diagnosis fo
     case ADVISE_FIX_BINARY:
         return f->defect == DEFECT_BINARY || (f->is_return && f->way_back == RETURN_CALLED) ||
                (f->defect == DEFECT_STATE && f->way_back != RETURN_NEVER);
+    case ADVISE_FIND_CAUSE:
+        return f->defect == DEFECT_UNKNOWN &&
+               (f->way_back != RETURN_CALLED || f->course == COURSE_CONTINUES);
     case ADVISE_REPLACE_STATE:
         return f->defect == DEFECT_STATE && f->way_back == RETURN_NEVER;
     case ADVISE_RESTART:

@@ -58,6 +58,7 @@ endif()
 
 stagger_test(test_lock SOURCES test_lock.c LIBS stagger_node)
 stagger_test(test_node_log SOURCES test_node_log.c LIBS stagger_node)
+stagger_test(test_node_words SOURCES test_node_words.c LIBS stagger_node)
 stagger_test(test_docker SOURCES test_docker.c LIBS stagger_node)
 stagger_test(test_start_command SOURCES test_start_command.c LIBS stagger_node)
 stagger_test(test_compose_advice SOURCES test_compose_advice.c LIBS stagger_node)

@@ -7,9 +7,10 @@
 #include "node/base/reason.h"
 #include "tests/node/hostile_input.h"
 
-static void check_line(struct failure_line *failure, const char *line)
+static void check_line(void *owner, const struct node_line *line)
 {
-    char text[FAILURE_TEXT_MAX], name[16];
+    struct failure_line *failure = owner;
+    char name[16];
     const enum failure_kind before = failure->kind;
     failure_update_from_line(failure, line);
     failure_update_from_rejection(failure, line);
@@ -20,20 +21,16 @@ static void check_line(struct failure_line *failure, const char *line)
     uint64_t height = 0;
     if (reason_read_needed_upgrade(line, name, sizeof name, &height))
         assert(*name && strlen(name) < sizeof name && height > 0);
-    if (reason_read_signer_news(line, text) == SIGNER_IS_AWAY)
-        hostile_check_shown(text, sizeof text);
+    (void)reason_read_signer_news(line);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    struct failure_line failure = {FAILURE_NONE, ""};
-    char reason[80];
-    char *lines = hostile_copy_text(data, size), *output = hostile_copy_text(data, size);
-    for (char *rest = lines; rest;)
-        check_line(&failure, hostile_take_part(&rest, "\n"));
-    reason_find(reason, sizeof reason, output);
-    hostile_check_shown(reason, sizeof reason);
+    struct failure_line failure = {.kind = FAILURE_NONE};
+    char *output = hostile_copy_text(data, size);
+    node_line_pass_text(output, check_line, &failure);
+    const struct node_words words = node_words_find_in_text(output);
+    hostile_check_shown(words.quote, sizeof words.quote);
     free(output);
-    free(lines);
     return 0;
 }

@@ -231,10 +231,17 @@ __attribute__((format(printf, 1, 2))) static void say(const char *format, ...)
     fflush(stdout);
 }
 
+/* Joins the driver's sentence and what it knows about an exit, as the agent's log does. */
+static struct runtime_text add_exit(const struct tool *tool, const char *text)
+{
+    const struct runtime_exit exit = tool->runtime ? runtime_take_exit(tool->runtime)
+                                                   : (struct runtime_exit){.has_words = false};
+    return runtime_describe_exit(text, &exit, true);
+}
+
 static void on_ended(void *owner, enum coord_step_kind step, bool ok, const char *text)
 {
-    (void)owner;
-    say("ended %s %s %s", steps[step], ok ? "ok" : "failed", text);
+    say("ended %s %s %s", steps[step], ok ? "ok" : "failed", add_exit(owner, text).text);
 }
 
 static void on_progress(void *owner, int percent, const char *text)
@@ -245,8 +252,7 @@ static void on_progress(void *owner, int percent, const char *text)
 
 static void on_changed(void *owner, enum runtime_health health, const char *text)
 {
-    (void)owner;
-    say("changed %s %s", healths[health], text);
+    say("changed %s %s", healths[health], add_exit(owner, text).text);
 }
 
 static void on_note(void *owner, const char *text)

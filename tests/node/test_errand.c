@@ -543,9 +543,10 @@ static void test_reasons(void **state)
     };
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
-        char text[200], reason[100];
+        char text[200], reason[100] = "", *rest = NULL;
         snprintf(text, sizeof text, "%s", rows[i][0]);
-        reason_find(reason, sizeof reason, text);
+        for (char *line = strtok_r(text, "\r\n", &rest); line; line = strtok_r(NULL, "\r\n", &rest))
+            reason_follow(reason, sizeof reason, line);
         assert_string_equal(reason, rows[i][1]);
     }
 }

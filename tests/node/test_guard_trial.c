@@ -12,8 +12,10 @@
 #include "node/base/file.h"
 #include "node/base/record_file.h"
 #include "node/guard/guard.h"
+#include "node/guard/last_words.h"
 #include "node/runtime/internal.h"
 #include "tests/node/desk_world.h"
+#include "tests/node/lines.h"
 
 #define UPGRADE 1000
 #define WRONG_HASH "wrong Block.Header.AppHash.  Expected 0A, got 0B"
@@ -95,7 +97,7 @@ static void reload_record(void)
 static enum failure_kind classify_line(const char *line)
 {
     struct failure_line found = {.kind = FAILURE_NONE};
-    failure_update_from_line(&found, line);
+    failure_update_from_line(&found, read_line(line));
     return found.kind;
 }
 
@@ -110,7 +112,7 @@ static void a_node_names_the_switch_that_it_needs(void **state)
     for (size_t i = 0; i < sizeof lines / sizeof *lines; i++) {
         struct failure_line found = {.kind = FAILURE_NONE};
         assert_false(failure_read_switch_name(&found, name, sizeof name));
-        failure_update_from_line(&found, lines[i]);
+        failure_update_from_line(&found, read_line(lines[i]));
         assert_false(failure_read_switch_name(&found, name, 3));
         assert_true(failure_read_switch_name(&found, name, sizeof name));
         assert_string_equal(name, "v 2");
@@ -215,6 +217,45 @@ static void each_exit_for_the_signer_needs_a_line_of_its_own(void **state)
     set_path(SETTING_PROCESS_HOME, ""); /* which names no remote signer */
     agent->owner.life.stage = LIFE_ON_TRIAL;
     assert_false(is_exit_excused(NO_SIGNER));
+    assert_true(file_remove(agent_dir(agent), "node.log"));
+}
+
+/* At the level warn, the node does not log that its signer has returned. */
+static void only_a_newer_vote_ends_a_complaint_about_the_signer(void **state)
+{
+    (void)state;
+    struct guard_remote_signer *signer = &agent->guard.cause.signer;
+    const struct own_vote votes[] = {{51, 0}, {51, 0}, {0, 0}, {51, 1}};
+    for (size_t i = 0; i < sizeof votes / sizeof *votes; i++) {
+        signer->vote = votes[i];
+        guard_take_signer_news(agent, read_line("ERR SignerListener: Ping timeout"));
+        guard_end_signer_search(agent);
+        assert_int_equal(guard_is_signer_away(agent), votes[i].round == 0);
+    }
+}
+
+static void exit_with(const char *output)
+{
+    append_to_file("node.log", output);
+    last_words_note_exit(agent, "it has exited", &(struct runtime_exit){.has_words = false});
+}
+
+static void each_exit_has_its_own_words(void **state)
+{
+    (void)state;
+    set_path(SETTING_PROCESS_LOG, "/node.log");
+    guard_load_failure_cause(agent);
+    exit_with("ERR failure when running app err=\"error in app.toml\"\nError: exit status 1\n");
+    assert_int_equal(last_words_get(agent)->cause, ERROR_SETTING);
+    exit_with("Error: exit status 1\n");
+    assert_int_equal(last_words_get(agent)->cause, ERROR_SETTING);
+    exit_with("no such table\n");
+    assert_int_equal(last_words_get(agent)->cause, ERROR_UNKNOWN);
+    assert_string_equal(last_words_get(agent)->quote, "no such table");
+    guard_forget_failure_cause(agent);
+    assert_string_equal(last_words_get(agent)->quote, "");
+    exit_with("");
+    assert_string_equal(last_words_get(agent)->quote, "");
     assert_true(file_remove(agent_dir(agent), "node.log"));
 }
 
@@ -615,6 +656,8 @@ int main(void)
         TEST(a_rejected_proposal_is_no_failure),
         TEST(the_log_is_read_on_an_idle_chain_during_a_trial),
         TEST(each_exit_for_the_signer_needs_a_line_of_its_own),
+        TEST(only_a_newer_vote_ends_a_complaint_about_the_signer),
+        TEST(each_exit_has_its_own_words),
         TEST(the_signers_socket_is_removed_only_if_no_one_listens),
         TEST(a_logged_failure_withholds_the_pass),
         TEST(the_limit_runs_from_a_logged_failure),

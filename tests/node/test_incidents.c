@@ -20,6 +20,7 @@
 #include "node/command/status_check.h"
 #include "node/upgrade/internal.h"
 #include "tests/node/incidents.h"
+#include "tests/node/lines.h"
 
 static const struct night *const tables[] = {nights_of_validator, nights_of_network,
                                              nights_of_upgrade};
@@ -376,7 +377,8 @@ static void a_disk_with_room_again_needs_a_restart(void **state)
     assert_int_equal(symlink(".", data), 0);
     hang_our_node();
     night.disk_full = true;
-    night.agent->guard.cause.line = (struct failure_line){FAILURE_DISK_FULL, "no space left"};
+    night.agent->guard.cause.line =
+        (struct failure_line){.kind = FAILURE_DISK_FULL, .text = "no space left"};
     night_advance(MINUTE_MS);
     assert_status_says("its node's disk is full", "stagger reboot");
 
@@ -388,10 +390,12 @@ static void a_disk_with_room_again_needs_a_restart(void **state)
     assert_status_says("/config", "has room again");
 
     night.full_folder = NULL;
-    night.agent->guard.cause.line = (struct failure_line){FAILURE_DISK_FULL, "disk quota exceeded"};
+    night.agent->guard.cause.line =
+        (struct failure_line){.kind = FAILURE_DISK_FULL, .text = "disk quota exceeded"};
     assert_status_says("df -h", "has room again");
 
-    night.agent->guard.cause.line = (struct failure_line){FAILURE_DISK_FULL, "no space left"};
+    night.agent->guard.cause.line =
+        (struct failure_line){.kind = FAILURE_DISK_FULL, .text = "no space left"};
     night.agent->guard.cause.exits = 2; /* restarts have not helped */
     assert_status_says("df -h", "stagger reboot");
     night_end();
@@ -411,7 +415,8 @@ static void a_wrong_hash_in_a_halt_blames_no_one(void **state)
     night_begin();
     stop_chain_for_all();
     night_advance(2 * MINUTE_MS);
-    night.agent->guard.cause.line = (struct failure_line){FAILURE_WRONG_HASH, "wrong AppHash"};
+    night.agent->guard.cause.line =
+        (struct failure_line){.kind = FAILURE_WRONG_HASH, .text = "wrong AppHash"};
     report_others_stopped_at(night.chain.height);
     assert_status_says("\"hash-disputed\"", "snapshot");
     assert_status_says("the chain has stopped for everyone", "state differs");
@@ -426,7 +431,7 @@ static void a_rejected_proposal_is_quoted_only_in_a_halt(void **state)
     (void)state;
     night_begin();
     failure_update_from_rejection(&night.agent->guard.cause.rejection,
-                                  "ERR prevoting nil err=wrong Block.Header.AppHash");
+                                  read_line("ERR prevoting nil err=wrong Block.Header.AppHash"));
     assert_status_says("", "AppHash");
     stop_chain_for_all();
     night_advance(2 * MINUTE_MS);

@@ -15,6 +15,7 @@
 #include "node/guard/guard.h"
 #include "node/runtime/internal.h"
 #include "tests/node/desk_world.h"
+#include "tests/node/lines.h"
 
 static struct agent *agent;
 static struct chain_facts *facts;
@@ -122,12 +123,13 @@ static void a_node_names_the_upgrade_that_it_needs(void **state)
     char name[8];
     for (size_t i = 0; i < sizeof lines / sizeof *lines; i++) {
         uint64_t height = 0;
-        assert_true(reason_read_needed_upgrade(lines[i], name, sizeof name, &height));
+        assert_true(reason_read_needed_upgrade(read_line(lines[i]), name, sizeof name, &height));
         assert_string_equal(name, "v 2");
         assert_int_equal(height, 51);
     }
     for (size_t i = 0; i < sizeof others / sizeof *others; i++)
-        assert_false(reason_read_needed_upgrade(others[i], name, sizeof name, &(uint64_t){0}));
+        assert_false(
+            reason_read_needed_upgrade(read_line(others[i]), name, sizeof name, &(uint64_t){0}));
 }
 
 static void put_in_data(const char *name, const char *text)

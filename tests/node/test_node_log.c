@@ -27,10 +27,10 @@ struct reading {
     long count, last;
 };
 
-static void on_line(void *owner, const char *line)
+static void on_line(void *owner, const struct node_line *line)
 {
     struct reading *reading = owner;
-    long number = strtol(line, NULL, 10);
+    long number = strtol(line->text, NULL, 10);
     assert_true(reading->count++ == 0 || number == reading->last + 1);
     reading->last = number;
 }

@@ -18,6 +18,7 @@
 #include "node/guard/key_internal.h"
 #include "node/home/config_edit.h"
 #include "node/home/signer_check.h"
+#include "tests/node/lines.h"
 
 static char home[] = "signer-check-XXXXXX", folder[100];
 
@@ -135,13 +136,14 @@ static void each_logger_shows_the_hit(void **state)
     uint64_t height;
     (void)state;
     for (size_t i = 0; i < sizeof lines / sizeof *lines; i++) {
-        assert_true(reason_read_found_signature(lines[i], &height));
+        assert_true(reason_read_found_signature(read_line(lines[i]), &height));
         assert_int_equal(height, 51);
     }
     assert_true(reason_read_found_signature(
-        "panic: Failed to start consensus state: found signature from the same key", &height));
+        read_line("panic: Failed to start consensus state: found signature from the same key"),
+        &height));
     assert_int_equal(height, 0);
-    assert_false(reason_read_found_signature("INF committed state height=51", &height));
+    assert_false(reason_read_found_signature(read_line("INF committed state height=51"), &height));
 }
 
 int main(void)

@@ -11,6 +11,7 @@
 #include "node/rollcall/rollcall.h"
 #include "node/upgrade/situation.h"
 #include "tests/node/incident_world.h"
+#include "tests/node/lines.h"
 
 #define STAND_IN(type, name, ...)                                                                  \
     type __wrap_##name(__VA_ARGS__);                                                               \
@@ -99,6 +100,7 @@ static void log_failure(enum failure_kind kind, const char *text, int64_t ago_ms
 {
     struct failure_line *line = &night.agent->guard.cause.line;
     line->kind = kind;
+    line->cause = node_words_find_cause(text);
     text_fit(line->text, sizeof line->text, "%s", text);
     night.agent->witnesses.failed_ms = night.chain.now.ms - ago_ms;
 }
@@ -338,10 +340,10 @@ static void a_proposal_of_an_old_round_shows_no_dispute(void **state)
     struct failure_line *rejection = &night.agent->guard.cause.rejection;
     count_votes(1);
     for (size_t i = 0; i < sizeof lines / sizeof *lines; i++) {
-        failure_update_from_rejection(rejection, "ERR prevoting nil err=" WRONG_HASH);
-        failure_update_from_rejection(rejection, "ERR failed signing vote err=\"EOF\"");
+        failure_update_from_rejection(rejection, read_line("ERR prevoting nil err=" WRONG_HASH));
+        failure_update_from_rejection(rejection, read_line("ERR failed signing vote err=\"EOF\""));
         assert_int_equal(diagnose(), SITUATION_DISAGREEMENT);
-        failure_update_from_rejection(rejection, lines[i]);
+        failure_update_from_rejection(rejection, read_line(lines[i]));
         assert_int_equal(diagnose(), SITUATION_TOO_FEW);
     }
 }
@@ -390,8 +392,27 @@ static void a_vote_does_not_excuse_a_later_failure_of_consensus(void **state)
     log_failure(FAILURE_CONSENSUS, "CONSENSUS FAILURE!!! err=nil map", 2 * MINUTE_MS);
     assert_int_equal(diagnose(), SITUATION_TOO_FEW);
 
-    night.agent->guard.cause.rejection = (struct failure_line){FAILURE_WRONG_HASH, WRONG_HASH};
+    night.agent->guard.cause.rejection =
+        (struct failure_line){.kind = FAILURE_WRONG_HASH, .text = WRONG_HASH};
     assert_int_equal(diagnose(), SITUATION_DISAGREEMENT);
+}
+
+static void an_unknown_error_is_quoted_and_blames_nothing(void **state)
+{
+    (void)state;
+    struct upgrade_report report;
+    log_failure(FAILURE_CONSENSUS, "CONSENSUS FAILURE!!! err=nil map", 1000);
+    for (int i = 0; i < 2; i++) {
+        assert_int_equal(diagnose(), i == 0 ? SITUATION_VERSION_FAILS : SITUATION_BEHIND);
+        report_collect(night.agent, &report);
+        assert_int_equal(report.diagnosis.advice, ADVISE_FIND_CAUSE);
+        assert_int_equal(report.problem.quoted, QUOTE_NODE);
+        assert_string_equal(report.problem.quote, "CONSENSUS FAILURE!!! err=nil map");
+        const struct shell_line remedy = problem_get_remedy(&report.problem);
+        assert_true(remedy.count == 0 || strcmp(shell_word_at(&remedy, 0), "stagger") != 0);
+        report_release(&report);
+        witness_record_height(&night.agent->guard.progress.others, night.chain.height + 5);
+    }
 }
 
 static void a_wrong_state_is_not_cured_by_a_binary_alone(void **state)
@@ -414,7 +435,9 @@ static void a_migration_that_keeps_crashing_does_not_go_as_planned(void **state)
     assert_says("goes as planned");
 
     agent->guard.cause.exits = 3;
-    text_fit(agent->guard.cause.last_exit, sizeof agent->guard.cause.last_exit, "panic: nil map");
+    text_fit(agent->guard.cause.last_exit, sizeof agent->guard.cause.last_exit, "it has exited");
+    agent->guard.last_words.words = node_words_find_in_text("panic: nil map");
+    agent->guard.last_words.is_current = true;
     assert_int_equal(diagnose(), SITUATION_WORKING);
     assert_null(strstr(sentence, "goes as planned"));
     assert_says("panic: nil map");
@@ -459,12 +482,14 @@ static void each_error_has_its_cause(void **state)
          DEFECT_BINARY},
         {"failed to load latest version: version does not exist", DEFECT_DATA},
         {"its app hash after block 120 is AAAAAAAA, and the chain's is BBBBBBBB", DEFECT_STATE},
-        {"simd was killed by signal 9 (Killed)", DEFECT_RESOURCES},
-        {"the unit node.service has exited: it is activating (oom-kill)", DEFECT_RESOURCES},
-        {"the container node ended with status 137 and is about to be restarted", DEFECT_RESOURCES},
-        {"simd was killed by signal 11 (Segmentation fault)", DEFECT_BINARY}};
+        {"simd: error while loading shared libraries: libwasmvm.so", DEFECT_BINARY},
+        {"panic: wrong app version 0, upgrade handler is missing for v2 upgrade plan",
+         DEFECT_BINARY},
+        {"non-recoverable error when signing vote: extensions are disabled", DEFECT_UNKNOWN},
+        {"", DEFECT_UNKNOWN}};
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
-        assert_int_equal(situation_classify_failure(cases[i].error), cases[i].defect);
+        assert_int_equal(situation_classify_failure(node_words_find_cause(cases[i].error)),
+                         cases[i].defect);
 }
 
 int main(void)
@@ -491,6 +516,7 @@ int main(void)
         TEST(a_signing_state_is_not_named_at_once_without_the_peers_heights),
         TEST(a_full_disk_is_past_once_a_later_start_votes),
         TEST(a_vote_does_not_excuse_a_later_failure_of_consensus),
+        TEST(an_unknown_error_is_quoted_and_blames_nothing),
         TEST(a_wrong_state_is_not_cured_by_a_binary_alone),
         TEST(a_migration_that_keeps_crashing_does_not_go_as_planned),
         TEST(the_failure_of_a_replaced_version_is_not_that_of_a_step),

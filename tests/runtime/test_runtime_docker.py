@@ -360,7 +360,7 @@ class Health(Case):
                 self.aim(tool, "node:broken")
                 self.ok(tool, "stop")
                 self.ok(tool, "reinit")
-                self.fails(tool, "start", words, "exit status 3", "docker logs node; it said: panic: no such table")
+                self.fails(tool, "start", words, "exit status 3", "docker logs node; its last line: panic: no such table")
                 self.ok(tool, "restore")
                 self.assertEqual(ENGINE.running(), ["node"])
                 self.assertEqual(ENGINE.container("node")["HostConfig"]["RestartPolicy"]["Name"], policy)

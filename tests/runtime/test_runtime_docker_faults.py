@@ -562,19 +562,19 @@ class Answers(Case):
             self.engine.rules = [("/start", answer(204, b"")), ("/logs", answer(200, log))]
             ended = self.tool().step("start")
             self.assertIn("ended as soon as it was started", ended)
-            self.assertEqual("it said: panic: no such table" in ended, log != b"", ended)
+            self.assertEqual("its last line: panic: no such table" in ended, log != b"", ended)
 
     def test_a_crash_is_found_before_the_stacks_of_all_goroutines(self):
         stacks = b"goroutine 7 [select]:\nmain.wait()\n" * 250
         self.engine.rules = [("/start", answer(204, b"")), ("tail=500", answer(200, stacks)),
                              ("/logs", answer(200, b"fatal error: out of memory\n" + stacks * 3))]
-        self.assertIn("it said: fatal error: out of memory", self.tool().step("start"))
+        self.assertIn("its last line: fatal error: out of memory", self.tool().step("start"))
 
     def test_a_node_that_ends_between_steps(self):
         ended = copy.deepcopy(INSPECTED)
         ended["State"]["ExitCode"] = 2
         self.engine.rules = [("/logs", answer(200, b"panic: no such table\n\ngoroutine 1 [running]:\n")), ("/containers/node/json", answer(200, ended))]
-        self.assertIn("its exit status is 2; it said: panic: no such table", self.tool().until("changed down"))
+        self.assertIn("its exit status is 2; its last line: panic: no such table", self.tool().until("changed down"))
         self.assertEqual(sum("/logs" in line for line in self.engine.lines), 1)
 
     def test_each_exit_is_told_once(self):

@@ -27,6 +27,7 @@
 #include "sim/devnet/node/fault.h"
 #include "sim/devnet/node/heights.h"
 #include "sim/devnet/node/http.h"
+#include "sim/devnet/node/log.h"
 #include "sim/devnet/node/remote_signer.h"
 #include "sim/devnet/node/rpc.h"
 #include "sim/devnet/node/signer.h"
@@ -79,17 +80,6 @@ static struct time_stamp now_stamp(void)
     return (struct time_stamp){.seconds = now.tv_sec, .nanos = (int32_t)now.tv_nsec};
 }
 
-__attribute__((format(printf, 2, 3))) static void say(const struct node *node, const char *format,
-                                                      ...)
-{
-    char who[16];
-    va_list args;
-    (void)snprintf(who, sizeof who, "node %" PRIu32, node->start->number);
-    va_start(args, format);
-    devnet_say(who, format, args);
-    va_end(args);
-}
-
 static int stop(struct node *node, int status)
 {
     node->status = status;
@@ -105,11 +95,14 @@ static void say_halt(struct node *node, const struct app *app, bool ends)
         (!devnet_make_folder(devnet_home_file(node->start->info, "data", folder), &fault) ||
          !devnet_write_alone(devnet_home_file(node->start->info, "data/upgrade-info.json", path),
                              0600, text, &fault)))
-        say(node, "%s", fault.text);
-    if (!ends && strstr(app_halted(app), "BEFORE TRIGGER"))
-        say(node, "CONSENSUS FAILURE!!! err=\"%s\"", app_halted(app));
+        log_error("%s", fault.text);
+    bool is_early = strstr(app_halted(app), "BEFORE TRIGGER") != NULL;
+    if (!is_early)
+        log_error("%s", app_halted(app));
+    if (ends)
+        log_panic(app_halted(app));
     else
-        say(node, "%s%s", ends ? "panic: " : "", app_halted(app));
+        log_consensus_failure("%s", app_halted(app));
 }
 
 /* Records the last block that was executed before the halt height stopped the node. */
@@ -117,26 +110,28 @@ static void record_halt(struct node *node)
 {
     struct fault fault;
     if (!node_halt_record(node->start->home, node->rpc.halt.last_block, &fault))
-        say(node, "%s", fault.text);
+        log_error("%s", fault.text);
 }
 
 /* Ends the node after the block at its halt height, as Cosmos SDK 0.47 does. */
 static int exit_at_halt_height(struct node *node)
 {
     record_halt(node);
-    say(node, "halting node per configuration height=%" PRId64 " time=0 after block %" PRId64,
-        node->rpc.halt.height, node->ledger->head);
+    log_info("halting node per configuration height=%" PRId64 " time=0 after block %" PRId64,
+             node->rpc.halt.height, node->ledger->head);
     return stop(node, 128 + SIGINT); /* it sends itself that signal */
 }
+
+#define HALT_ERROR "halt per configuration height %" PRId64 " time 0"
 
 /* Says that the block after the last one is refused, as Cosmos SDK 0.50 does. */
 static void say_refusal_at_halt_height(struct node *node, bool ends)
 {
     record_halt(node);
-    say(node, "%s halt per configuration height %" PRId64 " time 0",
-        ends ? "Error: error during handshake: error on replay:"
-             : "CONSENSUS FAILURE!!! failed to apply block; error",
-        node->rpc.halt.height);
+    if (ends)
+        log_exit("error during handshake: error on replay: " HALT_ERROR, node->rpc.halt.height);
+    else
+        log_consensus_failure("failed to apply block; error " HALT_ERROR, node->rpc.halt.height);
 }
 
 /* What a node of such a chain says, word for word. */
@@ -147,20 +142,20 @@ static void say_failure(struct node *node, bool ends)
         return;
     node->failed = true;
     if (app_dead(app))
-        say(node, "CONSENSUS FAILURE!!! failed to apply block; error %s", app_dead(app));
+        log_consensus_failure("failed to apply block; error %s", app_dead(app));
     else if (app_halted(app))
         say_halt(node, app, ends);
     else if (node->ledger->head > node->rpc.halt.last_block)
         say_refusal_at_halt_height(node, ends);
     else
-        say(node, "block %" PRId64 " cannot be applied", node->ledger->head);
+        log_error("block %" PRId64 " cannot be applied", node->ledger->head);
 }
 
 static void say_stuck(struct node *node)
 {
     if (!node->failed)
-        say(node, "CONSENSUS FAILURE!!! %s",
-            node->data.spoilt ? "wrong Block.Header.AppHash" : node->fault.words);
+        log_consensus_failure("%s",
+                              node->data.spoilt ? "wrong Block.Header.AppHash" : node->fault.words);
     node->failed = true;
 }
 
@@ -236,7 +231,7 @@ static void note_data(struct node *node, int64_t height)
         node->data.spoilt = height;
     node->rpc.other_hash = node->data.spoilt > 0 && height >= node->data.spoilt;
     if ((upgraded || spoilt) && !devnet_data_write(node->start->home, &node->data, &fault))
-        say(node, "%s", fault.text);
+        log_error("%s", fault.text);
 }
 
 /* Signs a block that the chain has long committed, as a node does that lags. No one gets it. */
@@ -249,7 +244,7 @@ static void sign_old_block(struct node *node, const struct stored_block *block)
                                    .id = block->id,
                                    .time = now_stamp()};
     if (!devnet_signer_sign(&node->signer, &ballot, signature, &fault))
-        say(node, "%s", fault.text);
+        log_error("%s", fault.text);
 }
 
 static void on_block(void *context, const struct stored_block *block)
@@ -268,9 +263,9 @@ static void on_block(void *context, const struct stored_block *block)
     if (block->applied) /* otherwise nothing has happened to what it holds */
         devnet_pool_block(node->pool, block);
     if (block->header.height <= node->rpc.halt.last_block)
-        say(node, "block %" PRId64 ": %" PRIu32 " transactions, signed by %" PRIu32 " of %" PRIu32,
-            block->header.height, block->tx_count, signed_by(&block->seen_commit),
-            block->seen_commit.count);
+        log_info("block %" PRId64 ": %" PRIu32 " transactions, signed by %" PRIu32 " of %" PRIu32,
+                 block->header.height, block->tx_count, signed_by(&block->seen_commit),
+                 block->seen_commit.count);
     devnet_height_publish(node->dir, node->start->number, next_height(node));
     if (node->fault.kind == FAULT_SIGNS_A_THIRD) /* so that no block waits for its vote */
         send_hello(node);
@@ -290,8 +285,8 @@ static void end_replay(struct node *node)
     if (head == 0)
         devnet_pool_unfresh(node->pool);
     else
-        say(node, "replayed blocks %" PRId64 " to %" PRId64, node->ledger->first,
-            head < node->rpc.halt.last_block ? head : node->rpc.halt.last_block);
+        log_info("replayed blocks %" PRId64 " to %" PRId64, node->ledger->first,
+                 head < node->rpc.halt.last_block ? head : node->rpc.halt.last_block);
     devnet_height_publish(node->dir, node->start->number, next_height(node));
     (void)malloc_trim(0);
 }
@@ -305,10 +300,10 @@ static int answer(struct node *node)
                                    devnet_rpc_handle, &node->rpc, &fault);
     if (!node->http) {
         int status = errno == EADDRINUSE ? DEVNET_PORT_TAKEN : 1;
-        say(node, "%s", fault.text);
+        log_exit("%s", fault.text);
         return stop(node, status);
     }
-    say(node, "answers on port %u", port);
+    log_info("answers on port %u", port);
     return 0;
 }
 
@@ -331,7 +326,7 @@ static int follow(struct node *node)
     if (node->fault.kind == FAULT_OTHER_HASH && !node->replaying && slice > 1)
         slice = 1; /* it may be the last */
     if (!devnet_ledger_follow(node->ledger, slice, &fault)) {
-        say(node, "%s", fault.text);
+        log_exit("%s", fault.text);
         return stop(node, 1);
     }
     if (exits && node->ledger->applied && node->ledger->head >= halt->last_block)
@@ -388,8 +383,8 @@ static int check_for_second_signer(struct node *node)
     if (height == 0)
         return 0;
     if (!node->check.is_quiet)
-        say(node, "INF " NODE_SIGNATURE_FOUND " height=%" PRId64 " module=consensus", height);
-    (void)fputs("panic: Failed to start consensus state: " NODE_SIGNATURE_FOUND "\n", stderr);
+        log_info(NODE_SIGNATURE_FOUND " height=%" PRId64 " module=consensus", height);
+    log_panic("Failed to start consensus state: " NODE_SIGNATURE_FOUND);
     return stop(node, 2);
 }
 
@@ -404,7 +399,7 @@ static int look_around(struct node *node)
     if (check_for_second_signer(node) != 0)
         return -1;
     node->rpc.catching_up = false;
-    say(node, "is level at block %" PRId64 " and votes from now on", head);
+    log_info("is level at block %" PRId64 " and votes from now on", head);
     send_hello(node);
     return 0;
 }
@@ -415,7 +410,7 @@ static void heard(struct node *node)
     if (node->up)
         return;
     node->up = true;
-    say(node, "the chain process is there");
+    log_info("the chain process is there");
     devnet_pool_link(node->pool, true);
 }
 
@@ -459,7 +454,7 @@ static void vote(struct node *node, const struct devnet_propose *propose)
     };
     if (!devnet_signer_sign(&node->signer, &ballot, frame.vote.signature, &fault) ||
         !note_vote(node, &ballot, &fault)) {
-        say(node, "%s", fault.text);
+        log_error("%s", fault.text);
         return;
     }
     frame.vote.height = propose->height;
@@ -492,10 +487,9 @@ static int on_propose(struct node *node, const struct devnet_propose *propose)
     struct member self;
     if ((propose->height != next && !last) ||
         !devnet_ledger_member(node->ledger, propose->height, node->signer.address, &self)) {
-        say(node,
-            "is not asked rightly for a vote on block %" PRId64 " while block %" PRId64
-            " is next; nothing is signed",
-            propose->height, next);
+        log_info("is not asked rightly for a vote on block %" PRId64 " while block %" PRId64
+                 " is next; nothing is signed",
+                 propose->height, next);
         return 0;
     }
     if (!last) {
@@ -534,7 +528,7 @@ static int on_mail(zloop_t *loop, zsock_t *socket, void *context)
         if (got == GOT_NOTHING)
             return 0;
         if (got == GOT_REFUSE) {
-            say(node, "%s", fault.text);
+            log_error("%s", fault.text);
             continue;
         }
         int next = on_frame(node, &mail.frame);
@@ -549,7 +543,7 @@ static int on_mail(zloop_t *loop, zsock_t *socket, void *context)
 
 static int stop_for_signal(struct node *node)
 {
-    say(node, "is stopped by a signal at block %" PRId64, node->ledger->head);
+    log_info("is stopped by a signal at block %" PRId64, node->ledger->head);
     return stop(node, 0);
 }
 
@@ -561,9 +555,9 @@ static void ping_remote_signer(struct node *node)
     if (node->lacks_signer != was_lost)
         send_hello(node);
     if (node->lacks_signer && node->ticks % (REMOTE_SIGNER_TIMEOUT_MS / TICK_MS) == 0)
-        say(node, "ERR SignerListener: Ping timeout module=privval");
+        log_error("SignerListener: Ping timeout module=privval");
     else if (was_lost && !node->lacks_signer)
-        say(node, "INF SignerListener: Connected module=privval");
+        log_info("SignerListener: Connected module=privval");
 }
 
 static int on_tick(zloop_t *loop, int timer, void *context)
@@ -577,7 +571,7 @@ static int on_tick(zloop_t *loop, int timer, void *context)
         return stop_for_signal(node);
     if (node->up && now_ms - node->heard_ms >= DEVNET_SILENT_MS) {
         node->up = false;
-        say(node, "the chain process is silent; what is asked is answered from the log");
+        log_info("the chain process is silent; what is asked is answered from the log");
         devnet_pool_link(node->pool, false);
     }
     if (!node->up && follow(node) != 0) /* its last words may be in the log only */
@@ -688,21 +682,22 @@ int devnet_node_main(const struct devnet_node *start)
                 .proposal.hash.none = true},
     };
     struct fault fault;
+    log_configure(start->home);
     if (node.fault.kind == FAULT_NO_HANDLER)
         node.program = ""; /* which is older than any upgrade */
     if (node.fault.kind == FAULT_NO_START) {
-        say(&node, "panic: %s", node.fault.words);
+        log_panic(node.fault.words);
         return 2;
     }
     if (!remote_signer_await(start->home, &fault)) {
-        say(&node, "%s", fault.text);
+        log_exit("%s", fault.text);
         return 1;
     }
     (void)mallopt(M_ARENA_MAX, 1); /* ZeroMQ's threads keep nothing that is worth an arena */
     node.signals =
         (zmq_pollitem_t){.fd = devnet_signals((int[]){SIGTERM, SIGINT, 0}), .events = ZMQ_POLLIN};
     if (!begin(&node, &fault)) {
-        say(&node, "%s", fault.text);
+        log_exit("%s", fault.text);
     } else if (follow(&node) == 0) {
         send_hello(&node);
         (void)zloop_start(node.loop);

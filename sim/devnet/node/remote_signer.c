@@ -10,7 +10,7 @@
 
 #define UNIX_SCHEME "unix://"
 #define DIAL_MS 500
-#define FAILURE "ERR failure when running app err=\"error with private validator socket client: "
+#define FAILURE "error with private validator socket client: "
 
 bool remote_signer_is_away(const char *home)
 {
@@ -36,7 +36,7 @@ static bool bind_socket(const char *home, struct fault *fault)
         return true;
     return fault_set(fault,
                      FAILURE "failed to start private validator: listen unix %s: bind: address "
-                             "already in use\"",
+                             "already in use",
                      address.sun_path);
 }
 
@@ -47,7 +47,7 @@ bool remote_signer_await(const char *home, struct fault *fault)
     for (int waited_ms = 0; remote_signer_is_away(home); waited_ms += DIAL_MS) {
         if (waited_ms >= REMOTE_SIGNER_TIMEOUT_MS)
             return fault_set(fault,
-                             FAILURE "can't get pubkey: send: endpoint connection timed out\"");
+                             FAILURE "can't get pubkey: send: endpoint connection timed out");
         zclock_sleep(DIAL_MS);
     }
     return true;
