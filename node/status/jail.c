@@ -168,7 +168,7 @@ struct problem status_explain_outside_set(const struct agent *agent)
             advice_offer(SHELL_LINE(program, "tx", "staking", "delegate", p->who.address, "AMOUNT",
                                     "--chain-id", get_chain_id(agent), "--from", "KEY", "--gas",
                                     "auto", "--gas-adjustment", "1.5", "--gas-prices", "PRICE"),
-                         "add some"));
+                         "add some stake"));
         problem_advise(&problem, advice_mention(SHELL_LINE(program, "query", "tx", "HASH"),
                                                 "it has worked if this shows code: 0"));
         return problem;

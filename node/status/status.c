@@ -268,10 +268,10 @@ static bool is_unpause_advised(const struct concerns *all)
 }
 
 /* Returns whether this problem has the reason for the agent's state as its cause. */
-static bool does_tell_reason(const struct agent *agent, enum problem_code code,
+static bool does_tell_reason(const struct agent *agent, const struct problem *problem,
                              const struct agent_reason *why)
 {
-    switch (code) {
+    switch (problem->code) {
     case PROBLEM_OUT_OF_SET:
     case PROBLEM_INACTIVE:
     case PROBLEM_DISABLED:
@@ -280,15 +280,13 @@ static bool does_tell_reason(const struct agent *agent, enum problem_code code,
         return true;
     case PROBLEM_TURN_HELD:
         return strcmp(why->code, "cannot-start") == 0;
-    case PROBLEM_TURN_HELD_BY_GROUP:
-        return strncmp(why->code, "group-", strlen("group-")) == 0;
     case PROBLEM_TURN_HELD_BY_DRAW:
         return !settings_watches_only(agent->settings);
     case PROBLEM_ARMING_LATE:
     case PROBLEM_ARMING_IN_DOUBT:
         return why->lasts;
     default:
-        return false;
+        return strcmp(problem->why, why->sentence) == 0;
     }
 }
 
@@ -303,7 +301,7 @@ struct validator_status status_compute_with_concerns(const struct agent *agent,
         status.is_working = false;
     }
     for (uint32_t i = 0; status.why.code && i < all->count; i++)
-        if (does_tell_reason(agent, all->list[i].problem.code, &status.why))
+        if (does_tell_reason(agent, &all->list[i].problem, &status.why))
             status.why.problem = all->list[i].problem.code;
     return status;
 }
