@@ -238,6 +238,7 @@ add_library(stagger_node STATIC
     command/plan_view.c
     command/receipt.c
     command/prepare_image.c
+    command/prepare_json.c
     command/prepare_place.c
     command/prepare_test.c
     command/replay.c
@@ -286,6 +287,7 @@ add_library(stagger_node STATIC
     command/upgrade_watch.c
     command/watch.c
     command/watch_agents.c
+    command/watch_compare.c
     command/watch_list.c
     command/watch_print.c
     command/watch_row.c

@@ -131,15 +131,13 @@ void dry_run_print_json(const struct dry_run_own *own, json_t *answer)
     json_print(json_incref(answer));
 }
 
-void dry_run_print_upgrade(const struct command_call *call, const struct dry_run_own *own,
-                           uint64_t height)
+json_t *dry_run_ask_for_upgrade(const struct command_call *call, const char *name, uint64_t height)
 {
     json_t *answer = NULL;
     const struct control_talk talk = {
         .command = call->command->name, .settings = call->settings, .kept = &answer};
-    (void)control_talk(&talk, json_pack("{s:s, s:o, s:o*}", "command", "prepare", "name",
-                                        json_text(own->new_version), "height",
-                                        height > 0 ? json_number(height) : NULL));
-    dry_run_print(own, answer);
-    json_decref(answer);
+    (void)control_talk(&talk,
+                       json_pack("{s:s, s:o, s:o*}", "command", "prepare", "name", json_text(name),
+                                 "height", height > 0 ? json_number(height) : NULL));
+    return answer;
 }

@@ -26,9 +26,8 @@ void dry_run_print_json(const struct dry_run_own *own, json_t *answer);
 
 void dry_run_print_losses(const json_t *answer);
 
-/* Prints the dry run of this upgrade, with the agent's steps if one answers. `height` is 0 unless
- * the validators have agreed on it. */
-void dry_run_print_upgrade(const struct command_call *call, const struct dry_run_own *own,
-                           uint64_t height);
+/* Returns the agent's steps for this upgrade, or NULL if none answers. `height` is 0 unless the
+ * validators have agreed on it. */
+json_t *dry_run_ask_for_upgrade(const struct command_call *call, const char *name, uint64_t height);
 
 #endif

@@ -2,6 +2,7 @@
  *
  *     upgrade_prepare.c   the options, which version is wanted, and the dry run
  *     prepare_image.c     pulls or builds an image, and tags it
+ *     prepare_json.c      prints the result for programs
  *     prepare_place.c     stages a binary, has it tried, and renames it into place
  *     prepare_test.c      runs the binary's command `version`
  */
@@ -11,15 +12,30 @@
 #include "node/binary/fetch.h"
 #include "node/binary/resource.h"
 #include "node/command/commands.h"
+#include "node/command/dry_run.h"
 #include "node/genesis/program.h"
+#include "proto/base/encoding.h"
 
 #define PREPARE_IMAGE_MAX 256
 #define PREPARE_NOT_BUILT                                                                          \
     "whether the sources can be fetched and built: a dry run runs neither git nor the build"
 
+/* What has come of the command. Its child processes share this memory, since one of them can be the
+ * one that places the version (patch.h). A text is "" if there is none. */
+struct prepare_result {
+    char name[RUNTIME_TARGET_MAX];
+    char path[COSMOVISOR_PATH_MAX], sha256[HEX_TEXT(HASH_SIZE)];
+    char image[PREPARE_IMAGE_MAX];
+    bool runs;               /* it has passed its try */
+    char version[FAULT_MAX]; /* that it has printed then */
+    bool is_changed;         /* the same binary or image was not there before */
+    struct fault fault;      /* of a child */
+    bool is_printed;
+};
+
 struct prepare_wishes {
     const char *name, *file, *image, *checksum, *info, *url, *version; /* NULL: not given */
-    bool recheck, dry_run, force;
+    bool recheck, dry_run, force, json;
     uint64_t height; /* 0: not given */
     bool stays_down;
     bool is_rescue; /* the agent reports that the node has halted for this upgrade */
@@ -33,7 +49,18 @@ struct prepare_wishes {
     char docker[PROGRAM_PATH_MAX], host[PROGRAM_PATH_MAX], tag[PREPARE_IMAGE_MAX];
     struct fetch sources; /* the image's sources; url NULL: it is not built */
     struct fetch *binary; /* what is put in place, unless that is an image */
+    struct prepare_result *result;
+    bool is_height_known; /* the agent has had this upgrade at this height before */
+    json_t *refusal;      /* the agent's, of the height; NULL: none */
+    int output;           /* with `json`, the real standard output */
 };
+
+/* Runs the command's work, and with --json prints its result. Returns the exit status. */
+int prepare_run_with_result(struct command_call *call, int (*work)(struct command_call *call));
+/* With --json, prints the call's fault, if the command ends before that work. */
+void prepare_print_early_failure(struct command_call *call, int status);
+/* Prints the dry run, with the agent's steps if one answers. */
+void prepare_print_dry_run(const struct command_call *call, const struct dry_run_own *own);
 
 void prepare_print_progress(const char *line);
 

@@ -196,8 +196,24 @@ static int print_dry_run_for_image(struct command_call *call, const char *name, 
                                "a dry run does not run docker"}};
     if (!source)
         warn_if_image_runs(call, args->from);
-    dry_run_print_upgrade(call, &own, args->height);
+    prepare_print_dry_run(call, &own);
     return COMMAND_DONE;
+}
+
+/* Has `place` provide the image with this name, and notes the result. Returns the exit status. */
+static int place_and_note(struct command_call *call,
+                          int (*place)(struct command_call *call, const char *folder),
+                          const char *image)
+{
+    const struct prepare_wishes *args = call->wishes;
+    if (!args->json)
+        return command_scratch(call, place, COMMAND_FAILED);
+    const struct unchanged_image before = unchanged_ask_engine(call->settings, image);
+    int status = command_scratch(call, place, COMMAND_FAILED);
+    const struct unchanged_image after = unchanged_ask_engine(call->settings, image);
+    args->result->is_changed = !*before.id || strcmp(before.id, after.id) != 0;
+    text_fit(args->result->image, sizeof args->result->image, "%s", image);
+    return status;
 }
 
 int prepare_place_image(struct command_call *call, const char *name)
@@ -227,7 +243,6 @@ int prepare_place_image(struct command_call *call, const char *name)
     if (args->dry_run)
         return print_dry_run_for_image(call, name, source);
     if (!source && !args->image && !settings_chain(settings)->plans_have_time)
-        return command_scratch(call, pull_plan_image, COMMAND_FAILED);
-    return command_scratch(call, source ? build_image_from_source : pull_and_tag_image,
-                           COMMAND_FAILED);
+        return place_and_note(call, pull_plan_image, args->from);
+    return place_and_note(call, source ? build_image_from_source : pull_and_tag_image, args->tag);
 }

@@ -1,4 +1,9 @@
 /* Stages, tries and places the binary of `stagger upgrade prepare` (invariant `placed-whole`). */
+#include <fcntl.h>
+#include <string.h>
+
+#include "node/base/disk.h"
+#include "node/base/file.h"
 #include "node/binary/unchanged.h"
 #include "node/command/patch.h"
 #include "node/command/prepare.h"
@@ -42,9 +47,34 @@ static bool try_binary(struct command_call *call, const char *path, bool is_stag
         result->said.text);
 }
 
+/* Writes the SHA-256 of a file, or "" if it cannot be read. */
+static void hash_binary(const char *path, char hex[HEX_TEXT(HASH_SIZE)])
+{
+    uint8_t digest[HASH_SIZE];
+    int OPENED fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    *hex = '\0';
+    if (fd >= 0 && file_hash(fd, digest, NULL))
+        hex_encode(digest, HASH_SIZE, hex);
+}
+
+/* Notes the binary that is in place now. The result has the checksum of the one before. */
+static void note_binary(const struct prepare_wishes *args, const struct prepare_try *tried)
+{
+    struct prepare_result *result = args->result;
+    char sha256[HEX_TEXT(HASH_SIZE)];
+    hash_binary(args->path, sha256);
+    result->is_changed = strcmp(sha256, result->sha256) != 0;
+    result->runs = !args->is_for_container && tried->outcome == PREPARE_RUNS;
+    memcpy(result->sha256, sha256, sizeof sha256);
+    text_fit(result->path, sizeof result->path, "%s", args->path);
+    text_fit(result->version, sizeof result->version, "%s", result->runs ? tried->said.text : "");
+}
+
 static void print_binary(const struct command_call *call, const struct prepare_try *result)
 {
     const struct prepare_wishes *args = call->wishes;
+    if (args->json)
+        note_binary(args, result);
     if (args->is_for_container)
         print_line(stdout, "%s is in place for the container's cosmovisor, and was not tried",
                    args->path);
@@ -161,6 +191,8 @@ int prepare_place_binary(struct command_call *call)
     struct prepare_wishes *args = call->wishes;
     struct fetch_draft draft;
     int status = COMMAND_DONE;
+    if (args->json && cosmovisor_binary(args->binary->tree, args->binary->name, args->path, NULL))
+        hash_binary(args->path, args->result->sha256);
     if (!fetch_stage_version(args->binary, &draft, args->path, &call->fault))
         status = prepare_advise_own_file(call, args->binary->name);
     else if (args->binary->scratch)

@@ -18,6 +18,7 @@ struct upgrade_agreement {
     uint64_t height;
     bool stays_down, is_dry_run;
     int (*install)(struct command_call *call); /* for patch_stage(); NULL: no version is given */
+    json_t **refusal;                          /* receives the agent's, if there is one */
 };
 
 /* Has the plan checked, the version installed and the plan recorded. Returns the exit status. */

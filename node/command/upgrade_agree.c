@@ -74,6 +74,8 @@ static int ask_agent(struct command_call *call, const struct upgrade_agreement *
         int64_t told = in_number(answer, "status");
         status = told > COMMAND_DONE && told <= COMMAND_FAILED ? (int)told : COMMAND_FAILED;
         stderr_say(COMMAND, "%s", in_text(answer, "text"));
+        json_decref(*wish->refusal);
+        *wish->refusal = json_incref(answer);
     }
     json_decref(answer);
     *call->fault.text = '\0';

@@ -105,6 +105,7 @@ static const char *find_upgrade_name(struct command_call *call, const struct cos
         return args->name;
     if (!find_plan_to_prepare(call, tree))
         return NULL;
+    text_fit(args->result->name, sizeof args->result->name, "%s", args->plan.name);
     if (*args->plan.name)
         return args->plan.name;
     struct fault why;
@@ -189,6 +190,13 @@ static int fetch_binary(struct command_call *call, const char *scratch)
     return args->recheck ? recheck_list(call, args->binary) : prepare_place_binary(call);
 }
 
+/* Keeps the fault of a child's work for the result. Returns the exit status. */
+static int note_fault(struct command_call *call, int status)
+{
+    ((const struct prepare_wishes *)call->wishes)->result->fault = call->fault;
+    return status;
+}
+
 /* A dry run keeps root for the agent's socket. It reads the file without it, as the same user as
  * the real command. */
 static int rehearse_without_root(struct command_call *call)
@@ -199,7 +207,7 @@ static int rehearse_without_root(struct command_call *call)
     if (!rights_drop(writer.uid != 0 ? writer : rights_find_present(), &call->fault))
         return COMMAND_USAGE;
     *call->fault.text = '\0';
-    return command_scratch(call, fetch_binary, COMMAND_FAILED);
+    return note_fault(call, command_scratch(call, fetch_binary, COMMAND_FAILED));
 }
 
 /* Checks the binary as far as that runs nothing, and prints what would become of it. Returns the
@@ -231,7 +239,7 @@ static int run_dry_for_binary(struct command_call *call)
         own.test = test;
         own.unchecked[1] = DRY_RUN_NOT_STARTED;
     }
-    dry_run_print_upgrade(call, &own, args->height);
+    prepare_print_dry_run(call, &own);
     return COMMAND_DONE;
 }
 
@@ -332,8 +340,8 @@ static int put_version_in_place(struct command_call *call)
 static int put_version_without_root(struct command_call *call)
 {
     if (!is_image_wanted(call) && !rights_drop(rights_find_present(), &call->fault))
-        return COMMAND_FAILED;
-    return put_version_in_place(call);
+        return note_fault(call, COMMAND_FAILED);
+    return note_fault(call, put_version_in_place(call));
 }
 
 /* Returns the name of an upgrade that the agent's status has as pending, if `name` is that of none
@@ -388,8 +396,16 @@ static int compare_with_pending_upgrade(struct command_call *call)
         return COMMAND_DONE;
     enum control_heard heard = control_status(call->settings, COMMAND, &status, &fault);
     /* A dry run with a height is a question to the agent, and waits for it only once. */
-    if (heard == CONTROL_TOO_OLD || (heard == CONTROL_TIMEOUT && args->dry_run && args->height > 0))
-        return command_fail(call, COMMAND_NO_NETWORK, "%s", fault.text);
+    if (heard == CONTROL_TOO_OLD ||
+        (heard == CONTROL_TIMEOUT && args->dry_run && args->height > 0)) {
+        call->fault = fault;
+        prepare_print_early_failure(call, COMMAND_NO_NETWORK);
+        return COMMAND_NO_NETWORK;
+    }
+    const json_t *agreed = json_object_get(json_object_get(status, "upgrade"), "agreed");
+    args->is_height_known = args->name && strcmp(in_text(agreed, "name"), args->name) == 0 &&
+                            in_number(agreed, "height") == (int64_t)args->height &&
+                            strcmp(in_text(agreed, "state"), "cancelled") != 0;
     if (heard != CONTROL_HEARD || !is_compared) {
         json_decref(status);
         return COMMAND_DONE;
@@ -415,9 +431,9 @@ static int put_version_and_say_next(struct command_call *call)
     return status;
 }
 
-static int run_upgrade_prepare(struct command_call *call)
+static int prepare_upgrade(struct command_call *call)
 {
-    const struct prepare_wishes *args = call->wishes;
+    struct prepare_wishes *args = call->wishes;
     bool has_source = args->file || args->url || args->image || args->info;
     if (args->height == 0 && args->stays_down)
         return command_fail(call, COMMAND_USAGE, "--stays-down needs --height");
@@ -427,6 +443,7 @@ static int run_upgrade_prepare(struct command_call *call)
                                            .height = args->height,
                                            .stays_down = args->stays_down,
                                            .is_dry_run = args->dry_run,
+                                           .refusal = &args->refusal,
                                            .install = has_source ? put_version_without_root : NULL};
     int status = upgrade_check_agreement(call, &wish);
     if (status != COMMAND_DONE)
@@ -435,8 +452,13 @@ static int run_upgrade_prepare(struct command_call *call)
         return upgrade_agree(call, &wish);
     if (has_source)
         return put_version_in_place(call);
-    dry_run_print_upgrade(call, &(struct dry_run_own){.new_version = args->name}, args->height);
+    prepare_print_dry_run(call, &(struct dry_run_own){.new_version = args->name});
     return COMMAND_DONE;
+}
+
+static int run_upgrade_prepare(struct command_call *call)
+{
+    return prepare_run_with_result(call, prepare_upgrade);
 }
 
 static const struct command_option options[] = {
@@ -469,6 +491,8 @@ static const struct command_option options[] = {
      .at = offsetof(struct prepare_wishes, recheck)},
     {"image", "IMAGE", "a container image, as NAME@sha256:...; for the driver docker",
      offsetof(struct prepare_wishes, image), .take = take_filled},
+    {"json", NULL, "print the result as JSON, and the other lines on standard error",
+     .at = offsetof(struct prepare_wishes, json)},
     {0}};
 
 static const enum setting settings_used[] = {

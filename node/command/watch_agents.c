@@ -8,6 +8,7 @@
 #include "node/base/disk.h"
 #include "node/base/json_value.h"
 #include "node/command/no_agent.h"
+#include "node/command/watch_compare.h"
 #include "node/command/watch_row.h"
 #include "node/rpc/http.h"
 #include "proto/base/input.h"
@@ -19,7 +20,7 @@
 #define NAME_FILES 4     /* that the search for a name opens for a moment */
 #define SPARE_FILES 6    /* for the page's clients; with more, 1,000 would not fit into 1,024 */
 #define LEAST_FILES 64
-#define ANSWER_MAX ((size_t)64 << 10)
+#define ANSWER_MAX ((size_t)192 << 10) /* 32 problems with their fields, and a checklist */
 #define URL_MAX 2000
 
 struct watched {
@@ -326,6 +327,7 @@ static void mark_not_answering(json_t *row, const char *trouble)
     json_t *upgrade = json_copy(json_object_get(row, "upgrade"));
     json_set(row, "level", json_string("critical"));
     json_set(row, "headline", json_text(trouble));
+    (void)json_object_del(row, "verdict");
     (void)json_object_del(row, "concerns");
     (void)json_object_del(row, "concern_count");
     (void)json_object_del(row, "roll_call");
@@ -353,5 +355,6 @@ json_t *watch_agents_list_rows(const struct watch_agents *agents, bool has_links
     json_t *rows = json_array();
     for (uint32_t i = 0; i < agents->count; i++)
         json_array_append_new(rows, build_row(&agents->list[i], has_links));
+    watch_compare_rows(rows);
     return watch_row_sort(rows);
 }

@@ -3,6 +3,7 @@ height."""
 
 from __future__ import annotations
 
+import hashlib
 import json
 import subprocess
 import time
@@ -81,10 +82,26 @@ class Upgrade(unittest.TestCase):
         )
         self.assertGreater(datetime.fromisoformat(first["time"]).timestamp(), time.time() + 1000)
         real = json.loads(fetch(f"{self.urls[1]}/concerns")[1])
-        self.assertLessEqual(set(mock_agents.answer("")), set(real))
+        self.assertLessEqual(set(mock_agents.answer_with_verdict("")), set(real))
         self.assertLessEqual(set(mock_agents.upgrade("", 0, True)), set(real["upgrade"]))
 
         world.bring(1, "v9.0.0")
         self.rows_with(
             lambda rows: all(row["upgrade"].get("ready") for row in rows), "both are ready"
+        )
+        self.assertEqual([row.get("differences") for row in self.rows], [None, None])
+
+        binary = world.program_of(1, "v9.0.0")
+        binary.write_bytes(binary.read_bytes() + b"\n# a different build\n")
+        self.assertEqual(world.agents[1].command("upgrade", "prepare")[0], 0)
+        self.rows_with(
+            lambda rows: (
+                [[one["code"] for one in row.get("differences", [])] for row in rows]
+                == [["binaries-differ"]] * 2
+            ),
+            "the binaries differ",
+        )
+        self.assertEqual(
+            world.agents[1].status()["upgrade"]["sha256"],
+            hashlib.sha256(binary.read_bytes()).hexdigest(),
         )
