@@ -51,6 +51,27 @@ def add_to_start(program: Path, shell: str) -> None:
     program.write_text(program.read_text().replace("\nexec ", f"\n{before}\nexec "))
 
 
+def freeze_first_start(program: Path, software: str, blocks: int) -> None:
+    """Lets the node take only so many blocks, until it is restarted."""
+    text = program.read_text()
+    frozen = text[text.index("\nexec ") + 1 :].strip()
+    frozen = frozen.replace(f" {software} ", f" {software}-stops-after-{blocks} ")
+    mark = program.parents[4] / "has-frozen"
+    add_to_start(program, f"[ -e {mark} ] || {{ touch {mark}; {frozen}; }}")
+
+
+def follow_advice_to_restart(agent: Agent) -> None:
+    status = wait_for_status(
+        agent,
+        lambda status: any(one["level"] == "critical" for one in status["concerns"]),
+        "it is critical",
+    )
+    print(agent.command("status")[1])
+    assert status["concerns"][0].get("remedy") == "stagger reboot", status["concerns"]
+    type_line(agent, status["concerns"][0]["remedy"])
+    wait_for_status(agent, lambda status: status.get("signing"), "it signs")
+
+
 def list_codes(status: dict[str, Any]) -> list[str]:
     return [concern["code"] for concern in status["concerns"]]
 
@@ -133,17 +154,12 @@ class Cosmos(AtHeight):
         self.check_restart_pages_no_one(None)
 
     def test_a_node_that_freezes_while_the_others_continue_is_restarted(self) -> None:
-        program = self.place_version(f"upgrades/{PLAN}", f"{NEW}-stops-after-1")
+        freeze_first_start(self.place_version(f"upgrades/{PLAN}", NEW), NEW, 1)
         agent = self.start_paged_agent()
         self.reach_halt(agent)
         for number in (1, 2, 3):
             self.restart_other(number, NEW)
-        status = wait_for_status(
-            agent, lambda status: any(one.get("remedy") for one in status["concerns"]), "advice"
-        )
-        self.assertEqual(status["concerns"][0]["remedy"], "stagger reboot", status["concerns"])
-        type_line(agent, "stagger reboot")
-        self.assertTrue(program.exists())
+        follow_advice_to_restart(agent)
 
     def test_a_crash_does_not_go_as_planned(self) -> None:
         crashed = self.net.home / "crashed"
@@ -298,7 +314,13 @@ class LeftBehind(Kira):
         self.wait_on("alone-2", 1)
         self.wait_for_return()
 
-    def test_and_from_a_rolling_upgrade(self) -> None:
+    def test_a_node_that_freezes_in_the_trial_is_restarted(self) -> None:
+        freeze_first_start(self.program, GOOD, 3)
+        self.start_agents()
+        self.schedule("--name", GOOD, "--instate", ahead_s=70)
+        follow_advice_to_restart(self.agent)
+
+    def test_a_non_voter_returns_from_a_rolling_upgrade_without_a_page(self) -> None:
         add_to_start(self.program, "sleep 20")
         self.agent.write(agent__expected="1m")
         self.start_agents()
