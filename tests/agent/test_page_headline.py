@@ -11,6 +11,8 @@ import json
 import os
 import signal
 import subprocess
+import tempfile
+import time
 import unittest
 import urllib.request
 from pathlib import Path
@@ -174,6 +176,50 @@ class Headline(unittest.TestCase):
         self.await_headline("node does not answer.*not known", "watch-dead")
         text = self.browser.evaluate("document.body.innerText")
         self.assertNotRegex(text, "(?i)no blocks|halted|made no block")
+
+
+class Onlooker(unittest.TestCase):
+    """`stagger watch`, on a host without an agent."""
+
+    def await_text(self, pattern: str, *words: object) -> None:
+        line = [STAGGER, "watch", "--web-listen", f"127.0.0.1:{claim_ports()}", *map(str, words)]
+        with subprocess.Popen(line, stdout=subprocess.PIPE, text=True) as watch, Browser() as tab:
+            try:
+                tab.open(watch.stdout.readline().strip())
+                tab.until(f"document.body?.innerText.match({json.dumps(pattern)})")
+            finally:
+                watch.terminate()
+
+    def send(self, net: Devnet, chain: str, number: int, *words: object) -> None:
+        line = [STAGGER, "tx", *words, "--name", "v9", "--wait", "--chain", chain]
+        line += ["--node", net.urls[number], "--key-file", net.home_of(number) / "account.key"]
+        subprocess.run(list(map(str, line)), stdin=subprocess.DEVNULL, check=True)
+
+    def test_a_wrong_token_is_not_called_a_missing_one(self) -> None:
+        token = Path(self.enterContext(tempfile.TemporaryDirectory()), "token")
+        token.touch(0o600)
+        token.write_text("a" * 32)
+        address = f"127.0.0.1:{claim_ports()}"
+        line = [STAGGER, "watch", "--web-listen", address, "--web-token-file", token]
+        with subprocess.Popen([*line, "--agent", address], stdout=subprocess.PIPE) as guarded:
+            try:
+                guarded.stdout.readline()
+                self.await_text("rejects this token", "--agent", f"http://x:{'b' * 32}@{address}")
+            finally:
+                guarded.terminate()
+
+    def test_a_switch_on_kira_halts_the_chain(self) -> None:
+        net = self.enterContext(Devnet("kira", 4, "--proposal-time", "10m"))
+        when = int(time.time()) + 3000
+        self.send(net, "kira", 0, "submit-upgrade", "--upgrade-time", when, "--instate")
+        self.await_text("Upgrade v9[^]*The chain halts for it", "--node", net.urls[0])
+
+    def test_an_upgrade_on_cosmos_is_shown(self) -> None:
+        """A Cosmos devnet takes its plans from trustees, as DCL does."""
+        net = self.enterContext(Devnet("cosmos", 4))
+        self.send(net, "dcl", 1, "submit-upgrade", "--height", 5000)
+        self.send(net, "dcl", 2, "approve-upgrade")
+        self.await_text("Upgrade v9[^]*At height 5000[^]*halts for it", "--node", net.urls[0])
 
 
 def setUpModule():
