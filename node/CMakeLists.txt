@@ -71,11 +71,15 @@ add_library(stagger_node STATIC
     agent/page.c
     agent/peers.c
     agent/precheck.c
+    agent/recorder.c
+    agent/recorder_blocks.c
+    agent/recorder_node.c
+    agent/recorder_request.c
+    agent/recorder_work.c
     agent/records.c
     agent/refusal.c
     agent/rehearsal.c
     agent/request.c
-    agent/request_log.c
     agent/restart.c
     agent/role.c
     agent/rollcall.c
@@ -164,6 +168,7 @@ add_library(stagger_node STATIC
     base/watch.c
     binary/download.c
     binary/draft.c
+    binary/digest.c
     binary/fetch.c
     binary/image_watch.c
     binary/install.c
@@ -222,6 +227,7 @@ add_library(stagger_node STATIC
     command/genesis_rollback.c
     command/genesis_update.c
     command/gossip_key.c
+    command/history.c
     command/host.c
     command/host_agent.c
     command/host_group.c
@@ -325,6 +331,8 @@ add_library(stagger_node STATIC
     driver/remedy.c
     driver/systemd.c
     driver/unit_watch.c
+    events/events_file.c
+    events/events_text.c
     feed/answer.c
     feed/ask.c
     feed/chain.c
@@ -534,7 +542,6 @@ add_library(stagger_node STATIC
     setup/unit_links.c
     state/damage.c
     state/log.c
-    state/log_carry.c
     state/look.c
     state/pace.c
     state/permit.c
@@ -710,7 +717,7 @@ if(STAGGER_PORTABLE)
     target_link_options(stagger PRIVATE "LINKER:-Map=${PROJECT_BINARY_DIR}/stagger.map") # tests/package/test_sbom.py reads it
 endif()
 add_dependencies(stagger stagger_commit)
-set_property(SOURCE command/check_report.c APPEND PROPERTY COMPILE_DEFINITIONS "STAGGER_VERSION=\"${PROJECT_VERSION}\"")
+set_property(SOURCE agent/recorder.c command/check_report.c APPEND PROPERTY COMPILE_DEFINITIONS "STAGGER_VERSION=\"${PROJECT_VERSION}\"")
 target_compile_definitions(stagger PRIVATE "STAGGER_VERSION=\"${PROJECT_VERSION}\"" "STAGGER_PORTABLE=$<BOOL:${STAGGER_PORTABLE}>")
 target_link_libraries(stagger PRIVATE stagger_node stagger_sim)
 set_target_properties(stagger PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}")

@@ -60,6 +60,8 @@ static const struct row {
     {"signing-state", "choose the signing state, after a snapshot or a reset",
      .command = &command_signing_state},
     {"explain", "what happened in the last turn or upgrade", .command = &command_explain},
+    {"history", "who has asked for what, how it ended, and what it has cost",
+     .command = &command_history},
     {"wait", "wait until this validator is out, back, done or idle", .command = &command_wait},
     {"notify", "show who gets which alerts; --test sends a test message",
      .command = &command_notify},
@@ -110,7 +112,7 @@ static const char overview[] =
     "  unpause   end it                 stagger unpause --wait\n"
     "With --dry-run, reboot, rollback, upgrade prepare and pause only list the steps.\n"
     "\n"
-    "To look:     explain, watch, chain, turns, replay\n"
+    "To look:     explain, history, watch, chain, turns, replay\n"
     "Turns:       cancel, hold, unhold, unfreeze, wait, ok-to-stop, host\n"
     "The agent:   run, notify, gossip-key, forget\n"
     "Data, keys:  backup, signing-state, keys\n"

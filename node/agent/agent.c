@@ -13,6 +13,7 @@
 #include "node/state/permit.h"
 #include "node/agent/peers.h"
 #include "node/agent/precheck.h"
+#include "node/agent/recorder.h"
 #include "node/agent/role.h"
 #include "node/base/file.h"
 #include "node/base/json_value.h"
@@ -177,6 +178,7 @@ static void judge_facts(struct agent *agent)
     agent_decide(agent);
     agent_take_held_requests(agent);
     agent_page_poll(agent);
+    recorder_beat(agent);
     agent_control_changed(agent);
     agent_notifications_poll(agent);
     alerts_poll_if_due(agent->alerts, &agent->open_alerts->origin, agent->turn.hasty);
@@ -316,6 +318,7 @@ static bool open_all(struct agent *agent, struct fault *fault)
         return false;
     damage_check_records(agent);
     agent_load_record(agent);
+    recorder_open(agent);
     agent_notifications_start(agent);
     agent_host_start(agent);
     return guard_open(agent, fault) && upgrade_create(agent, fault) &&
@@ -381,6 +384,7 @@ void agent_destroy(struct agent **a)
     wake_destroy(&agent->node.decision);
     wake_destroy(&agent->follow.again);
     agent_control_stop(agent);
+    recorder_close(agent);
     agent_web_stop(agent);
     rollcall_destroy(&agent->rollcall);
     agent_peers_stop(agent);

@@ -8,6 +8,7 @@
 #include "node/status/planned.h"
 #include "node/agent/page.h"
 #include "node/agent/peers.h"
+#include "node/agent/recorder.h"
 #include "node/chain/obstacle.h"
 #include "node/guard/guard.h"
 #include "node/state/permit.h"
@@ -205,6 +206,7 @@ static void on_block(void *owner, const struct feed *feed, struct height height)
     if (height.n < agent->follow.signatures_from.n)
         return;
     agent->callbacks.block(agent);
+    recorder_count_blocks(agent);
     alarm_take_block(agent, feed_view(feed),
                      agent->follow.ready && feed_is_level(feed) &&
                          !(own->answers && own->catching_up));

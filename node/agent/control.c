@@ -6,6 +6,7 @@
 #include "node/agent/check_answer.h"
 #include "node/agent/desk.h"
 #include "node/agent/internal.h"
+#include "node/agent/recorder.h"
 #include "node/base/json_value.h"
 #include "node/upgrade/agreed.h"
 #include "node/upgrade/report.h"
@@ -173,6 +174,26 @@ static json_t *answer(struct agent *agent, struct control_client *client,
     }
 }
 
+static bool read_request(const struct control_client *client, const json_t *object,
+                         struct agent_request *request, struct fault *fault)
+{
+    if (!agent_request_read(object, request, fault))
+        return false;
+    request->caller.serial = control_get_serial(client);
+    request->caller.uid = control_get_uid(client);
+    request->caller.command = agent_request_name(request);
+    return true;
+}
+
+static void on_answered(void *owner, struct control_client *client, const json_t *object,
+                        const json_t *answered)
+{
+    struct agent_request request;
+    struct fault unused;
+    if (read_request(client, object, &request, &unused))
+        recorder_take_answer(owner, &request, answered);
+}
+
 static void take_request(struct agent *agent, struct control_client *client, const json_t *object)
 {
     struct agent_request request;
@@ -180,7 +201,7 @@ static void take_request(struct agent *agent, struct control_client *client, con
     assert(!agent->turn.stepping);
     if (agent_is_ready(agent))
         agent_show_head(agent); /* the answer is of now, however long the core has slept */
-    json_t *answered = agent_request_read(object, &request, &fault)
+    json_t *answered = read_request(client, object, &request, &fault)
                            ? answer(agent, client, &request)
                            : json_refusal(COMMAND_USAGE, "bad-request", "%s", fault.text);
     if (answered)
@@ -255,8 +276,12 @@ static void ask_for_turn(struct agent *agent)
 bool agent_control_start(struct agent *agent, struct fault *fault)
 {
     char path[CONTROL_PATH_MAX];
-    const struct control_config config = {
-        .loop = agent->loop, .path = path, .owner = agent, .request = on_request, .gone = on_gone};
+    const struct control_config config = {.loop = agent->loop,
+                                          .path = path,
+                                          .owner = agent,
+                                          .request = on_request,
+                                          .answered = on_answered,
+                                          .gone = on_gone};
     if (!control_path(agent->settings, path, fault))
         return false;
     agent->desk = calloc(1, sizeof *agent->desk);

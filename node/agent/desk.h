@@ -56,8 +56,17 @@ enum signing_choice { CHOICE_NONE, CHOICE_RESTORE, CHOICE_RESET };
 
 #define EXPECTED_UNSAID (-1)
 
+/* Who has sent a request. All zero: the agent has made it itself. */
+struct agent_caller {
+    uint64_t serial; /* control_get_serial() */
+    uid_t uid;
+    const char *command;              /* as it was sent, whatever it is turned into */
+    char sudo_user[CONTROL_USER_MAX]; /* as the command reports it */
+};
+
 struct agent_request {
     enum agent_question question;
+    struct agent_caller caller;
     bool watch, wait, force, until_boot;
     bool restore, end_maintenance, no_budget, now, stop;
     enum request_owner owner;
@@ -65,7 +74,7 @@ struct agent_request {
     uint64_t id;         /* of a reboot that was accepted (coord/request.h); 0: none */
     int64_t epoch;       /* 0: the present one */
     int64_t expected_ms; /* EXPECTED_UNSAID: the settings' */
-    char reason[200];    /* of a pause */
+    char reason[200];
     char target[RUNTIME_TARGET_MAX];
     enum agent_goal goal; /* of who waits */
     unsigned upgrade;     /* in agent_upgrade_words, 0: none */
@@ -73,6 +82,7 @@ struct agent_request {
     int64_t height; /* of an agreed upgrade, whose name is `target` */
     bool stays_down, check;
     bool dry_run;
+    bool is_preliminary; /* a dry run that the real request follows, unless it is refused */
     bool brings_file;    /* in a dry run: the target's binary would be put in place first */
     bool takes_way_back; /* it undoes a patch after its trial */
     bool keeps_key;      /* an unpause that is about the host, and says nothing about the key */
@@ -86,13 +96,14 @@ MUST_CHECK bool agent_request_read(const json_t *object, struct agent_request *r
 /* Reads a command line of stagger's as its command would send it. Returns false if it sends nothing that the agent could refuse. */
 MUST_CHECK bool agent_request_from_words(const struct shell_line *command,
                                          struct agent_request *request);
+const char *agent_request_name(const struct agent_request *request); /* "reboot" */
 enum coord_command agent_request_command(const struct agent_request *request);
 /* Returns whether it is `pause --force`, or a patch or a rollback with --now. */
 bool agent_request_skips_turn(const struct agent_request *request);
 
 /* What a watcher has been told; it hears again when one of these has changed. */
 struct agent_shown {
-    uint64_t said_count, head, rollcall_changes;
+    uint64_t said_count, event_count, head, rollcall_changes;
     char line[FAULT_MAX + 80]; /* state, step, and why nothing happens */
     int64_t due_ms; /* when its turn or its return is expected, Unix time; 0: not known */
 };

@@ -1,6 +1,7 @@
 /* Reports the agent's concerns (concern.h) to the log, to the metrics (notify/open_alerts.h), and
  * to the notifier (notify/queue.h), which knows what has been sent before. */
 #include "node/agent/internal.h"
+#include "node/agent/recorder.h"
 #include "node/status/concern_halt.h"
 #include "node/status/concern_misses.h"
 #include "node/notify/open_alerts.h"
@@ -55,6 +56,7 @@ void agent_notifications_poll(struct agent *agent)
         (urgent || zclock_mono() - log->warned_ms >= WARN_MS))
         log_new_warnings(agent, all);
     concerns_remember(agent, all);
+    recorder_take_concerns(agent, all);
     concerns_add_pages_for_misses(agent, all);
     concerns_add_page_before_jail(agent, all);
     concerns_add_page_for_halt(agent, all);

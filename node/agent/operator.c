@@ -6,7 +6,7 @@
 #include "node/agent/extension.h"
 #include "node/agent/internal.h"
 #include "node/agent/precheck.h"
-#include "node/agent/request_log.h"
+#include "node/agent/recorder.h"
 #include "node/agent/restart.h"
 #include "node/agent/wait_step.h"
 #include "node/agent/warnings.h"
@@ -199,12 +199,12 @@ static json_t *obey(struct agent *agent, const struct agent_request *request,
     json_t *risks = forced && agent_is_ready(agent) ? agent_list_force_risks(agent, request) : NULL;
     char note_text[FAULT_MAX], warning_text[FAULT_MAX];
     const char *warning = obeyed ? extension_take_request(agent, request, warning_text) : NULL;
-    if (obeyed && request->question == ASK_PAUSE)
-        agent_log_request(agent, request, false);
+    if (obeyed)
+        recorder_take_request(agent, request);
     if (obeyed && lacks_backup(agent, request)) /* also in the log, for the agent's own requests */
         agent_say(agent, LEVEL_UNUSUAL, WARNING_NO_BACKUP);
     if (obeyed && reasoned) {
-        keep_reason(agent, request->reason);
+        keep_reason(agent, request->question == ASK_PAUSE ? request->reason : "");
         agent->turn.obeyed_ms = agent->turn.asked_ms;
     }
     if (obeyed && (request->question == ASK_PAUSE || command == COMMAND_UNPAUSE))
@@ -267,7 +267,6 @@ static json_t *obey_reboot(struct agent *agent, const struct agent_request *requ
         record->is_waived = request->no_budget;
         guard_save_trial(agent);
     }
-    agent_log_request(agent, request, is_return);
     return obey(agent, request, REASON_NONE);
 }
 
@@ -411,6 +410,7 @@ static uint64_t accept_reboot(struct agent *agent, const struct agent_request *r
     text_fit(wanted.version, sizeof wanted.version, "%s", needs_turn ? aimed : request->target);
     uint64_t id = requests_accept(&agent->owner.requests, &wanted);
     agent_save_record(agent);
+    recorder_take_request_id(agent, id);
     return id;
 }
 
@@ -521,7 +521,7 @@ static json_t *restart_at_once(struct agent *agent, const struct agent_request *
 {
     uint64_t before = agent->log.line_count;
     json_t *warnings = warnings_list_for_request(agent, request);
-    agent_log_request(agent, request, false);
+    recorder_take_restart(agent, request);
     json_t *object = warnings_add_to_answer(restart_begin(agent, request), "risks", warnings);
     const struct validator_status stand = status_compute(agent);
     json_object_update_new(object, status_build_json(agent, &stand));
@@ -667,9 +667,6 @@ void agent_operator(struct agent *agent, struct control_client *client,
     undo_join_queued_rollback(agent, &resolved);
     json_t *object =
         request->question == ASK_ROLLBACK ? undo_resolve_request(agent, &resolved) : NULL;
-    if (!object && !request->dry_run && request->question == ASK_ROLLBACK &&
-        resolved.question == ASK_CANCEL)
-        agent_log_request(agent, request, true);
     if (!object)
         object = request->dry_run ? agent_order(agent, client, &resolved)
                                   : carry_out(agent, client, &resolved);

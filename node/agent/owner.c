@@ -5,6 +5,7 @@
 
 #include "node/agent/internal.h"
 #include "node/agent/precheck.h"
+#include "node/agent/recorder.h"
 #include "node/agent/restart.h"
 #include "node/group/group.h"
 #include "node/guard/boot_bar.h"
@@ -156,6 +157,7 @@ static void begin_step(struct agent *agent)
     if ((step == STEP_START || step == STEP_RESTORE) && agent->owner.owes_start &&
         !owner_repeats_start(&agent->owner))
         restart_note_start(agent);
+    recorder_begin_step(agent);
     if (step == STEP_NONE)
         upgrade_begin_work(agent);
     else if (doing.cause == CAUSE_TURN)
@@ -403,6 +405,7 @@ void agent_end_step(struct agent *agent, bool ok, const char *text)
     const struct runtime_text told = runtime_describe_failure(
         text, has_exited ? &last->words : &(struct node_words){.rank = WORDS_NONE});
     last->is_of_step = false;
+    recorder_end_step(agent, ok, told.text);
     if (step != STEP_NONE)
         note_driver_step(agent, ok, told.text);
     bool is_late = !ok && step != STEP_NONE && is_disk_at_fault(agent, told.text);

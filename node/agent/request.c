@@ -105,6 +105,8 @@ enum {
     BRINGS_FILE,
     KEEPS_KEY,
     STOP,
+    SUDO_USER,
+    PRELIMINARY,
     KEY_COUNT
 };
 
@@ -135,6 +137,8 @@ static const struct key keys[KEY_COUNT] = {
     [BRINGS_FILE] = {"brings_file", take_bool, AT(brings_file)},
     [KEEPS_KEY] = {"keeps_key", take_bool, AT(keeps_key)},
     [STOP] = {"stop", take_bool, AT(stop)},
+    [SUDO_USER] = {"sudo_user", take_text, TEXT_AT(caller.sudo_user)},
+    [PRELIMINARY] = {"preliminary", take_bool, AT(is_preliminary)},
 };
 
 /* A command of an operator's tells the core something, and who waits behind it waits for the goal. */
@@ -157,12 +161,13 @@ static const struct {
                    COMMAND_PAUSE, GOAL_OUT},
     [ASK_UNPAUSE] = {"unpause", KEY(WAIT) | KEY(FORCE) | KEY(KEEPS_KEY), COMMAND_UNPAUSE,
                      GOAL_BACK},
-    [ASK_HOLD] = {"hold", 0, COMMAND_HOLD, GOAL_DONE},
+    [ASK_HOLD] = {"hold", KEY(REASON), COMMAND_HOLD, GOAL_DONE},
     [ASK_UNHOLD] = {"unhold", 0, COMMAND_UNHOLD, GOAL_DONE},
     [ASK_UNFREEZE] = {"unfreeze", 0, COMMAND_UNFREEZE, GOAL_DONE},
     [ASK_REBOOT] = {"reboot",
                     KEY(TO) | KEY(EXPECTED) | KEY(WAIT) | KEY(END_MAINTENANCE) | KEY(NO_BUDGET) |
-                        KEY(NOW) | KEY(FORCE) | KEY(DRY_RUN) | KEY(BRINGS_FILE),
+                        KEY(NOW) | KEY(FORCE) | KEY(DRY_RUN) | KEY(BRINGS_FILE) | KEY(REASON) |
+                        KEY(PRELIMINARY),
                     COMMAND_REBOOT, GOAL_DONE},
     [ASK_CANCEL] = {"cancel", KEY(RESTORE), COMMAND_CANCEL, GOAL_DONE},
     [ASK_FORGET] = {"forget", 0, COMMAND_COUNT, GOAL_DONE},
@@ -172,7 +177,7 @@ static const struct {
                    GOAL_DONE},
     [ASK_ROLLBACK] = {"rollback",
                       KEY(RESTORE) | KEY(EXPECTED) | KEY(NOW) | KEY(WAIT) | KEY(END_MAINTENANCE) |
-                          KEY(DRY_RUN),
+                          KEY(DRY_RUN) | KEY(REASON) | KEY(PRELIMINARY),
                       COMMAND_COUNT, GOAL_DONE},
     [ASK_PREPARE] = {"prepare", KEY(NAME) | KEY(HEIGHT), COMMAND_COUNT, GOAL_DONE},
 };
@@ -183,6 +188,11 @@ bool agent_request_skips_turn(const struct agent_request *request)
         return request->force;
     return request->question == ASK_REBOOT && request->now &&
            (*request->target || request->restore);
+}
+
+const char *agent_request_name(const struct agent_request *request)
+{
+    return questions[request->question].name;
 }
 
 enum coord_command agent_request_command(const struct agent_request *request)
@@ -214,8 +224,9 @@ static bool take_named(const char *name, const json_t *value, struct agent_reque
                        struct fault *fault)
 {
     char quoted[INPUT_QUOTE_MAX];
+    const uint32_t allowed = questions[request->question].keys | KEY(SUDO_USER);
     for (size_t i = 0; i < KEY_COUNT; i++)
-        if (strcmp(name, keys[i].name) == 0 && (questions[request->question].keys >> i & 1))
+        if (strcmp(name, keys[i].name) == 0 && (allowed >> i & 1))
             return keys[i].take(value, &keys[i], (char *)request + keys[i].place, fault);
     return fault_set(fault, "%s: this command has no such key", input_quote(name, quoted));
 }

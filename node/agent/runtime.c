@@ -4,6 +4,7 @@
 #include "node/agent/check_finding.h"
 #include "node/agent/internal.h"
 #include "node/agent/precheck.h"
+#include "node/agent/recorder.h"
 #include "node/agent/restart.h"
 #include "node/group/group.h"
 #include "node/guard/boot_bar.h"
@@ -158,6 +159,7 @@ static void on_changed(void *owner, enum runtime_health health, const char *text
         feed_look(agent->feed);
     if (!up && !expected) {
         guard_poll_signing_state(agent, true);
+        recorder_take_exit(agent, runtime_describe_failure(text, &exit.words).text);
         upgrade_note_exit(agent);
     }
     agent_changed(agent);

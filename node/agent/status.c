@@ -5,7 +5,9 @@
 #include "node/agent/desk.h"
 #include "node/agent/internal.h"
 #include "node/agent/page.h"
+#include "node/agent/recorder.h"
 #include "node/base/json_value.h"
+#include "node/events/events.h"
 #include "node/binary/plan_info.h"
 #include "node/feed/turns.h"
 #include "node/group/group.h"
@@ -212,16 +214,16 @@ static json_t *runtime_json(const struct agent *agent, const char *target)
         return NULL;
     bool is_by_hand = life_runs_own_version(&agent->owner.life, agent->owner.requests.era);
     bool is_unknown = guard_has_previous_version(agent) && guard_cannot_judge_image(agent);
-    return json_pack("{s:s, s:s, s:o, s:o, s:s, s:i, s:o?, s:o, s:b, s:b, s:o, s:o?}", "driver",
-                     runtime_name(runtime), "health", healths[runtime_health(runtime)], "installed",
-                     json_some(is_unknown ? "" : runtime_installed(runtime)), "target",
-                     json_some(target), "step", steps[agent->core.memory.step], "attempts",
-                     agent->core.memory.attempts, "percent",
-                     percent < 0 ? NULL : json_integer(percent), "text",
-                     json_some(agent->node.step != STEP_NONE ? agent->node.text : ""), "owes_start",
-                     agent->owner.owes_start, "by_hand", is_by_hand, "replaced",
-                     json_some(is_by_hand ? agent->owner.life.way_back.previous : ""),
-                     "lift_boot_bar", name_lift_command(agent));
+    return json_pack(
+        "{s:s, s:s, s:o, s:o, s:s, s:i, s:o?, s:o, s:b, s:b, s:o, s:o?, s:o}", "driver",
+        runtime_name(runtime), "health", healths[runtime_health(runtime)], "installed",
+        json_some(is_unknown ? "" : runtime_installed(runtime)), "target", json_some(target),
+        "step", steps[agent->core.memory.step], "attempts", agent->core.memory.attempts, "percent",
+        percent < 0 ? NULL : json_integer(percent), "text",
+        json_some(agent->node.step != STEP_NONE ? agent->node.text : ""), "owes_start",
+        agent->owner.owes_start, "by_hand", is_by_hand, "replaced",
+        json_some(is_by_hand ? agent->owner.life.way_back.previous : ""), "lift_boot_bar",
+        name_lift_command(agent), "sha256", json_some(recorder_get_sha256(agent)));
 }
 
 static json_t *node_json(const struct agent *agent)
@@ -405,6 +407,7 @@ json_t *agent_status(const struct agent *agent)
     upgrade_add_checksums(agent, &upgrade, json_object_get(object, "upgrade"));
     json_set(object, "platform", json_string(plan_info_get_platform()));
     report_release(&upgrade);
+    json_set(object, "events_version", json_integer(EVENTS_VERSION));
     json_set(object, "prepared", status_list_prepared_versions(agent));
     json_set(object, "evidence", alarm_build_json(agent));
     json_set(object, "trial", agent_trial_json(agent));

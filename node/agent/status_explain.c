@@ -2,6 +2,7 @@
 #include <inttypes.h>
 
 #include "node/agent/desk.h"
+#include "node/agent/recorder.h"
 #include "node/agent/internal.h"
 #include "node/base/json_value.h"
 #include "node/feed/turns.h"
@@ -297,6 +298,8 @@ json_t *agent_explain(const struct agent *agent, uint64_t epoch)
                   stand.sentence, "said", said, "epoch", shown > 0 ? json_number(shown) : NULL,
                   "draw", agent_draw_json(agent, d), "mine", mine_json(agent, d), "why",
                   present ? agent_reason_json(&stand.why) : NULL);
+    if (epoch == 0)
+        json_set(object, "events", recorder_list_unwritten_events(agent));
     json_set(object, "failure",
              agent->core.memory.failed && *agent->node.failure ? json_text(agent->node.failure)
                                                                : json_null());

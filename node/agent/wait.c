@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "node/agent/desk.h"
+#include "node/agent/recorder.h"
 #include "node/agent/restart.h"
 #include "node/agent/wait_step.h"
 #include "node/base/json_value.h"
@@ -246,6 +247,7 @@ static struct agent_shown shown_now(const struct agent *agent)
     const struct coord_memory *m = &agent->core.memory;
     const struct validator_status stand = status_compute(agent);
     struct agent_shown now = {.said_count = agent->log.line_count,
+                              .event_count = recorder_count_events(agent),
                               .head = view ? view_head(view).n : 0,
                               .rollcall_changes = rollcall_count_changes(agent->rollcall)};
     snprintf(now.line, sizeof now.line, "%d %d %d %d %d %s", (int)agent->follow.stage,
@@ -267,8 +269,8 @@ static bool has_moved(int64_t then_ms, int64_t now_ms)
 static bool is_news(const struct agent_waiter *waiter, const struct agent_shown *now)
 {
     const struct agent_shown *then = &waiter->shown;
-    return then->said_count != now->said_count || strcmp(then->line, now->line) != 0 ||
-           has_moved(then->due_ms, now->due_ms) ||
+    return then->said_count != now->said_count || then->event_count != now->event_count ||
+           strcmp(then->line, now->line) != 0 || has_moved(then->due_ms, now->due_ms) ||
            (waiter->watch &&
             (then->head != now->head || then->rollcall_changes != now->rollcall_changes));
 }
@@ -299,6 +301,7 @@ static void look(struct agent *agent, struct agent_waiter *waiter, const struct 
     json_object_set_new(
         object, "said",
         agent_said_since(agent, waiter->shown.said_count, LEVEL_INFO, 0, UINT64_MAX));
+    json_set(object, "events", recorder_list_events_since(agent, waiter->shown.event_count));
     struct control_client *client = waiter->client;
     waiter->shown = *now;
     if (answer) {
@@ -316,6 +319,7 @@ void agent_control_changed(struct agent *agent)
 {
     struct agent_shown now;
     bool known = false;
+    recorder_poll(agent);
     for (int i = 0; agent->desk && i < CONTROL_CLIENTS_MAX; i++) {
         struct agent_waiter *waiter = &agent->desk->waiters[i];
         if (!waiter->client)
@@ -336,6 +340,7 @@ void agent_wait(struct agent *agent, struct agent_waiter waiter)
     const struct agent_shown now = shown_now(agent);
     *place = waiter;
     place->shown.said_count = now.said_count; /* and no line: so the first look is news */
+    place->shown.event_count = now.event_count;
     look(agent, place, &now);
 }
 

@@ -5,6 +5,7 @@
 #include "node/agent/host.h"
 #include "node/agent/internal.h"
 #include "node/agent/page.h"
+#include "node/agent/recorder.h"
 #include "node/base/json_value.h"
 #include "node/binary/plan_info.h"
 #include "node/chain/proposals.h"
@@ -55,6 +56,7 @@ static void add_running_version(const struct agent *agent, json_t *answer)
     json_set(answer, "version", json_some(agent_page_get_version(agent)));
     json_set(answer, "version_is_name", json_boolean(!*sight_get_version(agent)));
     json_set(answer, "platform", json_string(plan_info_get_platform()));
+    json_set(answer, "sha256", json_some(recorder_get_sha256(agent)));
     json_set(answer, "head", own->ours ? json_number(own->latest.n) : json_null());
 }
 

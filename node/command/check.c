@@ -15,6 +15,7 @@
 #include "node/chain/session.h"
 #include "node/command/check_finding.h"
 #include "node/command/control.h"
+#include "node/events/events.h"
 #include "node/driver/compose_risk.h"
 #include "node/driver/container.h"
 #include "node/driver/driver.h"
@@ -26,6 +27,7 @@
 #include "node/runtime/boot_bar_files.h"
 #include "proto/base/shown.h"
 
+#define REPORTED_EVENTS 200
 #define COMMAND "check"
 
 static const char *const result_names[] = {"unknown", "ok", "note", "unknown", "warning", "FAILED"};
@@ -533,20 +535,25 @@ static void clear_check(void *wishes)
         (void)fclose(check->report);
 }
 
-/* Adds the agent's record, and its latest decisions if it runs. */
+/* Appends an event to a list that keeps only the latest ones. */
+static void keep_event(void *list, json_t *event)
+{
+    if (json_array_size(list) == REPORTED_EVENTS)
+        json_array_remove(list, 0);
+    json_array_append(list, event);
+}
+
+/* Adds the agent's records, and its latest events. */
 static void add_agents_history(const struct settings *settings, json_t *facts)
 {
     const char *dir = settings_text(settings, SETTING_AGENT_DIR);
-    json_t *explanation = NULL;
-    const struct control_talk talk = {
-        .command = COMMAND, .settings = settings, .kept = &explanation};
-    if (json_object_get(facts, "status"))
-        (void)control_talk(&talk, json_pack("{s:s}", "command", "explain"));
-    json_object_update_new(facts, json_pack("{s:O*, s:o*, s:o*}", "log",
-                                            json_object_get(explanation, "said"), "owner",
+    json_t *events = json_array();
+    uint64_t skipped = 0;
+    struct fault unused;
+    (void)!events_read(dir, keep_event, events, &skipped, &unused);
+    json_object_update_new(facts, json_pack("{s:o, s:o*, s:o*}", "events", events, "owner",
                                             record_load_part(dir, RECORD_OWNER), "trial",
                                             record_load_part(dir, RECORD_TRIAL)));
-    json_decref(explanation);
 }
 
 static bool write_report(struct command_call *call, json_t *facts)

@@ -29,16 +29,10 @@ static bool is_number_or_choice(enum setting_kind kind)
 /* --- texts --- */
 
 /* Returns the length of stagger's own words at the beginning of a sentence. What it quotes comes
- * after a colon or semicolon, a quotation mark or a bracket; the core's "block 7: " and "step done:
- * " quote nothing. */
+ * after a colon or semicolon, a quotation mark or a bracket. */
 static size_t measure_own_words(const char *text)
 {
-    static const char *const labels[] = {"block ", "epoch ",
-                                         "step done:", "step failed:", "the operator's command:"};
     const char *colon = strstr(text, ": ");
-    for (size_t i = 0; colon && i < sizeof labels / sizeof *labels; i++)
-        if (strncmp(text, labels[i], strlen(labels[i])) == 0)
-            colon = strstr(colon + 1, ": ");
     const char *quote = strstr(text, " '");
     size_t length = strcspn(text, "\"`([;");
     if (quote && (size_t)(quote - text) < length)
@@ -79,10 +73,11 @@ static json_t *copy_harmless_text(const struct settings *settings, const char *k
                                   const char *text)
 {
     static const char codes[] =
-        " chain_id code driver ended errand health head_time kind level owner "
-        "phase result since stage state step time topic whose ";
-    static const char sentences[] = " failure headline installed needs patch previous sentence "
-                                    "state_sentence target text version waiting_for ";
+        " asked_by began chain_id change code driver ended errand health head_time kind level "
+        "outcome owner phase result sha256 since stage state step time topic type until whose ";
+    static const char sentences[] =
+        " failure headline installed needs node_version patch previous sentence "
+        "state_sentence target text version waiting_for ";
     if (is_listed(codes, key))
         return json_text(text);
     return is_listed(sentences, key) ? copy_own_words(settings, text)

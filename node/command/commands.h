@@ -175,10 +175,10 @@ int command_tx(int argc, char **argv);
 int command_watch(int argc, char **argv);
 
 extern const struct command command_backup, command_cancel, command_chain, command_check,
-    command_explain, command_forget, command_genesis, command_gossip_key, command_hold,
-    command_host, command_notify, command_ok_to_stop, command_pause, command_reboot, command_replay,
-    command_rollback, command_setup, command_signing_state, command_turns, command_unfreeze,
-    command_unhold, command_unpause, command_upgrade, command_wait, genesis_rollback,
-    genesis_update;
+    command_explain, command_forget, command_genesis, command_gossip_key, command_history,
+    command_hold, command_host, command_notify, command_ok_to_stop, command_pause, command_reboot,
+    command_replay, command_rollback, command_setup, command_signing_state, command_turns,
+    command_unfreeze, command_unhold, command_unpause, command_upgrade, command_wait,
+    genesis_rollback, genesis_update;
 
 #endif

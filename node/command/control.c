@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <signal.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -11,6 +12,7 @@
 #include "node/command/no_agent.h"
 #include "node/keys/account_open.h"
 #include "proto/base/bech32.h"
+#include "proto/base/shown.h"
 #include "proto/base/text.h"
 
 #define WHO_MAX 200
@@ -39,60 +41,11 @@ const char *about_ms(int64_t ms, char text[ABOUT_MAX])
     return text;
 }
 
-bool control_is_internal(const char *sentence)
-{
-    return strstr(sentence, "as recorded in the journal") != NULL;
-}
-
-const char *control_find_obstacle(const char *sentence)
-{
-    static const char *const leads[] = {
-        "not now: ", "does not use it: ", "not pausing by force: ", "giving up this turn: "};
-    for (size_t i = 0; i < sizeof leads / sizeof *leads; i++) {
-        const char *lead = strstr(sentence, leads[i]);
-        if (lead)
-            return lead + strlen(leads[i]);
-    }
-    return NULL;
-}
-
-bool control_is_routine(const json_t *entry)
-{
-    const char *level = in_text(entry, "level");
-    return strcmp(level, "debug") == 0 || strcmp(level, "info") == 0;
-}
-
-const char *control_skip_height(const char *sentence)
-{
-    int length = 0;
-    (void)sscanf(sentence, "block %*[0-9]: %n", &length);
-    return sentence + length;
-}
-
-/* Prints the unusual sentences of a refusal or failure, but not its obstacle or the alert about
- * the failed turn: its text has those. */
-static void print_said(const json_t *object)
-{
-    const json_t *said = json_object_get(object, "said");
-    bool has_given_up = strcmp(in_text(object, "code"), "gave-up") == 0;
-    for (size_t i = 0; i < json_array_size(said); i++) {
-        const json_t *entry = json_array_get(said, i);
-        const char *text = in_text(entry, "text");
-        bool is_told = control_find_obstacle(text) || text_starts_with(text, "step failed: ") ||
-                       (has_given_up && text_starts_with(text, "its last turn failed"));
-        if (!control_is_routine(entry) && !is_told)
-            print_line(stdout, "%s", control_skip_height(text));
-    }
-}
-
 void print_estimate(FILE *out, const char *label, const json_t *object)
 {
     char about[ABOUT_MAX];
     const json_t *estimate = json_object_get(object, "estimate");
     const char *from = in_text(estimate, "from"), *at = in_text(estimate, "at");
-    char obstacle[80]; /* the caller has printed it, and `from` can have only its beginning */
-    (void)snprintf(obstacle, sizeof obstacle, "%.79s",
-                   in_text(json_object_get(object, "why"), "sentence"));
     if (!json_is_object(estimate))
         return;
     bool turn = strcmp(in_text(estimate, "what"), "turn") == 0;
@@ -100,7 +53,7 @@ void print_estimate(FILE *out, const char *label, const json_t *object)
         print_line(out, "%s%s in %s, at %.5s UTC (%s)", label, turn ? "turn" : "back",
                    about_ms(in_number(estimate, "in_ms"), about), strlen(at) > 16 ? at + 11 : "?",
                    from);
-    else if (*obstacle && strstr(from, obstacle) && !in_bool(object, "dry_run"))
+    else if (json_is_object(json_object_get(object, "why")) && !in_bool(object, "dry_run"))
         print_line(out, "%s%s: no estimate until that changes", label, turn ? "turn" : "return");
     else
         print_line(out, "%s%s: no estimate yet (%s)", label, turn ? "turn" : "return", from);
@@ -127,8 +80,8 @@ static void hear(const struct control_talk *talk, json_t *object, bool last)
         talk->more(talk->owner, object);
     else if (in_bool(object, "ok"))
         talk->answer(talk->owner, object);
-    else if (talk->more)
-        print_said(object);
+    else if (talk->failure)
+        talk->failure(talk->owner, object);
     fflush(stdout); /* so that a failure is the last line, also in a pipe */
     if (last && !in_bool(object, "ok"))
         stderr_say(talk->command, "%s", in_text(object, "text"));
@@ -264,10 +217,29 @@ static enum control_heard await_agent(const struct control_talk *talk, struct co
     return heard;
 }
 
+/* Adds who has called sudo to a request. The agent of 0.7.0 records no events, and would refuse
+ * the keys that only they need. */
+static void fit_request(const struct control_talk *talk, const json_t *status, json_t *request)
+{
+    const char *user = getenv("SUDO_USER");
+    char shown[CONTROL_USER_MAX];
+    if (json_object_get(status, "events_version")) {
+        if (user && *user && (!control_is_question(request) || in_bool(request, "preliminary")))
+            json_set(request, "sudo_user", json_text(text_shown(user, shown, sizeof shown)));
+        return;
+    }
+    (void)json_object_del(request, "sudo_user");
+    (void)json_object_del(request, "preliminary");
+    if (strcmp(in_text(request, "command"), "pause") != 0 &&
+        json_object_del(request, "reason") == 0 && !in_bool(request, "dry_run"))
+        stderr_say(talk->command, "note: the running agent is older, and does not keep --reason");
+}
+
 /* Asks who is there first, so that no command is obeyed by the wrong agent, or days later by one that hangs now. */
 static enum command_status meet(const struct control_talk *talk, struct control_wait *wait,
-                                bool is_question, char who[WHO_MAX])
+                                json_t *request, char who[WHO_MAX])
 {
+    const bool is_question = control_is_question(request);
     json_t *status;
     struct fault fault;
     enum control_heard heard = await_agent(talk, wait, &status, &fault);
@@ -278,6 +250,7 @@ static enum command_status meet(const struct control_talk *talk, struct control_
     }
     bool good = is_ours(talk, wait->path, status);
     *who = '\0';
+    fit_request(talk, status, request);
     if (good && *in_text(status, "address") && !*in_text(status, "moniker"))
         snprintf(who, WHO_MAX, "%.8s on %s", in_text(status, "address"),
                  in_text(status, "chain_id"));
@@ -379,7 +352,7 @@ static enum command_status send_until_read(const struct control_talk *talk,
     char who[WHO_MAX];
     struct fault fault;
     for (int i = 0; i < SENDS_MAX; i++) {
-        enum command_status status = meet(talk, wait, sent.is_question, who);
+        enum command_status status = meet(talk, wait, request, who);
         if (status != COMMAND_DONE)
             return status;
         int OPENED descriptor = control_wait_send(wait, request, &fault);

@@ -30,6 +30,8 @@ struct control_talk {
     void *owner;
     void (*more)(void *owner, const json_t *object); /* news, unless json */
     void (*answer)(void *owner, const json_t *object);
+    void (*failure)(void *owner,
+                    const json_t *object); /* before its text is printed; can be NULL */
     void (*taken)(void); /* the agent has accepted the request, or might have; can be NULL */
 };
 
@@ -56,18 +58,6 @@ int control_turns(struct command_call *call, bool json);
 
 #define ABOUT_MAX 32
 const char *about_ms(int64_t ms, char text[ABOUT_MAX]); /* "about 4 min" */
-
-/* Returns whether a sentence of the agent is only for its log and `explain`, as it names an internal state. */
-bool control_is_internal(const char *sentence);
-
-/* Returns the obstacle that a sentence of the agent ends with, or NULL. */
-const char *control_find_obstacle(const char *sentence);
-
-/* Returns whether an entry of "said" reports nothing unusual. */
-bool control_is_routine(const json_t *entry);
-
-/* Returns a sentence of the agent's log without its leading "block 9: ". */
-const char *control_skip_height(const char *sentence);
 
 /* "in about 4 min: ..." of an "estimate", unless it is null. */
 void print_estimate(FILE *out, const char *label, const json_t *object);

@@ -45,6 +45,8 @@ static const char *const examples[] = {
     "signing-state restore",
     "signing-state reset",
     "explain",
+    "history --since 30d",
+    "history --since 2027-01-01 --json",
     "wait --for done --timeout 1h",
     "notify --test",
     "gossip-key",

@@ -4,6 +4,7 @@
 #include "node/base/table.h"
 #include "node/command/control.h"
 #include "node/command/explain_story.h"
+#include "node/command/status_problems.h"
 #include "node/feed/turns.h"
 #include "proto/base/input.h"
 
@@ -115,10 +116,50 @@ static void print_sentence(const char *label, const json_t *object, const char *
     print_line(stdout, "%s%s [%s]", label, in_text(object, "sentence"), in_text(object, code));
 }
 
-static void print_story(void *owner, const json_t *object)
+/* Returns the story as a new array. The agent's answer can be NULL. */
+static json_t *find_story(const struct command_call *call, const json_t *answer)
 {
-    (void)owner;
-    explain_print_story(stdout, object);
+    const char *dir = settings_text(call->settings, SETTING_AGENT_DIR);
+    struct fault fault;
+    json_t *story = explain_find_story(dir, json_object_get(answer, "events"), &fault);
+    if (answer && *fault.text)
+        stderr_say(call->command->name, "note: the events cannot be read: %s: %s", dir, fault.text);
+    return story;
+}
+
+/* An agent of 0.7.0 records no events, and knows only its latest failure. */
+static void print_story(void *owner, const json_t *answer)
+{
+    const struct command_call *call = owner;
+    json_auto_t *story = find_story(call, answer);
+    if (((const struct wishes *)call->wishes)->json) {
+        json_t *object = json_copy((json_t *)answer);
+        json_object_set(object, "events", story);
+        json_print(object);
+        return;
+    }
+    explain_print_story(stdout, story);
+    if (json_array_size(story) == 0)
+        status_print_line(stdout, "why", "%s", in_text(answer, "failure"));
+    status_print_line(stdout, "now", "%s", in_text(answer, "state_sentence"));
+    status_print_line(stdout, "", "%s", in_text(json_object_get(answer, "why"), "sentence"));
+}
+
+/* Tells the story even if no agent answers; the exit status still says so. */
+static int tell_story(struct command_call *call)
+{
+    const struct wishes *wishes = call->wishes;
+    const struct control_talk talk = {.command = call->command->name,
+                                      .settings = call->settings,
+                                      .names = !wishes->json,
+                                      .owner = call,
+                                      .answer = print_story};
+    enum command_status status = control_talk(&talk, json_pack("{s:s}", "command", "explain"));
+    json_auto_t *story =
+        status == COMMAND_NO_NETWORK && !wishes->json ? find_story(call, NULL) : NULL;
+    if (json_array_size(story) > 0)
+        explain_print_story(stdout, story);
+    return (int)status;
 }
 
 static void print_epoch(void *owner, const json_t *object)
@@ -149,16 +190,18 @@ static int explain(struct command_call *call)
         return command_fail(call, COMMAND_USAGE,
                             "\"%s\" is not accepted; expected an epoch, a whole number from 1",
                             input_quote(word, quoted));
-    json_t *request = json_pack("{s:s, s:o*}", "command", "explain", "epoch",
-                                epoch ? json_integer((json_int_t)epoch) : NULL);
-    return ask(call, wishes->json, !wishes->json, request, epoch ? print_epoch : print_story);
+    if (epoch == 0)
+        return tell_story(call);
+    json_t *request = json_pack("{s:s, s:I}", "command", "explain", "epoch", (json_int_t)epoch);
+    return ask(call, wishes->json, !wishes->json, request, print_epoch);
 }
 
 const struct command command_explain = {
     "explain",
-    "Tells the last turn or upgrade: what was asked, what happened, and why. With EPOCH, it "
-    "shows\nthe draw of that epoch, and the agent's log in it. The agent remembers about 256 "
-    "lines and 25\ndraws since its start; `stagger replay` shows everything in its journal.",
+    "Tells the last turn or upgrade: who has asked for it, what happened, why, and what it has "
+    "cost.\n`stagger history` lists the earlier ones. With EPOCH, it shows the draw of that epoch, "
+    "and the\nagent's log in it. The agent remembers about 256 lines and 25 draws since its start; "
+    "`stagger\nreplay` shows everything in its journal.",
     .run = explain,
     .input = &input,
     .operand = "[EPOCH]",

@@ -1,5 +1,4 @@
 /* `stagger pause`, `unpause`, `hold`, `unhold`, `unfreeze`, `forget`, `reboot`, `wait`: what an operator tells the agent. */
-#include <ctype.h>
 #include <czmq.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -9,7 +8,7 @@
 #include "node/base/packages.h"
 #include "node/command/control.h"
 #include "node/runtime/runtime.h"
-#include "node/problem/problem.h"
+#include "node/events/events.h"
 #include "proto/base/value.h"
 #include "proto/base/shown.h"
 #include "proto/base/text.h"
@@ -60,11 +59,20 @@ static bool take_target(void *at, const char *value, struct fault *fault)
 
 static const char *const states[] = {"out", "back", "done", "idle", NULL};
 
-enum { PAUSE = 1, UNPAUSE = 2, REBOOT = 4, WAIT = 8, OTHER = 16, CANCEL = 32, ROLLBACK = 64 };
+enum {
+    PAUSE = 1,
+    UNPAUSE = 2,
+    REBOOT = 4,
+    WAIT = 8,
+    OTHER = 16,
+    CANCEL = 32,
+    ROLLBACK = 64,
+    HOLD = 128
+};
 
 static const struct command_option options[] = {
-    {"reason", "TEXT", "why you take the node down; kept in the journal",
-     offsetof(struct wishes, reason), take_reason, .only = PAUSE},
+    {"reason", "TEXT", "why you ask for this; `stagger history` shows it",
+     offsetof(struct wishes, reason), take_reason, .only = PAUSE | REBOOT | ROLLBACK | HOLD},
     {"to", "TARGET",
      "what to install: the name of an upgrade (driver process), an image (docker), or a "
      "value for your own commands; by default the node is restarted, and command.reinit or "
@@ -145,7 +153,6 @@ struct teller {
     json_t *told;         /* the obstacles so far, as its keys */
     int64_t due_ms;       /* the time that was told last */
     bool waits;           /* it prints one line for each step */
-    bool tells_failure;   /* its answer says so if the turn fails */
     char step[FAULT_MAX]; /* the one that was told last */
 };
 
@@ -161,68 +168,33 @@ static bool is_due_anew(struct teller *teller, const json_t *object)
     return true;
 }
 
-/* Notes an obstacle, and returns whether it is new. Its numbers do not count, as they change with each block. */
+/* Notes an obstacle, and returns whether it is new. Its numbers do not count, as they change with
+ * each block. */
 static bool note_obstacle(struct teller *teller, const char *sentence)
 {
-    char key[FAULT_MAX];
-    size_t length = 0;
-    for (const char *c = sentence; *c && length + 1 < sizeof key; c++) {
-        if (isdigit((unsigned char)*c) && (c == sentence || c[-1] == ' '))
-            c += strcspn(c, " ") - 1;
-        else
-            key[length++] = *c;
-    }
-    key[length] = '\0';
-    return length > 0 && !json_object_get(teller->told, key) &&
-           json_object_set_new_nocheck(teller->told, key, json_true()) == 0;
+    char key[sizeof "ffffffff"];
+    text_fit(key, sizeof key, "%x", (unsigned)text_gist(sentence));
+    return *sentence && !json_object_get(teller->told, key) &&
+           json_object_set_new(teller->told, key, json_true()) == 0;
 }
 
-/* Returns whether a sentence only repeats the answer. */
-static bool is_repetition(const json_t *object, const char *sentence)
+/* Prints the failures and the new problems among the events of a request that is waited for. The
+ * other steps have their line from tell_step(), and a failed turn is told by the answer. */
+static void tell_events(void *owner, const json_t *object)
 {
-    const char *clause = strstr(sentence, ": ");
-    return clause && strcmp(clause + 2, in_text(object, "text")) == 0;
-}
-
-/* Prints a sentence of the agent unless it was told before. An alert's "last turn" is the one that is watched. */
-static void tell_event(struct teller *teller, const char *lead, const char *sentence)
-{
-    static const char last_turn[] = "its last turn ";
-    char text[2 * PROBLEM_TEXT_MAX];
-    bool is_of_turn = teller->waits && strncmp(sentence, last_turn, strlen(last_turn)) == 0;
-    text_fit(text, sizeof text, "%s%s%s", lead, is_of_turn ? "the turn has " : "",
-             sentence + (is_of_turn ? strlen(last_turn) : 0));
-    if (note_obstacle(teller, text))
-        print_line(stdout, "%s", text);
-}
-
-/* Returns whether other lines tell this in the operator's words: a failed step has its cause and its obstacle,
- * and a failed turn has the answer. */
-static bool is_told_otherwise(const struct teller *teller, const char *sentence)
-{
-    return text_starts_with(sentence, "step failed: ") ||
-           (teller->tells_failure && text_starts_with(sentence, "its last turn failed"));
-}
-
-/* Prints the agent's unusual sentences, and the obstacles that tell_why() does not tell. */
-static void tell_said(struct teller *teller, const json_t *object)
-{
-    const json_t *said = json_object_get(object, "said");
-    const char *step = in_text(object, "step");
-    bool has_why = teller->turn && json_is_object(json_object_get(object, "why"));
-    for (size_t i = 0; i < json_array_size(said); i++) {
-        const char *text = in_text(json_array_get(said, i), "text"),
-                   *obstacle = control_find_obstacle(text);
-        bool is_routine = control_is_routine(json_array_get(said, i));
-        if (is_repetition(object, text) || is_told_otherwise(teller, text) ||
-            (is_routine && (teller->waits || !obstacle)))
-            continue;
-        if (obstacle && (has_why || !note_obstacle(teller, obstacle)))
-            continue;
-        tell_event(teller, "", control_skip_height(text));
-        /* A sentence that begins with the step has told that step already. */
-        if (*step && strncmp(text, step, strlen(step)) == 0)
-            text_fit(teller->step, sizeof teller->step, "%s", step);
+    const struct teller *teller = owner;
+    const json_t *events = teller->waits ? json_object_get(object, "events") : NULL;
+    for (size_t i = 0; i < json_array_size(events); i++) {
+        const json_t *event = json_array_get(events, i);
+        bool is_problem = events_has_text(event, "type", "problem") &&
+                          !events_has_text(event, "change", "ends") &&
+                          !events_has_text(event, "kind", "failed");
+        const char *remedy = in_text(event, "remedy");
+        if (in_bool(event, "failed"))
+            print_line(stdout, "%s: %s", events_describe(event).text, events_get_quote(event));
+        else if (is_problem)
+            print_line(stdout, "%s: %s%s%s", in_text(event, "level"), in_text(event, "headline"),
+                       *remedy ? "; to type: " : "", remedy);
     }
 }
 
@@ -255,7 +227,7 @@ static void tell_step(struct teller *teller, const json_t *object)
     else if (is_new)
         print_line(stdout, "%s", step);
     if (in_bool(object, "hindered") && note_obstacle(teller, why))
-        tell_event(teller, "not yet: ", why);
+        print_line(stdout, "not yet: %s", why);
 }
 
 static void tell_more(void *owner, const json_t *object)
@@ -266,7 +238,7 @@ static void tell_more(void *owner, const json_t *object)
         stderr_say(teller->command, "warning: %s", json_string_value(json_array_get(risks, i)));
     if (*in_text(object, "note"))
         stderr_say(teller->command, "warning: %s", in_text(object, "note"));
-    tell_said(teller, object);
+    tell_events(teller, object);
     if (teller->waits)
         tell_step(teller, object);
 }
@@ -321,7 +293,7 @@ static const char *missing(uint32_t command, const struct wishes *wishes)
         return "--reason is missing; say in a few words why you take the node down";
     if (wishes->cancel &&
         (wishes->to || wishes->wait || wishes->expected_ms || wishes->end_maintenance ||
-         wishes->no_budget || wishes->now || wishes->dry_run))
+         wishes->no_budget || wishes->now || wishes->dry_run || wishes->reason))
         return "--cancel takes no other option: it cancels the restart that was requested before";
     if (wishes->file && !wishes->to)
         return "--file needs --to with a name for that version, such as --to v2";
@@ -363,6 +335,8 @@ static int ask_for_dry_run(const struct command_call *call, json_t **answer)
     json_t *request = request_of(call->command->name, wishes);
     (void)json_object_del(request, "wait");
     json_set(request, "dry_run", json_true());
+    if (!wishes->dry_run)
+        json_set(request, "preliminary", json_true());
     if (wishes->file)
         json_set(request, "brings_file", json_true());
     return (int)control_talk(&talk, request);
@@ -441,10 +415,6 @@ static int say(struct command_call *call)
                                         .target = wishes->to,
                                         .restores = wishes->restore},
                             .turn = turn || wishes->wait,
-                            .tells_failure =
-                                command->bit == WAIT
-                                    ? !wishes->what || strcmp(wishes->what, "done") == 0
-                                    : wishes->wait && (command->bit & (REBOOT | ROLLBACK)),
                             .waits = wishes->wait || command->bit == WAIT};
     const struct control_talk talk = {
         .command = command->name,
@@ -459,6 +429,7 @@ static int say(struct command_call *call)
         .owner = &teller,
         .more = tell_more,
         .answer = tell_answer,
+        .failure = tell_events,
         .taken = keep_file,
     };
     if (wrong)
@@ -548,7 +519,7 @@ const struct command command_unpause = {
 
 const struct command command_hold = {
     "hold", "Starts no turns until `stagger unhold`. A turn in progress is finished.", say, &input,
-    .bit = OTHER};
+    .bit = HOLD};
 
 const struct command command_unhold = {"unhold", "Allows turns again after `stagger hold`.", say,
                                        &input, .bit = OTHER};

@@ -16,6 +16,7 @@
 #include "node/home/binary_check.h"
 #include "proto/base/encoding.h"
 #include "proto/base/stranger.h"
+#include "proto/base/text.h"
 
 #define VERSION_MS 20000
 #define LOG_PATH_MAX (SCRATCH_MAX + 16)
@@ -56,7 +57,9 @@ static bool run_version_command(const char *path, const char *folder, char log[L
 static void record_failure(const struct attempt *attempt, int status, const char *why)
 {
     struct prepare_try *result = attempt->result;
-    const char *words = strstr(why, " version ");
+    size_t length = strlen(attempt->path);
+    bool names_path = text_starts_with(why, attempt->path) && why[length] == ' ';
+    const char *words = names_path ? why + length : NULL;
     if (status == PROGRAM_TIMED_OUT)
         result->outcome = PREPARE_TIMED_OUT;
     else if (attempt->hidden_home && !is_failure_certain(status, why))

@@ -22,7 +22,6 @@
 #include "node/notify/notify.h"
 #include "node/settings/snapshot.h"
 #include "node/setup/handover.h"
-#include "node/state/log_carry.h"
 #include "node/base/signals.h"
 #include "proto/base/utc.h"
 #include "node/base/rights.h"
@@ -247,12 +246,10 @@ static void say_what_is_left(struct run *run)
 static enum command_status serve(struct run *run, struct fault *fault)
 {
     bool anew, good;
-    struct agent_log *earlier = NULL;
     run->journal = stderr_is_journal();
     do {
         run->anew = false;
         good = open_all(run, fault);
-        log_carry_into(run->agent, &earlier);
         if (good) {
             zloop_timer(run->loop, LEAN_FIRST_MS, 1, on_lean, run);
             (void)on_node_user_due(run->loop, 0, run);
@@ -264,7 +261,6 @@ static enum command_status serve(struct run *run, struct fault *fault)
         }
         /* closing may run the loop once more: what it asks for then comes too late */
         anew = run->way->goes_on ? run->way->goes_on(run->call->wishes) : run->anew;
-        earlier = good && anew ? log_carry_from(run->agent) : NULL;
         close_all(run);
     } while (good && anew);
     (void)log_writer_flush(true);

@@ -31,8 +31,6 @@ static void keep_news(struct watch *watch, const json_t *said)
     char clock[16];
     for (size_t i = 0; i < json_array_size(said); i++) {
         const json_t *entry = json_array_get(said, i);
-        if (control_is_internal(in_text(entry, "text")))
-            continue;
         char *text = watch->news[watch->count++ % NEWS_KEPT];
         snprintf(text, SHOWN_MAX, "%s %s", status_page_format_clock(in_text(entry, "time"), clock),
                  in_text(entry, "text"));

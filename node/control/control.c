@@ -36,6 +36,10 @@ struct control_client {
     bool silent;    /* it will say nothing more, and may listen */
     short polled;   /* events, -1: not polled */
     int64_t due_ms; /* zclock_mono() at which it is dropped, 0: no hurry */
+    uid_t uid;
+    uint64_t serial;
+    bool has_answer; /* or the first news before it */
+    size_t request_size;
     size_t got;
     char request[CONTROL_REQUEST_MAX + 1];
     char *out; /* owned */
@@ -52,6 +56,7 @@ struct control {
     ino_t inode;
     struct control_client *clients;
     uint32_t count;
+    uint64_t serial; /* of the latest client */
 };
 
 /* --- requests --- */
@@ -154,9 +159,32 @@ static void write_object(struct control_client *client, json_t *object)
     poll_client(client);
 }
 
+uid_t control_get_uid(const struct control_client *client)
+{
+    return client->uid;
+}
+
+uint64_t control_get_serial(const struct control_client *client)
+{
+    return client->serial;
+}
+
+static void report_first_answer(struct control_client *client, const json_t *answer)
+{
+    const struct control_config *config = &client->control->config;
+    struct fault unused;
+    if (client->has_answer || !config->answered)
+        return;
+    client->has_answer = true;
+    json_auto_t *request = control_parse(client->request, client->request_size, &unused);
+    if (request)
+        config->answered(config->owner, client, request, answer);
+}
+
 void control_more(struct control_client *client, json_t *object)
 {
     assert(client->asked);
+    report_first_answer(client, object);
     if (client->out_size - client->out_sent > CONTROL_BACKLOG_MAX) {
         lose(client); /* it does not read; the next beat drops it */
         json_decref(object);
@@ -168,6 +196,7 @@ void control_more(struct control_client *client, json_t *object)
 void control_answer(struct control_client *client, json_t *object)
 {
     assert(client->asked);
+    report_first_answer(client, object);
     client->asked = false;
     if (client->stage == STAGE_ASKED)
         client->stage = STAGE_ANSWERED;
@@ -181,6 +210,7 @@ static void take_request(struct control_client *client, size_t size)
     struct control *control = client->control;
     struct fault fault;
     json_t *request = control_parse(client->request, size, &fault);
+    client->request_size = size;
     client->stage = STAGE_ASKED;
     client->asked = true;
     client->due_ms = 0;
@@ -297,7 +327,7 @@ static void poll_client(struct control_client *client)
     zloop_poller_set_tolerant(loop, &item);
 }
 
-static void add_client(struct control *control, int descriptor)
+static void add_client(struct control *control, int descriptor, uid_t uid)
 {
     struct control_client *client = calloc(1, sizeof *client);
     if (!client) {
@@ -306,6 +336,8 @@ static void add_client(struct control *control, int descriptor)
     }
     client->control = control;
     client->descriptor = descriptor;
+    client->uid = uid;
+    client->serial = ++control->serial;
     client->polled = -1;
     hurry(client);
     client->next = control->clients;
@@ -334,12 +366,13 @@ static void turn_away(int descriptor, const char *code, const char *text)
     close(descriptor);
 }
 
-static bool is_operator(int descriptor)
+static bool is_operator(int descriptor, uid_t *uid)
 {
     struct ucred who;
     socklen_t size = sizeof who;
     if (getsockopt(descriptor, SOL_SOCKET, SO_PEERCRED, &who, &size) != 0)
         return false;
+    *uid = who.uid;
     return who.uid == 0 || who.uid == getuid();
 }
 
@@ -373,13 +406,14 @@ static int on_listener(zloop_t *loop, zmq_pollitem_t *item, void *argument)
                 rest(control);
             return 0;
         }
-        if (!is_operator(descriptor))
+        uid_t uid;
+        if (!is_operator(descriptor, &uid))
             turn_away(descriptor, "not-allowed", "the agent answers only its own user and root");
         else if (control->count >= CONTROL_CLIENTS_MAX)
             turn_away(descriptor, "too-many",
                       "32 commands are already waiting for the agent; end some of them");
         else
-            add_client(control, descriptor);
+            add_client(control, descriptor, uid);
     }
     return 0;
 }

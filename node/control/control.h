@@ -29,6 +29,7 @@
 #include "node/settings/settings.h"
 
 #define CONTROL_REQUEST_MAX 4096
+#define CONTROL_USER_MAX 65 /* of the name that a command reports as its sudo_user */
 #define CONTROL_CLIENTS_MAX 32
 #define CONTROL_BACKLOG_MAX ((size_t)1 << 20) /* bytes of news that a client has not read */
 #define CONTROL_READING "reading blocks" /* begins `waiting_for` if nothing else is in the way */
@@ -46,6 +47,9 @@ struct control_config {
     /* A request; `request` is borrowed, an object with a text "command". The answer is given now or later
      * with control_answer(), news before it with control_more(). */
     void (*request)(void *owner, struct control_client *client, const json_t *request);
+    /* The first object of a request's answer is about to be sent; both are borrowed. It can be NULL. */
+    void (*answered)(void *owner, struct control_client *client, const json_t *request,
+                     const json_t *answer);
     /* The client has gone; nothing may be sent to it any more. Not called after control_answer(). */
     void (*gone)(void *owner, struct control_client *client);
 };
@@ -55,6 +59,11 @@ struct control *control_create(const struct control_config *config, struct fault
 
 /* Removes the socket and drops who waits, without gone(). Not from within request() or gone(). */
 void control_destroy(struct control **control);
+
+/* Returns the user who has connected, as the kernel reports it. */
+uid_t control_get_uid(const struct control_client *client);
+/* Returns the number of the client's connection, which counts from 1. */
+uint64_t control_get_serial(const struct control_client *client);
 
 /* Both take the object. control_answer() ends the connection once it is written. */
 void control_more(struct control_client *client, json_t *object);

@@ -104,17 +104,15 @@ bool rollback_checksums_match(const char *named, const char *ours)
 
 struct rollback_checksums rollback_compare_checksums(const char *named, const char *ours)
 {
-    static const char command[] = "stagger genesis rollback: ";
     char text[FAULT_MAX + 80];
     bool known = strlen(ours) == 2 * HASH_SIZE && strspn(ours, "0123456789abcdef") == strlen(ours);
     bool agrees = known && rollback_checksums_match(named, ours);
-    const char *why = strncmp(ours, command, strlen(command)) == 0 ? ours + strlen(command) : ours;
     if (!*named)
         snprintf(text, sizeof text, "the plan has no rollback_checksum");
     else if (!*ours)
         snprintf(text, sizeof text, "the plan's rollback_checksum is being compared");
     else if (!known)
-        snprintf(text, sizeof text, "the plan's rollback_checksum cannot be compared: %s", why);
+        snprintf(text, sizeof text, "the plan's rollback_checksum cannot be compared: %s", ours);
     else
         snprintf(text, sizeof text, "the plan's rollback_checksum is %s",
                  agrees ? "that of this node's genesis" : "not that of this node's genesis");

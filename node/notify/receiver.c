@@ -114,7 +114,9 @@ static char *copy_url_part(CURLU *url, CURLUPart which, unsigned flags)
 
 /* Parses an http or https URL into the receiver's URL, host and credentials. The fault quotes
  * nothing, since all of it can be secret. */
-static bool set_receiver_url(struct receiver *receiver, const char *text, struct fault *fault)
+static bool set_receiver_url(struct receiver *receiver, const char *text,
+                             const struct settings *settings, enum setting setting,
+                             struct fault *fault)
 {
     CURLU *url = curl_url();
     assert(url);
@@ -132,7 +134,8 @@ static bool set_receiver_url(struct receiver *receiver, const char *text, struct
         receiver->url = copy_url_part(url, CURLUPART_URL, 0);
     }
     curl_url_cleanup(url);
-    return receiver->url || fault_set(fault, "it is not a URL such as https://example.org/hook");
+    return receiver->url || settings_refuse(settings, setting, fault,
+                                            "it is not a URL such as https://example.org/hook");
 }
 
 /* Returns the text percent-encoded. The caller frees it. */
@@ -186,7 +189,7 @@ static bool configure_matrix(struct receiver *receiver, const struct settings *s
     char *room = escape_for_url(settings_text(settings, SETTING_NOTIFY_MATRIX_ROOM));
     char *url = format_secret_string("%.*s/_matrix/client/v3/rooms/%s/send/m.room.message",
                                      length_without_slash(server), server, room);
-    bool ok = set_receiver_url(receiver, url, fault);
+    bool ok = set_receiver_url(receiver, url, settings, SETTING_NOTIFY_MATRIX, fault);
     free(url);
     free(room);
     return ok;
@@ -201,7 +204,7 @@ static bool configure_telegram(struct receiver *receiver, const struct settings 
         return false;
     char *url =
         format_secret_string("%.*s/bot%s/sendMessage", length_without_slash(server), server, token);
-    bool ok = set_receiver_url(receiver, url, fault);
+    bool ok = set_receiver_url(receiver, url, settings, SETTING_NOTIFY_TELEGRAM_URL, fault);
     wipe_and_free(&url);
     receiver->to = copy_string(settings_text(settings, SETTING_NOTIFY_TELEGRAM_CHAT));
     return ok;
@@ -212,19 +215,23 @@ static bool configure_pagerduty(struct receiver *receiver, const struct settings
                                 const char *key, struct fault *fault)
 {
     receiver->to = copy_string(key);
-    return set_receiver_url(receiver, settings_text(settings, SETTING_NOTIFY_PAGERDUTY_URL), fault);
+    return set_receiver_url(receiver, settings_text(settings, SETTING_NOTIFY_PAGERDUTY_URL),
+                            settings, SETTING_NOTIFY_PAGERDUTY_URL, fault);
 }
 
 /* Stores the notify command line in the receiver. Returns false if it cannot be split into
  * words. */
-static bool configure_command(struct receiver *receiver, const char *text, struct fault *fault)
+static bool configure_command(struct receiver *receiver, const struct settings *settings,
+                              struct fault *fault)
 {
-    char **words = settings_words(text, fault);
+    const char *text = settings_text(settings, SETTING_NOTIFY_COMMAND);
+    struct fault why;
+    char **words = settings_words(text, &why);
     if (words)
         snprintf(receiver->host, sizeof receiver->host, "%s", words[0]);
     free(words);
     receiver->url = copy_string(text);
-    return words != NULL;
+    return words || settings_refuse(settings, SETTING_NOTIFY_COMMAND, fault, "%s", why.text);
 }
 
 /* Sets where the receiver of this type is reached, from its main setting. */
@@ -234,7 +241,7 @@ static bool configure_destination(struct receiver *receiver, enum receiver_type 
     if (type == RECEIVER_MATRIX)
         return configure_matrix(receiver, settings, fault);
     if (type == RECEIVER_COMMAND)
-        return configure_command(receiver, settings_text(settings, SETTING_NOTIFY_COMMAND), fault);
+        return configure_command(receiver, settings, fault);
     char *secret = read_secret_setting(settings, sources[type].setting, fault);
     if (!secret)
         return false;
@@ -244,7 +251,7 @@ static bool configure_destination(struct receiver *receiver, enum receiver_type 
     else if (type == RECEIVER_PAGERDUTY)
         ok = configure_pagerduty(receiver, settings, secret, fault);
     else
-        ok = set_receiver_url(receiver, secret, fault);
+        ok = set_receiver_url(receiver, secret, settings, sources[type].setting, fault);
     wipe_and_free(&secret);
     return ok;
 }
@@ -255,17 +262,12 @@ static bool configure_receiver(struct receiver *receiver, enum receiver_type typ
                                const struct settings *settings, struct fault *fault)
 {
     enum setting key = sources[type].secret;
-    struct fault why;
-    bool ok = configure_destination(receiver, type, settings, &why);
-    if (ok && key < SETTING_COUNT && settings_given(settings, key)) {
-        receiver->secret = read_secret_setting(settings, key, &why);
-        ok = receiver->secret != NULL;
-    }
-    if (!ok && strstr(why.text, "notify.")) /* the reason already names a setting */
-        (void)fault_set(fault, "%s", why.text);
-    else if (!ok)
-        (void)settings_refuse(settings, sources[type].setting, fault, "%s", why.text);
-    return ok;
+    if (!configure_destination(receiver, type, settings, fault))
+        return false;
+    if (key >= SETTING_COUNT || !settings_given(settings, key))
+        return true;
+    receiver->secret = read_secret_setting(settings, key, fault);
+    return receiver->secret != NULL;
 }
 
 /* --- routing rules --- */

@@ -90,6 +90,7 @@ set(pages
     node/guide/DOCKER.md
     node/guide/FLEET.md
     node/guide/GENESIS.md
+    node/guide/HISTORY.md
     node/guide/INSTALL.md
     node/guide/JSON.md
     node/guide/KEYS.md

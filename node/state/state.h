@@ -44,7 +44,7 @@
 #include "node/state/sight.h"
 #include "node/base/shell.h"
 
-#define AGENT_LOG_LINES_MAX 256 /* log lines kept for `explain` */
+#define AGENT_LOG_LINES_MAX 256 /* log lines kept for the key `said` */
 #define AGENT_LOG_REPEATS_MAX 8 /* of one sentence among them, while the node is down */
 #define AGENT_TX_MAX 4096       /* bytes; the agent's own take a few hundred */
 #define AGENT_WARNED_MAX 16
@@ -384,6 +384,7 @@ struct agent {
     struct agent_host *host; /* agent/host.h: requests to reboot this host */
     struct web *web;         /* NULL: no listener is configured */
     struct agent_page *page;
+    struct recorder *recorder;       /* agent/recorder.h: the events */
     struct open_alerts *open_alerts; /* notify/open_alerts.h */
     struct message_queue *messages;  /* notify/queue.h; NULL: no receiver is configured */
     struct concern_memory *concerns; /* status/concern.h */
@@ -420,7 +421,7 @@ void agent_changed(struct agent *agent);
 /* Asks for this agent to be replaced by a new one at once, in this process. */
 void agent_request_restart(struct agent *agent);
 
-/* Logs a sentence for the operator, and keeps it for `explain`. */
+/* Logs a sentence for the operator, and keeps it for the key `said`. */
 __attribute__((format(printf, 3, 4))) void agent_say(struct agent *agent, enum coord_level level,
                                                      const char *format, ...);
 /* Sets what keeps the agent from working, or "" for nothing. It is logged when it changes. */

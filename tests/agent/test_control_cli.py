@@ -206,9 +206,9 @@ class Commands(unittest.TestCase):
         self.assertEqual([turns["order"], turns["place"]], [[], None])
         self.good("hold")
         self.assertNotRegex(self.good("status").out, r"IDLE|WAITING|DONE|\[hold\]")
-        done = self.good("explain")
-        self.assertIn("the operator's command: hold", done.out)
-        self.assertNotRegex(done.out, "budget|reference|foreign")
+        events = json.loads(self.good("history", "--json").out)["events"]
+        self.assertIn("hold", [event.get("command") for event in events])
+        self.assertNotRegex(self.good("explain").out, "budget|reference|foreign")
         until(lambda: json.loads(self.good("explain", "--json").out)["epoch"] > past, "the next epoch")
         self.assertRegex(self.good("explain", past).out, rf"^epoch {past}, boundary block \d+: budget 2\n")
         self.refused(NO_AGENT, "has not begun", "explain", past + 1000)

@@ -3,6 +3,7 @@ maintenance keeps its request. They need the virtual clock."""
 
 from __future__ import annotations
 
+import json
 import re
 
 from tests.agent import test_start_gate, test_upgrade_agreed
@@ -13,7 +14,8 @@ class Words(test_upgrade_agreed.Case):
         self.begin("dcl")
         self.prepare(self.world.head() + 200)
         self.wait_turn_after_arming()
-        self.assertRegex(self.type("explain").stdout, "asked +a restart, so that the node loads")
+        story = json.loads(self.type("explain --json").stdout)["events"]
+        self.assertEqual((story[0]["kind"], story[0]["asked_by"]), ("restart", "agreed-height"))
         self.wait_state("gone")
         self.assertRegex(self.type("explain").stdout, "asked +upgrade v2\n")
 

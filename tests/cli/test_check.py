@@ -161,7 +161,7 @@ def test_a_running_agent():
             and report["status"]["head"] > 0
             and report["commit"]
         )
-        assert "hooks.pre_stop" in [line["text"] for line in report["log"]]
+        assert "stop" in [event.get("step") for event in report["events"]]
 
 
 def test_the_key_of_a_remote_signer_is_not_said_to_be_watched():

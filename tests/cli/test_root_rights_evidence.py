@@ -32,6 +32,7 @@ QUESTIONS = [
     "status",
     "status --check",
     "explain",
+    "history",
     "ok-to-stop",
     "chain status",
     "chain plan",

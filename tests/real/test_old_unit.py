@@ -170,7 +170,9 @@ def test_an_old_unit_that_is_only_disabled_is_named(host):
     assert "old unit simd.service" in host.machine.ask("stagger", "check").stdout
     paused = host.machine.ask("stagger", "pause", "--force", "--reason", "work").stdout
     assert "old unit simd.service" in paused
-    poll(lambda: "simd is down" in host.shell("stagger explain"), "the stop", PATIENCE_S, 0.5)
+    poll(
+        lambda: "the node is stopped" in host.shell("stagger explain"), "the stop", PATIENCE_S, 0.5
+    )
     poll(host.is_rpc_open, "the old unit's node answers", PATIENCE_S, 0.5)
     host.await_verdict("CRITICAL.*its node runs", 20)
     concern = json.loads(host.shell("stagger status --json"))["concerns"][0]

@@ -1,0 +1,154 @@
+/* Records when the node stops and answers again, and which version it has (recorder.h). */
+#include <string.h>
+
+#include "node/agent/recorder_internal.h"
+#include "node/home/cosmovisor.h"
+#include "node/status/concern_memory.h"
+#include "proto/base/shown.h"
+#include "proto/base/text.h"
+
+#define SILENT_MS 10000 /* a shorter silence outside any work is only a slow answer */
+#define IMAGE_ID_PREFIX "sha256:"
+
+/* --- the version --- */
+
+/* Finds the installed binary, or else the one that the node's process runs. */
+static bool find_binary(const struct agent *agent, char path[COSMOVISOR_PATH_MAX])
+{
+    struct cosmovisor tree;
+    int pid = agent->concerns ? agent->concerns->loaded.process.pid : 0;
+    if (cosmovisor_find(&tree, agent->settings, NULL) && cosmovisor_binary(&tree, NULL, path, NULL))
+        return true;
+    text_fit(path, COSMOVISOR_PATH_MAX, "/proc/%d/exe", pid);
+    return pid > 0 && agent->recorder->node.down_ms == 0;
+}
+
+static void update_digest(const struct agent *agent, struct digest *digest)
+{
+    char path[COSMOVISOR_PATH_MAX];
+    if (runtime_traits(agent->runtime)->takes_image) {
+        const char *id = strstr(runtime_version(agent->runtime), IMAGE_ID_PREFIX);
+        text_fit(digest->sha256, sizeof digest->sha256, "%s",
+                 id ? id + strlen(IMAGE_ID_PREFIX) : "");
+    } else if (find_binary(agent, path)) {
+        digest_update(digest, path);
+    } else if (agent->node.step == STEP_REINIT || agent->node.step == STEP_START) {
+        *digest = (struct digest){0};
+    }
+}
+
+void recorder_look_at_version(struct agent *agent)
+{
+    struct node_record *node = &agent->recorder->node;
+    if (!agent->runtime)
+        return;
+    const char *name = runtime_installed(agent->runtime);
+    const uint64_t stamp = node->digest.stamp;
+    update_digest(agent, &node->digest);
+    if (strcmp(name, node->name) != 0 || stamp != node->digest.stamp)
+        node->reported[0] = '\0';
+    text_fit(node->name, sizeof node->name, "%s", name);
+    if (node->down_ms == 0 && status_node_answers(agent) && *sight_get_version(agent))
+        text_fit(node->reported, sizeof node->reported, "%s", sight_get_version(agent));
+}
+
+json_t *recorder_build_version_json(const struct recorder *recorder)
+{
+    const struct node_record *node = &recorder->node;
+    return json_pack("{s:o, s:o, s:o}", "name", json_some(node->name), "reported",
+                     json_some(node->reported), "sha256", json_some(node->digest.sha256));
+}
+
+const char *recorder_get_sha256(const struct agent *agent)
+{
+    return agent->recorder ? agent->recorder->node.digest.sha256 : "";
+}
+
+/* --- stops and starts --- */
+
+static json_t *build_node_event_json(const struct agent *agent, const char *change, const char *why)
+{
+    const char *name = agent->runtime ? runtime_installed(agent->runtime) : "";
+    const json_t *work = recorder_find_costly_work(agent->recorder);
+    return json_pack("{s:s, s:s, s:o, s:O*}", "change", change, "why", why, "node_version",
+                     json_some(*name ? name : sight_get_version(agent)), "work",
+                     json_object_get(work, "work"));
+}
+
+void recorder_note_node_down(struct agent *agent, const char *why, const char *quote)
+{
+    struct node_record *node = &agent->recorder->node;
+    node->seen_ms = zclock_mono();
+    if (node->down_ms != 0)
+        return;
+    node->down_ms = node->silent_ms != 0 ? node->silent_ms : agent_now().ms;
+    json_t *fields = build_node_event_json(agent, "stops", why);
+    if (*quote)
+        json_set(fields, "quote", recorder_build_quote_json(quote));
+    recorder_write_event(agent, "node", fields);
+}
+
+void recorder_take_exit(struct agent *agent, const char *text)
+{
+    if (!agent->recorder)
+        return;
+    const json_t *work = recorder_find_costly_work(agent->recorder);
+    bool is_failure =
+        work && !events_has_text(work, "kind", "maintenance") &&
+        !(events_has_text(work, "kind", "upgrade") && agent->owner.life.owed != STEP_NONE);
+    recorder_note_node_down(agent, "exit", is_failure ? "" : text);
+    if (is_failure)
+        recorder_note_failure(agent, "run", text);
+    recorder_save(agent);
+}
+
+void recorder_add_downtime(const struct recorder *recorder, json_t *result)
+{
+    int64_t began_ms = events_read_time_ms(result, "began"), down_ms = recorder->node.down_ms;
+    int64_t since_ms = down_ms > began_ms ? down_ms : began_ms;
+    if (down_ms != 0 && since_ms < agent_now().ms)
+        recorder_add_number(result, "down_ms", agent_now().ms - since_ms);
+}
+
+static void note_node_up(struct agent *agent)
+{
+    struct node_record *node = &agent->recorder->node;
+    json_t *work = recorder_find_costly_work(agent->recorder);
+    json_t *fields = build_node_event_json(agent, "starts", work ? "work" : "recovery");
+    int64_t down_ms = agent_now().ms - node->down_ms;
+    json_set(fields, "down_ms", json_integer(down_ms > 0 ? down_ms : 0));
+    if (work)
+        recorder_add_downtime(agent->recorder, work);
+    node->down_ms = 0;
+    recorder_write_event(agent, "node", fields);
+}
+
+/* Returns whether the node has answered since it was last known to be down. */
+static bool has_node_answered_again(const struct agent *agent)
+{
+    int64_t seen_ms = agent->recorder->node.seen_ms;
+    return status_node_answers(agent) &&
+           (seen_ms == 0 || agent_get_own_node(agent)->seen_ms > seen_ms ||
+            agent->sight.answered_ms > seen_ms);
+}
+
+void recorder_follow_node(struct agent *agent)
+{
+    struct node_record *node = &agent->recorder->node;
+    const int64_t now_ms = agent_now().ms;
+    /* A node that has never answered has not stopped, and a new agent has yet to ask it. */
+    bool is_known = agent->recorder->blocks.height > 0 &&
+                    (agent->turn.started || agent_measure_trouble_ms(agent) > 0);
+    if (node->down_ms != 0 && has_node_answered_again(agent))
+        note_node_up(agent);
+    if (status_node_answers(agent) || !is_known)
+        node->silent_ms = 0;
+    else if (node->silent_ms == 0)
+        node->silent_ms = now_ms;
+    if (node->silent_ms == 0 || node->down_ms != 0)
+        return;
+    if (agent->node.step == STEP_STOP || agent_is_in_maintenance(agent))
+        recorder_note_node_down(agent, "work", "");
+    else if (now_ms - node->silent_ms >= SILENT_MS)
+        recorder_note_node_down(agent, "no-answer", "");
+}

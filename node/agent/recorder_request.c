@@ -1,0 +1,118 @@
+/* Records who has asked for what, and what was refused (recorder.h). */
+#include "node/agent/recorder_internal.h"
+
+static const char *const owners[REQUEST_OWNER_COUNT] = {
+    [REQUEST_OF_OPERATOR] = "operator",
+    [REQUEST_OF_PLAN] = "plan",
+    [REQUEST_OF_SERVICES] = "plan",
+    [REQUEST_OF_AGREED_HEIGHT] = "agreed-height",
+    [REQUEST_OF_SIGNING_STATE] = "signing-state"};
+
+static void set_text_if_any(json_t *object, const char *key, const char *text)
+{
+    if (*text)
+        json_set(object, key, json_text(text));
+}
+
+/* Returns who has asked, with which command, for which version and why, as a new object. */
+static json_t *build_request_json(const struct agent_request *request)
+{
+    const struct agent_caller *caller = &request->caller;
+    json_t *facts = json_pack("{s:s}", "asked_by", owners[request->owner]);
+    if (caller->serial != 0) {
+        json_set(facts, "command", json_string(caller->command));
+        json_set(facts, "uid", json_integer(caller->uid));
+    } else {
+        json_set(facts, "command", json_string(agent_request_name(request)));
+    }
+    if (request->question == ASK_UPGRADE)
+        json_set(facts, "command",
+                 json_sprintf("upgrade %s", agent_upgrade_words[request->upgrade]));
+    set_text_if_any(facts, "sudo_user", caller->sudo_user);
+    set_text_if_any(facts, "reason", request->reason);
+    set_text_if_any(facts, "target", request->target);
+    return facts;
+}
+
+static const char *classify_restart(const struct agent *agent, const struct agent_request *request)
+{
+    if (request->restore || request->takes_way_back || agent->owner.life.wants_return)
+        return "rollback";
+    return *request->target ? "patch" : "restart";
+}
+
+static json_t *build_work_json(const struct agent_request *request, const char *kind)
+{
+    json_t *facts = build_request_json(request);
+    json_set(facts, "kind", json_string(kind));
+    if (request->now || agent_request_skips_turn(request))
+        json_set(facts, "without_turn", json_true());
+    return facts;
+}
+
+static void write_request(struct agent *agent, const struct agent_request *request, json_t *facts)
+{
+    agent->recorder->last_serial = request->caller.serial;
+    recorder_write_event(agent, "request", facts);
+    recorder_save(agent);
+}
+
+void recorder_take_request(struct agent *agent, const struct agent_request *request)
+{
+    if (!agent->recorder)
+        return;
+    bool is_working = agent->recorder->works[WORK_CURRENT].result != NULL;
+    bool undoes_trial = request->question == ASK_CANCEL && request->restore && !is_working;
+    json_t *facts;
+    if (request->question == ASK_PAUSE) {
+        facts = build_work_json(request, "maintenance");
+        recorder_queue_work(agent, WORK_NEXT_MAINTENANCE, facts);
+    } else if (request->question == ASK_REBOOT || undoes_trial) {
+        facts = build_work_json(request, classify_restart(agent, request));
+        recorder_queue_work(agent, WORK_NEXT_RESTART, facts);
+    } else {
+        facts = build_request_json(request);
+    }
+    write_request(agent, request, facts);
+}
+
+void recorder_take_restart(struct agent *agent, const struct agent_request *request)
+{
+    if (!agent->recorder)
+        return;
+    json_t *facts = build_work_json(request, "restart");
+    json_set(facts, "without_turn", json_true());
+    recorder_join_or_begin_work(agent, facts);
+    write_request(agent, request, facts);
+}
+
+/* Returns whether the request could change something, or is the check before one that could. */
+static bool is_order(const struct agent_request *request)
+{
+    switch (request->question) {
+    case ASK_STATUS:
+    case ASK_OK_TO_STOP:
+    case ASK_TURNS:
+    case ASK_EXPLAIN:
+    case ASK_CHECK:
+    case ASK_WAIT:
+        return false;
+    default:
+        return !request->check && (!request->dry_run || request->is_preliminary);
+    }
+}
+
+void recorder_take_answer(struct agent *agent, const struct agent_request *request,
+                          const json_t *answer)
+{
+    if (!agent->recorder || !is_order(request) || in_bool(answer, "asking"))
+        return;
+    if (!in_bool(answer, "ok")) {
+        json_t *facts = build_request_json(request);
+        set_text_if_any(facts, "code", in_text(answer, "code"));
+        set_text_if_any(facts, "text", in_text(answer, "text"));
+        recorder_write_event(agent, "refusal", facts);
+    } else if (!request->dry_run && request->caller.serial != agent->recorder->last_serial) {
+        write_request(agent, request, build_request_json(request));
+    }
+}

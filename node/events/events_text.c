@@ -1,0 +1,277 @@
+/* Puts events into words (events.h). A code that this release does not know is shown as it is. */
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "node/base/json_value.h"
+#include "node/events/events.h"
+#include "proto/base/shown.h"
+#include "proto/base/text.h"
+
+#define SHORT_SHA256 12 /* digits */
+
+/* A list of these ends with a NULL code. */
+struct wording {
+    const char *code, *words;
+};
+
+static const char *find_words(const struct wording *list, const char *code)
+{
+    while (list->code && strcmp(list->code, code) != 0)
+        list++;
+    return list->code ? list->words : code;
+}
+
+__attribute__((format(printf, 2, 3))) static void append(struct events_text *out,
+                                                         const char *format, ...)
+{
+    size_t used = strlen(out->text);
+    va_list list;
+    va_start(list, format);
+    (void)vsnprintf(out->text + used, sizeof out->text - used, format, list);
+    va_end(list);
+}
+
+/* Appends `lead` and `text`, unless the text is empty. */
+static void append_if_any(struct events_text *out, const char *lead, const char *text)
+{
+    if (*text)
+        append(out, "%s%s", lead, text);
+}
+
+/* --- parts --- */
+
+const char *events_format_duration(int64_t ms, char text[EVENTS_DURATION_MAX])
+{
+    int64_t s = ms / 1000 + (ms % 1000 >= 500);
+    if (s < 60)
+        return text_fit(text, EVENTS_DURATION_MAX, "%" PRId64 "s", s);
+    if (s < 3600)
+        return text_fit(text, EVENTS_DURATION_MAX, "%" PRId64 "m %" PRId64 "s", s / 60, s % 60);
+    if (s < 86400)
+        return text_fit(text, EVENTS_DURATION_MAX, "%" PRId64 "h %" PRId64 "m", s / 3600,
+                        s % 3600 / 60);
+    return text_fit(text, EVENTS_DURATION_MAX, "%" PRId64 "d %" PRId64 "h", s / 86400,
+                    s % 86400 / 3600);
+}
+
+const char *events_get_quote(const json_t *event)
+{
+    return in_text(json_object_get(event, "quote"), "text");
+}
+
+struct events_text events_describe_work(const json_t *event)
+{
+    static const struct wording kinds[] = {
+        {"restart", "a restart"},         {"patch", "a patch"},   {"rollback", "a rollback"},
+        {"maintenance", "a maintenance"}, {"upgrade", "upgrade"}, {0}};
+    struct events_text out = {""};
+    append(&out, "%s", find_words(kinds, in_text(event, "kind")));
+    append_if_any(&out, events_has_text(event, "kind", "upgrade") ? " " : " to ",
+                  in_text(event, "target"));
+    if (in_bool(event, "without_turn"))
+        append(&out, " (without a turn)");
+    return out;
+}
+
+struct events_text events_describe_caller(const json_t *event)
+{
+    static const struct wording owners[] = {
+        {"operator", "the operator"},
+        {"agent", "the agent"},
+        {"plan", "the upgrade plan"},
+        {"agreed-height", "the agent, so that the node loads the height of an upgrade"},
+        {"signing-state", "the agent, so that the node loads its signing state"},
+        {0}};
+    struct events_text out = {""};
+    if (!json_object_get(event, "uid"))
+        append(&out, "%s", find_words(owners, in_text(event, "asked_by")));
+    else if (*in_text(event, "sudo_user"))
+        append(&out, "%s (sudo, uid %" PRId64 ")", in_text(event, "sudo_user"),
+               in_number(event, "uid"));
+    else
+        append(&out, "uid %" PRId64, in_number(event, "uid"));
+    return out;
+}
+
+struct events_text events_describe_version(const json_t *version, bool is_long)
+{
+    const char *name = in_text(version, "name"), *reported = in_text(version, "reported");
+    const char *sha256 = in_text(version, "sha256");
+    struct events_text out = {""};
+    append(&out, "%s", *name ? name : reported);
+    if (*name && *reported && strcmp(name, reported) != 0)
+        append(&out, " (%s)", reported);
+    if (*sha256)
+        append(&out, "%ssha256 %.*s", *out.text ? ", " : "",
+               is_long ? (int)strlen(sha256) : SHORT_SHA256, sha256);
+    return out;
+}
+
+struct events_text events_describe_cost(const json_t *result)
+{
+    char down[EVENTS_DURATION_MAX];
+    int64_t missed = in_number(result, "missed"), unseen = in_number(result, "unseen_blocks");
+    struct events_text out = {""};
+    append(&out, "down for %s, %" PRId64 " missed %s",
+           events_format_duration(in_number(result, "down_ms"), down), missed,
+           missed == 1 ? "block" : "blocks");
+    if (unseen > 0)
+        append(&out, ", and %" PRId64 " that the agent has not seen", unseen);
+    return out;
+}
+
+const char *events_describe_outcome(const json_t *result)
+{
+    static const struct wording outcomes[] = {{"done", "is done"},
+                                              {"failed", "has failed"},
+                                              {"cancelled", "is cancelled"},
+                                              {"replaced", "is replaced by later work"},
+                                              {"outdated", "is dropped, as an upgrade came first"},
+                                              {0}};
+    return find_words(outcomes, in_text(result, "outcome"));
+}
+
+/* --- the types --- */
+
+static void describe_request(const json_t *event, struct events_text *out)
+{
+    append(out, "%s ", events_describe_caller(event).text);
+    if (json_object_get(event, "kind"))
+        append(out, "asks for %s", events_describe_work(event).text);
+    else
+        append(out, "runs `%s`", in_text(event, "command"));
+    append_if_any(out, ": ", in_text(event, "reason"));
+}
+
+static void describe_refusal(const json_t *event, struct events_text *out)
+{
+    append(out, "refused `%s` of %s", in_text(event, "command"),
+           events_describe_caller(event).text);
+    append_if_any(out, " for ", in_text(event, "target"));
+    if (*in_text(event, "reason"))
+        append(out, " (%s)", in_text(event, "reason"));
+    append_if_any(out, ": ", in_text(event, "text"));
+}
+
+static void describe_step(const json_t *event, struct events_text *out)
+{
+    static const struct wording steps[] = {
+        {"leave", "leaving the validator set"},
+        {"stop", "stopping the node"},
+        {"by-hand", "the node is left to its operator"},
+        {"build", "building the new chain's data and genesis"},
+        {"put-data", "putting the data and the genesis in place"},
+        {"install", "installing"},
+        {"write-setting", "writing a setting of the node"},
+        {"restore", "restoring the previous version"},
+        {"start", "starting the node"},
+        {"sync", "waiting for the node to catch up with the chain"},
+        {"return", "returning to the validator set"},
+        {0}};
+    static const struct wording failures[] = {{"stop", "the stop has failed"},
+                                              {"install", "the installation has failed"},
+                                              {"restore", "the rollback has failed"},
+                                              {"start", "the start has failed"},
+                                              {"trial", "the new version has failed its trial"},
+                                              {"run", "the node does not work"},
+                                              {"build", "the new chain's data cannot be built"},
+                                              {"put-data", "the data cannot be put in place"},
+                                              {"write-setting", "a setting cannot be written"},
+                                              {0}};
+    const char *step = in_text(event, "step"), *version = in_text(event, "node_version");
+    if (in_bool(event, "failed")) {
+        append(out, "%s", find_words(failures, step));
+        return;
+    }
+    append(out, "%s%s", find_words(steps, step),
+           in_bool(event, "with_data") ? " and its data" : "");
+    if (strcmp(step, "install") == 0)
+        append(out, " %s", *version ? version : "no new version");
+    else if (strcmp(step, "restore") == 0)
+        append_if_any(out, ": ", version);
+}
+
+static void describe_result(const json_t *event, struct events_text *out)
+{
+    const json_t *from = json_object_get(event, "from"), *to = json_object_get(event, "to");
+    append(out, "%s %s", events_describe_work(event).text, events_describe_outcome(event));
+    if (!json_object_get(event, "began"))
+        return;
+    append(out, ": %s", events_describe_cost(event).text);
+    if (!json_equal(from, to))
+        append_if_any(out, "; before: ", events_describe_version(from, false).text);
+    append_if_any(
+        out, "; tried: ", events_describe_version(json_object_get(event, "tried"), false).text);
+    append_if_any(out, "; now: ", events_describe_version(to, false).text);
+}
+
+static void describe_problem(const json_t *event, struct events_text *out)
+{
+    char lasted[EVENTS_DURATION_MAX];
+    if (events_has_text(event, "change", "ends"))
+        append(out, "over after %s", events_format_duration(in_number(event, "lasted_ms"), lasted));
+    else
+        append(out, "%s%s", events_has_text(event, "change", "worsens") ? "worse, " : "",
+               in_text(event, "level"));
+    append(out, ": %s [%s]", in_text(event, "headline"), in_text(event, "code"));
+}
+
+static void describe_agent(const json_t *event, struct events_text *out)
+{
+    static const struct wording reasons[] = {{"first", "starts, with no earlier record"},
+                                             {"after-stop", "starts"},
+                                             {"after-crash", "starts after a kill or a crash"},
+                                             {"after-boot", "starts after a boot of the host"},
+                                             {"signal", "is stopped"},
+                                             {"renewal", "begins again from its files"},
+                                             {0}};
+    append(out, "the agent %s %s", in_text(event, "agent_version"),
+           find_words(reasons, in_text(event, "why")));
+}
+
+static void describe_node(const json_t *event, struct events_text *out)
+{
+    static const struct wording reasons[] = {
+        {"work", "is stopped"}, {"exit", "has exited"}, {"no-answer", "no longer answers"}, {0}};
+    char down[EVENTS_DURATION_MAX];
+    if (events_has_text(event, "change", "stops")) {
+        append(out, "the node %s", find_words(reasons, in_text(event, "why")));
+        return;
+    }
+    append(out, "the node answers again after %s",
+           events_format_duration(in_number(event, "down_ms"), down));
+    append_if_any(out, ", with ", in_text(event, "node_version"));
+}
+
+static void describe_missed(const json_t *event, struct events_text *out)
+{
+    int64_t missed = in_number(event, "missed");
+    append(out, "%" PRId64 " missed %s outside planned work, since %.19sZ", missed,
+           missed == 1 ? "block" : "blocks", in_text(event, "since"));
+}
+
+static void describe_unseen(const json_t *event, struct events_text *out)
+{
+    append(out, "the agent has seen no blocks from %.19sZ to %.19sZ", in_text(event, "since"),
+           in_text(event, "until"));
+}
+
+struct events_text events_describe(const json_t *event)
+{
+    static const struct {
+        const char *type;
+        void (*describe)(const json_t *event, struct events_text *out);
+    } types[] = {
+        {"request", describe_request}, {"refusal", describe_refusal}, {"step", describe_step},
+        {"result", describe_result},   {"problem", describe_problem}, {"agent", describe_agent},
+        {"node", describe_node},       {"missed", describe_missed},   {"unseen", describe_unseen}};
+    struct events_text out = {""};
+    for (size_t i = 0; i < sizeof types / sizeof *types; i++)
+        if (events_has_text(event, "type", types[i].type))
+            types[i].describe(event, &out);
+    if (!*out.text)
+        append(&out, "%s", in_text(event, "type"));
+    return out;
+}

@@ -1,0 +1,227 @@
+"""Tests the events, `stagger history` and `stagger explain` with an agent that is killed in each
+kind of work. They need the virtual clock."""
+
+from __future__ import annotations
+
+import hashlib
+import json
+import os
+import time
+from unittest import mock
+
+from tests.agent import test_trial_evidence
+from tests.agent.test_trial_evidence import NEW, OLD, PLAN
+
+ABSENT = 1  # a commit's flag for a validator without a vote
+LONG_DEATH_S = 30  # more blocks than a new agent reads at its start
+
+
+class Case(test_trial_evidence.Case):
+    def start_validator(self, chain, *options):
+        self.start_network(chain, *options)
+        self.agent = self.start_agent({"limits.retry": "1s"})
+        self.agent.until(lambda status: status.get("signing"), "it signs")
+        self.net.next_blocks(5, node=1)
+        self.first_height = self.net.height(1)
+        self.addCleanup(lambda: print(self.agent.command("history")[1]))
+
+    def run_as_anna(self, *words, status=0):
+        with mock.patch.dict(os.environ, SUDO_USER="anna"):
+            done = self.agent.command(*words)
+        self.assertEqual(done[0], status, done[1])
+        return done[1]
+
+    def read_history(self, *words):
+        return json.loads(self.run_as_anna("history", "--json", *words))
+
+    def list_events(self, **wanted):
+        return [one for one in self.read_history()["events"] if wanted.items() <= one.items()]
+
+    def await_event(self, **wanted):
+        def find():
+            path = self.agent.dir / "events.jsonl"
+            lines = [line for line in path.read_text().splitlines() if line.endswith("}")]
+            return [one for one in map(json.loads, lines) if wanted.items() <= one.items()]
+
+        return self.agent.asked(find, f"an event {wanted}")[-1]
+
+    def kill_agent(self, seconds=0):
+        self.agent.kill()
+        time.sleep(seconds)
+        self.agent.start()
+
+    def count_missed_blocks(self):
+        """Returns the chain's count since the previous call."""
+        first, self.first_height = self.first_height, self.net.height(1) - 1
+        address, missed = self.net.address(0), 0
+        for height in range(first, self.first_height):
+            commit = self.net.call(1, "commit", height=str(height))["signed_header"]["commit"]
+            members = self.net.call(1, "validators", height=str(height))["validators"]
+            missed += any(
+                member["address"] == address and vote["block_id_flag"] == ABSENT
+                for member, vote in zip(members, commit["signatures"])
+            )
+        return missed
+
+    def count_later_misses(self, result):
+        """Returns the blocks that were missed outside any work, after that of the result."""
+        events = self.list_events(type="missed")
+        return sum(one["missed"] for one in events if one["time"] > result["time"])
+
+    def hash_version(self, folder):
+        return hashlib.sha256(
+            (self.home / "cosmovisor" / folder / "bin/node").read_bytes()
+        ).hexdigest()
+
+    def check_result(self, **wanted):
+        """Waits for a result, compares it with the chain and with `explain`, and returns it."""
+        result = self.await_event(type="result", **wanted)
+        self.net.next_blocks(3, node=1)
+        self.assertEqual(result["missed"], self.count_missed_blocks(), result)
+        self.assertNotIn("unseen_blocks", result)
+        self.assertGreater(result["down_ms"], 0)
+        self.kill_agent()
+        self.agent.runs()
+        story = json.loads(self.run_as_anna("explain", "--json"))["events"]
+        self.assertEqual([one for one in story if one["type"] == "result"], [result])
+        self.assertIn(result["to"]["sha256"], self.run_as_anna("explain"))
+        return result
+
+
+class Turns(Case):
+    def setUp(self):
+        self.start_validator("cosmos", "--signed-blocks-window", "10000")
+
+    def test_each_kind_of_turn_outlasts_a_kill(self):
+        self.place_version("upgrades/v2", "1.5.3")
+        self.place_version("upgrades/v3", f"{OLD}-no-start")
+        asked = {"uid": os.getuid(), "sudo_user": "anna", "asked_by": "operator"}
+
+        self.run_as_anna("reboot", "--now", "--to", "v2", "--reason", "a fix")
+        self.await_event(type="step", step="stop")
+        self.kill_agent(3)
+        good = self.check_result(kind="patch", outcome="done", reason="a fix", **asked)
+        self.assertEqual(good["from"]["sha256"], self.hash_version("genesis"))
+        self.assertEqual(good["to"]["sha256"], self.hash_version("upgrades/v2"))
+        self.assertEqual(self.agent.status()["runtime"]["sha256"], good["to"]["sha256"])
+
+        self.run_as_anna("rollback", "--now", "--reason", "too slow", "--wait")
+        back = self.check_result(kind="rollback", outcome="done", reason="too slow", **asked)
+        self.assertEqual(back["to"]["sha256"], self.hash_version("genesis"))
+
+        self.run_as_anna("reboot", "--now", "--to", "v3")
+        self.await_event(type="step", step="start", node_version="v3")
+        self.kill_agent(3)
+        failed = self.check_result(target="v3", outcome="failed", **asked)
+        self.assertEqual(
+            [failed[key]["name"] for key in ("from", "tried", "to")], ["genesis", "v3", "genesis"]
+        )
+        self.assertEqual(failed["tried"]["sha256"], self.hash_version("upgrades/v3"))
+        self.assertIn("this version does not start", failed["quote"]["text"])
+        self.assertEqual(self.run_as_anna("explain").count("this version does not start"), 1)
+        self.await_event(type="problem", change="begins", code="turn-failed")
+
+        self.run_as_anna("pause", "--force", "--reason", "a new disk", "--wait")
+        self.kill_agent(LONG_DEATH_S)
+        self.agent.until(lambda status: status.get("state") == "OFFLINE", "it knows the turn")
+        self.run_as_anna("unpause", "--wait")
+        work = self.check_result(kind="maintenance", outcome="done", reason="a new disk", **asked)
+        self.assertGreater(work["missed"], 16)
+
+        self.agent.stop()
+        totals, results = self.read_history()["totals"], (good, back, failed, work)
+        self.assertEqual(
+            totals["missed"],
+            sum(one["missed"] for one in (*results, *self.list_events(type="missed"))),
+        )
+        self.assertAlmostEqual(
+            totals["down_ms"], sum(one["down_ms"] for one in results), delta=2000
+        )
+        self.assertEqual(totals["restarts"], 4)
+        self.assertIn("a new disk", self.run_as_anna("explain", status=3))
+
+    def test_a_patch_that_fails_after_its_turn_stays_one_story(self):
+        self.place_version("upgrades/v2", "1.5.3-stops-after-20")
+        self.run_as_anna("reboot", "--now", "--to", "v2", "--reason", "a fix", "--wait")
+        (done,) = self.list_events(type="result", outcome="done")
+        failed = self.await_event(type="result", outcome="failed")
+        self.assertEqual((failed["work"], failed["reason"]), (done["work"], "a fix"))
+        self.assertEqual((failed["tried"]["name"], failed["to"]["name"]), ("v2", "genesis"))
+        self.assertEqual(
+            done["missed"] + failed["missed"] + self.count_later_misses(done),
+            self.count_missed_blocks(),
+        )
+        print(self.run_as_anna("explain"))
+
+    def test_requests_and_refusals_have_their_caller_and_no_secret(self):
+        self.place_version("upgrades/v2", "1.5.3")
+        self.run_as_anna("hold", "--reason", "see https://anna:hunter2@wiki.example/a")
+        self.run_as_anna("rollback", "--reason", "too slow", status=2)
+        self.run_as_anna("reboot", "--to", "missing", "--dry-run", status=2)
+        self.run_as_anna("reboot")
+        self.run_as_anna("reboot", "--to", "v2")
+        self.run_as_anna("cancel")
+        self.await_event(type="result", kind="restart", outcome="replaced")
+        self.await_event(type="result", kind="patch", outcome="cancelled")
+        requests = self.list_events(type="request", sudo_user="anna")
+        self.assertEqual(
+            [one["command"] for one in requests], ["hold", "reboot", "reboot", "cancel"]
+        )
+        self.assertEqual(requests[0]["reason"], "see https://***@wiki.example/a")
+        (refusal,) = self.list_events(type="refusal")
+        self.assertEqual((refusal["command"], refusal["reason"]), ("rollback", "too slow"))
+        self.assertEqual(self.read_history()["totals"]["restarts"], 0)
+
+    def test_a_file_that_cannot_be_written_stops_no_turn_and_loses_nothing(self):
+        events = self.agent.dir / "events.jsonl"
+        kept = events.read_bytes()
+        events.unlink()
+        events.mkdir()
+        self.run_as_anna("reboot", "--now", "--reason", "a setting", "--wait")
+        self.assertIn("a setting", self.run_as_anna("explain"))
+        torn = self.agent.dir / "torn"
+        torn.write_bytes(kept + b'{"version":1,"ti')
+        events.rmdir()
+        torn.rename(events)
+        self.await_event(type="result", reason="a setting", outcome="done")
+        self.assertEqual(len(self.list_events(type="request")), 1)
+        self.assertEqual(self.read_history()["skipped_lines"], 1)
+
+    def test_a_full_file_is_renamed_and_still_listed(self):
+        events = self.agent.dir / "events.jsonl"
+        with events.open("a") as file:
+            file.write("x" * (4 << 20) + "\n")
+        inode = events.stat().st_ino
+        self.run_as_anna("hold")
+        self.assertEqual((self.agent.dir / "events.jsonl.1").stat().st_ino, inode)
+        self.assertEqual([one["type"] for one in self.list_events()], ["agent", "request"])
+
+    def test_the_time_without_an_agent_is_not_seen(self):
+        self.assertEqual(self.read_history()["totals"]["unseen"], [])
+        self.agent.kill()
+        time.sleep(60)
+        self.assertAlmostEqual(self.read_history()["totals"]["unseen_ms"], 65_000, delta=10_000)
+        self.agent.start().runs()
+        self.assertAlmostEqual(self.read_history()["totals"]["unseen_ms"], 50_000, delta=20_000)
+        self.assertEqual(self.read_history("--since", "1s")["totals"]["unseen"], [])
+        self.count_missed_blocks()
+        self.run_as_anna("reboot", "--now", "--wait")
+        self.check_result(kind="restart", without_turn=True, outcome="done")
+
+
+class Upgrade(Case):
+    def test_a_voted_upgrade_outlasts_a_kill(self):
+        self.start_validator("dcl", "--empty-blocks", "1s")
+        program = self.place_version(f"upgrades/{PLAN}", NEW)
+        height = self.schedule_upgrade(40)
+        self.await_event(type="step", kind="upgrade")
+        self.agent.kill()
+        self.stop_others()
+        self.start_others(program)
+        time.sleep(10)
+        self.agent.start()
+        result = self.check_result(kind="upgrade", target=PLAN, outcome="done", asked_by="plan")
+        self.assertGreaterEqual(result["height"], height)
+        self.assertEqual(result["from"]["sha256"], self.hash_version("genesis"))
+        self.assertEqual(result["to"]["sha256"], self.hash_version(f"upgrades/{PLAN}"))
+        print(self.run_as_anna("explain"))

@@ -1,0 +1,25 @@
+"""Tests the commands next to a running agent of the last release, which refuses unknown keys."""
+
+import json
+from pathlib import Path
+from unittest import mock
+
+from tests.agent import test_history
+from tests.support.net import STAGGER
+from tests.support.releases import LAST_RELEASE, build_release, need_commit
+
+
+class OlderAgent(test_history.Case):
+    def test_commands_work_with_the_agent_of_the_last_release(self):
+        need_commit(LAST_RELEASE)
+        older = build_release(Path(STAGGER).parent, LAST_RELEASE)
+        with mock.patch("tests.support.agent_case.STAGGER", str(older)):
+            self.start_validator("cosmos")
+        self.place_version("upgrades/v2", "1.5.3")
+        self.assertIn("--reason", self.run_as_anna("hold", "--reason", "a freeze"))
+        self.run_as_anna("unhold")
+        self.run_as_anna("reboot", "--now", "--to", "v2", "--reason", "a fix", "--wait")
+        self.run_as_anna("rollback", "--now", "--reason", "too slow", "--wait")
+        self.run_as_anna("pause", "--force", "--reason", "a new disk", "--wait")
+        self.assertEqual(self.agent.status()["runtime"]["installed"], "genesis")
+        self.assertIn("said", json.loads(self.run_as_anna("explain", "--json")))
