@@ -132,11 +132,14 @@ static void advise_binary(const struct wording *w, const char *sentence, bool is
 }
 
 /* An error that is not known blames nothing. So the command to type shows the log, and a different
- * binary is only named with its condition. */
+ * binary is only named with its condition. A node that stays frozen while the others continue is
+ * restarted first, as it would be outside of an upgrade. */
 static void advise_on_unknown_error(const struct wording *w, struct problem *problem)
 {
     const struct shell_line bring = versions_advise(w->agent, w->report->name);
     bool is_return = wording_is_in_attempt(w) && w->report->ladder.attempt > 0;
+    if (w->diagnosis.situation == SITUATION_BEHIND && w->facts->of.is_frozen)
+        problem_advise(problem, advice_offer(SHELL_LINE("stagger", "reboot"), "restart it"));
     problem_advise(problem, remedy_advise_log(w->agent->settings));
     if (!is_return)
         problem_advise(

@@ -3,12 +3,14 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include <cmocka.h>
 
 #include "node/guard/witness.h"
 #include "node/rollcall/rollcall.h"
+#include "node/status/concern_halt.h"
 #include "node/upgrade/situation.h"
 #include "tests/node/incident_world.h"
 #include "tests/node/lines.h"
@@ -246,6 +248,24 @@ static void a_node_that_freezes_after_its_first_blocks_is_restarted(void **state
     assert_int_equal(advise_node_behind(), ADVISE_RESTART);
     lose_peers();
     assert_int_equal(advise_node_behind(), ADVISE_CHECK_PEERS);
+}
+
+/* The node has not got past the height, so only its own problem advises a restart. */
+static void the_situation_keeps_the_command_of_the_nodes_own_problem(void **state)
+{
+    (void)state;
+    struct concerns *all = concerns_create();
+    struct problem stuck = problem_make(PROBLEM_NODE_STUCK);
+    char line[SHELL_TEXT_MAX];
+    problem_advise(&stuck, advice_offer(SHELL_LINE("systemctl", "restart", "node"), "restart it"));
+    concern_add(night.agent, all, MESSAGE_CRITICAL, stuck);
+    assert_int_equal(advise_node_behind(), ADVISE_CHECK_PEERS);
+    concerns_check_halt(night.agent, all);
+    const struct shell_line remedy = problem_get_remedy(&all->list[0].problem);
+    assert_int_equal(all->count, 1);
+    assert_int_equal(all->list[0].problem.code, PROBLEM_UPGRADE_BEHIND);
+    assert_string_equal(shell_write_line(&remedy, line), "systemctl restart node");
+    free(all);
 }
 
 static void a_node_gets_a_moment_to_show_the_first_block(void **state)
@@ -505,6 +525,7 @@ int main(void)
         TEST(a_node_without_peers_lacks_blocks_unless_others_prove_a_halt),
         TEST(a_node_is_sent_to_its_peers_only_while_they_stand),
         TEST(a_node_that_freezes_after_its_first_blocks_is_restarted),
+        TEST(the_situation_keeps_the_command_of_the_nodes_own_problem),
         TEST(a_node_gets_a_moment_to_show_the_first_block),
         TEST(an_old_signing_state_is_named_at_once_if_the_peers_wait_too),
         TEST(a_node_that_stays_in_the_prevote_step_cannot_vote),
