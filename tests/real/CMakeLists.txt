@@ -89,6 +89,7 @@ stagger_script(real_first_day real 2400 ${with_few_peers} ${builds})
 stagger_pytest(real_handover real 5400 test_handover.py ${with_few_peers} ${builds})
 stagger_pytest(real_spare real 1800 test_spare.py ${with_peers})
 stagger_pytest(real_stalls real 1200 test_stalls.py ${with_peers})
+stagger_pytest(real_silent_tunnel real 600 test_silent_tunnel.py ${with_few_peers})
 stagger_pytest(real_frozen_agent real 900 test_frozen_agent.py ${with_peers})
 stagger_pytest(real_outage real 3600 test_outage.py ${with_peers})
 stagger_pytest(real_genesis real 1800 test_genesis.py ${with_peers}) # ten geneses, each made and started
