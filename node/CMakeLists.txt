@@ -670,6 +670,7 @@ add_library(stagger_node STATIC
     upgrade/target.c
     upgrade/era.c
     upgrade/binary_groups.c
+    upgrade/lacks.c
     upgrade/linger.c
     upgrade/loss.c
     upgrade/missed_fork.c

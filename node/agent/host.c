@@ -228,8 +228,8 @@ static bool check_reboot_file(struct agent *agent, const char *path, int64_t fil
         return true;
     report_reboot_trouble(
         agent,
-        "%.200s requests a second reboot within a day: it has to wait for that, or `stagger "
-        "pause --until-boot --reason TEXT --wait && reboot`",
+        "%.200s requests a second reboot within a day: it has to wait for that, unless you "
+        "reboot the host",
         path);
     return false;
 }

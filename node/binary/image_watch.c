@@ -176,6 +176,11 @@ static void handle_missing_image(struct image_watch *watch)
     if (!*watch->image.planned)
         text_fit(watch->image.reason, sizeof watch->image.reason,
                  "the image %s is not on this host", watch->tag);
+    else if (!*watch->pull_error.text && !watch->is_pulling)
+        text_fit(watch->image.reason, sizeof watch->image.reason,
+                 "the plan's image %s is not on this host, and the agent pulls it only with "
+                 "process.download = yes",
+                 watch->image.planned);
 }
 
 /* --- the check --- */

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "node/base/argv.h"
 #include "node/base/disk.h"
@@ -376,7 +377,7 @@ static void handle_missing_binary(struct ready *ready, const struct fetch_source
         from->url ? PLAN_INFO_BINARY
                   : plan_info_find_binary(from->info, plan_info_get_platform(), &source, &why);
     bool named = !*from->trouble && (kind == PLAN_INFO_BINARY || kind == PLAN_INFO_INDIRECT);
-    const char *line = strstr(missing, ": `"); /* a command, which from->trouble has as well */
+    bool has_no_file = *ready->path && access(ready->path, F_OK) != 0;
     ready->tested_file = (struct stat){0};
     if (named && ready->config.download && zclock_mono() >= ready->fetch_at_ms)
         start_download(ready, from);
@@ -386,15 +387,22 @@ static void handle_missing_binary(struct ready *ready, const struct fetch_source
         set_state(ready, READY_ABSENT,
                   "%s; or let the agent fetch it (process.download = yes): %.150s", missing,
                   plan_info_redact_url(from->url ? from->url : source.url).text);
+    else if (*from->trouble && has_no_file) /* both would have the command */
+        set_state(ready, READY_ABSENT, "%s: there is no such file; %s",
+                  text_brief(ready->path).text, from->trouble);
     else if (*from->trouble)
-        set_state(ready, READY_ABSENT, "%.*s; %s",
-                  (int)(line ? (size_t)(line - missing) : strlen(missing)), missing, from->trouble);
+        set_state(ready, READY_ABSENT, "%s; %s", missing, from->trouble);
     else
         set_state(ready, READY_ABSENT, "%s%s%.150s", missing,
                   kind == PLAN_INFO_INVALID ? "; it cannot be fetched, the plan's info is wrong: "
                                             : "",
                   kind == PLAN_INFO_INVALID ? why.text : "");
-    if (ready->state == READY_ABSENT && line && kind != PLAN_INFO_INVALID)
+    if (ready->state != READY_ABSENT || !has_no_file)
+        return;
+    if (kind == PLAN_INFO_INVALID)
+        text_fit(ready->reason, sizeof ready->reason,
+                 "it cannot be fetched, the plan's info is wrong: %.150s", why.text);
+    else
         text_fit(ready->reason, sizeof ready->reason, "%s",
                  named ? "the plan has a download, which needs process.download = yes"
                        : "the plan has no download for it");
@@ -563,9 +571,12 @@ void ready_poll_binary(struct ready *ready, const char *name, const struct fetch
     }
     if (!*name || ready->errand)
         return;
-    if (ready->config.driver_command)
+    if (ready->config.driver_command) {
         test_driver_binary(ready, source);
-    else if (!cosmovisor_binary(ready->config.tree, name, ready->path, &missing))
+        return;
+    }
+    *ready->path = '\0'; /* it stays so if no folder can have this name */
+    if (!cosmovisor_binary(ready->config.tree, name, ready->path, &missing))
         handle_missing_binary(ready, source, missing.text);
     else if (!handle_outdated_binary(ready, source)) {
         ready->change = fetch_find_change(

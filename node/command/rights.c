@@ -12,6 +12,7 @@
 #include "node/command/commands.h"
 #include "node/backup/backup.h"
 #include "node/home/node_user.h"
+#include "node/problem/advice.h"
 #include "node/home/owner.h"
 #include "node/home/places.h"
 #include "node/setup/program.h"
@@ -169,7 +170,7 @@ void command_explain_rights(const struct command_call *call)
 {
     const char *name = call->command->name;
     char word[SHELL_TEXT_MAX];
-    struct shell_line unused;
+    struct shell_line chown;
     struct fault why;
     bool is_unnamed;
     if (!rights_are_reduced() || !call->settings)
@@ -186,8 +187,8 @@ void command_explain_rights(const struct command_call *call)
                    "note: root works as the user %s, who can write the configuration: "
                    "read it, then `" SETTINGS_PROTECT " %s`",
                    user, shell_quote_word(file, word));
-    else if (home_explain_roots_data(call->settings, &why, &unused))
-        stderr_say(name, "note: %s", why.text);
+    else if (home_explain_roots_data(call->settings, &why, &chown))
+        stderr_say(name, "note: %s", advice_describe(advice_offer(chown, "%s", why.text)).text);
     else
         stderr_say(
             name,

@@ -227,7 +227,7 @@ static bool find_roots_data(const char *home, char path[PATH_MAX])
 bool home_explain_roots_data(const struct settings *settings, struct fault *why,
                              struct shell_line *remedy)
 {
-    char path[PATH_MAX], home[PATH_MAX], real[PATH_MAX], number[16], line[SHELL_TEXT_MAX];
+    char path[PATH_MAX], home[PATH_MAX], real[PATH_MAX], number[16];
     struct rights_owner user = rights_find_present();
     struct stat about;
     *remedy = (struct shell_line){.count = 0};
@@ -239,13 +239,9 @@ bool home_explain_roots_data(const struct settings *settings, struct fault *why,
     if (stat(home, &about) == 0 && about.st_uid == user.uid && realpath(path, real) &&
         place_is_within(real, home))
         *remedy = root_command_make(SHELL_LINE("chown", "-hR", number), home);
-    bool has_remedy = shell_has_command(remedy);
-    (void)fault_set(
-        why,
-        "%.60s is root's, and closed to the user %.32s: "
-        "set process.user = root if the node and its agent are to run as root, or else %s%.190s%s",
-        text_brief(path + strlen(home) + 1).text, rights_name_user(user),
-        has_remedy ? "`" : "give it to that user", shell_write_line(remedy, line),
-        has_remedy ? "`" : "");
+    (void)fault_set(why,
+                    "%.60s is root's, and closed to the user %.32s: set process.user = root if the "
+                    "node and its agent are to run as root, or else give it to that user",
+                    text_brief(path + strlen(home) + 1).text, rights_name_user(user));
     return true;
 }

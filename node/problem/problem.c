@@ -29,23 +29,25 @@ struct problem problem_make_because(enum problem_code code, const char *why)
     return problem;
 }
 
-__attribute__((format(printf, 3, 0))) static void add_clause(char *field, size_t size,
+/* Returns whether the field has room for the whole clause. */
+__attribute__((format(printf, 3, 0))) static bool add_clause(char *field, size_t size,
                                                              const char *format, va_list list)
 {
     char clause[2 * PROBLEM_WHY_MAX], whole[4 * PROBLEM_WHY_MAX];
     (void)vsnprintf(clause, sizeof clause, format, list);
     if (!*clause)
-        return;
+        return true;
     text_fit(whole, sizeof whole, "%s%s%s", field, *field ? "; " : "", clause);
     url_hide_secrets(whole, sizeof whole);
     text_shown(whole, field, size);
+    return strlen(whole) < size;
 }
 
 void problem_explain(struct problem *problem, const char *format, ...)
 {
     va_list list;
     va_start(list, format);
-    add_clause(problem->why, sizeof problem->why, format, list);
+    problem->is_cut |= !add_clause(problem->why, sizeof problem->why, format, list);
     va_end(list);
 }
 
@@ -53,7 +55,7 @@ void problem_warn(struct problem *problem, const char *format, ...)
 {
     va_list list;
     va_start(list, format);
-    add_clause(problem->risk, sizeof problem->risk, format, list);
+    (void)add_clause(problem->risk, sizeof problem->risk, format, list);
     va_end(list);
 }
 

@@ -55,6 +55,7 @@ struct problem {
     char risk[PROBLEM_RISK_MAX]; /* what follows if it lasts, such as jail */
     bool tells_jail;             /* the risk does */
     bool is_in_repair;
+    bool is_cut; /* `why` has had no room for a clause */
 };
 
 struct problem_text {

@@ -16,7 +16,8 @@ const char *problem_write_headline(enum problem_code code, const char *subject, 
     const struct problem_row *row = problem_get_row(code);
     const char *first_word = !row->is_of_node ? "" : stands_alone ? "this " : "its ";
     size_t used = strlen(text_fit(text, PROBLEM_HEADLINE_MAX, "%s", first_word));
-    (void)snprintf(text + used, PROBLEM_HEADLINE_MAX - used, row->headline,
+    (void)snprintf(text + used, PROBLEM_HEADLINE_MAX - used,
+                   *subject && row->with_subject ? row->with_subject : row->headline,
                    name_shorten(subject).text);
     return text_shown(text, text, PROBLEM_HEADLINE_MAX);
 }

@@ -67,7 +67,8 @@ enum problem_rows {
 struct problem_row {
     const char *code;
     const char *headline;
-    bool is_of_node; /* the headline lacks its first word, which is "its" or "this" */
+    const char *with_subject; /* the headline if there is a subject; NULL: it is the same */
+    bool is_of_node;          /* the headline lacks its first word, which is "its" or "this" */
     enum problem_owner whose;
     enum problem_topic topic;
     enum problem_rows tells_rows;

@@ -611,6 +611,11 @@ bool services_describe_pending_reboot(const struct services *services, char text
     return wanted || open;
 }
 
+const char *services_get_reboot_plan(const struct services *services)
+{
+    return in_text(services->kept, "plan");
+}
+
 json_t *services_json(const struct services *services)
 {
     const json_t *service;

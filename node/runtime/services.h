@@ -97,6 +97,8 @@ const char *services_find_obstacle(const struct services *services);
  * operator has to do. Sets *now if the operator has to reboot now. */
 MUST_CHECK bool services_describe_pending_reboot(const struct services *services,
                                                  char text[FAULT_MAX], bool *now);
+/* Returns the name of the plan that asks for that reboot. */
+const char *services_get_reboot_plan(const struct services *services);
 
 /* Returns the plan's services as a new JSON array of {id, version, way, state, text}. The state is
  * "waits", "begun" or "installed". */

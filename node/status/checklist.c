@@ -39,8 +39,8 @@ static const struct concern *find_teller(const struct concerns *all, enum proble
     return NULL;
 }
 
-/* Gives each row that is not in order the code of the problem that tells of it. A problem of the
- * host does that only for the row whose command it has, or if neither has one. */
+/* Gives each row that is not in order the code of the problem that tells of it. That of the
+ * host tells of each of its tasks, unless it has had no room for all. */
 static void name_problems(const struct concerns *all, json_t *checklist)
 {
     static const struct {
@@ -50,16 +50,12 @@ static void name_problems(const struct concerns *all, json_t *checklist)
                  {"confirmation", ROWS_OF_HOST}, {"rehearsal", ROWS_OF_HOST},
                  {"arming", ROWS_OF_ARMING},     {"vote", ROWS_OF_VOTE},
                  {"network", ROWS_OF_NETWORK},   {"progress", ROWS_OF_PROGRESS}};
-    char line[SHELL_TEXT_MAX];
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
         json_t *row = (json_t *)checklist_find_row(checklist, names[i].name);
         const struct concern *teller = find_teller(all, names[i].told_as);
         if (!row || !teller || strcmp(in_text(row, "level"), "ok") == 0)
             continue;
-        const struct shell_line remedy = problem_get_remedy(&teller->problem);
-        if (names[i].told_as != ROWS_OF_HOST ||
-            (checklist_is_task(row) &&
-             strcmp(in_text(row, "command"), shell_write_line(&remedy, line)) == 0))
+        if (names[i].told_as != ROWS_OF_HOST || (checklist_is_task(row) && !teller->problem.is_cut))
             json_set(row, "problem", json_string(concern_get_row(teller)->code));
     }
 }
@@ -114,9 +110,6 @@ json_t *status_build_checklist(const struct agent *agent, const struct concerns 
 {
     uint64_t head = agent_is_ready(agent) ? view_head(agent_view(agent)).n : 0;
     struct checklist_facts facts = checklist_derive_facts(upgrade, head, agent_is_follower(agent));
-    json_t *loss = loss_describe_coming(agent);
-    checklist_add_loss(loss, &facts);
-    json_decref(loss);
     if (facts.phase != CHECKLIST_NONE) {
         facts.is_ready = concerns_is_node_ready(agent, facts.upgrade);
         checklist_add_own_facts(agent, &facts);

@@ -164,7 +164,7 @@ static void check_free_space(const struct agent *agent, struct concerns *all)
     if (is_told && !was_filling)
         return;
     const struct held_room *held = &agent->node.held_room;
-    struct problem problem = problem_make(PROBLEM_DISK_FILLING);
+    struct problem problem = problem_make(is_full ? PROBLEM_DISK_FULL : PROBLEM_DISK_FILLING);
     problem_explain(&problem, "%s%s", free_space_describe(&space, figures),
                     held->disk == space.device ? held->text : "");
     problem_advise(&problem, advice_offer(free_space_make_command(&space),

@@ -218,7 +218,7 @@ static struct concern *report_most_missed(const struct agent *agent, struct conc
 static void report_past_misses(const struct agent *agent, struct concerns *all)
 {
     const struct misses_tally *tally = &agent->alarm.misses.rule.tally;
-    struct problem problem = problem_make(PROBLEM_MISSES_BLOCKS);
+    struct problem problem = problem_make(PROBLEM_SIGNS_AGAIN);
     problem_explain(&problem, "it has missed %" PRIu32 " of the last %" PRIu32 " blocks",
                     tally->missed, tally->blocks);
     problem_advise(&problem, advice_say("this ends by itself, unless it misses more"));

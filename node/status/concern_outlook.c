@@ -119,9 +119,10 @@ void concerns_check_loss(const struct agent *agent, struct concerns *all)
     if (!agent->upgrade || !loss_is_halt_ahead(agent) || loss_find_at_stake(agent) == 0 ||
         loss_awaits_export(agent))
         return;
-    json_t *loss = loss_describe_coming(agent);
+    json_t *loss = loss_describe_stake(agent);
     struct problem problem = problem_make_about(PROBLEM_LOSS_AHEAD, in_text(loss, "name"));
     problem_explain(&problem, "%s", in_text(loss, "text"));
+    problem_advise(&problem, loss_advise(agent));
     concern_add(agent, all, MESSAGE_WARNING, problem);
     json_decref(loss);
 }

@@ -14,6 +14,7 @@
 #include "node/status/status.h"
 #include "node/upgrade/checklist.h"
 #include "node/upgrade/halt.h"
+#include "node/upgrade/lacks.h"
 #include "node/upgrade/loss.h"
 #include "node/upgrade/missed_fork.h"
 #include "node/upgrade/readiness.h"
@@ -138,19 +139,22 @@ json_t *concerns_summarize_upgrade(const struct agent *agent)
     return summary;
 }
 
-/* Returns the step that provides the upgrade's binary or confirms the upgrade. It is empty if
- * something else is missing, such as disk space or rights. */
-static struct advice advise_on_plan(const struct agent *agent, const struct upgrade_report *plan)
+/* Adds what the upgrade lacks, which comes `when`. The confirmation is the command to type only if
+ * nothing else is missing, or if the binary waits for it. */
+static void explain_lacks(const struct agent *agent, const struct upgrade_report *plan,
+                          const char *when, struct problem *problem)
 {
     const struct advice confirm =
         advice_offer(SHELL_LINE("stagger", "upgrade", "go"), "confirm it%s",
                      agent_is_in_maintenance(agent) ? " for the node in maintenance" : "");
-    bool is_untried = plan->binary == READY_UNTRIED;
-    if (is_untried && plan->asks)
-        return confirm;
-    if ((is_untried || plan->lacks_binary) && runtime_driver(agent->settings)->starts)
-        return (struct advice){.command = versions_advise(agent, plan->name)};
-    return plan->asks && !is_something_missing(plan) ? confirm : ADVICE_NONE;
+    problem_explain(problem, "the upgrade %s%s", when,
+                    plan->asks ? ", and will not start here until you confirm it" : "");
+    if (plan->asks && (!is_something_missing(plan) || plan->binary == READY_UNTRIED))
+        problem_advise(problem, confirm);
+    if (is_something_missing(plan))
+        lacks_explain(agent, plan, problem);
+    if (plan->asks)
+        problem_advise(problem, advice_withhold_if(true, advice_add_condition("then ", confirm)));
 }
 
 /* Reports what the upgrade that comes in `in_ms` still needs here. It is critical in the last
@@ -178,12 +182,7 @@ static void report_node_unready(const struct agent *agent, const struct upgrade_
         is_something_missing(plan) ? PROBLEM_UPGRADE_UNREADY : PROBLEM_UPGRADE_UNCONFIRMED,
         plan->name);
     problem.stage = soon;
-    if (is_something_missing(plan))
-        problem_explain(&problem, "the upgrade %s; %s", when,
-                        *plan->needs ? plan->needs : plan->text);
-    else
-        problem_explain(&problem, "it %s, and will not start here until you confirm it", when);
-    problem_advise(&problem, advise_on_plan(agent, plan));
+    explain_lacks(agent, plan, when, &problem);
     struct concern *concern =
         concern_add(agent, all, soon ? MESSAGE_CRITICAL : MESSAGE_WARNING, problem);
     if (blocks > 0) /* a plan that is gone before then counts as cancelled */
@@ -203,9 +202,14 @@ static void check_own_readiness(const struct agent *agent, const struct upgrade_
         report_node_unready(agent, plan, estimate_time_left_ms(agent, plan), all);
     } else if (between && agent->core.memory.errand == ERRAND_NONE && agent->node.services &&
                services_describe_pending_reboot(agent->node.services, boot, &now) && now) {
-        struct problem problem = problem_make_because(PROBLEM_REBOOT_DUE, boot);
+        struct problem problem = problem_make(PROBLEM_REBOOT_DUE);
+        problem_explain(&problem, "the plan of upgrade %s asks for it",
+                        name_shorten(services_get_reboot_plan(agent->node.services)).text);
         problem_advise(&problem, /* a turn refuses the pause */
                        (struct advice){.command = remedy_make_reboot_command(agent->settings)});
+        if (!services_may_reboot_host(agent->settings))
+            problem_advise(&problem,
+                           advice_say("the agent does it where agent.reboot_required is set"));
         concern_add(agent, all, MESSAGE_WARNING, problem);
     }
 }

@@ -156,16 +156,19 @@ static void add_host_row(const struct checklist_facts *facts, json_t *rows)
 {
     const struct upgrade_report *upgrade = facts->upgrade;
     const char *warning = upgrade->warning;
-    uint32_t next = 0;
-    const char *first = *facts->obstacle ? facts->obstacle : upgrade->hindrances[next++];
-    if (!*first) {
+    const struct report_hindrance *next = upgrade->hindrances,
+                                  *end = next + upgrade->hindrance_count;
+    char text[UPGRADE_TEXT_MAX];
+    if (!*facts->obstacle && next == end) {
         if (*warning)
             row_add(rows, "host", ROW_OPEN, "warning", "%s", warning);
         return;
     }
-    json_t *row = row_add(rows, "host", ROW_TASK, "not ready", "%s", first);
-    for (; next < upgrade->hindrance_count; next++)
-        row_add_detail(row, "%s", upgrade->hindrances[next]);
+    json_t *row =
+        row_add(rows, "host", ROW_TASK, "not ready", "%s",
+                *facts->obstacle ? facts->obstacle : report_describe_hindrance(next++, text));
+    for (; next < end; next++)
+        row_add_detail(row, "%s", report_describe_hindrance(next, text));
     row_add_detail(row, "%s", warning);
 }
 
@@ -237,6 +240,13 @@ static void add_vote_row(const struct checklist_facts *facts, json_t *rows)
     else if (facts->vote == CHECKLIST_VOTE_MISSED)
         row_add(rows, "vote", ROW_OPEN, "not YES",
                 "this validator has NOT voted YES in time, so the chain pauses it at the upgrade");
+}
+
+static void add_loss_row(const struct checklist_facts *facts, json_t *rows)
+{
+    json_t *row = row_add(rows, "loss", ROW_OPEN, facts->is_loss_known ? "at stake" : "not known",
+                          "%s", facts->loss);
+    row_add_detail(row, "%s", advice_describe(facts->loss_step).text);
 }
 
 /* --- what was tried --- */
@@ -408,8 +418,7 @@ static json_t *build_rows(const struct checklist_facts *facts)
     }
     checklist_add_network_rows(facts, rows);
     if (*facts->loss)
-        row_add(rows, "loss", ROW_OPEN, facts->is_loss_known ? "at stake" : "not known", "%s",
-                facts->loss);
+        add_loss_row(facts, rows);
     if (*upgrade->doubt)
         row_add(rows, "plan", ROW_OPEN, "doubtful", "%s", upgrade->doubt);
     else if (*facts->unvoted && facts->phase == CHECKLIST_AHEAD)

@@ -86,6 +86,7 @@ struct checklist_facts {
 
     char loss[UPGRADE_TEXT_MAX]; /* what an export would lose, or "" */
     bool is_loss_known;
+    struct advice loss_step;
 
     bool is_stuck;         /* after the halt, a concern says that it does not go as planned */
     bool waits_for_binary; /* the node has halted at the height, and nothing was tried yet */
@@ -112,12 +113,12 @@ const json_t *checklist_find_row(const json_t *checklist, const char *name);
  * 0. */
 struct checklist_facts checklist_derive_facts(const struct upgrade_report *upgrade, uint64_t head,
                                               bool is_follower);
-/* Adds the result of loss_describe_coming(). */
-void checklist_add_loss(const json_t *loss, struct checklist_facts *facts);
 
 /* --- checklist_own.c --- */
 
-/* Adds what only the agent knows. The caller releases facts->causes. */
+/* Adds what only the agent knows about this host. */
+void checklist_add_host_facts(const struct agent *agent, struct checklist_facts *facts);
+/* Adds that, the vote, the network and the loss. The caller releases facts->causes. */
 void checklist_add_own_facts(const struct agent *agent, struct checklist_facts *facts);
 
 #endif

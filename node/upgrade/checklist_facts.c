@@ -1,6 +1,5 @@
 /* Derives the checklist's first facts from the report (checklist.h). Its reasons are the report's
  * sentences, which hold their commands. */
-#include "node/base/json_value.h"
 #include "node/upgrade/checklist.h"
 #include "proto/base/shown.h"
 
@@ -45,10 +44,4 @@ struct checklist_facts checklist_derive_facts(const struct upgrade_report *upgra
     derive_needs(upgrade, &facts);
     text_fit(facts.arming.reason, sizeof facts.arming.reason, "%s", upgrade->announced.text);
     return facts;
-}
-
-void checklist_add_loss(const json_t *loss, struct checklist_facts *facts)
-{
-    text_fit(facts->loss, sizeof facts->loss, "%s", in_text(loss, "text"));
-    facts->is_loss_known = in_bool(loss, "known");
 }

@@ -269,8 +269,7 @@ static void add_fallback_row(const struct checklist_facts *facts, json_t *rows)
                         : add_possible_fallback(upgrade, spare, rows);
     }
     if (row && upgrade->ladder.awaits_consent)
-        row_add_detail(row, "this host does not count until you accept the loss: `stagger upgrade "
-                            "go --accept-loss`");
+        row_add_detail(row, "this host does not count until you accept the loss");
     if (row && facts->is_hidden && facts->seeds < SEEDS_MIN)
         warn_of_few_seeds(facts->seeds, row);
     if (row && *checksums->named && !checksums->agrees)

@@ -1,10 +1,12 @@
 /* Collects the checklist's facts that only the agent knows (checklist.h). */
 #include <string.h>
 
+#include "node/base/json_value.h"
 #include "node/guard/health.h"
 #include "node/upgrade/agreed_internal.h"
 #include "node/upgrade/checklist.h"
 #include "node/upgrade/internal.h"
+#include "node/upgrade/loss.h"
 #include "node/upgrade/missed_fork.h"
 #include "node/upgrade/prepared_image.h"
 #include "node/upgrade/releases.h"
@@ -215,7 +217,7 @@ static const struct query_plan *find_named_plan(const struct agent *agent, const
     return NULL;
 }
 
-void checklist_add_own_facts(const struct agent *agent, struct checklist_facts *facts)
+void checklist_add_host_facts(const struct agent *agent, struct checklist_facts *facts)
 {
     const struct upgrade_report *upgrade = facts->upgrade;
     const char *name = upgrade->name;
@@ -250,6 +252,16 @@ void checklist_add_own_facts(const struct agent *agent, struct checklist_facts *
         facts->binary.command = facts->replacement;
     if (upgrade->announced.is_shown)
         agreed_report_explain_arming(agent, facts->arming.reason, sizeof facts->arming.reason);
-    describe_vote(agent, plan, facts);
+}
+
+void checklist_add_own_facts(const struct agent *agent, struct checklist_facts *facts)
+{
+    json_t *loss = loss_describe_stake(agent);
+    TEXT_SET(facts->loss, "%s", in_text(loss, "text"));
+    facts->is_loss_known = in_bool(loss, "known");
+    facts->loss_step = loss_advise(agent);
+    json_decref(loss);
+    checklist_add_host_facts(agent, facts);
+    describe_vote(agent, find_named_plan(agent, facts->upgrade->name), facts);
     describe_network(agent, facts);
 }

@@ -33,12 +33,15 @@ static void add_hindrance(struct upgrade_report *upgrade, bool is_proven, const 
 }
 
 /* Does that for something that the host lacks, and also lists it if it is proven. */
-static void add_host_hindrance(struct upgrade_report *upgrade, bool is_proven, const char *sentence)
+static void add_host_hindrance(struct upgrade_report *upgrade, bool is_proven, const char *reason,
+                               struct advice step)
 {
-    add_hindrance(upgrade, is_proven, sentence);
+    struct report_hindrance hindrance = {.step = step};
+    char sentence[UPGRADE_TEXT_MAX];
+    text_fit(hindrance.reason, sizeof hindrance.reason, "%s", reason);
+    add_hindrance(upgrade, is_proven, report_describe_hindrance(&hindrance, sentence));
     if (is_proven && upgrade->hindrance_count < REPORT_HINDRANCES_MAX)
-        text_fit(upgrade->hindrances[upgrade->hindrance_count++], sizeof *upgrade->hindrances, "%s",
-                 sentence);
+        upgrade->hindrances[upgrade->hindrance_count++] = hindrance;
 }
 
 /* Returns whether the new version would find the validator's signature in its latest blocks, and
@@ -68,7 +71,7 @@ static const struct query_plan *find_plan_against_settings(const struct agent *a
 }
 
 /* Returns whether the node's own halt-height or halt-time would keep it from passing an upgrade,
- * and writes the remedy. The upgrade is at `height`, or else comes in `left_ms`. Its version has to
+ * and writes which. The upgrade is at `height`, or else comes in `left_ms`. Its version has to
  * execute the block after that height too. The halt-height of an agreed upgrade is the agent's. */
 static bool would_settings_halt_node(const struct agent *agent, uint64_t height, int64_t left_ms,
                                      struct fault *why)
@@ -84,9 +87,7 @@ static bool would_settings_halt_node(const struct agent *agent, uint64_t height,
     bool is_agreed = halt_height == agreed->written || halt_height == agent->node.agreed.height;
     bool is_by_height = halt_height > 0 && halt_height <= height + 1 && !is_agreed;
     bool is_by_time = halt_s > 0 && (int64_t)halt_s <= (agent_now().ms + left_ms) / 1000 + 1;
-    (void)fault_set(why,
-                    "%s %" PRIu64 " would stop the new version too: set it to 0 in the node's "
-                    "app.toml or arguments, and then run `stagger reboot`",
+    (void)fault_set(why, "%s %" PRIu64 " would stop the new version too",
                     is_by_height ? "halt-height" : "halt-time",
                     is_by_height ? halt_height : halt_s);
     return is_by_height || is_by_time;
@@ -146,25 +147,30 @@ void hindrance_add_to_report(const struct agent *agent, struct upgrade_report *u
     if (!is_still_to_come(agent, upgrade))
         return;
     if (*findings->of_host)
-        add_host_hindrance(upgrade, !findings->can_be_repaired, findings->of_host);
+        add_host_hindrance(upgrade, !findings->can_be_repaired, findings->of_host, ADVICE_NONE);
     if (would_exit_for_own_signature(agent, upgrade->height > 0))
         add_host_hindrance(
             upgrade, true,
             "double_sign_check_height would make the new version exit: set it to 0 in "
             "the node's config.toml, which needs no restart, and set it again after the "
-            "upgrade");
+            "upgrade",
+            ADVICE_NONE);
     struct fault why;
     const struct query_plan *hindered = find_plan_against_settings(agent, &why);
     if (hindered)
-        add_host_hindrance(upgrade, !hindered->instate, why.text);
+        add_host_hindrance(upgrade, !hindered->instate, why.text, ADVICE_NONE);
     bool halts = upgrade->subject == REPORT_LADDER || report_is_at_height(upgrade);
     if (halts && !upgrade->announced.is_shown &&
         would_settings_halt_node(agent, upgrade->height, upgrade->left_ms, &why))
-        add_host_hindrance(upgrade, true, why.text);
+        add_host_hindrance(upgrade, true, why.text,
+                           advice_mention(SHELL_LINE("stagger", "reboot"),
+                                          "set it to 0 in the node's app.toml or arguments, and "
+                                          "then restart the node"));
     if (halts && health_judge_node(agent).is_alone)
         add_host_hindrance(upgrade, true,
                            "its node has had no peers for over a minute, so it would not reach the "
-                           "halt: check its sentries, persistent_peers and the firewall");
+                           "halt: check its sentries, persistent_peers and the firewall",
+                           ADVICE_NONE);
     add_replaced_binary(agent, upgrade);
     add_outvoted_release(agent, upgrade);
 }

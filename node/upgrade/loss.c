@@ -142,7 +142,7 @@ static bool will_await_consent(const struct agent *agent)
 
 /* --- what is shown --- */
 
-json_t *loss_describe_coming(const struct agent *agent)
+json_t *loss_describe_stake(const struct agent *agent)
 {
     const struct upgrade *upgrade = agent->upgrade;
     const json_t *records = upgrade ? plan_notes_get(&upgrade->notes, "records") : NULL;
@@ -152,11 +152,24 @@ json_t *loss_describe_coming(const struct agent *agent)
     if (!json_is_object(loss))
         return loss;
     json_set(loss, "name", json_text(in_text(records, "name")));
-    if (loss_awaits_consent(agent) || will_await_consent(agent))
+    return loss;
+}
+
+struct advice loss_advise(const struct agent *agent)
+{
+    if (!agent->upgrade || !(loss_awaits_consent(agent) || will_await_consent(agent)))
+        return ADVICE_NONE;
+    return advice_mention(SHELL_LINE("stagger", "upgrade", "go", "--accept-loss"),
+                          "this agent calls for no return unless you accept that");
+}
+
+json_t *loss_describe_coming(const struct agent *agent)
+{
+    json_t *loss = loss_describe_stake(agent);
+    const struct advice step = json_is_object(loss) ? loss_advise(agent) : ADVICE_NONE;
+    if (advice_exists(&step))
         json_set(loss, "text",
-                 json_sprintf("%s; this agent calls for no return unless you accept that with "
-                              "`stagger upgrade go --accept-loss`",
-                              in_text(loss, "text")));
+                 json_sprintf("%s; %s", in_text(loss, "text"), advice_describe(step).text));
     return loss;
 }
 

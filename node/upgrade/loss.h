@@ -9,6 +9,7 @@
 #ifndef STAGGER_NODE_UPGRADE_LOSS_H
 #define STAGGER_NODE_UPGRADE_LOSS_H
 
+#include "node/problem/advice.h"
 #include "node/chain/unexported.h"
 #include "node/upgrade/notes.h"
 
@@ -27,7 +28,11 @@ uint32_t loss_read_exported(const struct plan_notes *notes, const char *version)
 /* Returns the modules whose records the coming or present upgrade can lose. */
 uint32_t loss_find_at_stake(const struct agent *agent);
 
-/* Returns the key `loss` of the status: unexported_describe(), with the upgrade's name. */
+/* Returns unexported_describe() with the upgrade's name, or JSON null. */
+json_t *loss_describe_stake(const struct agent *agent);
+/* Advises how to accept that loss, if a return waits for that. */
+struct advice loss_advise(const struct agent *agent);
+/* Returns both as the key `loss` of the status. */
 json_t *loss_describe_coming(const struct agent *agent);
 
 /* Returns whether the time of that upgrade is still to come. An agent knows this from its start on,

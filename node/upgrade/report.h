@@ -25,7 +25,7 @@
 
 #define UPGRADE_TEXT_MAX 1600 /* a plan, its program, the network and whom it waits for */
 #define REPORT_TEXT_MAX (2 * UPGRADE_TEXT_MAX)
-#define REPORT_HINDRANCES_MAX 3
+#define REPORT_HINDRANCES_MAX 5
 
 struct agent;
 
@@ -123,6 +123,12 @@ struct report_readiness {
     char text[FAULT_MAX];
 };
 
+/* Something that the host lacks apart from the binary. */
+struct report_hindrance {
+    char reason[2 * FAULT_MAX];
+    struct advice step; /* that has a command; or none */
+};
+
 struct upgrade_report {
     enum report_subject subject;
     const char *kind; /* the key `kind` of JSON.md, or NULL; static */
@@ -149,7 +155,7 @@ struct upgrade_report {
     bool asks; /* for the operator's confirmation */
     bool risks_jail;
     char warning[REPORT_TEXT_MAX];
-    char hindrances[REPORT_HINDRANCES_MAX][2 * FAULT_MAX];
+    struct report_hindrance hindrances[REPORT_HINDRANCES_MAX];
     uint32_t hindrance_count;
     bool has_read_chain;
     char doubt[CHAIN_DOUBT_MAX]; /* what looks wrong about the plan */
@@ -186,6 +192,9 @@ void report_begin(struct upgrade_report *report, enum report_subject subject, co
 void report_set_sentence(struct upgrade_report *report, const char *text);
 /* Sets what the host lacks, which is "" if it lacks nothing. */
 void report_set_needs(struct upgrade_report *report, const char *needs);
+/* Joins the hindrance's reason and its step, and returns `text`. */
+const char *report_describe_hindrance(const struct report_hindrance *hindrance,
+                                      char text[UPGRADE_TEXT_MAX]);
 void report_release(struct upgrade_report *report);
 
 /* Returns whether the plan has a height, and no time. */

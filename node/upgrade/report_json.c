@@ -127,9 +127,11 @@ static void add_announced(const struct report_announced *announced, json_t *obje
 
 static json_t *write_hindrances(const struct upgrade_report *report)
 {
+    char text[UPGRADE_TEXT_MAX];
     json_t *list = json_array();
     for (uint32_t i = 0; i < report->hindrance_count; i++)
-        (void)json_array_append_new(list, json_text(report->hindrances[i]));
+        (void)json_array_append_new(
+            list, json_text(report_describe_hindrance(&report->hindrances[i], text)));
     return list;
 }
 

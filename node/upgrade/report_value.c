@@ -25,6 +25,14 @@ void report_set_needs(struct upgrade_report *report, const char *needs)
     text_fit(report->needs, sizeof report->needs, "%s", needs);
 }
 
+const char *report_describe_hindrance(const struct report_hindrance *hindrance,
+                                      char text[UPGRADE_TEXT_MAX])
+{
+    return text_fit(text, UPGRADE_TEXT_MAX, "%s%s%s", hindrance->reason,
+                    advice_exists(&hindrance->step) ? "; " : "",
+                    advice_describe(hindrance->step).text);
+}
+
 void report_release(struct upgrade_report *report)
 {
     json_decref(report->services);

@@ -33,4 +33,4 @@ def test_only_a_node_without_peers_is_sent_to_its_sentries(has_peers):
         time.sleep(120)
         said = world.wait_for("turn-overdue", limit_s=180)
         assert (CHECK_SENTRIES in said) != has_peers, said
-        assert ("the agent waits for it" in said) == has_peers, said
+        assert ("sync has stalled" in said) == has_peers, said

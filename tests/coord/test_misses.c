@@ -186,10 +186,28 @@ static void blocks_count_once_and_a_new_chain_continues(void **state)
     assert_int_equal(misses.tally.missed, 2);
 }
 
+static void misses_cease_after_half_a_minute_and_ten_blocks(void **state)
+{
+    (void)state;
+    begin_chain(SECOND_MS);
+    stall(35000, 43000, 121000, SECOND_MS);
+    take_blocks(MISSES_VOTED, 29, SECOND_MS);
+    assert_false(misses_have_ceased(&misses));
+    take_blocks(MISSES_VOTED, 1, SECOND_MS);
+    assert_true(misses_have_ceased(&misses));
+    assert_int_equal(misses.answer, MISSES_RECURRING);
+    take_blocks(MISSES_ABSENT, 1, SECOND_MS);
+    take_blocks(MISSES_VOTED, 9, 6000);
+    assert_false(misses_have_ceased(&misses));
+    take_blocks(MISSES_VOTED, 1, 6000);
+    assert_true(misses_have_ceased(&misses));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_example_of_the_header_holds),
+        cmocka_unit_test(misses_cease_after_half_a_minute_and_ten_blocks),
         cmocka_unit_test(stalls_of_any_period_are_one_outage),
         cmocka_unit_test(a_crash_and_a_tenth_at_random_are_few),
         cmocka_unit_test(half_of_the_blocks_are_not_most),

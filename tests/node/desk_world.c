@@ -126,6 +126,17 @@ json_t *loss_describe_coming(const struct agent *agent)
     return json_null();
 }
 
+json_t *loss_describe_stake(const struct agent *agent)
+{
+    return loss_describe_coming(agent);
+}
+
+struct advice loss_advise(const struct agent *agent)
+{
+    (void)agent;
+    return ADVICE_NONE;
+}
+
 bool loss_awaits_export(const struct agent *agent)
 {
     (void)agent;
@@ -206,6 +217,11 @@ bool situation_is_host_cured(const struct agent *a, const struct upgrade_report 
 {
     (void)a, (void)report;
     return false;
+}
+
+void checklist_add_host_facts(const struct agent *a, struct checklist_facts *facts)
+{
+    (void)a, (void)facts;
 }
 
 void checklist_add_own_facts(const struct agent *a, struct checklist_facts *facts)

@@ -15,6 +15,7 @@
 #include "node/notify/queue.h"
 #include "node/notify/queue_file.h"
 #include "node/status/alarm.h"
+#include "node/status/concern.h"
 #include "node/upgrade/internal.h"
 #include "tests/node/incidents.h"
 
@@ -528,6 +529,32 @@ static void an_outage_stays_open_while_its_node_is_on_a_fork(void **state)
     assert_one_outage(night.sent, night.sent_count, false);
 }
 
+static enum message_level find_worst_level(void)
+{
+    struct concerns *all = concerns_collect(night.agent);
+    enum message_level level = all->count > 0 ? all->list[0].level : MESSAGE_INFO;
+    free(all);
+    return level;
+}
+
+static void a_validator_that_signs_again_is_not_critical_and_keeps_its_alert(void **state)
+{
+    (void)state;
+    for (int round = 0; round < 6; round++)
+        fail_once(FROZEN, 36000, 6000);
+    assert_int_equal(find_worst_level(), MESSAGE_CRITICAL);
+    pass_time(60000);
+    assert_int_equal(night.agent->alarm.misses.rule.answer, MISSES_RECURRING);
+    assert_int_equal(find_worst_level(), MESSAGE_WARNING);
+    struct concerns *all = concerns_collect(night.agent);
+    assert_string_equal(concern_get_row(&all->list[0])->code, "signs-again");
+    free(all);
+    for (int round = 0; round < 3; round++)
+        fail_once(FROZEN, 36000, 6000);
+    assert_int_equal(find_worst_level(), MESSAGE_CRITICAL);
+    assert_one_outage(night.sent, night.sent_count, false);
+}
+
 /* A new agent takes every missed block before the end of planned work for a planned one. */
 static void planned_work_before_a_restart_ends_no_recurring_outage(void **state)
 {
@@ -726,6 +753,7 @@ int main(void)
         TEST(a_sentry_that_freezes_again_and_again_is_reported),
         TEST(an_outage_hides_no_key_of_a_different_validator),
         TEST(an_outage_stays_open_while_its_node_is_on_a_fork),
+        TEST(a_validator_that_signs_again_is_not_critical_and_keeps_its_alert),
         TEST(planned_work_before_a_restart_ends_no_recurring_outage),
         TEST(a_page_that_a_restart_has_cut_off_is_sent_again),
         TEST(an_incident_is_resolved_although_the_rules_have_changed),

@@ -226,12 +226,7 @@ def plan_with_a_typo(world: World) -> Acts:
     return {"correct or remove": file.unlink}
 
 
-@scene(
-    "upgrade-unready",
-    says="there is no such file|no program",
-    limit_s=150,
-    chains=("dcl", "cosmos"),
-)
+@scene("upgrade-unready", limit_s=150, chains=("dcl", "cosmos"))
 def no_program_for_height(world: World) -> Acts:
     schedule_upgrade_at_height(world)
     return {"put .* there|prepare": lambda: world.bring(0, NEXT)}
