@@ -133,7 +133,7 @@ static enum outlook judge_turn(const struct agent *agent, int64_t left_ms, struc
     }
     bool is_blocked = status.why.code && status.why.lasts;
     snprintf(why->sentence, sizeof why->sentence, "%s",
-             is_blocked ? status.why.sentence : estimate.from);
+             is_blocked ? reason_get_cause(&status.why) : estimate.from);
     if (is_blocked)
         why->remedy = status.why.remedy;
     if (is_reason(&status.why, REASON_HOURS))

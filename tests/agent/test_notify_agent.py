@@ -119,7 +119,7 @@ class Notify(unittest.TestCase):
             self.assertEqual(status, 0, said)
             (line, *_) = self.told("webhook", 1, "that its vote is missing")
             self.assertIn("`stagger tx vote --proposal 1 --option yes`", line)
-            self.assertIn("title: *Why* now; memo: by <all>", line)
+            self.assertIn('the proposal says "*Why* now / by <all>"', line)
         self.assertIn(
             "its vote is not needed any more", self.told("webhook", 2, "that it has voted")[1]
         )
@@ -131,7 +131,7 @@ class Notify(unittest.TestCase):
             self.assertEqual(status, 0, said)
             line = self.told("webhook", 3, "that somebody wants to call it off")[2]
             self.assertRegex(line, r"proposal 2\b.* would cancel the upgrade v\*2\*")
-            self.assertIn("description: too early", line)
+            self.assertIn('the proposal says "too early"', line)
         self.told("pagerduty", 4, "all")
         self.assertEqual(self.services.taken("slack"), [])
 
