@@ -139,6 +139,8 @@ void recorder_follow_node(struct agent *agent)
     /* A node that has never answered has not stopped, and a new agent has yet to ask it. */
     bool is_known = agent->recorder->blocks.height > 0 &&
                     (agent->turn.started || agent_measure_trouble_ms(agent) > 0);
+    if (agent->node.step == STEP_RESTORE && !runtime_is_starting(agent->runtime))
+        node->seen_ms = zclock_mono(); /* it is the failed version that still answers */
     if (node->down_ms != 0 && has_node_answered_again(agent))
         note_node_up(agent);
     if (status_node_answers(agent) || !is_known)

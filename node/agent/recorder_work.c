@@ -12,6 +12,7 @@
 #include "node/guard/guard.h"
 #include "node/guard/last_words.h"
 #include "node/upgrade/history.h"
+#include "node/upgrade/report.h"
 #include "proto/base/text.h"
 
 #define STEPS_MAX 60         /* of one piece; a start can be repeated for days */
@@ -242,17 +243,25 @@ static bool is_upgrading(const struct agent *agent)
            agent->owner.life.stage == LIFE_FINAL;
 }
 
+static void begin_upgrade(struct agent *agent)
+{
+    const struct life *life = &agent->owner.life;
+    struct upgrade_report report;
+    report_collect(agent, &report);
+    begin_unrequested_work(agent, "upgrade",
+                           life->stage == LIFE_FINAL ? life->upgrade.name : report.name);
+    report_release(&report);
+    get_current(agent)->has_touched_node = true;
+}
+
+/* An upgrade that had no name yet gets the one that its steps have. */
 static void follow_upgrade(struct agent *agent)
 {
     struct piece *current = get_current(agent);
-    const char *name = agent->owner.life.stage == LIFE_FINAL ? agent->owner.life.upgrade.name
-                                                             : agent->node.facts.plan;
-    if (!is_of_kind(current, "upgrade")) {
-        begin_unrequested_work(agent, "upgrade", name);
-        current->has_touched_node = true;
-    } else if (*name && !*in_text(current->result, "target")) {
-        json_set(current->result, "target", json_text(name));
-    }
+    if (!is_of_kind(current, "upgrade"))
+        begin_upgrade(agent);
+    else if (*agent->node.facts.plan && !*in_text(current->result, "target"))
+        json_set(current->result, "target", json_text(agent->node.facts.plan));
 }
 
 /* Returns whether the turn now works for the request that has waited, and no longer for `current`.
@@ -284,8 +293,8 @@ static void choose_current_work(struct agent *agent)
     } else if (is_in_turn && turn->errand == ERRAND_MAINTENANCE) {
         if (!is_of_kind(current, "maintenance") || current->over_ms != 0)
             begin_maintenance(agent);
-    } else if (is_in_turn && turn->state <= COORD_OFFLINE &&
-               (turn->errand == ERRAND_REBOOT || turn->step == STEP_RESTORE)) {
+    } else if (agent->owner.doing.goal == WANT_RESTORE ||
+               (is_in_turn && turn->state <= COORD_OFFLINE && turn->errand == ERRAND_REBOOT)) {
         if (!current->result || current->over_ms != 0 || is_of_kind(current, "maintenance") ||
             has_next_request_taken_over(agent, current))
             begin_restart_turn(agent);
@@ -373,6 +382,8 @@ void recorder_begin_step(struct agent *agent)
                json_pack("{s:s, s:o, s:o*}", "step", step_codes[step], "node_version",
                          json_some(find_step_version(agent, step)), "with_data",
                          restores && runtime_has_backup(agent->runtime) ? json_true() : NULL));
+    if (doing->step == OWNER_RESTORE) /* it stops the node too */
+        recorder_note_node_down(agent, "work", "");
     recorder_save(agent);
 }
 

@@ -7,6 +7,7 @@
 #include "node/agent/page.h"
 #include "node/agent/recorder.h"
 #include "node/base/json_value.h"
+#include "node/guard/last_words.h"
 #include "node/events/events.h"
 #include "node/binary/plan_info.h"
 #include "node/feed/turns.h"
@@ -186,10 +187,10 @@ static json_t *turn_json(const struct agent *agent)
         "operator_reason", by_hand ? json_some(agent->turn.reason) : NULL, "forced",
         m->forced && away, "held", m->held, "frozen", m->frozen, "frozen_since",
         number_if(m->frozen, m->frozen_since.n), "gave_up", m->failed, "failure",
-        m->failed || m->attempts > 0 ? json_some(agent->node.failure) : NULL, "in_flight",
-        flies ? txs[m->flight.kind] : NULL, "funded", own->known ? json_boolean(own->funded) : NULL,
-        "plan", plan_json(&agent->core.plan), "failure_past",
-        m->failed && !guard_has_open_failure(agent));
+        m->failed || m->attempts > 0 ? json_some(last_words_describe_failure(agent).text) : NULL,
+        "in_flight", flies ? txs[m->flight.kind] : NULL, "funded",
+        own->known ? json_boolean(own->funded) : NULL, "plan", plan_json(&agent->core.plan),
+        "failure_past", m->failed && !guard_has_open_failure(agent));
 }
 
 /* --- our node --- */

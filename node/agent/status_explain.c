@@ -5,6 +5,7 @@
 #include "node/agent/recorder.h"
 #include "node/agent/internal.h"
 #include "node/base/json_value.h"
+#include "node/guard/last_words.h"
 #include "node/feed/turns.h"
 #include "node/group/group.h"
 #include "node/state/permit.h"
@@ -301,8 +302,9 @@ json_t *agent_explain(const struct agent *agent, uint64_t epoch)
     if (epoch == 0)
         json_set(object, "events", recorder_list_unwritten_events(agent));
     json_set(object, "failure",
-             agent->core.memory.failed && *agent->node.failure ? json_text(agent->node.failure)
-                                                               : json_null());
+             agent->core.memory.failed && *agent->node.failure
+                 ? json_text(last_words_describe_failure(agent).text)
+                 : json_null());
     json_object_update_new(object, agent_boundary_json(agent));
     return object;
 }

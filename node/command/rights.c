@@ -178,8 +178,7 @@ void command_explain_rights(const struct command_call *call)
     const char *user = rights_name_user(rights_find_present());
     const char *file = settings_file(call->settings, &is_unnamed);
     bool is_denied =
-        strstr(call->fault.text, strerror(EACCES)) || strstr(call->fault.text, strerror(EPERM)) ||
-        strstr(call->fault.text, "cannot be read") || strstr(call->fault.text, "a different user");
+        strstr(call->fault.text, strerror(EACCES)) || strstr(call->fault.text, strerror(EPERM));
     if (!is_denied)
         return;
     if (file && works_as_config_writer(call->settings))

@@ -151,7 +151,6 @@ class Turns(Case):
             done["missed"] + failed["missed"] + self.count_later_misses(done),
             self.count_missed_blocks(),
         )
-        print(self.run_as_anna("explain"))
 
     def test_requests_and_refusals_have_their_caller_and_no_secret(self):
         self.place_version("upgrades/v2", "1.5.3")
@@ -224,4 +223,3 @@ class Upgrade(Case):
         self.assertGreaterEqual(result["height"], height)
         self.assertEqual(result["from"]["sha256"], self.hash_version("genesis"))
         self.assertEqual(result["to"]["sha256"], self.hash_version(f"upgrades/{PLAN}"))
-        print(self.run_as_anna("explain"))

@@ -4,7 +4,7 @@ import json
 import resource
 import subprocess
 import time
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 
 import pytest
 
@@ -14,8 +14,8 @@ DAY_S = 86400
 VERSION = {"name": "v2", "reported": "2.0.0", "sha256": "ab" * 32}
 
 
-def make_event(age_s, kind, **fields):
-    when = datetime.fromtimestamp(time.time() - age_s, timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ")
+def make_event(age_s, kind, /, **fields):
+    when = datetime.fromtimestamp(time.time() - age_s, UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
     return json.dumps({"version": 1, "time": when, "type": kind, "height": 7, **fields}) + "\n"
 
 
