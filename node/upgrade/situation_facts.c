@@ -166,8 +166,7 @@ static bool is_node_frozen(const struct agent *agent, enum halt_activity activit
                              progress->peers.height > progress->height + 1;
     if (!progress->answers)
         return activity == ACTIVITY_NONE && is_node_up(agent);
-    return has_followed ? activity != ACTIVITY_WORKS
-                        : activity == ACTIVITY_READY && do_peers_continue;
+    return has_followed || (activity == ACTIVITY_READY && do_peers_continue);
 }
 
 /* Why a node exits or hangs, as the agent or the driver says it. */

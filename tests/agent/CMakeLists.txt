@@ -83,6 +83,7 @@ stagger_pytest(test_upgrade_migrates long 300 test_upgrade_script.py ONLY Migrat
 stagger_pytest(test_upgrade_left_behind long 900 test_upgrade_left_behind.py ON_CLOCK)
 stagger_pytest(test_checklist long 1800 test_checklist.py ON_CLOCK)
 stagger_pytest(test_upgrade_outlook long 1800 test_upgrade_outlook.py ON_CLOCK)
+stagger_pytest(test_halt_advice long 1800 test_halt_advice.py ON_CLOCK)
 stagger_pytest(test_upgrade_across_halt long 1800 test_upgrade_across_halt.py ON_CLOCK)
 stagger_pytest(test_upgrade_rehearsal long 1800 test_upgrade_rehearsal.py ON_CLOCK)
 stagger_pytest(test_upgrade_rescue long 900 test_upgrade_rescue.py ON_CLOCK)
