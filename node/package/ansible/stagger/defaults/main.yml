@@ -27,5 +27,10 @@ stagger_secrets_prefix: /etc/stagger/
 #   stagger_upgrade: {name: v22, file: files/gaiad, checksum: "sha256:HEX"}
 stagger_upgrade: {}
 
+# The options of `stagger reboot` for a patch: to, and file (on the controller, or a URL); checksum, reason or now if needed.
+# The role waits for each host's trial, for at most `timeout` seconds (7200). The request stays active after that.
+#   stagger_patch: {to: v21.0.1, file: files/gaiad, reason: "CVE-2027-1234"}
+stagger_patch: {}
+
 # How many seconds an agent has to answer after its start, and a node that it takes over to be in sync again; as many for a validator to connect to it.
 stagger_patience: 600

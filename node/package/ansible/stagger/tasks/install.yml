@@ -3,7 +3,8 @@
     that:
       - "'://' not in stagger_package or stagger_package_checksum != ''"
       - stagger_upgrade | length == 0 or 'name' in stagger_upgrade
-    fail_msg: a URL in stagger_package needs stagger_package_checksum, and stagger_upgrade needs a name
+      - stagger_patch | length == 0 or 'to' in stagger_patch
+    fail_msg: a URL in stagger_package needs stagger_package_checksum, stagger_upgrade needs `name`, and stagger_patch needs `to`
     quiet: true
 
 - name: Create the folder for packages and binaries

@@ -14,7 +14,7 @@
       {{ (['sh', '-s', '--', stagger_cache ~ '/' ~ stagger_service ~ '.prepared',
           (stagger_upgrade | to_json(sort_keys=true) ~ stagger_binary.checksum | default('')) | hash('sha256'),
           'lacking' if stagger_is_lacking else 'fine', 'check' if ansible_check_mode else 'prepare',
-          stagger_program, 'upgrade', 'prepare', '--config', stagger_config]
+          stagger_python, stagger_program, 'upgrade', 'prepare', '--json', '--config', stagger_config]
          + stagger_upgrade_options.items() | map('join', '=') | map('regex_replace', '^', '--') | list) | map('quote') | join(' ') }}
     stdin: "{{ lookup('ansible.builtin.file', 'prepare.sh') }}"
   vars:

@@ -48,3 +48,24 @@ stagger_upgrade_file: "{{ stagger_upgrade.file | default('') }}"
 stagger_upgrade_is_local: "{{ stagger_upgrade_file != '' and '://' not in stagger_upgrade_file }}"
 stagger_upgrade_copy: "{{ stagger_cache }}/{{ stagger_service }}.upgrade"
 stagger_upgrade_options: "{{ stagger_upgrade | combine({'file': stagger_upgrade_copy} if stagger_upgrade_is_local else {}) }}"
+
+stagger_python: "{{ ansible_facts.python.executable | default('python3') }}"
+
+stagger_patch_patience_s: "{{ stagger_patch.timeout | default(7200) }}"
+stagger_patch_file: "{{ stagger_patch.file | default('') }}"
+stagger_patch_is_local: "{{ stagger_patch_file != '' and '://' not in stagger_patch_file }}"
+stagger_patch_copy: "{{ stagger_cache }}/{{ stagger_service }}.patch"
+# Only the name and the content identify a patch, so a different reason or timeout does not restart any node again.
+stagger_patch_words: >-
+  {{ [stagger_program, stagger_config, stagger_cache ~ '/' ~ stagger_service ~ '.patched',
+      [stagger_patch.to | string,
+       stagger_patch_binary.checksum | default('') if stagger_patch_is_local else stagger_patch.checksum | default(stagger_patch_file)]
+      | to_json | hash('sha256')] }}
+stagger_patch_flags: >-
+  {%- set words = [] -%}
+  {%- for name, value in (stagger_patch | combine({'file': stagger_patch_copy} if stagger_patch_is_local else {})).items() -%}
+  {%-   if name != 'timeout' and value is not sameas false -%}
+  {%-     set _ = words.append('--' ~ name | replace('_', '-') ~ ('' if value is sameas true else '=' ~ value)) -%}
+  {%-   endif -%}
+  {%- endfor -%}
+  {{ words }}
