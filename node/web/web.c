@@ -14,7 +14,9 @@
 #include "proto/base/shown.h"
 #include "node/base/rights.h"
 
-#define BACKLOG 128
+#define BACKLOG 1024
+#define GRACE_MS 500 /* in which a new client can send its request, however many others wait */
+#define REST_MS 20
 #define ACCEPTED_PER_PASS 16
 #define PASSES_MAX 8 /* of the daemon, before the loop serves others */
 #define TICK_MS 1000
@@ -22,6 +24,7 @@
 #define SPARE_CONNECTIONS 16                 /* those that are being closed */
 
 static void run_daemon(struct web *web);
+static bool poll_listener(struct web *web, int descriptor);
 
 /* --- the loop --- */
 
@@ -29,6 +32,8 @@ static void on_daemon_timer(void *context)
 {
     struct web *web = context;
     web->soon_ms = 0;
+    if (web->is_resting && web->listener >= 0 && !poll_listener(web, web->listener))
+        loop_close(web->loop, &web->listener); /* the next tick opens it again */
     run_daemon(web);
 }
 
@@ -100,6 +105,7 @@ static void on_connection_changed(void *context, struct MHD_Connection *connecti
         if (!client)
             return;
         client->descriptor = info->connect_fd;
+        client->accepted_ms = zclock_mono();
         web_client_link(web, client);
         web->client_count++;
     } else if (client) {
@@ -110,14 +116,38 @@ static void on_connection_changed(void *context, struct MHD_Connection *connecti
     }
 }
 
-/* Shuts down the longest idle connection if the limit is reached; the daemon then closes it. If all
- * are streams whose clients have just gone, the daemon's own limit applies. */
-static void evict_idlest_client(struct web *web)
+/* Returns whether the client has had its answer, or its time to ask. The kernel's clock also counts
+ * the time before it was accepted, so a crowd of silent ones delays others only once. */
+static bool can_be_evicted(const struct web_client *client)
 {
+    struct tcp_info about = {0};
+    socklen_t size = sizeof about;
+    return client->is_answered || zclock_mono() - client->accepted_ms >= GRACE_MS ||
+           getsockopt(client->descriptor, IPPROTO_TCP, TCP_INFO, &about, &size) != 0 ||
+           about.tcpi_last_data_recv >= GRACE_MS;
+}
+
+/* Returns whether there is room for a further client, if need be in the place of `*evicted`. If all
+ * are streams whose clients have just gone, the daemon's own limit applies. */
+static bool find_room(struct web *web, const struct web_client **evicted)
+{
+    *evicted = NULL;
+    if (web->client_count >= WEB_CLIENTS_MAX)
+        run_daemon(web); /* the requests that have come are answered first */
     if (web->client_count < WEB_CLIENTS_MAX || !web->first)
-        return;
-    (void)shutdown(web->first->descriptor, SHUT_RDWR);
-    run_daemon(web);
+        return true;
+    *evicted = web->first;
+    while (*evicted && !can_be_evicted(*evicted))
+        *evicted = (*evicted)->next;
+    return *evicted != NULL;
+}
+
+/* Leaves new clients in the kernel's queue for a moment. */
+static void rest_listener(struct web *web)
+{
+    zloop_poller_end(web->loop, &(zmq_pollitem_t){.fd = web->listener});
+    web->is_resting = true;
+    web_schedule_daemon(web, REST_MS);
 }
 
 /* --- the listening socket --- */
@@ -132,6 +162,11 @@ static int on_listener_ready(zloop_t *loop, zmq_pollitem_t *item, void *context)
     for (int i = 0; i < ACCEPTED_PER_PASS; i++) {
         struct sockaddr_storage from;
         socklen_t size = sizeof from;
+        const struct web_client *evicted;
+        if (!find_room(web, &evicted)) {
+            rest_listener(web);
+            return 0;
+        }
         int on = 1, descriptor = accept4(web->listener, (struct sockaddr *)&from, &size,
                                          SOCK_NONBLOCK | SOCK_CLOEXEC);
         if (descriptor < 0 && (errno == EMFILE || errno == ENFILE || errno == ENOMEM)) {
@@ -141,12 +176,22 @@ static int on_listener_ready(zloop_t *loop, zmq_pollitem_t *item, void *context)
         }
         if (descriptor < 0)
             break;
-        evict_idlest_client(web);
+        if (evicted) {
+            (void)shutdown(evicted->descriptor, SHUT_RDWR);
+            run_daemon(web); /* which closes it */
+        }
         (void)setsockopt(descriptor, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
         (void)MHD_add_connection(web->daemon, descriptor, (struct sockaddr *)&from, size);
     }
     run_daemon(web);
     return 0;
+}
+
+static bool poll_listener(struct web *web, int descriptor)
+{
+    zmq_pollitem_t item = {.fd = descriptor, .events = ZMQ_POLLIN};
+    web->is_resting = false;
+    return zloop_poller(web->loop, &item, on_listener_ready, web) == 0;
 }
 
 /* Opens the listening socket and adds it to the loop. A failure is stored in web->trouble. */
@@ -156,11 +201,9 @@ static void open_listener(struct web *web)
     const struct web_gate *gate = &web->gate;
     int on = 1;
     int descriptor = socket(gate->address.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    zmq_pollitem_t item = {.fd = descriptor, .events = ZMQ_POLLIN};
     if (descriptor >= 0 && setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) == 0 &&
         bind(descriptor, (const struct sockaddr *)&gate->address, gate->address_size) == 0 &&
-        listen(descriptor, BACKLOG) == 0 &&
-        zloop_poller(web->loop, &item, on_listener_ready, web) == 0) {
+        listen(descriptor, BACKLOG) == 0 && poll_listener(web, descriptor)) {
         web->listener = descriptor;
         web->trouble[0] = '\0';
         return;

@@ -21,8 +21,9 @@
  * web_wake_streams() signals a change.
  *
  *   W1 nothing here blocks, and one pass of the loop serves a bounded share of what is ready.
- *   W2 at most WEB_CLIENTS_MAX connections: a new one replaces the one that has been idle longest.
- *      So hundreds of idle ones neither keep a probe out nor use up the agent's file descriptors.
+ *   W2 at most WEB_CLIENTS_MAX connections: a new one replaces the one that has been idle longest,
+ *      once that has had its answer or half a second to ask. So a burst of requests is answered,
+ *      and hundreds of idle clients neither keep a probe out nor use up the file descriptors.
  *   W3 a request is read to its end, and kept up to WEB_BODY_MAX bytes; a client that takes or
  *      sends nothing for WEB_IDLE_TIMEOUT_S is dropped.
  *   W4 a port that is in use is not fatal: it is tried again, and web_get_listen_error() reports

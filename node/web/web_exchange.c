@@ -397,6 +397,7 @@ static struct web_exchange *create_exchange(struct web *web, struct MHD_Connecti
     }
     exchange->web = web;
     exchange->connection = connection;
+    client->is_answered = false;
     web_client_unlink(web, client);
     web_client_link(web, client);
     authorize_and_route(exchange, path, method);
@@ -475,10 +476,12 @@ void web_on_request_ended(void *context, struct MHD_Connection *connection, void
 {
     struct web_exchange *exchange = *slot;
     (void)context;
-    (void)connection;
     (void)code;
     if (!exchange)
         return;
+    struct web_client *client = web_get_client(connection);
+    if (client)
+        client->is_answered = true;
     if (exchange->response)
         MHD_destroy_response(exchange->response);
     if (exchange->stream)

@@ -52,6 +52,8 @@ MUST_CHECK bool web_gate_accepts_token(const struct web_gate *gate, const char *
 /* One connection. The list of them starts with the one that has been idle longest. */
 struct web_client {
     int descriptor;
+    int64_t accepted_ms;
+    bool is_answered; /* its latest request is */
     struct web_client *next, *before;
 };
 
@@ -77,6 +79,7 @@ struct web {
     struct MHD_Daemon *daemon;
     zmq_pollitem_t poll; /* the daemon's epoll descriptor */
     int listener;        /* -1: it does not listen */
+    bool is_resting;     /* the listener is out of the loop, as there is no room */
     struct wake *tick, *soon;
     int64_t soon_ms; /* zclock_mono() at which the daemon has something to do, 0: not yet known */
     uint32_t beats;

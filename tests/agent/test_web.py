@@ -318,6 +318,21 @@ class Crowd(unittest.TestCase):
                     line.close()
             poll(lambda: agent.descriptors() <= usual + 2, "the crowd's descriptors are free again")
 
+    def test_a_burst_of_requests_is_answered(self) -> None:
+        """They all come while the agent is frozen, so it finds them at once."""
+        with Agent(PORT) as agent:
+            agent.lives()
+            agent.process.send_signal(signal.SIGSTOP)
+            try:
+                crowd = [socket.create_connection(("127.0.0.1", PORT), 5) for _ in range(300)]
+                for line in crowd:
+                    self.addCleanup(line.close)
+                    line.settimeout(PATIENCE_S)
+                    line.sendall(b"GET /healthz HTTP/1.1\r\nHost: localhost\r\n\r\n")
+            finally:
+                agent.process.send_signal(signal.SIGCONT)
+            self.assertEqual([line.recv(12) for line in crowd], [b"HTTP/1.1 200"] * 300)
+
     def test_half_gone(self) -> None:
         """Hundreds of clients request the event stream and shut down their sending side at once."""
         with Agent(PORT) as agent:
