@@ -14,7 +14,11 @@
 uint64_t fingerprint_read_file(const char *path);
 
 /* Returns that of the version with the binary FOLDER/bin/NAME, or 0. It covers the libraries in
- * that folder, and if the binary is a script, the other programs too. */
+ * that folder, and if the binary is a script, the other programs too.
+ *
+ * A folder with many files, such as a checkout, is walked only once a minute, and when the binary,
+ * one of those files or a folder that has one changes. So the first library in any other subfolder
+ * can take a minute to count. Hundreds of files that count are looked at up to seconds apart. */
 uint64_t fingerprint_read_version(const char *binary);
 
 #endif

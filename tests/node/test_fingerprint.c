@@ -15,6 +15,7 @@
 #include "node/backup/fingerprint.h"
 
 #define FOLDER "/tmp/stagger-fingerprint-XXXXXX"
+#define SOURCE_FILES 100
 #define LARGE_BYTES ((off_t)200 << 20)
 
 static const char *const folders[] = {"old", "old/bin", "new", "new/bin"};
@@ -81,6 +82,32 @@ static void a_script_counts_with_the_programs_next_to_it(void **state)
     assert_false(are_versions_equal());
 }
 
+static void a_change_in_a_large_folder_counts_at_once(void **state)
+{
+    char path[32];
+    (void)state;
+    write_at("old/bin/appd", 0, "\177ELF", 0700);
+    write_at("old/libvm.so", 0, "one", 0600);
+    write_at("new/bin/appd", 0, "\177ELF", 0700);
+    write_at("new/libvm.so", 0, "one", 0600);
+    for (int i = 0; i < SOURCE_FILES; i++) {
+        snprintf(path, sizeof path, "new/%d.go", i);
+        write_at(path, 0, "package main", 0600);
+    }
+    assert_true(are_versions_equal());
+    assert_true(are_versions_equal());
+    write_at("new/libvm.so", 0, "a second one", 0600);
+    assert_false(are_versions_equal());
+    write_at("old/libvm.so", 0, "a second one", 0600);
+    assert_true(are_versions_equal());
+    assert_int_equal(unlink("new/libvm.so"), 0);
+    assert_false(are_versions_equal());
+    for (int i = 0; i < SOURCE_FILES; i++) {
+        snprintf(path, sizeof path, "new/%d.go", i);
+        assert_int_equal(unlink(path), 0);
+    }
+}
+
 static void large_files_of_one_size_are_told_apart(void **state)
 {
     (void)state;
@@ -96,6 +123,7 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, create_folders, remove_folders)
     const struct CMUnitTest tests[] = {TEST(libraries_count_and_notes_do_not),
                                        TEST(a_script_counts_with_the_programs_next_to_it),
+                                       TEST(a_change_in_a_large_folder_counts_at_once),
                                        TEST(large_files_of_one_size_are_told_apart)};
 #undef TEST
     return cmocka_run_group_tests_name("fingerprint", tests, NULL, NULL);
