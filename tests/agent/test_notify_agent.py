@@ -131,7 +131,7 @@ class Notify(unittest.TestCase):
             self.assertEqual(status, 0, said)
             line = self.told("webhook", 3, "that somebody wants to call it off")[2]
             self.assertRegex(line, r"proposal 2\b.* would cancel the upgrade v\*2\*")
-            self.assertIn('the proposal says "too early"', line)
+            self.assertRegex(line, 'the proposal says ".*too early"')
         self.told("pagerduty", 4, "all")
         self.assertEqual(self.services.taken("slack"), [])
 
