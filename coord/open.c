@@ -19,7 +19,7 @@ struct open_table {
     struct open_draw draw;
     struct digest *digest;
     struct lot *lots;
-    uint32_t *order;
+    uint32_t *order, *places;
     uint32_t capacity;
 };
 
@@ -33,7 +33,8 @@ struct open_table *open_create(uint32_t capacity)
     t->digest = digest_create();
     t->lots = calloc(capacity, sizeof *t->lots);
     t->order = calloc(capacity, sizeof *t->order);
-    if (!t->digest || !t->lots || !t->order)
+    t->places = calloc(capacity, sizeof *t->places);
+    if (!t->digest || !t->lots || !t->order || !t->places)
         open_destroy(&t);
     return t;
 }
@@ -45,6 +46,7 @@ void open_destroy(struct open_table **table)
     digest_destroy(&(*table)->digest);
     free((*table)->lots);
     free((*table)->order);
+    free((*table)->places);
     free(*table);
     *table = NULL;
 }
@@ -114,10 +116,10 @@ static bool is_within_turn(const struct open_boundary *b, struct instant then)
 static int64_t reserve_for_member(const struct open_draw *d, const struct open_boundary *b,
                                   uint32_t member)
 {
-    int64_t heaviest = d->reserve;
-    for (uint32_t i = 0; !d->no_reserve && i < b->count; i++)
-        if (i != member && b->members[i].live && b->members[i].power > heaviest)
-            heaviest = b->members[i].power;
+    const struct open_member *m = &b->members[member];
+    int64_t heaviest = m->live && m->power == d->heaviest ? d->second_heaviest : d->heaviest;
+    if (d->no_reserve || heaviest < d->reserve)
+        heaviest = d->reserve;
     return heaviest;
 }
 
@@ -136,7 +138,17 @@ static bool leaves_two_thirds(const struct open_draw *d, int64_t lacking, int64_
     return lacking + power + reserve <= (d->total - 1) / 3;
 }
 
-/* Computes the draw's total, lacking and away power, cap and reserve. Returns false for an empty
+static void note_live_power(struct open_draw *d, int64_t power)
+{
+    if (power > d->heaviest) {
+        d->second_heaviest = d->heaviest;
+        d->heaviest = power;
+    } else if (power > d->second_heaviest) {
+        d->second_heaviest = power;
+    }
+}
+
+/* Computes the draw's total, lacking, away and greatest powers, cap and reserve. Returns false for an empty
  * set or a power that is out of range. */
 static bool sum_member_powers(struct open_draw *d, const struct open_terms *terms,
                               const struct open_boundary *b)
@@ -148,6 +160,8 @@ static bool sum_member_powers(struct open_draw *d, const struct open_terms *term
         d->total += m->power;
         d->lacking += m->latest ? 0 : m->power;
         d->away += !m->live && is_within_turn(b, m->seen) ? m->power : 0;
+        if (m->live)
+            note_live_power(d, m->power);
     }
     d->cap = thousandths_of(d->total, terms->cap);
     d->reserve = thousandths_of(d->total, terms->reserve);
@@ -173,7 +187,10 @@ static void build_queue(struct open_table *t, const struct open_terms *terms,
         const struct open_member *m = &b->members[member];
         if (m->live && (d->for_rested || !is_within_turn(b, m->rested)))
             t->order[d->listed++] = member;
+        t->places[member] = UINT32_MAX;
     }
+    for (uint32_t i = 0; i < d->listed; i++)
+        t->places[t->order[i]] = i;
 }
 
 /* Grants permits from the front of the queue, and stops at the first member that does not fit. */
@@ -200,7 +217,7 @@ const struct open_draw *open_make(struct open_table *table, const struct open_te
 {
     struct open_draw *d = &table->draw;
     assert(open_is_boundary(terms, boundary->height) && boundary->quarter == terms->quarter);
-    *d = (struct open_draw){.order = table->order};
+    *d = (struct open_draw){.order = table->order, .places = table->places};
     if (boundary->count > table->capacity || !sum_member_powers(d, terms, boundary))
         return NULL;
     build_queue(table, terms, boundary);
@@ -227,10 +244,7 @@ static uint32_t find_heaviest_missing(const struct open_boundary *b, bool silent
 /* Returns the member's position in the queue, or the queue's length if it is not in it. */
 static uint32_t position_in_queue(const struct open_draw *d, uint32_t member)
 {
-    uint32_t place = 0;
-    while (place < d->listed && d->order[place] != member)
-        place++;
-    return place;
+    return d->places[member] < d->listed ? d->places[member] : d->listed;
 }
 
 /* Returns what would deny the member a permit even if it were first in the queue, or

@@ -110,8 +110,11 @@ struct open_draw {
     int64_t cap, reserve;
     bool no_reserve; /* not even the heaviest member is held in reserve */
     bool for_rested; /* members that were away lately are in the queue too */
+    /* The two greatest powers of live members, or 0. They are equal if two members share it. */
+    int64_t heaviest, second_heaviest;
     uint32_t permits, listed;
-    const uint32_t *order; /* the queue of live members; the first `permits` have one */
+    const uint32_t *order;  /* the queue of live members; the first `permits` have one */
+    const uint32_t *places; /* each member's index in `order`, or UINT32_MAX */
 };
 
 struct open_answer {
