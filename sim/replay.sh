@@ -28,6 +28,7 @@ else
     echo "There is no $genesis: this simulates the synthetic network instead."
     network=$synthetic
 fi
+rm -f "$page" # or a run that fails would name the page of an earlier one
 status=0
 build/demo/stagger sim --genesis "$network" --min-validators "$min_validators" --seed "$seed" \
     --compare --html "$page" "$@" || status=$?

@@ -357,6 +357,14 @@ static void say_advice(struct answer *answer, const struct summary *s)
                    words_duration(time, words_ms(summary_advise_enrolment_s(s))));
 }
 
+static void say_broken_floor(struct answer *answer, const struct summary *s)
+{
+    char runs[ANSWER_TEXT_MAX], least[WORDS_MAX];
+    answer_say(answer, "The floor is broken in %s, with as few as %s live.",
+               answer_write_runs(runs, s->floor_breaks, s->runs),
+               write_amount(least, s->by_power, s->spreads[SPREAD_LIVE].min));
+}
+
 /* Writes the headline and the findings of one summary, the most important first. */
 static void say_all(struct answer *answer, const struct summary *s)
 {
@@ -364,7 +372,12 @@ static void say_all(struct answer *answer, const struct summary *s)
     if (s->violations)
         answer_say(answer, "These runs have %s violation%s of invariants.",
                    words_number(count, s->violations), words_plural(s->violations));
+    answer->breaks_floor = s->floor_breaks > 0;
+    if (answer->breaks_floor && !s->stops)
+        say_broken_floor(answer, s);
     answer->leads_with_failure = say_failure(answer, s) || say_bad_hosts(answer, s);
+    if (answer->breaks_floor && s->stops) /* which is worse */
+        say_broken_floor(answer, s);
     say_duration(answer, s);
     if (condition_write(condition, s->basis))
         answer_say(answer, "%s", condition);
@@ -377,8 +390,8 @@ static void say_all(struct answer *answer, const struct summary *s)
     say_who_is_jailed(answer, s);
     say_advice(answer, s);
     answer->is_rare = summary_is_long_halt_rare(s);
-    answer->good =
-        answer->is_rare && !s->halts && s->finished == s->runs && !s->jails && !s->violations;
+    answer->good = answer->is_rare && !answer->breaks_floor && !s->halts &&
+                   s->finished == s->runs && !s->jails && !s->violations;
     answer_add_chain_risks(answer, s->basis);
 }
 
@@ -422,7 +435,7 @@ static void add_spreads(struct sheet *sheet, const struct summary *s)
 
 /* What decides the columns of a comparison. */
 struct comparison {
-    bool upgrades, restarts, halts, long_halts, unfinished, jails, enrolment;
+    bool upgrades, restarts, floor_breaks, halts, long_halts, unfinished, jails, enrolment;
     bool few_runs; /* of a summary, whose bad case is then its worst run */
 };
 
@@ -433,6 +446,7 @@ static struct comparison survey_summaries(const struct answer *answer)
         const struct summary *s = &answer->summaries[i];
         has.upgrades |= s->upgrade;
         has.restarts |= s->runs && !s->upgrade;
+        has.floor_breaks |= s->floor_breaks > 0;
         has.halts |= s->halts > 0;
         has.long_halts |= s->long_halts > 0;
         has.unfinished |= s->finished < s->runs;
@@ -477,6 +491,8 @@ void answer_add_columns(struct answer *answer)
     if (has.halts)
         add_failure_columns(answer, has);
     sheet_add_column(sheet, "", "runs");
+    if (has.floor_breaks)
+        sheet_add_column(sheet, "below", "floor");
     if (has.unfinished)
         sheet_add_column(sheet, "runs not", "finished");
     if (has.upgrades || has.halts) {
@@ -512,6 +528,8 @@ void answer_add_figures(struct answer *answer, const struct summary *s)
     if (has.halts)
         add_chance_cells(sheet, s->halts, s->runs);
     sheet_add(sheet, "%s", words_number(a, s->runs));
+    if (has.floor_breaks)
+        sheet_add(sheet, "%s", words_number(a, s->floor_breaks));
     if (has.unfinished)
         sheet_add(sheet, "%s", words_number(a, s->runs - s->finished));
     for (size_t i = has.upgrades || has.halts ? 0 : 2; i < sizeof times / sizeof *times; i++)

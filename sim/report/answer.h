@@ -11,6 +11,7 @@
 struct answer {                         /* starts as zeros */
     char headline[ANSWER_HEADLINE_MAX]; /* one sentence about all runs */
     bool is_rare;                       /* a long halt is, which gives the headline its colour */
+    bool breaks_floor;                  /* in any run, which makes the headline red too */
     bool good;                          /* nothing went wrong in any of them */
     bool leads_with_failure;            /* the headline is about what has gone wrong */
     struct sheet findings;              /* sentences, with the probabilities */

@@ -198,6 +198,22 @@ static void describe_halts(struct answer *answer, const struct extremes *e)
         compare_counts(answer, what, e->safest, e->safest->halts, e->riskiest, e->riskiest->halts);
 }
 
+/* Says in how many runs the floor is broken, in the cell in which that is most frequent. */
+static void describe_broken_floor(struct answer *answer)
+{
+    char runs[ANSWER_TEXT_MAX], label[LABEL_MAX];
+    const struct summary *worst = NULL;
+    for (const struct summary *s = answer->summaries; s < answer->summaries + answer->count; s++)
+        if (s->floor_breaks > 0 &&
+            (!worst || s->floor_breaks * worst->runs > worst->floor_breaks * s->runs))
+            worst = s;
+    answer->breaks_floor = worst != NULL;
+    if (worst)
+        answer_say(answer, "The floor is broken in %s with %s.",
+                   answer_write_runs(runs, worst->floor_breaks, worst->runs),
+                   write_label(label, worst));
+}
+
 static void describe_durations(struct answer *answer, const struct extremes *e)
 {
     char least[WORDS_MAX], most[WORDS_MAX], low[LABEL_MAX], high[LABEL_MAX];
@@ -231,13 +247,33 @@ static bool differs_only_in_hour(const struct summary *a, const struct summary *
     return b->runs > 0 && strcmp(a->vary[!axis], b->vary[!axis]) == 0;
 }
 
-/* Returns the best of the cells like `first`. */
+/* Returns whether `a` typically takes less time than `b`. Twice the time counts even if the
+ * intervals overlap, since the cells have the same seeds, which those do not allow for. */
+static bool is_typically_shorter(const struct summary *a, const struct summary *b)
+{
+    double median = get_main_spread(a)->median;
+    return is_clearly_faster(a, b) || (median > 0 && 2 * median < get_main_spread(b)->median);
+}
+
+static bool is_clearly_less_risky(const struct summary *a, const struct summary *b)
+{
+    return is_clearly_safer(a, b) || has_clearly_shorter_bad_case(a, b);
+}
+
+/* Returns the best of the cells like `first`: of those that are not clearly riskier than the
+ * safest, the one with the shortest median. */
 static const struct summary *find_best_hour(const struct answer *answer,
                                             const struct summary *first, int axis)
 {
-    const struct summary *best = first;
-    for (const struct summary *s = first; s < answer->summaries + answer->count; s++)
-        if (differs_only_in_hour(first, s, axis) && is_better(s, best))
+    const struct summary *end = answer->summaries + answer->count, *safest = first;
+    for (const struct summary *s = first; s < end; s++)
+        if (differs_only_in_hour(first, s, axis) && is_better(s, safest))
+            safest = s;
+    const struct summary *best = safest;
+    for (const struct summary *s = first; s < end; s++)
+        if (differs_only_in_hour(first, s, axis) && !is_clearly_less_risky(safest, s) &&
+            get_main_spread(s)->median >= 0 &&
+            get_main_spread(s)->median < get_main_spread(best)->median)
             best = s;
     return best;
 }
@@ -253,8 +289,9 @@ static const struct summary *compare_hours(const struct answer *answer, const st
     for (const struct summary *s = first; s < answer->summaries + answer->count; s++) {
         if (s == best || !differs_only_in_hour(first, s, axis))
             continue;
-        if (is_clearly_safer(best, s) || has_clearly_shorter_bad_case(best, s))
-            worst = !worst || is_better(worst, s) ? s : worst;
+        if (is_clearly_less_risky(best, s) || is_typically_shorter(best, s))
+            worst =
+                !worst || get_main_spread(worst)->median < get_main_spread(s)->median ? s : worst;
         else if (used < EQUALS_MAX)
             used += (size_t)snprintf(equals + used, EQUALS_MAX - used, "%s%s", used ? ", " : "",
                                      get_hour(s, axis));
@@ -382,8 +419,9 @@ void answer_describe_grid(struct answer *answer, const struct summary *cells, ui
     /* No hour is a good one if the chain can stop for good at each. */
     if (e.fewest_stops->stops > 0)
         describe_stops(answer, &e);
+    describe_broken_floor(answer);
     describe_best_hours(answer);
-    answer->leads_with_failure = e.stops > 0 || e.violations > 0;
+    answer->leads_with_failure = e.stops > 0 || e.violations > 0 || answer->breaks_floor;
     if (e.fewest_stops->stops == 0)
         describe_stops(answer, &e);
     if (e.riskiest->upgrade)
@@ -415,7 +453,8 @@ void answer_describe_grid(struct answer *answer, const struct summary *cells, ui
         answer_say(answer, "Validators would be jailed in %s run%s.", words_number(number, e.jails),
                    words_plural(e.jails));
     answer->is_rare = summary_is_long_halt_rare(e.worst);
-    answer->good = answer->is_rare && !e.halts && !e.unfinished && !e.jails && !e.violations;
+    answer->good = answer->is_rare && !answer->breaks_floor && !e.halts && !e.unfinished &&
+                   !e.jails && !e.violations;
     answer_add_chain_risks(answer, basis);
     answer_explain_words(answer);
     describe_cells(answer);

@@ -168,6 +168,7 @@ static void write_answer(FILE *out, const struct answer *answer)
     memcpy(headline, answer->headline, sizeof headline);
     public_drop_options(headline);
     fprintf(out, ",\"rare\":%s", answer->is_rare ? "true" : "false");
+    fprintf(out, ",\"breaks_floor\":%s", answer->breaks_floor ? "true" : "false");
     report_json_member(out, "headline", headline);
     write_sentences(out, "findings", &answer->findings);
     write_sheet_member(out, "figures", &answer->figures);

@@ -62,7 +62,8 @@ struct summary { /* summary_clear() frees what it owns */
     uint64_t finished, cut_short;
     /* runs in which the chain halted; of an upgrade, those that did not end on the new version */
     uint64_t halts;
-    uint64_t stops; /* runs in which the chain stopped for good, not only until their end */
+    uint64_t floor_breaks; /* runs with a block below the floor */
+    uint64_t stops;        /* runs in which the chain stopped for good, not only until their end */
     uint64_t stops_by_absent;    /* those in which a paused or jailed validator had not voted YES */
     uint64_t missing[WHY_COUNT]; /* the validators of all runs that are missing after an upgrade */
     bool is_kira;

@@ -252,9 +252,18 @@ static void describe_upgrade(const struct result *row, struct sheet *sentences)
         condition_add_return_by_hand(sentences);
 }
 
+static void describe_broken_floor(const struct result *row, struct sheet *sentences)
+{
+    char blocks[WORDS_MAX];
+    sheet_add(sentences, "The floor is broken in %s block%s.",
+              words_number(blocks, row->blocks_below_floor), words_plural(row->blocks_below_floor));
+}
+
 void report_describe_run(const struct result *row, struct sheet *sentences)
 {
     char verdict[REPORT_VERDICT_MAX], done[WORDS_MAX], agents[WORDS_MAX], time[WORDS_MAX];
+    if (row->blocks_below_floor > 0 && !row->chain_stopped_for_good) /* which is worse */
+        describe_broken_floor(row, sentences);
     if (row->upgrade.kind[0]) {
         describe_upgrade(row, sentences);
         return;

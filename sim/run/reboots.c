@@ -21,6 +21,10 @@ static void merge_restart_result(struct result *to, const struct result *from)
     to->upgrade.rebooted = from->done;
     to->upgrade.reboots_s = from->makespan_s;
     to->blocks_below_floor = from->blocks_below_floor;
+    if (from->blocks > 0 && from->min_live < to->min_live) {
+        to->min_live = from->min_live;
+        to->floor = from->floor;
+    }
     to->missed_blocks_in_set = from->missed_blocks_in_set;
     to->joins = from->joins;
     to->permits = from->permits;

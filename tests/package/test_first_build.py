@@ -68,6 +68,12 @@ def test_a_step_that_fails_shows_its_error(clone: Path, step: str, error: str) -
     assert run_script(clone, "demo.sh").returncode == 0
 
 
+def test_the_page_of_an_earlier_run_is_not_named(clone: Path) -> None:
+    (clone / "build").mkdir()
+    (clone / "build/replay.html").write_text("an earlier result")
+    assert "replay.html" not in run_script(clone, "replay.sh").stdout
+
+
 def test_a_terminal_gets_one_line_of_progress(clone: Path) -> None:
     screen, terminal = pty.openpty()
     shown = b""
