@@ -238,22 +238,22 @@ class NeededHost(idle.Connected):
             type_line(agent, f"stagger upgrade prepare --name {PLAN} --file {program}")
         self.schedule_upgrade(VOTE_BLOCKS + 2, node=3)
         self.wait_for_answer(first, "continues")
-        time.sleep(90)
-        self.sent.write_text("")
         others[1].stop()
         add_to_start(self.home / "cosmovisor/genesis/bin/node", start)
         others[1].start()
         return first
 
-    def test_its_start_pages_no_one(self) -> None:
-        first = self.reboot_needed_host("sleep 40")
-        answers = [status["outlook"]["answer"] for status in watch_status(first, 100)]
+    def test_its_start_does_not_count_as_a_lack(self) -> None:
+        looks = watch_status(self.reboot_needed_host("sleep 40"), 100)
+        self.assertEqual({status["upgrade"]["readiness"]["not_ready"] for status in looks}, {0})
+        answers = [status["outlook"]["answer"] for status in looks]
         self.assertEqual((set(answers), answers[-1]), ({"unknown", "continues"}, "continues"))
-        self.assertNotIn("critical", self.sent.read_text())
 
     def test_a_start_that_hangs_does(self) -> None:
-        self.reboot_needed_host("sleep 9999")
-        poll(lambda: "begins critical" in self.sent.read_text(), "a page", 150, 2)
+        first = self.reboot_needed_host("sleep 200")
+        wait_for_status(
+            first, lambda status: status["upgrade"]["readiness"]["not_ready"], "a lack", 150
+        )
 
 
 class Kira(outlook.Network):
