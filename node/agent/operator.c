@@ -201,7 +201,8 @@ static json_t *obey(struct agent *agent, const struct agent_request *request,
     const char *warning = obeyed ? extension_take_request(agent, request, warning_text) : NULL;
     if (obeyed)
         recorder_take_request(agent, request);
-    if (obeyed && lacks_backup(agent, request)) /* also in the log, for the agent's own requests */
+    bool has_no_backup = obeyed && lacks_backup(agent, request);
+    if (has_no_backup) /* also in the log, for the agent's own requests */
         agent_say(agent, LEVEL_UNUSUAL, WARNING_NO_BACKUP);
     if (obeyed && reasoned) {
         keep_reason(agent, request->question == ASK_PAUSE ? request->reason : "");
@@ -227,7 +228,8 @@ static json_t *obey(struct agent *agent, const struct agent_request *request,
         object,
         json_pack("{s:s, s:o, s:o*}", "state", coord_state_name(agent->core.memory.state), "said",
                   agent_said_since(agent, before, LEVEL_DEBUG, 0, UINT64_MAX), "risks", risks));
-    return object;
+    return warnings_add_to_answer(object, "losses",
+                                  has_no_backup ? json_pack("[s]", WARNING_NO_BACKUP) : NULL);
 }
 
 /* The client is told first, so that what it waits for comes behind the answer to its command. */

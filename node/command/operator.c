@@ -149,10 +149,11 @@ static const struct command_option options[] = {
 struct teller {
     const char *command;
     struct receipt receipt;
-    bool turn;            /* the command asks for one: why it does not come is worth a line */
-    json_t *told;         /* the obstacles so far, as its keys */
-    int64_t due_ms;       /* the time that was told last */
-    bool waits;           /* it prints one line for each step */
+    bool turn;      /* the command asks for one: why it does not come is worth a line */
+    json_t *told;   /* the obstacles so far, as its keys */
+    int64_t due_ms; /* the time that was told last */
+    bool waits;     /* it prints one line for each step */
+    bool has_told_failure;
     char step[FAULT_MAX]; /* the one that was told last */
 };
 
@@ -178,11 +179,12 @@ static bool note_obstacle(struct teller *teller, const char *sentence)
            json_object_set_new(teller->told, key, json_true()) == 0;
 }
 
-/* Prints the failures and the new problems among the events of a request that is waited for. The
- * other steps have their line from tell_step(), and a failed turn is told by the answer. */
+/* Prints the failures, the return of the data after one, and the new problems among the events of
+ * a request that is waited for. The other steps have their line from tell_step(), and a failed turn
+ * is told by the answer. */
 static void tell_events(void *owner, const json_t *object)
 {
-    const struct teller *teller = owner;
+    struct teller *teller = owner;
     const json_t *events = teller->waits ? json_object_get(object, "events") : NULL;
     for (size_t i = 0; i < json_array_size(events); i++) {
         const json_t *event = json_array_get(events, i);
@@ -190,11 +192,16 @@ static void tell_events(void *owner, const json_t *object)
                           !events_has_text(event, "change", "ends") &&
                           !events_has_text(event, "kind", "failed");
         const char *remedy = in_text(event, "remedy");
-        if (in_bool(event, "failed"))
+        if (in_bool(event, "failed")) {
             print_line(stdout, "%s: %s", events_describe(event).text, events_get_quote(event));
-        else if (is_problem)
+            teller->has_told_failure = true;
+        } else if (teller->has_told_failure && in_bool(event, "with_data")) {
+            print_line(stdout, "%s", events_describe(event).text);
+            text_fit(teller->step, sizeof teller->step, "%s", in_text(object, "step"));
+        } else if (is_problem) {
             print_line(stdout, "%s: %s%s%s", in_text(event, "level"), in_text(event, "headline"),
                        *remedy ? "; to type: " : "", remedy);
+        }
     }
 }
 
@@ -226,7 +233,9 @@ static void tell_step(struct teller *teller, const json_t *object)
                    about_ms(in_number(estimate, "in_ms"), about), at + CLOCK_AT);
     else if (is_new)
         print_line(stdout, "%s", step);
-    if (in_bool(object, "hindered") && note_obstacle(teller, why))
+    bool is_told =
+        teller->has_told_failure && events_has_text(json_object_get(object, "why"), "code", "step");
+    if (in_bool(object, "hindered") && !is_told && note_obstacle(teller, why))
         print_line(stdout, "not yet: %s", why);
 }
 
@@ -234,10 +243,13 @@ static void tell_more(void *owner, const json_t *object)
 {
     struct teller *teller = owner;
     const json_t *risks = json_object_get(object, "risks");
+    const json_t *losses = json_object_get(object, "losses");
     for (size_t i = 0; i < json_array_size(risks); i++)
         stderr_say(teller->command, "warning: %s", json_string_value(json_array_get(risks, i)));
     if (*in_text(object, "note"))
         stderr_say(teller->command, "warning: %s", in_text(object, "note"));
+    for (size_t i = 0; i < json_array_size(losses); i++)
+        print_line(stdout, "%s", in_list(losses, i));
     tell_events(teller, object);
     if (teller->waits)
         tell_step(teller, object);

@@ -70,7 +70,7 @@ class PlannedWork(unittest.TestCase):
         (home / "slow").touch()
         for words, steps in (
             (("reboot", "--to", "patch", "--end-maintenance"), ["installing patch"]),
-            (("rollback", "--end-maintenance"), ["restoring the previous version and its data"]),
+            (("rollback", "--end-maintenance"), ["restoring the previous version"]),
             (("unpause",), []),
         ):
             # the young chain has no draw yet
