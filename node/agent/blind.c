@@ -71,7 +71,8 @@ void agent_blind_tell_node(struct agent *agent)
     agent_event(agent, &event);
     /* Without a pause, turns are drawn from blocks, which this node might show only after its
      * turn. */
-    bool is_down = !event.node.reachable && (guard_is_crashing(agent) || guard_is_node_down(agent));
+    bool is_down = !event.node.reachable &&
+                   (guard_is_crashing(agent) || guard_is_node_down(agent, DOWN_PROVEN));
     if (is_down && agent->core.memory.state == COORD_WAITING &&
         settings_watches_only(agent->settings) && !agent_is_follower(agent))
         agent_event(agent, &(struct coord_event){.kind = EVENT_PERMIT});

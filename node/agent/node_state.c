@@ -116,7 +116,8 @@ static bool has_rollback_failed_between_turns(const struct agent *agent)
 static bool is_seen_to_vote(const struct agent *agent)
 {
     return !agent_get_own_node(agent)->answers && unseen_is_node_voting(agent) &&
-           agent->guard.silence.signing.rose_ms > agent->node.step_ms && !guard_is_node_down(agent);
+           agent->guard.silence.signing.rose_ms > agent->node.step_ms &&
+           !guard_is_node_down(agent, DOWN_PROVEN);
 }
 
 void agent_judge_trial(struct agent *agent, struct coord_node *node)

@@ -54,7 +54,7 @@ static json_t *make_node_json(const struct agent *agent)
 {
     const struct feed_own *own = agent->feed ? agent_get_own_node(agent) : NULL;
     const struct runtime *runtime = agent->runtime;
-    bool is_down = runtime && runtime_health(runtime) == RUNTIME_DOWN && !(own && own->answers);
+    bool is_down = guard_is_node_down(agent, DOWN_LIKELY);
     return json_pack("{s:b, s:o*, s:o*, s:o*, s:o*, s:o*}", "down", is_down, "reports",
                      make_text_or_null(sight_get_version(agent)), "version",
                      runtime ? make_text_or_null(runtime_installed(runtime)) : NULL, "work",

@@ -65,9 +65,14 @@ bool guard_is_node_stalled(const struct agent *agent);
 /* Returns how many blocks the chain has produced since `since` that the agent has not seen. It is
  * an estimate unless other nodes report their height. */
 uint64_t guard_count_unseen_blocks(const struct agent *agent, struct instant since);
-/* Returns whether the node has certainly stopped. One that does not answer might still sign, unless
- * its driver knows that it has exited. */
-bool guard_is_node_down(const struct agent *agent);
+enum down_evidence {
+    /* For safety: it has ended, and its databases are free. One that does not answer might still
+     * sign. */
+    DOWN_PROVEN,
+    /* For display: its driver sees none, and none answers. One that was started by hand does. */
+    DOWN_LIKELY,
+};
+bool guard_is_node_down(const struct agent *agent, enum down_evidence evidence);
 /* Returns whether the driver, the RPC or a lock shows that the node runs. */
 bool guard_is_node_seen_running(const struct agent *agent);
 

@@ -81,12 +81,11 @@ static bool does_node_sign(const struct agent *agent, int64_t unanswered_ms)
            (!agent_may_idle(agent) || unanswered_ms < DOWN_MS || vote_age_ms <= unanswered_ms);
 }
 
-/* A node that the operator has started by hand answers, although its driver sees none. */
+/* A driver can know of an exit while it starts the node again. */
 static bool has_node_exited(const struct agent *agent)
 {
-    const struct runtime *runtime = agent->runtime;
-    return runtime && (runtime_has_exited(runtime) || (runtime_health(runtime) == RUNTIME_DOWN &&
-                                                       !health_does_node_answer(agent)));
+    return (agent->runtime && runtime_has_exited(agent->runtime)) ||
+           guard_is_node_down(agent, DOWN_LIKELY);
 }
 
 /* A node logs that it needs an upgrade a moment before the agent sees the halt. */

@@ -88,7 +88,7 @@ static bool is_setting_needed(const struct agent *agent)
 {
     const struct key_check *check = &agent->guard.key.check;
     if (check->due.ms == 0 || agent_is_in_maintenance(agent) ||
-        (guard_signs_elsewhere(agent) && guard_is_node_down(agent)))
+        (guard_signs_elsewhere(agent) && guard_is_node_down(agent, DOWN_PROVEN)))
         return false;
     return !runtime_driver(agent->settings)->is_parent ||
            (check->is_armed && (check->starts > 1 || check->facts.shown_height == 0));
@@ -247,7 +247,7 @@ void key_poll_check(struct agent *agent)
              !node_log_is_reading(&agent->guard.cause.log) &&
              (!guard_is_on_trial(agent) || agent->node.falls >= runtime_falls(agent->runtime)))
         judge_check(agent);
-    else if (check->due.ms != 0 && !check->is_armed && !guard_is_node_down(agent) &&
+    else if (check->due.ms != 0 && !check->is_armed && !guard_is_node_down(agent, DOWN_PROVEN) &&
              agent->guard.key.history.latest.at_ms != 0)
         arm_check(agent); /* the previous agent, or someone else, has started the node */
     if (!is_setting_needed(agent))

@@ -11,6 +11,7 @@
 #include "node/driver/daemon.h"
 #include "node/guard/evidence.h"
 #include "node/guard/guard.h"
+#include "node/guard/health.h"
 #include "node/guard/witness.h"
 #include "node/home/places.h"
 #include "node/state/pace.h"
@@ -425,9 +426,11 @@ uint64_t guard_count_unseen_blocks(const struct agent *agent, struct instant sin
     return estimate_blocks_within(agent, ms);
 }
 
-bool guard_is_node_down(const struct agent *agent)
+bool guard_is_node_down(const struct agent *agent, enum down_evidence evidence)
 {
     enum runtime_health health = agent->runtime ? runtime_health(agent->runtime) : RUNTIME_UNKNOWN;
+    if (evidence == DOWN_LIKELY)
+        return health == RUNTIME_DOWN && !health_does_node_answer(agent);
     if (runtime_driver(agent->settings)->is_parent)
         return (agent->runtime ? runtime_pid(agent->runtime)
                                : daemon_find(place_home(agent->settings))) == 0 &&
@@ -440,7 +443,7 @@ bool guard_is_node_down(const struct agent *agent)
 bool guard_is_node_seen_running(const struct agent *agent)
 {
     enum runtime_health health = agent->runtime ? runtime_health(agent->runtime) : RUNTIME_UNKNOWN;
-    if (guard_is_node_down(agent))
+    if (guard_is_node_down(agent, DOWN_PROVEN))
         return false;
     return runtime_driver(agent->settings)->is_parent || health == RUNTIME_UP ||
            agent->guard.progress.answers ||

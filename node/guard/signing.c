@@ -107,7 +107,8 @@ static bool is_node_on_copys_chain_only(const struct agent *agent, const struct 
     signing_owner_get_chain_id(now, homes);
     const struct chain_witness *own = &chain_comparison(agent->chain)->witnesses[0];
     return *copys && strcmp(copys, homes) != 0 && !agent->instance.suspended &&
-           !guard_is_node_down(agent) && own->answered && strcmp(own->status.chain_id, copys) == 0;
+           !guard_is_node_down(agent, DOWN_PROVEN) && own->answered &&
+           strcmp(own->status.chain_id, copys) == 0;
 }
 
 /* Takes up the copy for the node's key and chain id, if one of them has changed. No copy is lost by
@@ -198,7 +199,8 @@ static bool return_to_operators_file(struct agent *agent, const json_t *fallback
     if ((has_copy || is_missing) &&
         !signing_state_write(s->path, has_copy && s->replaced ? s->replaced : fallback, fault))
         return false;
-    s->needs_restart = (has_copy || is_replaced) && !can_vote && !guard_is_node_down(agent);
+    s->needs_restart =
+        (has_copy || is_replaced) && !can_vote && !guard_is_node_down(agent, DOWN_PROVEN);
     guard_drop_signing_copy(agent);
     return true;
 }
@@ -290,7 +292,7 @@ void guard_poll_signing_state(struct agent *agent, bool at_once)
     if (agent->guard.progress.answers && agent->node.step == STEP_NONE &&
         agent->guard.progress.rose_ms > s->read_ms + READ_MS / 2)
         s->was_stopped = false; /* someone else has started it */
-    bool is_down = guard_is_node_down(agent), had_halted = s->has_chain_halted;
+    bool is_down = guard_is_node_down(agent, DOWN_PROVEN), had_halted = s->has_chain_halted;
     bool is_due = at_once || is_down != s->was_down || !agent->guard.progress.answers ||
                   agent->instance.suspended || s->read_ms == 0 ||
                   zclock_mono() - s->read_ms >= READ_MS;
@@ -310,7 +312,8 @@ void guard_close_signing(struct agent *agent)
 {
     /* The node might have stopped with the agent. */
     struct guard_signing *s = &agent->guard.signing;
-    if (s->path && (update_copy_from_file(agent, guard_is_node_down(agent)) || s->raised_ms != 0))
+    if (s->path &&
+        (update_copy_from_file(agent, guard_is_node_down(agent, DOWN_PROVEN)) || s->raised_ms != 0))
         guard_save_signing_copy(agent);
     guard_forget_restoration(s);
     signing_state_clear(&s->copy);

@@ -177,6 +177,6 @@ bool guard_awaits_signing_choice(const struct agent *agent)
     enum start_answer answer = agent->guard.answer;
     return (answer == START_NOT_BELOW_COPY || answer == START_NOT_BELOW_HALT) &&
            (agent->instance.suspended
-                ? guard_is_node_down(agent)
+                ? guard_is_node_down(agent, DOWN_PROVEN)
                 : !agent->guard.progress.answers && !agent_is_in_maintenance(agent));
 }

@@ -73,7 +73,7 @@ static bool can_runtime_see_node(const struct agent *agent)
 /* Returns whether the node has not answered for long enough to count as down. It gets more time
  * if it is seen running and misses no blocks, because it might be replaying. On a chain that idles,
  * a node that hangs misses none either. */
-static bool is_node_down(const struct agent *agent)
+static bool is_silent_for_too_long(const struct agent *agent)
 {
     int64_t retries_ms = GONE_RETRIES * agent->turn.policy.retry_ms,
             missed = status_measure_unsigned_ms(agent);
@@ -266,7 +266,7 @@ bool status_explain_node_down(const struct agent *agent, bool lasts, struct prob
         explain_stray_node(agent, trouble, problem))
         return true;
     if (!status_is_meant_to_run(agent) || planned_explains_absence(agent) ||
-        ((lasts || !*trouble) && !is_node_down(agent)))
+        ((lasts || !*trouble) && !is_silent_for_too_long(agent)))
         return false;
     /* Between the tries of a turn's start, only the step has the reason. */
     if (!*trouble && agent->core.memory.step == STEP_START && !can_runtime_see_node(agent))

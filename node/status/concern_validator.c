@@ -495,14 +495,19 @@ static void report_retried_step(const struct agent *agent, struct concerns *all)
 
 /* Says how far the return to the previous version has come after a failed turn. Whether the node
  * works after that is left to its own concerns, since a later failure is not the turn's. */
-static const char *describe_return(const struct agent *agent)
+static const char *describe_return(const struct agent *agent, const char *failed)
 {
     if (agent->core.memory.step == STEP_RESTORE || life_keeps_previous(&agent->owner.life))
         return guard_is_plain_restart(agent) ? "the node is being started again"
                                              : "the previous version is being restored";
-    return agent->guard.trial.record.is_unrestored
-               ? "so did the restore command (check which version runs)"
-               : "the node was put back in its previous state";
+    if (agent->guard.trial.record.is_unrestored)
+        return "so did the restore command (check which version runs)";
+    /* What the operator's commands have installed is not known. */
+    bool is_replaced = *failed && agent->runtime &&
+                       !runtime_traits(agent->runtime)->runs_commands &&
+                       strcmp(runtime_installed(agent->runtime), failed) != 0;
+    return is_replaced ? "the node was put back in its previous state"
+                       : "the agent has given that change up";
 }
 
 /* Returns the version that the failed turn was to install, or "" if it had none. */
@@ -531,7 +536,7 @@ static void report_failed_turn(const struct agent *agent, struct concerns *all)
         *target ? SHELL_LINE("stagger", "reboot", "--to", target) : SHELL_LINE("stagger", "reboot");
     bool is_over = agent->core.memory.step == STEP_NONE && !guard_has_previous_version(agent);
     struct problem problem = problem_make_about(PROBLEM_TURN_FAILED, find_failed_version(agent));
-    problem_explain(&problem, "%s", describe_return(agent));
+    problem_explain(&problem, "%s", describe_return(agent, problem.subject));
     problem.stage = 2; /* it follows a step that has failed, even an overdue one */
     last_words_explain_failure(agent, &problem);
     problem_advise(&problem, advice_offer(SHELL_LINE("stagger", "explain"), "see what was tried"));

@@ -49,22 +49,14 @@ static const char *tell_signing(struct validator_status *status)
     return tell_set(status, "in the set and signing");
 }
 
-/* Returns whether the node is known to be down, which the latest blocks show only later. */
-static bool is_node_known_down(const struct agent *agent)
-{
-    struct problem unused;
-    return status_explain_node_down(agent, false, &unused) ||
-           (agent->runtime && runtime_health(agent->runtime) == RUNTIME_DOWN &&
-            !status_node_answers(agent));
-}
-
 /* Returns the status sentence for a validator whose signature is in the latest blocks. They can be
  * older than the node's exit, so its answer or a later signature has to confirm them. A node that
  * is stuck or far behind answers too, but with old blocks. */
 static const char *describe_signing_state(const struct agent *agent,
                                           struct validator_status *status)
 {
-    if (is_node_known_down(agent))
+    struct problem outage;
+    if (guard_is_node_down(agent, DOWN_LIKELY) || status_explain_node_down(agent, false, &outage))
         return status_is_node_stray(agent)
                    ? tell_set(status, "in the set; its node runs, unseen by the driver")
                    : tell_set(status, "in the set, but its node is down");
@@ -87,6 +79,17 @@ static bool is_rollback_queued(const struct agent *agent)
            (agent->owner.life.wants_return || guard_is_way_back_queued(agent));
 }
 
+/* Returns whether a chain that rests has made no block since the validator has entered the set, or
+ * since its node was started on request. The latest blocks then say nothing about its signing. */
+static bool has_had_no_block_to_sign(const struct agent *agent)
+{
+    const struct view *view = agent_view(agent);
+    bool is_restarted = agent->queries.node_started_ms > agent->follow.block_seen_ms &&
+                        agent->turn.asked_ms > agent->alarm.evidence.made_ms;
+    return agent_may_idle(agent) && status_node_answers(agent) && !concerns_have_outage(agent) &&
+           (is_restarted || turns_sign(view, agent->core.self, view_head(view)) == '.');
+}
+
 /* Returns the status sentence for a validator between turns. */
 static const char *describe_idle_state(const struct agent *agent, struct validator_status *status)
 {
@@ -97,7 +100,9 @@ static const char *describe_idle_state(const struct agent *agent, struct validat
     if (status->still)
         return status_describe_stillness(agent);
     if (status->set == SET_SILENT)
-        return tell_set(status, "in the set, but not signing");
+        return tell_set(status, has_had_no_block_to_sign(agent)
+                                    ? "in the set; no block has come since its return"
+                                    : "in the set, but not signing");
     if (status->set == SET_SIGNING)
         return describe_signing_state(agent, status);
     bool is_kept_down = !start_is_allowed(agent->guard.answer) &&
@@ -120,7 +125,7 @@ static const char *describe_offline_state(const struct agent *agent,
                                     : "its turn: the node is being stopped";
     }
     bool is_down = agent->runtime && runtime_traits(agent->runtime)->is_parent &&
-                   runtime_health(agent->runtime) == RUNTIME_DOWN;
+                   guard_is_node_down(agent, DOWN_LIKELY);
     if ((agent_stops || (is_down && !agent->turn.until_boot[0])) && by_hand)
         return tell_maintenance(
             status, "the node is stopped for work by hand",

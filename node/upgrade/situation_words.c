@@ -12,6 +12,7 @@
 #include "node/guard/witness.h"
 #include "node/home/places.h"
 #include "node/rollcall/rollcall.h"
+#include "node/upgrade/lacks.h"
 #include "node/upgrade/agreed_internal.h"
 #include "node/upgrade/history.h"
 #include "node/upgrade/internal.h"
@@ -232,6 +233,10 @@ static void explain_need(const struct wording *w, struct problem *problem)
             problem_quote(problem, QUOTE_DRIVER, w->facts->cause);
     } else if (need == NEEDS_ROOM) {
         problem_quote(problem, QUOTE_NODE, w->facts->words.quote);
+    } else if (need == NEEDS_BINARY && w->report->binary == READY_ABSENT) {
+        struct problem lacks = problem_make(PROBLEM_NONE); /* the situation has its own steps */
+        lacks_explain(w->agent, w->report, &lacks);
+        problem_explain(problem, "%s", lacks.why);
     } else {
         problem_explain(problem, "%s", w->facts->cause);
     }

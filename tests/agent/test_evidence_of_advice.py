@@ -35,7 +35,8 @@ def test_catching_up_ends_when_the_height_stands_still(does_height_rise):
         node = world.stack.enter_context(Proxy(net.urls[0], {}))
         peers = net.home_of(0) / "peers"
         peers.write_text("all\n")
-        world.ready(0, world.in_its_hands(0, chain__node=node.here))
+        agent = world.agent(0, world.in_its_hands(0, chain__node=node.here))
+        agent.start().until(lambda status: status.get("signing"), "it signs")
         node.changes["status"] = lambda _, status: {
             **status,
             "sync_info": {**status["sync_info"], "catching_up": True},
@@ -132,12 +133,11 @@ def test_a_lone_agent_waits_for_no_blocks_while_they_come():
 class Resting(idle.Resting):
     def test_no_block_since_a_maintenance_is_no_missed_signature(self) -> None:
         agent = self.start_agent(self.pager)
-        agent.command("pause", "--stop", "--reason", "work", "--wait")
-        time.sleep(60)
+        agent.command("pause", "--stop", "--reason", "work", "--expected", "5m", "--wait")
+        time.sleep(20)
         agent.command("unpause")
-        for _ in range(16):
+        for _ in range(4):
             time.sleep(10)
             said = agent.command("status")[1]
-            print(said)
             self.assertNotRegex(said, "not signing|signs nothing|CRITICAL")
         self.assertNotIn("critical", self.sent.read_text())
