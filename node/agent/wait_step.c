@@ -16,13 +16,6 @@
 #define CATCHING_UP "waiting for the node to catch up with the chain"
 #define SIGNING "waiting for the validator's signature"
 
-static const char *describe_restore(const struct agent *agent)
-{
-    if (guard_is_plain_restart(agent))
-        return STARTING;
-    return runtime_has_backup(agent->runtime) ? RESTORING " and its data" : RESTORING;
-}
-
 /* Describes what the driver does to the node. Returns "" for an installation that names no version,
  * and for the stop of a node that is down already. */
 static const char *describe_driver_step(const struct agent *agent, enum coord_step_kind step,
@@ -32,7 +25,7 @@ static const char *describe_driver_step(const struct agent *agent, enum coord_st
     if (step == STEP_STOP)
         return runtime_health(agent->runtime) == RUNTIME_DOWN ? "" : "stopping the node";
     if (step == STEP_RESTORE || agent->owner.life.stage == LIFE_RETURNING)
-        return describe_restore(agent);
+        return guard_is_plain_restart(agent) ? STARTING : RESTORING;
     if (step == STEP_START)
         return STARTING;
     text_fit(text, STEP_TEXT_MAX, "%s%s", *target ? "installing " : "", target);
