@@ -331,6 +331,26 @@ void agent_control_changed(struct agent *agent)
     }
 }
 
+/* Returns why a further command cannot wait, or NULL. Those that only watch leave places for those
+ * that have brought a request, and both leave some for `status` and `unpause`. */
+static json_t *refuse_if_crowded(const struct agent *agent, const struct agent_waiter *waiter)
+{
+    int others = -1;
+    for (int i = 0; i < CONTROL_CLIENTS_MAX; i++)
+        others += agent->desk->waiters[i].client != NULL;
+    bool has_request = waiter->commanded || waiter->releases_since.ms != 0;
+    if (others < (has_request ? CONTROL_CLIENTS_MAX * 3 / 4 : CONTROL_CLIENTS_MAX / 2))
+        return NULL;
+    if (!has_request)
+        return json_refusal(COMMAND_USAGE, "too-many",
+                            "%d commands are already waiting for the agent; end some of them",
+                            others);
+    return json_refusal(COMMAND_FAILED, "too-many",
+                        "%d other commands are waiting, so this one cannot; `stagger status` shows "
+                        "whether its request is still active",
+                        others);
+}
+
 void agent_wait(struct agent *agent, struct agent_waiter waiter)
 {
     struct agent_waiter *place = agent->desk->waiters;
@@ -342,6 +362,11 @@ void agent_wait(struct agent *agent, struct agent_waiter waiter)
     place->shown.said_count = now.said_count; /* and no line: so the first look is news */
     place->shown.event_count = now.event_count;
     look(agent, place, &now);
+    json_t *refusal = place->client ? refuse_if_crowded(agent, place) : NULL;
+    if (refusal) {
+        place->client = NULL;
+        control_answer(waiter.client, refusal);
+    }
 }
 
 void agent_wait_end(struct agent *agent)

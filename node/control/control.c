@@ -411,7 +411,7 @@ static int on_listener(zloop_t *loop, zmq_pollitem_t *item, void *argument)
             turn_away(descriptor, "not-allowed", "the agent answers only its own user and root");
         else if (control->count >= CONTROL_CLIENTS_MAX)
             turn_away(descriptor, "too-many",
-                      "32 commands are already waiting for the agent; end some of them");
+                      "too many commands are asking the agent at once; repeat this one");
         else
             add_client(control, descriptor, uid);
     }

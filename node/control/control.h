@@ -30,7 +30,7 @@
 
 #define CONTROL_REQUEST_MAX 4096
 #define CONTROL_USER_MAX 65 /* of the name that a command reports as its sudo_user */
-#define CONTROL_CLIENTS_MAX 32
+#define CONTROL_CLIENTS_MAX 64
 #define CONTROL_BACKLOG_MAX ((size_t)1 << 20) /* bytes of news that a client has not read */
 #define CONTROL_READING "reading blocks" /* begins `waiting_for` if nothing else is in the way */
 #define CONTROL_PATIENCE_MS 10000

@@ -387,6 +387,34 @@ static void who_waits_and_goes(void **state)
     desk_until(COORD_OFFLINE);
 }
 
+static void waiting_commands_leave_places_for_others(void **state)
+{
+    struct probe probes[CONTROL_CLIENTS_MAX];
+    (void)state;
+    json_decref(desk_ask("{\"command\":\"pause\",\"reason\":\"disk\"}\n"));
+    desk_until(COORD_OFFLINE);
+    for (int i = 0; i < CONTROL_CLIENTS_MAX; i++) {
+        probes[i] = desk_probe();
+        probe_say(&probes[i], "{\"command\":\"wait\",\"for\":\"back\"}\n");
+        json_decref(probe_hear(&probes[i]));
+    }
+    json_t *answer = desk_hear_answer(&probes[CONTROL_CLIENTS_MAX - 1]);
+    assert_string_equal(desk_text_in(answer, "code"), "too-many");
+    json_decref(answer);
+    for (int i = CONTROL_CLIENTS_MAX / 2; i < CONTROL_CLIENTS_MAX; i++)
+        probe_close(&probes[i]);
+    const char *const requests[] = {"{\"command\":\"status\"}\n",
+                                    "{\"command\":\"wait\",\"for\":\"out\"}\n",
+                                    "{\"command\":\"unpause\"}\n"};
+    for (size_t i = 0; i < sizeof requests / sizeof *requests; i++) {
+        answer = desk_ask(requests[i]);
+        assert_true(json_is_true(json_object_get(answer, "ok")));
+        json_decref(answer);
+    }
+    for (int i = 0; i < CONTROL_CLIENTS_MAX / 2; i++)
+        probe_close(&probes[i]);
+}
+
 /* --- watching --- */
 
 static void watching(void **state)
@@ -461,6 +489,7 @@ int main(void)
         TEST(barred_from_coming_back),
         TEST(the_agent_stops),
         TEST(who_waits_and_goes),
+        TEST(waiting_commands_leave_places_for_others),
         TEST(watching),
         TEST(a_ring_that_has_turned),
     };
