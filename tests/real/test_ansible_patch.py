@@ -27,7 +27,9 @@ class Patch(test_group.Case):
         self.start_devnet("cosmos")
         urls = [self.net.urls[number] for number in NODES.values()]
         self.agents = {
-            host: self.start_member(number, urls, group__validators=urls[0], limits__attempts="1")
+            host: self.start_member(
+                number, urls, group__validators=urls[0], limits__attempts="1", charter__reserve="0"
+            )
             for host, number in NODES.items()
         }
         for agent in self.agents.values():
@@ -89,12 +91,14 @@ class Patch(test_group.Case):
     def list_pids(self):
         return [self.net.pid(number) for number in NODES.values()]
 
-    def test_the_sentries_go_first_and_a_second_run_changes_nothing(self):
+    def test_a_check_requests_nothing(self):
         self.net.hand("program", str(self.file), "--software", "v9.0.1")
         pids = self.list_pids()
         self.assertEqual(self.play("--check"), (0, dict.fromkeys(NODES, "requested"), set(NODES)))
         self.assertEqual((self.list_pids(), self.list_installed()), (pids, ["genesis"] * 3))
 
+    def test_the_sentries_go_first_and_a_second_run_changes_nothing(self):
+        self.net.hand("program", str(self.file), "--software", "v9.0.1")
         downtimes = self.watch_nodes(list(NODES.values()))
         self.assertEqual(self.play(), (0, dict.fromkeys(NODES, "installed"), set(NODES)))
         downtimes.is_over.set()
