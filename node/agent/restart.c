@@ -195,7 +195,9 @@ void restart_note_step_end(struct agent *agent, bool ok, uint32_t failed_starts,
         restart->failed_ms = zclock_mono();
         restart->up_ms = 0;
     }
-    if (ok && agent->owner.is_stopped && !owner_is_upgrade(&agent->owner.doing))
+    bool is_only_start_left = agent->owner.owes_start && agent->owner.doing.cause == CAUSE_NONE &&
+                              agent->owner.wanted[CAUSE_RESTART] == WANT_NOTHING;
+    if (ok && is_only_start_left)
         upgrade_note_restart_stop(agent);
     if (agent->owner.owes_start && !(has_start_failed && failed_starts == 0))
         return;

@@ -138,7 +138,9 @@ static void advise_on_unknown_error(const struct wording *w, struct problem *pro
 {
     const struct shell_line bring = versions_advise(w->agent, w->report->name);
     bool is_return = wording_is_in_attempt(w) && w->report->ladder.attempt > 0;
-    if (w->diagnosis.situation == SITUATION_BEHIND && w->facts->of.is_frozen)
+    bool has_outlived_error = w->agent->guard.progress.answers && w->agent->guard.cause.exits == 0;
+    if (w->diagnosis.situation == SITUATION_BEHIND &&
+        (w->facts->of.is_frozen || has_outlived_error))
         problem_advise(problem, advice_offer(SHELL_LINE("stagger", "reboot"), "restart it"));
     problem_advise(problem, remedy_advise_log(w->agent->settings));
     if (!is_return)
