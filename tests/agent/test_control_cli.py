@@ -389,7 +389,7 @@ class Commands(unittest.TestCase):
         self.assertEqual(self.place.status()["gave_up"], True)
         self.assertEqual(self.place.on_chain()["in_set"], True)
         status = self.good("status").out
-        self.assertRegex(status, "its last turn failed\nwhy +the node was put back in its previous state\n.*command.reinit: ended with status 3")
+        self.assertRegex(status, "its last turn failed with version v3\nwhy +the agent has given that change up\n.*command.reinit: ended with status 3")
         self.assertNotIn("--to v3", status, "a version that has failed is not advised")
         os.unlink(self.place.file("fail"))
         self.good("reboot", "--wait", "--timeout", "90s")
@@ -404,7 +404,7 @@ class Commands(unittest.TestCase):
         os.unlink(self.place.file("stuck"))
         self.good("wait", "--for", "idle", "--timeout", "90s")
         # The file can be removed between a failed restore command and the start.
-        self.assertRegex(self.good("status").out, "its last turn failed\nwhy +(the node was put back in its previous state|so did the restore command)")
+        self.assertRegex(self.good("status").out, "its last turn failed with version v3\nwhy +(the agent has given that change up|so did the restore command)")
         os.unlink(self.place.file("fail"))
         self.good("reboot", "--wait", "--timeout", "90s")  # the next test begins without a work that was given up
 
