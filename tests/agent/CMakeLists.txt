@@ -18,6 +18,7 @@ endif()
 
 stagger_pytest(test_web command 300 test_web.py)
 stagger_pytest(test_metrics devnet 300 test_metrics.py)
+stagger_pytest(test_prometheus long 1800 test_prometheus.py PROPERTIES COST 300)
 stagger_pytest(test_page_headline devnet 600 test_page_headline.py)
 stagger_pytest(test_watch_real long 300 test_watch_real.py ON_CLOCK)
 stagger_pytest(test_roll_call_agent long 600 test_roll_call_agent.py)
