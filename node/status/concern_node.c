@@ -26,6 +26,7 @@
 #include "proto/base/input.h"
 #include "node/upgrade/missed_fork.h"
 #include "node/upgrade/upgrade.h"
+#include "node/upgrade/situation.h"
 
 #define BURST_GAP_MS 10000
 #define WRITE_BYTES (1 << 20) /* a file system can refuse a write while so many are free */
@@ -407,6 +408,10 @@ static void report_logged_failure(const struct agent *agent, struct concerns *al
         problem_quote(&problem, QUOTE_NODE, cause->text);
     if (problem_get_remedy(&problem).count == 0)
         problem_advise(&problem, remedy_advise_log(agent->settings));
+    if (cause->kind == FAILURE_CONSENSUS && cause->cause == ERROR_UNKNOWN) {
+        problem_advise(&problem, remedy_advise_log(agent->settings));
+        problem_advise(&problem, situation_advise_comparison(agent));
+    }
     concern_add(agent, all, MESSAGE_CRITICAL, problem)->since_ms = get_down_since_ms(agent);
 }
 

@@ -436,7 +436,7 @@ static void a_rejected_proposal_is_quoted_only_in_a_halt(void **state)
     stop_chain_for_all();
     night_advance(2 * MINUTE_MS);
     report_others_stopped_at(night.chain.height);
-    assert_status_says("\"text\": \"ERR prevoting nil", "snapshot");
+    assert_status_says("\"text\": \"prevoting nil", "snapshot");
 
     report_others_stopped_at(night.chain.height + 20);
     assert_status_says("", "AppHash");

@@ -209,6 +209,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {RECORDED("simd-0.50"),
                                        RECORDED("sekaid"),
+                                       RECORDED("gaiad"),
                                        cmocka_unit_test(each_form_gives_the_same_line),
                                        cmocka_unit_test(the_best_line_explains_an_exit),
                                        cmocka_unit_test(a_plans_info_is_no_failure),

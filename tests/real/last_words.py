@@ -97,7 +97,7 @@ def create_validator(node: Node) -> None:
         key = node.run("keys", "show", "one", "-p", *KEYS).strip()
         roles = ("--roles", "Trustee,NodeAdmin")
         node.run("add-genesis-account", "--address", address, "--pubkey", key, *roles)
-        node.run("gentx", "one", *CHAIN, *KEYS)
+        node.run("gentx", "one", "--ip", "127.0.0.1", *CHAIN, *KEYS)
         node.run("collect-gentxs")
     else:
         node.run("genesis", "add-genesis-account", address, "1000000000000stake")
@@ -111,14 +111,11 @@ def create_validator(node: Node) -> None:
 
 
 def schedule_upgrade(node: Node) -> None:
-    """Votes for a plan whose `info` has the words of other failures."""
+    """Votes for a plan whose `info` has the words of other failures. DCL allows no such text."""
     options = ("--from", "one", "--yes", *CHAIN, *KEYS)
     if node.program.name == "dcld":
         plan_flags = ("--name", "v2", "--upgrade-height", str(PLAN_HEIGHT))
-        info = json.dumps({"binaries": {"linux/amd64": "x"}, "note": PLAN_INFO})
-        node.run(
-            "tx", "dclupgrade", "propose-upgrade", *plan_flags, "--upgrade-info", info, *options
-        )
+        node.run("tx", "dclupgrade", "propose-upgrade", *plan_flags, *options)
         return
     plan = {"name": "v2", "height": str(PLAN_HEIGHT), "info": PLAN_INFO}
     kind = "/cosmos.upgrade.v1beta1.MsgSoftwareUpgrade"
@@ -259,7 +256,7 @@ def record(base: Node, failure: str, form: str, level: str, is_supervised: bool 
             lambda: process.poll() is not None or STUCK.search(node.log.read_text()), failure
         )
         end = "stays" if process.poll() is None else "exits"
-    output = shorten(node.log.read_text()).replace(str(node.home), "/home/node")
+    output = shorten(node.log.read_text()).replace(str(node.home), "/srv/node")
     supervisor = "cosmovisor" if is_supervised else "alone"
     return f"=== {failure} {form} {level} {supervisor} {end}\n{output}"
 
