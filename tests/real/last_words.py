@@ -32,7 +32,7 @@ PLAN_HEIGHT = 70
 PLAN_INFO = "no space left on device; wrong Block.Header.AppHash; can't get pubkey; app.toml"
 GOVERNANCE = "cosmos10d07y265gmmuvt4z0w9aw880jnsr700j6zn9kn"
 FILLER = re.compile(r'^ +(-\w, )?--|^\S+ \S*INF|"level":"info"')
-STUCK = re.compile(r"CONSENSUS FAILURE.*\n")
+STUCK = re.compile(r"(CONSENSUS FAILURE|Ping timeout).*\n")
 
 
 def wait_until(is_done: Callable[[], object], what: str) -> None:
