@@ -14,6 +14,7 @@ endforeach()
 stagger_script(ansible_role real 3600 PROPERTIES ${builds})
 stagger_script(fleet_guide real 3600 PROPERTIES ${builds})
 stagger_pytest(ansible_order real 1800 test_ansible_order.py)
+stagger_pytest(ansible_patch real 3600 test_ansible_patch.py)
 
 if(STAGGER_FUZZ)
     return()
