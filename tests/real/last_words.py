@@ -266,6 +266,8 @@ def list_failures(name: str) -> list[str]:
     impossible = {"no-gas-price"} if name not in ("simd-0.50", "gaiad") else set()
     if name == "sekaid":
         impossible.add("needs-upgrade")
+    if name == "dcld":  # its twin has the same state
+        impossible.add("wrong-hash")
     return [failure for failure in FAILURES if failure not in impossible]
 
 
