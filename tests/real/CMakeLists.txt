@@ -93,6 +93,7 @@ stagger_pytest(real_spare real 1800 test_spare.py ${with_peers})
 stagger_pytest(real_stalls real 1200 test_stalls.py ${with_peers})
 stagger_pytest(real_silent_tunnel real 600 test_silent_tunnel.py ${with_few_peers})
 stagger_pytest(real_frozen_agent real 900 test_frozen_agent.py ${with_peers})
+stagger_pytest(real_skip real 1200 test_skip.py ${with_peers})
 stagger_pytest(real_outage real 3600 test_outage.py ${with_peers})
 stagger_pytest(real_genesis real 1800 test_genesis.py ${with_peers}) # ten geneses, each made and started
 stagger_script(real_serf real 600 TOOLS gossip_node PROPERTIES FIXTURES_REQUIRED peers RUN_SERIAL ON) # it measures
