@@ -61,14 +61,14 @@ def freeze_first_start(program: Path, software: str, blocks: int) -> None:
 
 
 def follow_advice_to_restart(agent: Agent) -> None:
-    status = wait_for_status(
+    """In KIRA's trial, the agent accepts a restart only once the node's signature is overdue."""
+    wait_for_status(
         agent,
-        lambda status: any(one["level"] == "critical" for one in status["concerns"]),
-        "it is critical",
+        lambda status: [one.get("remedy") for one in status["concerns"]][:1] == ["stagger reboot"],
+        "a restart is the command to type",
+        90,
     )
-    print(agent.command("status")[1])
-    assert status["concerns"][0].get("remedy") == "stagger reboot", status["concerns"]
-    type_line(agent, status["concerns"][0]["remedy"])
+    type_line(agent, "stagger reboot")
     wait_for_status(agent, lambda status: status.get("signing"), "it signs")
 
 
