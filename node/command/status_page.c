@@ -580,6 +580,16 @@ static void print_gossip(FILE *out, const json_t *g)
             "a second agent uses this agent's gossip key: stop it, then create a new key");
 }
 
+/* Returns whether a problem has the sums of the roll call, and who is missing. */
+static bool are_votes_told(const json_t *status_json)
+{
+    const json_t *concerns = json_object_get(status_json, "concerns");
+    for (size_t i = 0; i < json_array_size(concerns); i++)
+        if (*in_text(json_array_get(concerns, i), "votes"))
+            return true;
+    return false;
+}
+
 static void print_page(FILE *out, const json_t *status, bool wants_details)
 {
     struct status_printer printer = {out, status, json_object()};
@@ -588,7 +598,8 @@ static void print_page(FILE *out, const json_t *status, bool wants_details)
     status_print_notes(&printer);
     print_holds_and_failures(out, status);
     print_upgrade(&printer);
-    rollcall_print(out, "", json_object_get(status, ROLLCALL_KEY), NAMED_MAX);
+    if (wants_details || !are_votes_told(status))
+        rollcall_print(out, "", json_object_get(status, ROLLCALL_KEY), NAMED_MAX);
     print_chain(out, status);
     if (wants_details || is_draw_the_reason(status))
         print_chain_draw(out, status);

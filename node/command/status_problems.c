@@ -11,7 +11,6 @@
 #include "node/command/commands.h"
 #include "node/command/status_page.h"
 #include "node/notify/message.h"
-#include "node/rollcall/rollcall.h"
 #include "proto/base/shown.h"
 
 #define DAY_CHARS 10 /* "2026-11-21" */
@@ -80,7 +79,7 @@ static void print_names(FILE *out, const json_t *group)
         status_print_line(out, "who", "%s: %s", in_text(group, "role"), text);
 }
 
-/* Prints why it is so, and who has a part in it. A roll call has its own lines further down. */
+/* Prints why it is so, and who has a part in it. */
 static void print_cause(const struct status_printer *printer, const json_t *concern)
 {
     const json_t *quote = json_object_get(concern, "quote"), *group;
@@ -92,10 +91,7 @@ static void print_cause(const struct status_printer *printer, const json_t *conc
             printer->out, *why ? "" : "why", "%s \"%s\"",
             problem_introduce_quote(problem_parse_quote_source(in_text(quote, "from"))),
             in_text(quote, "text"));
-    if (*in_text(concern, "votes") &&
-        rollcall_is_counted(json_object_get(printer->status, ROLLCALL_KEY)))
-        return;
-    status_print_line(printer->out, "votes", "%s", in_text(concern, "votes"));
+    status_print_line(printer->out, *why || quote ? "" : "why", "%s", in_text(concern, "votes"));
     json_array_foreach(json_object_get(concern, "names"), i, group)
         print_names(printer->out, group);
 }
