@@ -21,6 +21,12 @@ struct open_table {
     struct lot *lots;
     uint32_t *order, *places;
     uint32_t capacity;
+    struct { /* what `lots` were drawn and sorted for */
+        char chain_id[CHAIN_ID_MAX];
+        uint64_t cycle;
+        uint32_t count;
+        uint8_t (*addresses)[ADDRESS_SIZE];
+    } sorted;
 };
 
 struct open_table *open_create(uint32_t capacity)
@@ -34,7 +40,8 @@ struct open_table *open_create(uint32_t capacity)
     t->lots = calloc(capacity, sizeof *t->lots);
     t->order = calloc(capacity, sizeof *t->order);
     t->places = calloc(capacity, sizeof *t->places);
-    if (!t->digest || !t->lots || !t->order || !t->places)
+    t->sorted.addresses = calloc(capacity, sizeof *t->sorted.addresses);
+    if (!t->digest || !t->lots || !t->order || !t->places || !t->sorted.addresses)
         open_destroy(&t);
     return t;
 }
@@ -47,6 +54,7 @@ void open_destroy(struct open_table **table)
     free((*table)->lots);
     free((*table)->order);
     free((*table)->places);
+    free((*table)->sorted.addresses);
     free(*table);
     *table = NULL;
 }
@@ -169,6 +177,28 @@ static bool sum_member_powers(struct open_draw *d, const struct open_terms *term
     return b->count > 0;
 }
 
+/* Orders the members by their lots of this cycle. That is most of a draw's work, so it is not
+ * repeated while the chain, the cycle and the members are the same. */
+static void sort_by_lot(struct open_table *t, const struct open_terms *terms,
+                        const struct open_boundary *b, uint64_t cycle)
+{
+    bool is_same = t->sorted.cycle == cycle && t->sorted.count == b->count &&
+                   strcmp(t->sorted.chain_id, terms->chain_id) == 0;
+    for (uint32_t i = 0; is_same && i < b->count; i++)
+        is_same = memcmp(t->sorted.addresses[i], b->members[i].address, ADDRESS_SIZE) == 0;
+    if (is_same)
+        return;
+    struct lots lots = lots_begin(t->digest, OPEN_TAG, terms->chain_id, cycle, NULL, 0);
+    for (uint32_t i = 0; i < b->count; i++) {
+        memcpy(t->sorted.addresses[i], b->members[i].address, ADDRESS_SIZE);
+        t->lots[i] = lots_draw(&lots, 0, i, t->sorted.addresses[i]);
+    }
+    lots_sort(t->lots, b->count);
+    memcpy(t->sorted.chain_id, terms->chain_id, sizeof t->sorted.chain_id);
+    t->sorted.cycle = cycle;
+    t->sorted.count = b->count;
+}
+
 /* Puts the eligible live members into the queue, ordered by lot. The order is new every 16
  * boundaries, and each boundary starts a sixteenth further into it. */
 static void build_queue(struct open_table *t, const struct open_terms *terms,
@@ -176,11 +206,8 @@ static void build_queue(struct open_table *t, const struct open_terms *terms,
 {
     struct open_draw *d = &t->draw;
     uint64_t number = b->height.n / (4 * (uint64_t)terms->quarter);
-    struct lots lots = lots_begin(t->digest, OPEN_TAG, terms->chain_id, number / CYCLE, NULL, 0);
     uint32_t first = (uint32_t)(number % CYCLE * b->count / CYCLE);
-    for (uint32_t i = 0; i < b->count; i++)
-        t->lots[i] = lots_draw(&lots, 0, i, b->members[i].address);
-    lots_sort(t->lots, b->count);
+    sort_by_lot(t, terms, b, number / CYCLE);
     d->for_rested = number % 2 == 0;
     for (uint32_t i = 0; i < b->count; i++) {
         uint32_t member = t->lots[(first + i) % b->count].validator;
