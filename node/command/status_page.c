@@ -157,7 +157,8 @@ static void print_validator_state(FILE *out, const json_t *status_json)
     if (!is_overdue) /* that problem has the reason and the times */
         status_print_line(out, "reason", "%s", in_text(status_json, "operator_reason"));
     if (strcmp(in_text(why, "sentence"), in_text(status_json, "state_sentence")) != 0 &&
-        !is_reason_told(status_json))
+        !is_reason_told(status_json) &&
+        (!in_bool(verdict, "refused") || *in_text(verdict, "problem")))
         print_field_if_set(out, "why", why, "sentence");
     print_queue_position(out, status_json);
     if (!is_overdue)

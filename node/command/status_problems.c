@@ -164,6 +164,9 @@ void status_print_problems(struct status_printer *printer)
     print_verdict(printer->out, status);
     if (first)
         print_fields(printer, first, is_problem(first));
+    else
+        status_print_line(printer->out, "why", "%s",
+                          in_text(json_object_get(status, "verdict"), "refusal"));
     if (is_problem(first) && *in_text(first, "since"))
         status_print_line(printer->out, "since", "%s",
                           status_format_moment(status, in_text(first, "since"), since));

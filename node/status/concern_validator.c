@@ -131,7 +131,7 @@ static void explain_turn_delay(const struct agent *agent, const struct validator
     const char *progress = agent->node.step != STEP_NONE ? agent->node.text : "";
     if (guard_is_signer_away(agent))
         problem_explain(problem, "its remote signer is away");
-    else if (status->why.code)
+    else if (status->why.code && !status->why.problem) /* another problem's text has a quotation */
         problem_explain(problem, "%s", reason_get_cause(&status->why));
     else if (*agent->node.trouble)
         last_words_explain(problem, agent->node.trouble, last_words_get(agent));
