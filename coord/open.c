@@ -156,8 +156,8 @@ static void note_live_power(struct open_draw *d, int64_t power)
     }
 }
 
-/* Computes the draw's total, lacking, away and greatest powers, cap and reserve. Returns false for an empty
- * set or a power that is out of range. */
+/* Computes the draw's total, lacking, away and greatest powers, cap and reserve. Returns false
+ * for an empty set or a power that is out of range. */
 static bool sum_member_powers(struct open_draw *d, const struct open_terms *terms,
                               const struct open_boundary *b)
 {
