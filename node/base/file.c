@@ -211,7 +211,7 @@ bool file_save(const char *folder, const char *name, const char *text, size_t si
 
 bool file_hash(int fd, uint8_t hash[HASH_SIZE], struct fault *fault)
 {
-    static char piece[65536];
+    char piece[65536]; /* not static, since threads hash at the same time */
     EVP_MD_CTX *context = EVP_MD_CTX_new();
     bool good = context && EVP_DigestInit_ex(context, EVP_sha256(), NULL) == 1;
     off_t at = 0;
