@@ -22,6 +22,7 @@
 #define NAME_BYTES 32
 #define DRAFT FILE_DRAFT EVENTS_OPEN_FILE
 #define OPEN_FLAGS (O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY)
+#define URL_ENDS " \t\r\n\"`<>"
 #define SECONDS_MAX INT64_C(253402300800) /* the year 10000 */
 
 /* --- values --- */
@@ -53,13 +54,28 @@ json_t *events_create(const char *type, int64_t time_ms, uint64_t height)
                      height > 0 ? json_number(height) : json_null());
 }
 
+/* Hides the keys in the paths of a text's URLs. The path of a file and the name of an image can
+ * look like those, and have to stay whole. */
+static void hide_path_keys(char *text)
+{
+    for (char *url = text; (url = strstr(url, "://")) != NULL; url++) {
+        char *rest = url + strcspn(url, URL_ENDS);
+        const char next = *rest;
+        *rest = '\0';
+        char *end = url + strlen(url_hide_path_keys(url, (size_t)(rest - url) + 1));
+        *rest = next;
+        memmove(end, rest, strlen(rest) + 1);
+    }
+}
+
 static json_t *copy_text_without_secrets(const char *text)
 {
     size_t room = 2 * strlen(text) + 8; /* *** can be longer than what it hides */
     char *copy = malloc(room);
     assert(copy);
     text_fit(copy, room, "%s", text);
-    json_t *value = json_text(url_hide_path_keys(url_hide_secrets(copy, room), room));
+    hide_path_keys(url_hide_secrets(copy, room));
+    json_t *value = json_text(copy);
     free(copy);
     return value;
 }

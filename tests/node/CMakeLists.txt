@@ -98,6 +98,7 @@ foreach(name IN ITEMS test_agent_jail test_agent_open test_agent_operator test_a
     stagger_test(${name} SOURCES ${name}.c desk_world.c control_probe.c ../coord/member_world.c ../coord/member_chain.c LIBS stagger_node)
 endforeach()
 stagger_test(test_requests_file SOURCES test_requests_file.c LIBS stagger_node)
+stagger_test(test_events SOURCES test_events.c LIBS stagger_node)
 stagger_test(test_fingerprint SOURCES test_fingerprint.c LIBS stagger_node)
 stagger_test(test_toml_syntax SOURCES test_toml_syntax.c LIBS stagger_node)
 stagger_test(test_free_space SOURCES test_free_space.c LIBS stagger_node)
