@@ -119,7 +119,7 @@ static bool is_doubtful(const struct agent *agent)
  * have more stake. */
 static json_t *answer_restart_outside_set(const struct agent *agent)
 {
-    char text[ADVICE_MAX + 20];
+    char text[PROBLEM_TEXT_MAX + 20];
     snprintf(text, sizeof text, "restarted; %s",
              problem_describe(status_explain_reason(agent, REASON_NOT_MEMBER)).text);
     return reached("done", text);

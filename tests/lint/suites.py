@@ -27,6 +27,7 @@ NOT_TESTS = (
     "tests/support/",
     "tests/tools/",
     "tests/real/forecast.py",
+    "tests/real/last_words.py",
     "tests/real/network.py",
     "tests/real/other_validators.py",
     "tests/scenarios/judge_",

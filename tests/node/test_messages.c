@@ -167,7 +167,7 @@ static void file_survives_write_and_read(void **state)
     (void)state;
     assert_true(queue_file_read(&file, folder, &fault)); /* there is none */
     file.next = 7;
-    file.reported[file.reported_count++] = (struct reported_concern){.kind = MESSAGE_FROZEN,
+    file.told.entries[file.told.count++] = (struct reported_concern){.kind = MESSAGE_FROZEN,
                                                                      .id = "a-3",
                                                                      .about = "x \"y\"",
                                                                      .code = PROBLEM_TURNS_FROZEN,
@@ -181,7 +181,7 @@ static void file_survives_write_and_read(void **state)
     assert_true(queue_file_read(&again, folder, &fault));
     assert_string_equal(again.name, file.name);
     assert_int_equal(again.next, 7);
-    assert_memory_equal(again.reported, file.reported, sizeof file.reported);
+    assert_memory_equal(again.told.entries, file.told.entries, sizeof file.told.entries);
     assert_int_equal(again.count, 1);
     assert_string_equal(json_string_value(json_object_get(again.queue[0]->message.problem, "code")),
                         "step-failed"); /* none was stored, so it is the first of its kind */
@@ -207,9 +207,9 @@ static void file_with_unknown_fields_is_read(void **state)
         "\"due\":[\"pigeon\",\"slack\"],"
         "\"begun\":[]},{\"kind\":\"halted\",\"due\":[\"pigeon\"]},7]}");
     assert_true(queue_file_read(&file, folder, &fault));
-    assert_int_equal(file.reported_count, 1);
-    assert_int_equal(file.reported[0].kind, MESSAGE_HALTED);
-    assert_string_equal(file.reported[0].about, "v2");
+    assert_int_equal(file.told.count, 1);
+    assert_int_equal(file.told.entries[0].kind, MESSAGE_HALTED);
+    assert_string_equal(file.told.entries[0].about, "v2");
     assert_int_equal(file.count, 1);
     assert_int_equal(file.queue[0]->due, 1u << RECEIVER_SLACK);
     assert_int_equal(file.queue[0]->message.level, MESSAGE_WARNING);
