@@ -253,7 +253,10 @@ static void on_outside_state_fetched(void *owner, const struct fault *trouble)
         agent_connect(agent);
         return;
     }
-    const struct problem_text outside = problem_describe(status_explain_outside_set(agent));
+    struct problem problem = status_explain_outside_set(agent);
+    if (!agent_facts(agent)->patience.who.found) /* the problem has this text as its cause */
+        problem.code = PROBLEM_NONE;
+    const struct problem_text outside = problem_describe(problem);
     agent_wait_for(agent, "%s", trouble ? trouble->text : outside.text);
     agent_blind_start_if_node_down(agent);
     wake_set(agent->follow.again, OUTSIDE_RETRY_MS);

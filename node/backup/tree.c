@@ -290,8 +290,9 @@ static bool look(void *owner, int from, int to, const char *name, uint64_t newes
     if (S_ISDIR(about.st_mode))
         return look_into(c, from, to, name);
     if (S_ISREG(about.st_mode) && faccessat(from, name, R_OK, AT_EACCESS) != 0 && errno == EACCES)
-        return fault_set(c->fault,
-                         "cannot be read by this agent; give it to the node's user, or remove it");
+        return fault_set(
+            c->fault, "cannot be read by this agent (%s); give it to the node's user, or remove it",
+            strerror(EACCES));
     if (S_ISREG(about.st_mode) && !c->probed && about.st_size > 0)
         clones_probe(c, from, name);
     if (S_ISREG(about.st_mode) && !c->copy->only_links &&

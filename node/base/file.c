@@ -31,7 +31,8 @@ static bool folder_check(int fd, struct fault *fault)
     struct stat about;
     return readers_check(fd, READERS_OF_FOLDER, &about, fault) &&
            (about.st_uid == geteuid() || geteuid() == 0 ||
-            fault_set(fault, "belongs to a different user: run this as that user, or chown it"));
+            fault_set(fault, "belongs to a different user: run this as that user, or chown it (%s)",
+                      strerror(EPERM)));
 }
 
 int folder_open(const char *path, bool *missing, struct fault *fault)

@@ -306,7 +306,9 @@ bool no_agent_check_user_may_run(const struct settings *settings, const char *co
     char owner[WORD_MAX], run[FAULT_MAX];
     if (!settings_find_agent_dir(settings))
         return fault_set(
-            fault, "./stagger belongs to a different user: set agent.dir to a folder of your own");
+            fault,
+            "./stagger belongs to a different user: set agent.dir to a folder of your own (%s)",
+            strerror(EPERM));
     find_agent_dir_owner(settings, owner);
     if (!unnamed || rights_find_caller() != 0 || !*owner)
         return true;

@@ -383,7 +383,12 @@ static void check_set_membership(const struct agent *agent, struct concerns *all
         return;
     }
     if (outside) {
-        (void)report_out_of_set(agent, status_explain_outside_set(agent), all);
+        (void)report_out_of_set(
+            agent,
+            agent_facts(agent)->patience.who.found
+                ? status_explain_outside_set(agent)
+                : problem_make_because(PROBLEM_OUT_OF_SET, agent->log.waiting_for),
+            all);
         return;
     }
     /* in a turn as well: whatever the node was to become, the chain has had enough */

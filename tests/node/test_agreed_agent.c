@@ -390,11 +390,11 @@ static void the_chain_is_halted_at_the_block_that_old_nodes_have_stored(void **s
     (void)state;
     at_height->plan = plan;
     agent->owner.life = (struct life){.stage = LIFE_FINAL, .upgrade = plan, .is_upgraded = true};
-    at_height->facts.head = HEIGHT + 1;
+    agent->guard.needed.height = HEIGHT + 1;   /* a block that the node has shown */
     assert_false(at_height_has_halted(agent)); /* after a voted plan, that is a new block */
     *record = (struct agreed_record){.stage = AGREED_INSTALLED, .plan = plan, .sdk = SDK_STAYS};
     assert_true(at_height_has_halted(agent));
-    at_height->facts.head++;
+    agent->guard.needed.height++;
     assert_false(at_height_has_halted(agent));
 }
 

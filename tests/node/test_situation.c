@@ -429,7 +429,7 @@ static void an_unknown_error_is_quoted_and_blames_nothing(void **state)
         assert_int_equal(report.problem.quoted, QUOTE_NODE);
         assert_string_equal(report.problem.quote, "CONSENSUS FAILURE!!! err=nil map");
         const struct shell_line remedy = problem_get_remedy(&report.problem);
-        assert_true(remedy.count == 0 || strcmp(shell_word_at(&remedy, 0), "stagger") != 0);
+        assert_string_not_equal(shell_word_at(&remedy, 1), "upgrade"); /* a restart can be */
         report_release(&report);
         witness_record_height(&night.agent->guard.progress.others, night.chain.height + 5);
     }

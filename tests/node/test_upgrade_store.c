@@ -240,7 +240,7 @@ static void halt_is_reported_at_plan_height(void **state)
     at_height->plan = (struct height_plan){"v2", 60};
     /* At 61 the plan is not yet known to be over. */
     for (uint64_t head = 59; head <= 61; head++) {
-        at_height->facts.head = head;
+        agent->guard.needed.height = head; /* a block that the node has shown */
         upgrade_update_halted(agent);
         assert_int_equal(agent->follow.halted, head == 60);
     }
