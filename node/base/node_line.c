@@ -21,14 +21,16 @@
 static enum line_level parse_level(const char *word, size_t length, bool is_json)
 {
     static const struct {
-        const char *plain, *json;
+        const char *name;
         enum line_level level;
-    } names[] = {{"TRC", "trace", LINE_INFO},  {"DBG", "debug", LINE_INFO},
-                 {"INF", "info", LINE_INFO},   {"WRN", "warn", LINE_WARNING},
-                 {"ERR", "error", LINE_ERROR}, {"FTL", "fatal", LINE_ERROR},
-                 {"PNC", "panic", LINE_ERROR}};
+    } names[] = {{"TRC", LINE_INFO},     {"TRACE", LINE_INFO},  {"DBG", LINE_INFO},
+                 {"DBUG", LINE_INFO},    {"DEBU", LINE_INFO},   {"DEBUG", LINE_INFO},
+                 {"INF", LINE_INFO},     {"INFO", LINE_INFO},   {"WRN", LINE_WARNING},
+                 {"WARN", LINE_WARNING}, {"ERR", LINE_ERROR},   {"ERRO", LINE_ERROR},
+                 {"ERRR", LINE_ERROR},   {"ERROR", LINE_ERROR}, {"FTL", LINE_ERROR},
+                 {"FATAL", LINE_ERROR},  {"PNC", LINE_ERROR},   {"PANIC", LINE_ERROR}};
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
-        const char *name = is_json ? names[i].json : names[i].plain;
+        const char *name = names[i].name;
         if (strlen(name) == length && (is_json ? strncasecmp : strncmp)(word, name, length) == 0)
             return names[i].level;
     }
@@ -78,12 +80,12 @@ static enum line_level remove_prefix(char *text)
     return level;
 }
 
-/* Undoes a logger's escapes of quotation marks and line breaks. */
-static void remove_escapes(char *text)
+/* Undoes a logger's escapes of these characters, where n is a line break and t a tab. */
+static void remove_escapes(char *text, const char *escaped)
 {
     char *out = text;
     for (; *text; text++) {
-        bool is_escape = *text == '\\' && text[1] && strchr("\\\"nt", text[1]);
+        bool is_escape = *text == '\\' && text[1] && strchr(escaped, text[1]);
         text += is_escape;
         if (is_escape && (*text == 'n' || *text == 't'))
             *out++ = *text == 'n' ? '\n' : ' ';
@@ -113,8 +115,8 @@ static enum line_level read_plain(char *text)
 {
     enum line_level level = remove_prefix(text);
     remove_stack_field(text);
-    if (level != LINE_UNLOGGED)
-        remove_escapes(text);
+    /* A line without a known prefix can still be a logger's, as behind that of syslog. */
+    remove_escapes(text, level == LINE_UNLOGGED ? "\"" : "\\\"nt");
     return level;
 }
 

@@ -161,13 +161,24 @@ static bool explains_better(const struct node_words *words, enum words_rank rank
     return cause != ERROR_UNKNOWN;
 }
 
+/* Returns the cause that a line of this rank shows. Each start mentions the app hash, and a line
+ * without a known prefix can be such news. */
+static enum error_cause find_cause_of_line(const struct node_line *line, enum words_rank rank)
+{
+    if (rank < WORDS_ERROR || phrase_is_in(line->text, PHRASE_PROPOSAL_REJECTED))
+        return ERROR_UNKNOWN;
+    enum error_cause cause = node_words_find_cause(line->text);
+    bool is_mention = cause == ERROR_WRONG_HASH && !phrase_is_in(line->text, PHRASE_WRONG_HASH);
+    return is_mention && line->level == LINE_UNLOGGED && rank == WORDS_ERROR ? ERROR_UNKNOWN
+                                                                             : cause;
+}
+
 void node_words_follow(void *words, const struct node_line *line)
 {
     struct node_words *best = words;
     bool has_stacks = best->has_stacks || phrase_begins_line(line->text, PHRASE_STACK);
     enum words_rank rank = rank_line(line);
-    bool has_cause = rank >= WORDS_ERROR && !phrase_is_in(line->text, PHRASE_PROPOSAL_REJECTED);
-    enum error_cause cause = has_cause ? node_words_find_cause(line->text) : ERROR_UNKNOWN;
+    enum error_cause cause = find_cause_of_line(line, rank);
     if (line->level == LINE_INFO && phrase_begins_line(line->text, PHRASE_BLOCK_COMMITTED))
         *best = (struct node_words){.rank = WORDS_NONE}; /* it has outlived what was before */
     if (cause == ERROR_UNKNOWN && rank < WORDS_CRASH && is_of_supervisor(line))

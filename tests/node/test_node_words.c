@@ -116,6 +116,7 @@ static void each_form_gives_the_same_line(void **state)
         "3:04PM ERR it fails err=\"no \\\"x\\\" here\" height=7 stack=\"goroutine 1 \\\"\\n\" z=1",
         "\033[90m2030-01-01 15:04:05\033[0m \033[31mERR\033[0m it fails \033[36merr=\033[0m"
         "\"no \\\"x\\\" here\" height=7 z=1\r",
+        "30-01-01 15:04:05.000 ERRO it fails err=\"no \\\"x\\\" here\" height=7 z=1",
         "E[2030-01-01|15:04:05.000] it fails err=\"no \\\"x\\\" here\" height=7 z=1",
         "{\"level\":\"error\",\"height\":7,\"err\":\"no \\\"x\\\" here\",\"stack\":\"goroutine\","
         "\"z\":1,\"time\":\"2030\",\"message\":\"it fails\"}",
@@ -157,6 +158,12 @@ static void the_best_line_explains_an_exit(void **state)
          "panic: UPGRADE \"v2\" NEEDED at height: 7", ERROR_NO_HANDLER},
         {"INF UPGRADE \"v2\" SKIPPED at 7: app.toml\n", "UPGRADE \"v2\" SKIPPED at 7",
          ERROR_UNKNOWN},
+        {"2030-01-01T15:04:05Z INFO opening goleveldb\npanic: nil map\n", "panic: nil map",
+         ERROR_UNKNOWN},
+        {"noded[7]: 3:04PM INF Completed ABCI Handshake appHash=0A\npanic: nil map\n",
+         "panic: nil map", ERROR_UNKNOWN},
+        {"level=error msg=\"UPGRADE \\\"v2\\\" NEEDED at height: 7: \"\n",
+         "level=error msg=\"UPGRADE \"v2\" NEEDED at height: 7", ERROR_NO_HANDLER},
         {"Error: run `rm -r data`\n", "Error: run 'rm -r data'", ERROR_UNKNOWN},
     };
     (void)state;
