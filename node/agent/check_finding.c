@@ -6,6 +6,7 @@ void finding_add_list(struct finding *finding, enum result result, const char *f
     if (result <= finding->result)
         return;
     finding->result = result;
+    finding->is_of_problem = false;
     (void)vsnprintf(finding->text, sizeof finding->text, format, arguments);
 }
 

@@ -13,7 +13,8 @@ enum result { RESULT_NONE, RESULT_OK, RESULT_NOTE, RESULT_UNKNOWN, RESULT_WARNIN
 struct finding {
     enum result result;
     char text[MESSAGE_TEXT_MAX];
-    uint32_t problems; /* in the settings */
+    bool is_of_problem, has_command; /* it is a problem's text, and a step of that has one */
+    uint32_t problems;               /* in the settings */
 };
 
 /* Both keep the result and its text if it is the worst so far. */

@@ -93,6 +93,15 @@ static enum check_topic find_topic(const json_t *concern)
     return row->whose == PROBLEM_OF_NETWORK ? TOPIC_PEERS : TOPIC_NODE;
 }
 
+static bool has_concern_command(const json_t *concern)
+{
+    const json_t *steps = json_object_get(concern, "steps");
+    for (size_t i = 0; i < json_array_size(steps); i++)
+        if (*in_text(json_array_get(steps, i), "command"))
+            return true;
+    return *in_text(concern, "remedy") != '\0';
+}
+
 static void check_concerns(struct host_check *check, const json_t *concerns)
 {
     static const enum result results[] = {[MESSAGE_INFO] = RESULT_NOTE,
@@ -101,9 +110,16 @@ static void check_concerns(struct host_check *check, const json_t *concerns)
                                           [MESSAGE_CRITICAL] = RESULT_FAILED};
     const json_t *concern;
     size_t index;
-    json_array_foreach(concerns, index, concern) add_finding(
-        check, find_topic(concern), results[message_parse_level(in_text(concern, "level"))], "%s",
-        in_text(concern, "text"));
+    json_array_foreach(concerns, index, concern)
+    {
+        struct finding *finding = &check->findings[find_topic(concern)];
+        enum result result = results[message_parse_level(in_text(concern, "level"))];
+        if (result <= finding->result)
+            continue;
+        finding_add(finding, result, "%s", in_text(concern, "text"));
+        finding->is_of_problem = true;
+        finding->has_command = has_concern_command(concern);
+    }
 }
 
 static void check_members(struct host_check *check, const json_t *group)
@@ -474,7 +490,9 @@ static json_t *build_line(const struct host_check *check, enum check_topic topic
 {
     const struct finding *finding = &check->findings[topic];
     char text[MESSAGE_TEXT_MAX + 200], command[80] = "", more[80] = "";
-    if (finding->result > RESULT_OK && !strchr(finding->text, '`'))
+    bool has_command =
+        finding->is_of_problem ? finding->has_command : strchr(finding->text, '`') != NULL;
+    if (finding->result > RESULT_OK && !has_command)
         snprintf(command, sizeof command, ": `%s`", topics[topic].command);
     if (finding->problems > 1)
         snprintf(more, sizeof more, " (`stagger run --check-config` has %" PRIu32 " more)",

@@ -90,6 +90,8 @@ static json_t *copy_harmless(const struct settings *settings, const char *key, j
     const char *name;
     json_t *part;
     size_t index;
+    if (strcmp(key, "quote") == 0) /* none of its words are stagger's own */
+        return json_string(HIDDEN);
     if (json_is_string(value))
         return copy_harmless_text(settings, key, json_string_value(value));
     if (!json_is_object(value) && !json_is_array(value))

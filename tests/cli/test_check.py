@@ -109,6 +109,14 @@ def test_no_setting_is_in_the_report(tmp_path, value):
             )
 
 
+def test_no_quotation_is_in_the_report(tmp_path):
+    quote = {"from": "operator", "text": f"ask {SECRET}"}
+    event = {"version": 1, "type": "problem", "time": "2030-01-01T00:00:00Z", "quote": quote}
+    (tmp_path / "events.jsonl").write_text(json.dumps(event) + "\n")
+    report = check(tmp_path, f"[chain]\nnode = http://127.0.0.1:9\n[agent]\ndir = {tmp_path}\n")[2]
+    assert len(json.loads(report)["events"]) == 1 and SECRET not in report
+
+
 def test_a_running_agent():
     with World("kira") as world:
         net = world.devnet("kira", 7)
