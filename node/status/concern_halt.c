@@ -178,7 +178,8 @@ json_t *concerns_name_situation(const struct agent *agent)
 
 /* --- a validator that the upgrade has paused for its missing YES --- */
 
-/* Returns whether no pause of its own has taken the validator out, and no penalty is known. */
+/* Returns whether no pause of its own has taken the validator out, and no penalty is known. One
+ * stays known while the agent asks the chain again, and while it returns the validator. */
 static bool might_be_paused_by_upgrade(const struct agent *agent)
 {
     const struct view *view = agent_view(agent);
@@ -186,7 +187,9 @@ static bool might_be_paused_by_upgrade(const struct agent *agent)
     const struct coord_self *own = &agent->core.own;
     uint32_t self = agent->core.self;
     bool has_plan = !facts->plan_at.known || facts->current.present || facts->next.present;
-    bool has_penalty = own->known && (own->status == COORD_JAILED || own->status == COORD_INACTIVE);
+    bool has_penalty =
+        (own->known && (own->status == COORD_JAILED || own->status == COORD_INACTIVE)) ||
+        problem_get_row(concern_find_recent(agent, MESSAGE_AWAY))->is_penalty;
     return settings_chain(agent->settings)->plans_have_time && has_plan && !has_penalty &&
            !agent_is_in_maintenance(agent) &&
            (view_back_since_pause(view, self) ||
