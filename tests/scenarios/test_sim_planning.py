@@ -264,11 +264,11 @@ class Headlines(unittest.TestCase):
         self.assertIn("The total time is how long", simulate("--validators 8 --runs 2")[1])
         self.assertIn("The floor is the least", simulate("--validators 8")[1])
 
-    def test_restarts_lead_with_their_duration_unless_they_halt_the_chain(self) -> None:
+    def test_restarts_lead_with_their_duration_unless_they_break_the_floor(self) -> None:
         for words, opening in (
             ("--runs 2", "The restarts typically take"),
             ("--runs 2 --vary reboot=10s,20s", "The median total time"),
-            ("--runs 2 --strategy all-at-once --reboot 1h", "The chain halts for over"),
+            ("--runs 2 --strategy all-at-once --reboot 1h", "The floor is broken"),
         ):
             simulate(f"--validators 8 {words} --html page.html")
             self.assertIn(f'"headline":"{opening}', Path("page.html").read_text(encoding="utf-8"))
