@@ -20,8 +20,9 @@
 #define CRASH_BYTES ((int64_t)16 << 20) /* a fatal error prints the stack of every goroutine */
 #define CRASH_LINES "100000"
 #define PATIENCE_MS 5000
+/* The errors of journalctl are dropped, because they would be read as the node's lines. */
 #define JOURNAL_SCRIPT                                                                             \
-    "journalctl \"$@\" --output=cat --all --quiet --no-pager --reverse | head -n "
+    "journalctl \"$@\" --output=cat --all --quiet --no-pager --reverse 2>/dev/null | head -n "
 #define JOURNAL_OUTPUT "journalctl.log"
 
 /* Writes the path of the node's log. Returns false if its output goes to no file. */

@@ -14,8 +14,9 @@
 #include "node/driver/node_log.h"
 
 /* The journal has the lines 1 to 3000. With --lines it begins that many lines before the end, in
- * either direction. */
+ * either direction. Its own complaint is no line of the node. */
 static const char journalctl[] = "#!/bin/sh\n"
+                                 "echo Some journal files were not opened. >&2\n"
                                  "case \"$*\" in\n"
                                  "*--lines*--reverse* | *--reverse*--lines*) seq 2001 -1 1002 ;;\n"
                                  "*--reverse*) seq 3000 -1 1 ;;\n"

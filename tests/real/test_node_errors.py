@@ -28,6 +28,7 @@ def boot_host(image, request):
     host.await_signatures()
     host.install(STAGGER)
     host.shell(f"stagger setup --yes --runtime systemd --node-home {HOME}")
+    host.shell("usermod -aG systemd-journal stagger")  # as the note of setup advises
     host.shell("systemctl enable --now stagger")
     host.await_verdict("OK", PATIENCE_S)
     yield host
