@@ -6,7 +6,7 @@ SAMPLE = re.compile(r"(?m)^([a-z_]+)(?:\{(.*)\})? (\S+)$")
 LABEL = re.compile(r'(\w+)="((?:[^"\\]|\\.)*)"')
 
 
-def parse_samples(text):
+def parse_samples(text: str) -> list[tuple[str, dict[str, str], float]]:
     """Returns the name, the labels and the value of each sample."""
     return [
         (name, dict(LABEL.findall(labels)), float(value))
@@ -14,7 +14,7 @@ def parse_samples(text):
     ]
 
 
-def find_value(text, name, **labels):
+def find_value(text: str, name: str, **labels: str) -> float | None:
     """Returns the value of the first sample with this name and these labels, or None."""
     values = (
         value

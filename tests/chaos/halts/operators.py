@@ -33,8 +33,8 @@ def find_advice(status: dict[str, Any] | None) -> str:
     """Returns the worst concern about the upgrade: its cause, its steps in their order, and the
     validators that it names."""
     concerns = (status or {}).get("concerns", [])
-    concern = next((one for one in concerns if one.get("whose") == "upgrade"), None)
-    concern = concern or next(iter(concerns), {"text": ""})
+    of_upgrade = [one for one in concerns if one.get("whose") == "upgrade"]
+    concern: dict[str, Any] = (of_upgrade or concerns or [{"text": ""}])[0]
     if "steps" not in concern:  # there is none, or the agent is of 0.7.0
         return str(concern["text"])
     parts = [concern["headline"], concern.get("why"), concern.get("quote", {}).get("text")]
