@@ -89,9 +89,10 @@ static uint64_t stamp_path(const char *path)
     struct stat about;
     if (stat(path, &about) != 0)
         return 0;
-    const uint64_t parts[] = {about.st_dev, about.st_ino, (uint64_t)about.st_size,
-                              (uint64_t)about.st_ctim.tv_sec, (uint64_t)about.st_ctim.tv_nsec};
-    return fnv_add(FNV_BASIS, parts, sizeof parts);
+    uint64_t stamp = fnv_add(FNV_BASIS, &about.st_dev, sizeof about.st_dev);
+    stamp = fnv_add(stamp, &about.st_ino, sizeof about.st_ino);
+    stamp = fnv_add(stamp, &about.st_size, sizeof about.st_size);
+    return fnv_add(stamp, &about.st_ctim, sizeof about.st_ctim);
 }
 
 /* The stamp is taken before the content is read, so a change in between shows at the next look. */

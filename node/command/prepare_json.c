@@ -60,7 +60,8 @@ static json_t *build_failure(const struct command_call *call, int status)
 void prepare_print_early_failure(struct command_call *call, int status)
 {
     if (((const struct prepare_wishes *)call->wishes)->json)
-        json_print(json_refusal(status, "not-prepared", "%s", call->fault.text));
+        json_print(
+            json_refusal((enum command_status)status, "not-prepared", "%s", call->fault.text));
 }
 
 int prepare_run_with_result(struct command_call *call, int (*work)(struct command_call *call))

@@ -61,7 +61,8 @@ void last_words_set_failure(struct agent *agent, const char *sentence,
 
 void last_words_blame_exit(struct agent *agent, const char *sentence)
 {
-    last_words_set_failure(agent, sentence, &agent->guard.last_words.words);
+    const struct node_words words = agent->guard.last_words.words;
+    last_words_set_failure(agent, sentence, &words);
     agent->guard.last_words.is_of_failure = true;
 }
 
