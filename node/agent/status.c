@@ -398,14 +398,15 @@ json_t *agent_status(const struct agent *agent)
         json_object_update_new(object, chain_json(agent, &stand));
     struct upgrade_report upgrade;
     report_collect_any_plan(agent, &upgrade);
-    json_object_update_new(object, json_pack("{s:o, s:o, s:o?, s:o?, s:o, s:o?}", "upgrade",
-                                             report_to_json(&upgrade), "reboot", reboot_json(agent),
-                                             "runtime", runtime_json(agent, stand.target), "node",
-                                             node_json(agent), "gossip", gossip_json(agent),
-                                             "journal", journal_json(agent)));
+    json_t *sent = report_to_json(&upgrade);
+    upgrade_add_checksums(agent, &upgrade, sent);
+    json_object_update_new(object,
+                           json_pack("{s:o, s:o, s:o?, s:o?, s:o, s:o?}", "upgrade", sent, "reboot",
+                                     reboot_json(agent), "runtime",
+                                     runtime_json(agent, stand.target), "node", node_json(agent),
+                                     "gossip", gossip_json(agent), "journal", journal_json(agent)));
     json_t *report = rollcall_get(agent->rollcall);
     status_add_upgrade(agent, all, &upgrade, object);
-    upgrade_add_checksums(agent, &upgrade, json_object_get(object, "upgrade"));
     json_set(object, "platform", json_string(plan_info_get_platform()));
     report_release(&upgrade);
     json_set(object, "events_version", json_integer(EVENTS_VERSION));
