@@ -88,6 +88,11 @@ char *url_hide_path_keys(char *text, size_t size)
         bool is_one_run = strspn(at, LETTERS DIGITS) >= KEY_MIN;
         if (is_one_run || (length >= KEY_MIN && digits >= 4))
             at = mask_bytes(at, length, text + size - 1);
+        else
+            at += length;
+        /* A token can follow its owner's name and a colon, as in Telegram's /bot123:TOKEN. */
+        if (*at == ':' && (length = strspn(at + 1, LETTERS DIGITS "-_")) >= KEY_MIN)
+            at = mask_bytes(at + 1, length, text + size - 1);
     }
     return text;
 }

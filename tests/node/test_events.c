@@ -30,6 +30,8 @@ static void each_url_loses_its_secrets(void **state)
                   "https://***@rpc.example/v2/***/status?token=*** fails");
     expect_hidden("\"http://a.example/" KEY "\" and wss://b.example/" KEY,
                   "\"http://a.example/***\" and wss://b.example/***");
+    expect_hidden("https://a.example:8443/bot123:AAH-dqTcv_CHvGWJxfSeofSAsKPALDsaw/sendMessage",
+                  "https://a.example:8443/bot123:***/sendMessage");
     expect_hidden("://", "://");
 }
 
