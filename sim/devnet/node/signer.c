@@ -91,6 +91,16 @@ static bool write_state(const struct devnet_signer *signer, struct fault *fault)
            fault_within(fault, "nothing is signed");
 }
 
+/* Waits for the receipt of a harness that keeps the state in another home, since that copy too must
+ * exist before anybody has the vote. */
+static bool await_saved_copy(struct fault *fault)
+{
+    char receipt;
+    return !getenv("DEVNET_AWAITS_SAVE") ||
+           (dprintf(STDOUT_FILENO, "!signed\n") > 0 && read(STDIN_FILENO, &receipt, 1) == 1) ||
+           fault_set(fault, "nothing is signed: the state was not saved");
+}
+
 /* --- signing --- */
 
 /* Whether it is the vote that was signed last, but for its time, which it gets. */
@@ -135,7 +145,7 @@ bool devnet_signer_sign(struct devnet_signer *signer, struct devnet_ballot *ball
     next.size = devnet_vote_bytes(ballot, next.bytes);
     if (!devnet_vote_sign(ballot, signer->key.seed, next.signature))
         return fault_set(fault, "block %" PRId64 ": OpenSSL does not sign", ballot->height);
-    if (!write_state(&next, fault))
+    if (!write_state(&next, fault) || !await_saved_copy(fault))
         return false;
     *signer = next;
     memcpy(signature, signer->signature, ED25519_SIGNATURE_SIZE);

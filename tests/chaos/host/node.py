@@ -1,8 +1,8 @@
 """Plays one process of the node. It locks and writes the data in the home, and lets a devnet node
 do the consensus and the RPC.
 
-The devnet node is a child of that process, and has its home in the devnet. Its signing state and
-upgrade-info.json are copied into the real home before the clock moves on.
+The devnet node is a child of that process, and has its home in the devnet. Its signing state is
+copied into the real home before it sends the vote, and upgrade-info.json before it halts.
 """
 
 import asyncio
@@ -228,17 +228,12 @@ class Node:
                 self.handle_line(line)
             except OSError as error:
                 self.panic(error)
-        self.save_last_signature()
 
-    def has_own_state(self) -> bool:
-        return self.disks.state_file.read_text() == self.copied["priv_validator_state.json"]
-
-    def save_last_signature(self) -> None:
-        """It can have signed at the very instant of its end, and a real node saves its state before
-        it sends a vote. A file that someone has replaced since then stays."""
-        with contextlib.suppress(OSError):
-            if self.is_serving and self.has_own_state():
-                self.copy_file("priv_validator_state.json", self.disks.state_file)
+    def save_signature(self) -> None:
+        """Lets the vote go only once its state is in the real home, as a real node does."""
+        if is_alive(self.puppet.pid) and not self.run.panic:
+            self.copy_file("priv_validator_state.json", self.disks.state_file)
+            self.puppet.tell("saved")
 
     def handle_line(self, line: str) -> None:
         if line == "!term":
@@ -246,6 +241,8 @@ class Node:
             pulse(self.nodes.stopping)
             if not self.ignores_sigterm:
                 self.schedule_shutdown()
+        elif line == "!signed":
+            self.save_signature()
         elif line == f"!ended {HALTED_STATUS}":
             self.puppet.tell(f"exit {HALTED_STATUS}")
             pulse(self.nodes.stopping)
@@ -265,8 +262,6 @@ class Node:
         )
 
     def shut_down(self) -> None:
-        if is_alive(self.puppet.pid):
-            self.save_last_signature()
         self.puppet.tell(f"exit {self.shutdown_status}")
 
     def panic(self, error: Exception, quietly: bool = False) -> None:
@@ -405,21 +400,11 @@ class Node:
         except FileNotFoundError:
             return
         if text != self.copied.get(name):
-            try:
-                replace_file(to, text, self.disks.user)
-            except OSError:
-                # the disk is full; the devnet's node has sent its vote, which a real one does only
-                # after this write
-                if to == self.disks.state_file:
-                    with contextlib.suppress(OSError), to.open("r+") as file:
-                        file.write(text)
-                        file.truncate()
-                raise
+            replace_file(to, text, self.disks.user)
             self.copied[name] = text
 
     def copy_output(self, line: str) -> None:
         """The file of an upgrade exists before the node says that it needs one."""
-        self.copy_file("priv_validator_state.json", self.disks.state_file)
         if block := re.search(
             r"block (\d+): |(?:replayed blocks \d+ to|halting node .* after block) (\d+)", line
         ):

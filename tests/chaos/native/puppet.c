@@ -6,6 +6,7 @@
  *     lock PATH       opens the file and locks it as goleveldb does; answers "!locked", or "!failed REASON"
  *     hold PATH       opens a file or folder; answers "!held DESCRIPTOR", or "!failed REASON"
  *     run WORDS       starts a child that dies with it and prints to the harness; tabs separate the words
+ *     saved           lets the child send its vote, after it has printed "!signed"
  *     become WORDS    replaces itself with that program
  *     exit STATUS     exits
  *
@@ -29,6 +30,7 @@
 #define WORDS_MAX 16
 
 static int harness;
+static int receipts[2]; /* a pipe to the child's standard input */
 
 static void lock_file(const char *path)
 {
@@ -68,10 +70,14 @@ static void become_program(char *line)
 static void start_child(char *line)
 {
     pid_t parent = getpid();
+    if (pipe2(receipts, O_CLOEXEC) != 0)
+        _exit(1);
     if (fork() != 0)
         return;
     if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != parent)
         _exit(1);
+    (void)setenv("DEVNET_AWAITS_SAVE", "1", 1);
+    (void)dup2(receipts[0], STDIN_FILENO);
     (void)dup2(harness, STDOUT_FILENO);
     (void)dup2(harness, STDERR_FILENO);
     closefrom(STDERR_FILENO + 1);
@@ -81,6 +87,8 @@ static void start_child(char *line)
 static void obey(char *line)
 {
     const char *order = strsep(&line, " ");
+    if (strcmp(order, "saved") == 0)
+        (void)dprintf(receipts[1], "\n");
     if (!line)
         return;
     if (strcmp(order, "say") == 0)

@@ -271,9 +271,6 @@ class NetworkNode(Node):
             self.peer.chain = ""
             self.seat.links.update()
 
-    def has_own_state(self) -> bool:
-        return self.signer_states is not None or super().has_own_state()
-
     def copy_file(self, name: str, to: Path) -> None:
         if name == "priv_validator_state.json" and self.signer_states is not None:
             self.signer_states[self.find_chain_id()] = (
