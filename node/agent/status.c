@@ -7,6 +7,7 @@
 #include "node/agent/page.h"
 #include "node/agent/recorder.h"
 #include "node/base/json_value.h"
+#include "node/driver/remedy.h"
 #include "node/guard/last_words.h"
 #include "node/events/events.h"
 #include "node/binary/plan_info.h"
@@ -205,6 +206,14 @@ static json_t *name_lift_command(const struct agent *agent)
     return json_some(shell_write_line(&lift, line));
 }
 
+/* Returns the command that shows the node's log, or NULL if its place is not known. */
+static json_t *name_log_command(const struct agent *agent)
+{
+    char line[SHELL_TEXT_MAX];
+    const struct shell_line show = remedy_make_log_command(agent->settings);
+    return json_some(shell_write_line(&show, line));
+}
+
 static json_t *runtime_json(const struct agent *agent, const char *target)
 {
     static const char *const steps[] = {"none", "stop", "reinitialise", "start", "restore"};
@@ -215,16 +224,17 @@ static json_t *runtime_json(const struct agent *agent, const char *target)
         return NULL;
     bool is_by_hand = life_runs_own_version(&agent->owner.life, agent->owner.requests.era);
     bool is_unknown = guard_has_previous_version(agent) && guard_cannot_judge_image(agent);
-    return json_pack(
-        "{s:s, s:s, s:o, s:o, s:s, s:i, s:o?, s:o, s:b, s:b, s:o, s:o?, s:o}", "driver",
-        runtime_name(runtime), "health", healths[runtime_health(runtime)], "installed",
-        json_some(is_unknown ? "" : runtime_installed(runtime)), "target", json_some(target),
-        "step", steps[agent->core.memory.step], "attempts", agent->core.memory.attempts, "percent",
-        percent < 0 ? NULL : json_integer(percent), "text",
-        json_some(agent->node.step != STEP_NONE ? agent->node.text : ""), "owes_start",
-        agent->owner.owes_start, "by_hand", is_by_hand, "replaced",
-        json_some(is_by_hand ? agent->owner.life.way_back.previous : ""), "lift_boot_bar",
-        name_lift_command(agent), "sha256", json_some(recorder_get_sha256(agent)));
+    return json_pack("{s:s, s:s, s:o, s:o, s:s, s:i, s:o?, s:o, s:b, s:b, s:o, s:o?, s:o, s:o?}",
+                     "driver", runtime_name(runtime), "health", healths[runtime_health(runtime)],
+                     "installed", json_some(is_unknown ? "" : runtime_installed(runtime)), "target",
+                     json_some(target), "step", steps[agent->core.memory.step], "attempts",
+                     agent->core.memory.attempts, "percent",
+                     percent < 0 ? NULL : json_integer(percent), "text",
+                     json_some(agent->node.step != STEP_NONE ? agent->node.text : ""), "owes_start",
+                     agent->owner.owes_start, "by_hand", is_by_hand, "replaced",
+                     json_some(is_by_hand ? agent->owner.life.way_back.previous : ""),
+                     "lift_boot_bar", name_lift_command(agent), "sha256",
+                     json_some(recorder_get_sha256(agent)), "log_command", name_log_command(agent));
 }
 
 static json_t *node_json(const struct agent *agent)

@@ -276,6 +276,21 @@ static void report_silent_node(struct host_check *check, const struct settings *
                  "; its config.toml has port %u, so check chain.node", port);
 }
 
+/* Adds the command for the log to the line of a node that is well. The agent's command comes first,
+ * since only the agent knows whether its own output goes to systemd's journal. */
+static void add_log_command(struct finding *finding, const struct settings *settings,
+                            const json_t *agent)
+{
+    char own[SHELL_TEXT_MAX];
+    const struct shell_line show = remedy_make_log_command(settings);
+    const char *told = in_text(json_object_get(agent, "runtime"), "log_command");
+    const char *command = *told ? told : shell_write_line(&show, own);
+    size_t length = strlen(finding->text);
+    if (finding->result == RESULT_OK && *command)
+        snprintf(finding->text + length, sizeof finding->text - length, "; `%s` shows its log",
+                 command);
+}
+
 static void check_node(struct host_check *check, struct settings *settings, const json_t *agent)
 {
     struct fault fault;
@@ -295,6 +310,7 @@ static void check_node(struct host_check *check, struct settings *settings, cons
                     node.chain_id);
         check_node_rpc_port(&check->findings[TOPIC_NODE], settings, node.rpc_port);
         check_chain_can_be_followed(check, settings, session);
+        add_log_command(&check->findings[TOPIC_NODE], settings, agent);
         check_peers(check, session);
     } else {
         report_silent_node(check, settings, agent, fault.text);

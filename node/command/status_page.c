@@ -605,6 +605,8 @@ static void print_page(FILE *out, const json_t *status, bool wants_details)
     if (wants_details || is_draw_the_reason(status))
         print_chain_draw(out, status);
     print_runtime(out, status);
+    if (wants_details)
+        print_field_if_set(out, "log", json_object_get(status, "runtime"), "log_command");
     print_own_version(out, json_object_get(status, "runtime"));
     print_trial(out, json_object_get(status, "trial"));
     print_group(out, json_object_get(status, "group"), has_reason_family(status, "group-"));
