@@ -23,6 +23,7 @@
 #define PROBLEM_NAMES_MAX 5 /* in one group; the others are counted */
 #define PROBLEM_NAME_MAX 41
 #define PROBLEM_ROLE_MAX 72
+#define PROBLEM_VOTES_MAX 96
 
 enum quote_source {
     QUOTE_NONE,
@@ -48,7 +49,7 @@ struct problem {
     char why[PROBLEM_WHY_MAX];
     enum quote_source quoted;
     char quote[PROBLEM_QUOTE_MAX];
-    char votes[PROBLEM_ROLE_MAX]; /* the sums of the roll call; `names` then has the missing */
+    char votes[PROBLEM_VOTES_MAX]; /* the sums of the roll call; `names` then has the missing */
     struct problem_names names[PROBLEM_GROUPS_MAX];
     struct advice steps[PROBLEM_STEPS_MAX];
     uint32_t group_count, step_count;

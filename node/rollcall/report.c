@@ -208,7 +208,7 @@ bool rollcall_add_to_problem(const json_t *report, struct problem *problem)
     if (!rollcall_is_counted(report))
         return false;
     text_fit(problem->votes, sizeof problem->votes,
-             "%s of the voting power is back, and %s is lacking",
+             "%s of the voting power is back, and %s is lacking for more than two thirds",
              rollcall_format_share(in_number(report, "back"), total).text,
              lacking > 0 ? rollcall_format_share(lacking, total).text : "none");
     problem_add_validators(problem, "missing", json_object_get(report, "missing"),

@@ -563,7 +563,8 @@ class Slow(Case):
                 browser.open(process.stdout.readline().strip())
                 browser.until("document.body?.innerText.split('Back.').length == 21")
                 self.assertIn(
-                    "35 % of the voting power is back, 32 % is lacking. Call <b>late-0 (12 %)",
+                    "35 % of the voting power is back, and 32 % is lacking for more than two thirds. "
+                    "Call <b>late-0 (12 %)",
                     browser.evaluate("document.body.innerText"),
                 )
                 browser.shape(1280, 720)

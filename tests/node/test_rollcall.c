@@ -294,7 +294,9 @@ static void the_report_has_names_sums_and_the_split(void **state)
     assert_true(count_answer(make_answer("101/0/4", "A--0B/-----"), &look.tally, &fault));
     json_t *report = rollcall_build_report(&look, "http://node", &names, nobody);
     assert_true(rollcall_add_to_problem(report, &problem));
-    assert_string_equal(problem.votes, "55 % of the voting power is back, and 12 % is lacking");
+    assert_string_equal(
+        problem.votes,
+        "55 % of the voting power is back, and 12 % is lacking for more than two thirds");
     assert_int_equal(problem.names[0].count, 2);
     assert_string_equal(problem.names[0].list[1], "03030303");
     assert_null(strpbrk(problem_describe(problem).text, "`\x1b"));
