@@ -269,8 +269,8 @@ void report_describe_run(const struct result *row, struct sheet *sentences)
         return;
     }
     report_verdict(row, verdict);
-    bool is_clean = row->halted_s <= 0 && !row->blocks_below_floor && !row->failed &&
-                    !row->left_paused && !row->violation_count;
+    bool is_clean =
+        row->halted_s <= 0 && !row->failed && !row->left_paused && !row->violation_count;
     if (row->chain_stopped_for_good && !row->verdict[0])
         sheet_add(sentences, "The %s.", verdict + (row->cut_short ? strlen("the ") : 0));
     else if (!report_is_finished(row))
