@@ -5,7 +5,7 @@
 #                               cores, once the packages are installed
 #     sh tests/run.sh more      what a commit must pass beyond that (.ci/run): all units under sanitizers, the slow commands and models,
 #                               lints, simulated networks, broken variants of the rules, agents in turns, forks and switches, and the package
-#     sh tests/run.sh release   the gate: is a release good? The chaos seeds that were ever mended, gaiad with tmkms, sekaid's turns, fork
+#     sh tests/run.sh release   the gate: is a release good? The chaos seeds that were ever fixed, gaiad with tmkms, sekaid's turns, fork
 #                               and return, dcld if $STAGGER_DCLD is set, the first day under systemd, and the update from the last release.
 #                               It needs root, Go and cargo, fails if a test is skipped, continues where it was stopped, and ends with one table
 #     sh tests/run.sh long      networks of processes, most of them on a virtual clock: upgrades, kills, the runbook; before them,

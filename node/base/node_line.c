@@ -115,7 +115,7 @@ static enum line_level read_plain(char *text)
 {
     enum line_level level = remove_prefix(text);
     remove_stack_field(text);
-    /* A line without a known prefix can still be a logger's, as behind that of syslog. */
+    /* A line without a known prefix can still be a logger's, as after the prefix of syslog. */
     remove_escapes(text, level == LINE_UNLOGGED ? "\"" : "\\\"nt");
     return level;
 }

@@ -19,7 +19,7 @@ enum error_cause {
     ERROR_UNKNOWN,
     /* These blame the binary. */
     ERROR_NO_HANDLER,
-    ERROR_OLDER_THAN_DATA, /* it lacks the handler of an upgrade that its data have behind them */
+    ERROR_OLDER_THAN_DATA, /* it lacks the handler of an upgrade that its data have passed */
     ERROR_WRONG_STORES,
     ERROR_CANNOT_LOAD,
     ERROR_TOO_EARLY,

@@ -135,7 +135,7 @@ static const struct command_option options[] = {
     {"for", "WHAT",
      "out: its turn has come, and the node can be down; back: the turn is over, and the "
      "validator is in the set; done: nothing is requested or in progress, and the last "
-     "work succeeded; idle: the same, but also after a failure; default done",
+     "work succeeded; idle: the same, but even after a failure; default done",
      offsetof(struct wishes, what), .only = WAIT, .rule = {VALUE_CHOICE, .words = states}},
     {"timeout", "TIME", "stop waiting after this time, and exit with status 4",
      offsetof(struct wishes, timeout_ms), .only = PAUSE | UNPAUSE | REBOOT | ROLLBACK | WAIT,

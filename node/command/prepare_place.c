@@ -57,7 +57,7 @@ static void hash_binary(const char *path, char hex[HEX_TEXT(HASH_SIZE)])
         hex_encode(digest, HASH_SIZE, hex);
 }
 
-/* Notes the binary that is in place now. The result has the checksum of the one before. */
+/* Notes the binary that is in place now. The result has the checksum of the previous one. */
 static void note_binary(const struct prepare_wishes *args, const struct prepare_try *tried)
 {
     struct prepare_result *result = args->result;

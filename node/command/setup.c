@@ -638,7 +638,7 @@ static const struct command_option options[] = {
      "with polkit before 0.106, let the agent's user control all units, which amounts to root",
      .at = offsetof(struct setup, allows_all_units)},
     {"protect-config", NULL,
-     "do nothing but make the configuration root's; whoever could read it still can",
+     "do nothing but make the configuration root's; anyone who could read it still can",
      .at = offsetof(struct setup, protects_config)},
     {"node-home", "DIR", "home of the node, if this host has several",
      offsetof(struct setup, node_home), .take = take_filled},

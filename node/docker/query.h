@@ -6,8 +6,8 @@
 #include <jansson.h>
 #include <stdint.h>
 
-/* How long the agent waits for one answer. Its loop stands meanwhile, and a command gives a silent
- * agent up after 13 seconds. */
+/* How long the agent waits for one answer. Its loop is blocked in that time, and a command gives
+ * up on a silent agent after 13 seconds. */
 #define DOCKER_AGENT_PATIENCE_MS 3000
 #define DOCKER_COMMAND_PATIENCE_MS 10000
 

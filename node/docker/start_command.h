@@ -25,7 +25,7 @@ bool start_command_is_scaller(const char *line);
  * is known. `node` is the node's own command line or binary, or "" if that is not known. */
 json_t *start_command_choose(const json_t *words, const char *node);
 
-/* Returns the word whose program has to exist for these words to start a node. It is the one behind
+/* Returns the word whose program has to exist for these words to start a node. It is the one after
  * `env` and the like if that has a full path, since those can change the PATH. */
 const char *start_command_find_program(const json_t *words);
 

@@ -251,7 +251,7 @@ struct agent_reason group_explain_refusal(const struct agent *agent, enum group_
         return reason_format(why.code, true,
                              "--now skips the turn on the chain, and not the group: %s",
                              why.sentence);
-    /* Whoever forces a pause is about to work on the node, which would still run until its slot. */
+    /* A forced pause precedes work on the node, which would still run until its slot. */
     bool would_stop_late = answer.reason == GROUP_WAIT_SLOT &&
                            settings_watches_only(agent->settings) && !agent_is_follower(agent);
     if (demand == GROUP_DEMAND_FORCE && (!group_is_ready(answer.reason) || would_stop_late))

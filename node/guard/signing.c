@@ -1,6 +1,6 @@
 /* Keeps a copy of the highest signing state that the node has had, for the rule in
  * coord/start.h. The copy is read and saved in one go, so an agent that continues after a crash
- * knows all that the one before it has seen. Only on a slow disk, and while the node keeps signing,
+ * knows all that the previous one has seen. Only on a slow disk, and while the node keeps signing,
  * the file lags by the time of a save. */
 #include <errno.h>
 #include <inttypes.h>

@@ -329,7 +329,7 @@ __attribute__((format(printf, 3, 4))) void runtime_progress(struct runtime *runt
 __attribute__((format(printf, 2, 3))) void runtime_changed(struct runtime *runtime,
                                                            const char *format, ...);
 
-/* A node that is meant to run has exited by itself. Told each time; if it runs again by now, runtime_changed() follows. */
+/* A node that is meant to run has exited by itself. Told each time; if it already runs again, runtime_changed() follows. */
 __attribute__((format(printf, 2, 3))) void runtime_fell(struct runtime *runtime, const char *format,
                                                         ...);
 

@@ -18,7 +18,7 @@ static const char *const url_schemes[] = {"http://", "https://", "tcp://"};
 
 /* Of the kinds that are read here, with the greatest number of items or characters. */
 static const char *const expected_texts[] = {
-    [SETTING_IS_URL] = "a URL such as http://127.0.0.1:26657",
+    [SETTING_IS_URL] = "a URL that begins with http:// or https://",
     [SETTING_IS_URLS] = "at most %u URLs with commas between them",
     [SETTING_IS_COIN] = "an amount with its denomination, such as 100ukex",
     [SETTING_IS_COMMAND] = "a command of at most %u characters",

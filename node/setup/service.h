@@ -3,7 +3,7 @@
  *     the node is           the agent runs as    and gets
  *     a unit                stagger              right to stop and start that unit      50-stagger.rules, where the installed
  *                                                                                       rules cannot read it from agent.conf
- *       with polkit of before 0.106                      that for all units, if confirmed 50-stagger.pkla
+ *       with polkit before 0.106                         that for all units, if confirmed 50-stagger.pkla
  *     a container           stagger              the group of the Engine's socket       stagger.service.d/setup.conf
  *     the agent's process   the node's user      limits and variables of the old unit   stagger.service.d/setup.conf
  *     any of them           --user NAME          User=                                  stagger.service.d/setup.conf

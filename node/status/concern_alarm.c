@@ -38,7 +38,7 @@ static void add_time_to_jail(const struct agent *agent, struct problem *problem)
     const char *deed = settings_watches_only(agent->settings) ? "jails" : "deactivates";
     char left[INPUT_DURATION_MAX];
     if (left_ms == 0)
-        problem_warn(problem, "a chain that continues %s the validator by now", deed);
+        problem_warn(problem, "a chain that continues %s the validator at any moment", deed);
     else if (left_ms > 0 && left_ms < INT64_MAX)
         problem_warn(problem, "a chain that continues %s the validator in about %s", deed,
                      concern_format_duration(left_ms, left));

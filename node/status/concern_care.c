@@ -196,7 +196,7 @@ static void check_held_turn(const struct agent *agent, struct concerns *all)
         add_warning(agent,
                     problem_make_because(PROBLEM_TURN_HELD,
                                          *found->of_host ? found->of_host : found->of_binary.text),
-                    advice_offer(SHELL_LINE("stagger", "check"), "mend that, and check it again"),
+                    advice_offer(SHELL_LINE("stagger", "check"), "fix that, and check it again"),
                     all);
 }
 

@@ -359,11 +359,13 @@ static void advise_on_failure(const struct agent *agent, enum failure_kind kind,
     else if (kind != FAILURE_WRONG_HASH)
         problem_advise(problem, advise_restart(agent));
     else if (place_home(agent->settings) && has_backups(agent->settings))
-        problem_advise(problem, advice_offer(SHELL_LINE("stagger", "backup", "list"),
-                                             "no restart mends it, only the right binary on a "
-                                             "snapshot or on data from before, which this lists"));
+        problem_advise(
+            problem,
+            advice_offer(
+                SHELL_LINE("stagger", "backup", "list"),
+                "no restart fixes that: it needs the right binary, and a snapshot or one of these backups"));
     else
-        problem_advise(problem, advice_say("no restart mends that: it needs the right binary, and "
+        problem_advise(problem, advice_say("no restart fixes that: it needs the right binary, and "
                                            "its data from a snapshot"));
 }
 

@@ -67,7 +67,7 @@ bool at_height_is_stopped_before(const struct agent *agent)
             guard_chain_height(agent) >= agent->upgrade->at_height.plan.height);
 }
 
-/* Only blocks that were seen count. The clock adds blocks while the chain stands. */
+/* Only blocks that were seen count. The clock adds blocks while the chain is halted. */
 bool at_height_has_halted(const struct agent *agent)
 {
     const struct upgrade_at_height *at_height = &agent->upgrade->at_height;

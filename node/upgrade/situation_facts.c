@@ -214,7 +214,7 @@ static bool is_logged_failure_past(const struct agent *agent)
     return kind == FAILURE_DISK_FULL ? has_restarted : kind != FAILURE_WRONG_HASH;
 }
 
-/* Adds the facts about a node that was started for the upgrade. While the chain stands, a wrong hash can be the proposer's. A node
+/* Adds the facts about a node that was started for the upgrade. While the chain is halted, a wrong hash can be the proposer's. A node
  * that votes has not failed, whatever its earlier runs did. */
 static void add_started_node(const struct agent *agent, struct node_trouble trouble,
                              struct situation_facts *facts)

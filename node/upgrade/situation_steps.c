@@ -118,10 +118,9 @@ static void advise_binary(const struct wording *w, const char *sentence, bool is
         problem_advise(problem, advice_offer(old_version_make_command(w->agent),
                                              "bring a fixed build of the old version"));
         problem_advise(problem,
-                       advice_mention(retry, "or, if you have mended the cause, try again"));
+                       advice_mention(retry, "or, if you have fixed the cause, try again"));
     } else if (is_return) {
-        problem_advise(problem,
-                       advice_offer(retry, "if you have mended the cause, start it again"));
+        problem_advise(problem, advice_offer(retry, "if you have fixed the cause, start it again"));
     } else {
         const struct shell_line bring = versions_advise(w->agent, w->report->name);
         problem_advise(problem, advice_withhold_if(is_conditional,
@@ -154,7 +153,7 @@ static void advise_on_unknown_error(const struct wording *w, struct problem *pro
                                                "bring a fixed build of the old version"));
     if (wording_is_in_attempt(w) || !shell_has_command(&bring))
         problem_advise(problem, advice_mention(SHELL_LINE("stagger", "upgrade", "retry"),
-                                               "once you have mended the cause, try again"));
+                                               "once you have fixed the cause, try again"));
 }
 
 /* Returns whether the upgrade's binary was put in place after the halt had begun. A copy can keep
@@ -306,8 +305,8 @@ static struct advice find_single_step(const struct wording *w)
     case ADVISE_COMPARE:
         return w->facts->of.dispute == DISPUTE_GENESIS
                    ? advice_offer(retry, "keep the data, compare the exports and the versions with "
-                                         "the other operators, and let whoever has mended a "
-                                         "difference try again")
+                                         "the other operators, and try again on each host "
+                                         "that you have corrected")
                    : advice_say("keep the data, and compare versions and app hashes with the other "
                                 "operators");
     case ADVISE_SEND_TRANSACTION:

@@ -79,7 +79,7 @@ static void ask_whether_applied(struct agent *agent)
                              on_applied_height, agent);
 }
 
-/* --- whether the chain stands --- */
+/* --- whether the chain has halted --- */
 
 /* Returns whether a node at the upgrade's height runs the new version, by its answer to abci_info.
  * The old one has not executed that height, unless it halts only at the next. */

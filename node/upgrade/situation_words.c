@@ -283,7 +283,7 @@ static void explain_cause(const struct wording *w, struct problem *problem)
 
 /* --- the whole --- */
 
-/* Whoever else upgrades the host gets the report's own sentence, and the command that it needs.
+/* A host that someone else upgrades gets the report's own sentence, and the command for it.
  * KIRA's sentence is still that from before the halt, so a host in a maintenance is told what it
  * lacks, as any other is. Returns whether it is. */
 static bool explain_unmanaged_host(const struct wording *w, struct problem *problem)

@@ -1,4 +1,4 @@
-/* Finds the places at which a text in UTF-8 can be cut, also if it is not valid. */
+/* Finds the places at which a text in UTF-8 can be cut, even if it is not valid. */
 #ifndef STAGGER_PROTO_BASE_UTF8_H
 #define STAGGER_PROTO_BASE_UTF8_H
 

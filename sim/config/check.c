@@ -58,7 +58,7 @@ static bool sizes_check(const struct sim_config *config, uint32_t members,
         return input_fail(error,
                           "--seats: %" PRIu64 " is above the %" PRIu32
                           " validators of the network; "
-                          "lower it, or say 'all'",
+                          "lower it, or pass 'all'",
                           config->seats, members);
     if (config->seats && config->chain == CHAIN_DCL)
         return input_fail(error, "--seats: DCL has nothing of the kind; leave it out");
@@ -67,7 +67,7 @@ static bool sizes_check(const struct sim_config *config, uint32_t members,
     if (config->agents > (int64_t)members)
         return input_fail(error,
                           "--agents: %" PRId64 " is above the %" PRIu32 " validators of the "
-                          "network; lower it, or say 'all'",
+                          "network; lower it, or pass 'all'",
                           config->agents, members);
     return true;
 }
@@ -121,7 +121,7 @@ static bool times_check(const struct sim_config *config, char error[CONFIG_ERROR
         input_duration_text(config->empty_block_ms, a);
         input_duration_text(config->block_time_ms, b);
         return input_fail(
-            error, "--empty-blocks: %s is below the --block-time of %s; raise it, or say 'always'",
+            error, "--empty-blocks: %s is below the --block-time of %s; raise it, or pass 'always'",
             a, b);
     }
     if (config->until_ms && config->until_ms <= config->open_ms) {
@@ -161,7 +161,7 @@ static bool fault_check(const struct sim_config *config, const struct sim_fault 
             " validators of the network, so no validator could ever restart; lower it",
             at, fault->count, members);
     if (!fault_fits(fault->kind, upgrade))
-        return input_fail(error, "%s: it happens %s; remove the line, or say 'upgrade %s'", at,
+        return input_fail(error, "%s: it happens %s; remove the line, or write 'upgrade %s'", at,
                           upgrade ? "among reboots only" : "in an upgrade only",
                           upgrade ? "off" : "fork");
     if (config->chain == CHAIN_OPEN && !upgrade && fault->kind != FAULT_HOLD &&
@@ -172,9 +172,9 @@ static bool fault_check(const struct sim_config *config, const struct sim_fault 
                           at);
     if (config->chain == CHAIN_DCL && is_kira_only(fault->kind))
         return input_fail(
-            error, "%s: DCL has nothing of the kind; remove the line, or say 'chain kira'", at);
+            error, "%s: DCL has nothing of the kind; remove the line, or write 'chain kira'", at);
     return config->chain != CHAIN_KIRA || fault->kind != FAULT_TRUSTEES ||
-           input_fail(error, "%s: KIRA has no trustees; remove the line, or say 'chain dcl'", at);
+           input_fail(error, "%s: KIRA has no trustees; remove the line, or write 'chain dcl'", at);
 }
 
 /* Which ways of doing it there are depends on what is done. */
@@ -185,7 +185,7 @@ static bool strategy_check(const struct sim_config *config, char error[CONFIG_ER
     bool by_people = s == STRATEGY_CHAT || s == STRATEGY_COSMOVISOR;
     if (s == STRATEGY_DRAW || s == STRATEGY_OMNISCIENT || upgrade == by_people)
         return true;
-    return input_fail(error, "--strategy: %s is a way to do %s; say %s", strategy_name(s),
+    return input_fail(error, "--strategy: %s is a way to do %s; pass %s", strategy_name(s),
                       by_people ? "an upgrade, and none is asked for" : "reboots, not an upgrade",
                       by_people ? "--upgrade fork as well, for example"
                                 : "stagger, omniscient, chat or cosmovisor");

@@ -86,7 +86,7 @@ static bool check_options_fit_network(const struct sim_config *config,
     uint32_t active = world_members(genesis);
     const char *name = config->node[0] ? config->node : config->genesis;
     if (genesis->told && config->chain != genesis->kind && !is_plain_genesis)
-        return input_fail(error, "--chain: %.300s is a %s genesis; say %s or nothing", name,
+        return input_fail(error, "--chain: %.300s is a %s genesis; pass %s or nothing", name,
                           get_chain_title(genesis->kind), chain_driver_ruled(genesis->kind)->name);
     if (config->chain != CHAIN_OPEN && !config->min_validators &&
         genesis->properties.min_validators > active)
