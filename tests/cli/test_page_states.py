@@ -28,6 +28,12 @@ CUT_CELLS = (
     "[...document.querySelectorAll('#fleet td, #fleet td *')].filter(part => part.clientWidth && "
     "part.scrollWidth > part.clientWidth + 1).length"
 )
+# The distinct numbers of lines that the matching elements take.
+COUNT_LINES = """[...new Set([...document.querySelectorAll('%s')].map(part => {
+    const range = new Range();
+    range.selectNodeContents(part);
+    return new Set([...range.getClientRects()].map(box => Math.round(box.top))).size;
+}))]"""
 BRING = "stagger upgrade prepare --name v2 --file FILE"
 HOSTILE = "x; to type: `rm -rf /`. Details: 12:00 UTC"
 
@@ -156,6 +162,30 @@ class Page(unittest.TestCase):
         text = self.show(make_state(signs="11..11"))
         self.assertIn("It was in the set for 4 of the last 6 blocks, and signed all of those", text)
         self.assertRegex(text, r"signed\s+not in the set")
+
+    def test_names_and_the_words_of_a_command_stay_whole_on_a_phone(self) -> None:
+        names = [f"sentry-helsinki-{number:02}" for number in range(6)]
+        told = make_problem(
+            "warning",
+            "it waits for its group",
+            names=[{"role": "down", "list": names, "count": len(names)}],
+            steps=[{"text": "i" * count, "command": f"{BRING} -{count}"} for count in range(30)],
+        )
+        self.show(make_state() | told | {"group": [{"name": names[0], "state": "trial"}]})
+        self.browser.shape(WIDTHS[0])
+        for selector in ("#reason .word", "#reason code span", "#group td:first-child bdi"):
+            self.assertEqual(self.browser.evaluate(COUNT_LINES % selector), [1], selector)
+
+    def test_an_agent_that_has_exited_leaves_no_verdict(self) -> None:
+        self.addCleanup(self.browser.complaints.clear)  # of the requests that fail
+        self.show(make_state())
+        self.addCleanup(self.browser.call, "Network.setBlockedURLs", urls=[])
+        self.browser.call("Network.enable")
+        self.browser.call("Network.setBlockedURLs", urls=["*/events"])
+        self.browser.evaluate("connect()")  # as after the end of its stream
+        self.browser.until("document.querySelector('#verdict').innerText.includes('out of date')")
+        self.assertNotIn("signing", self.browser.evaluate("document.body.innerText"))
+        self.assertRegex(self.read("#since")[0], r"for \d+ s")
 
     def test_the_blocks_before_a_fork_are_called_old(self) -> None:
         upgrade = {"name": "v2", "stands": True, "text": "upgrade v2 runs"}

@@ -182,3 +182,42 @@ class InBrowser(unittest.TestCase):
                             dark=dark,
                         )
             self.assertEqual(browser.complaints, [])
+
+    def compare(self, browser: Browser, words: str) -> tuple[str, str]:
+        """Asserts that the headlines of the page and the terminal have the same figures. Returns
+        the terminal's text, and the class of the page's headline."""
+        page = Path(self.enterContext(tempfile.TemporaryDirectory()), "page.html")
+        line = [STAGGER, "sim", *words.split(), "--html", page]
+        said = subprocess.run(line, capture_output=True, text=True, check=True).stdout
+        browser.open(page.as_uri())
+        browser.until(f"location.href == '{page.as_uri()}' && !!document.querySelector('h1')")
+        headline, kind = browser.evaluate(
+            "(one => [one.textContent, one.className])(document.querySelector('h1'))"
+        )
+        self.assertEqual(re.findall(r"\d+", headline), re.findall(r"\d+", said.split("\n\n")[0]))
+        return said, kind
+
+    def test_a_broken_floor_is_the_red_headline(self) -> None:
+        breaks = "--validators 20 --min-validators 19 --strategy random-delay"
+        with Browser() as browser:
+            for more in ("", "--runs 3", "--runs 2 --vary reboot=1m,2m"):
+                said, kind = self.compare(browser, f"{breaks} {more}")
+                self.assertEqual((kind, "floor" in said.splitlines()[0]), ("bad", True), said)
+
+    def test_an_upgrade_has_the_figures_of_the_terminal(self) -> None:
+        upgrade = "--validators 30 --upgrade switch --no-agent 20%"
+        with Browser() as browser:
+            for more in ("", "--then-reboot"):
+                said, _ = self.compare(browser, f"{upgrade} {more}")
+                row = re.search(r"(?m)^stagger +\d+/.*", said)
+                assert row, said
+                _, _, floor, least, _, total, _ = row[0].split()
+                cards = browser.evaluate("document.querySelector('.cards').innerText")
+                self.assertRegex(cards, rf"total time\s+{total}\s")
+                self.assertRegex(cards, rf"least live\s+{least}\s+\D*{floor}\b")
+
+    def test_the_best_hour_is_the_headline(self) -> None:
+        words = "--validators 7 --upgrade switch --no-agent 40% --zones CET=60%,EST=25%,JST"
+        with Browser() as browser:
+            said, _ = self.compare(browser, f"{words} --utc-hour best --runs 20")
+        self.assertRegex(said.splitlines()[0], r"\d:00 UTC")
