@@ -23,7 +23,7 @@
 
 /* The query keeps only the labels that are read, so an alert of many instances is one sample. */
 #define FIRING_QUERY                                                                               \
-    "count by (alertname, alertstate, chain_id, moniker, agent, code) "                            \
+    "count by (alertname, alertstate, chain_id, moniker, agent, code, level) "                     \
     "(ALERTS{alertstate=\"firing\"})"
 #define MANAGER_PATH "/api/v2/alerts"
 #define MANAGER_QUERY "active=true&silenced=false&inhibited=false"
@@ -74,32 +74,67 @@ static bool has_label(const json_t *labels, const char *name, const char *value)
     return strcmp(in_text(labels, name), value) == 0;
 }
 
-/* Returns whether an alert of the shipped rules is about this node, or about a held turn. */
-static bool is_alert_exempt(const struct alert_origin *own, const json_t *labels)
+static bool is_own_alert(const struct alert_origin *own, const json_t *labels)
 {
-    if (!has_label(labels, "alertname", "StaggerProblem") &&
-        !has_label(labels, "alertname", "StaggerAgentDown") &&
-        !has_label(labels, "alertname", "StaggerNotReady"))
-        return false;
-    enum problem_code code = problem_parse_code(in_text(labels, "code"));
-    if (code != PROBLEM_NONE && problem_get_row(code)->reports_held_turn)
-        return true;
     if (*in_text(labels, "agent"))
         return has_label(labels, "agent", own->agent) && has_label(labels, "moniker", own->moniker);
     return *own->chain_id && has_label(labels, "chain_id", own->chain_id) &&
            has_label(labels, "moniker", own->moniker);
 }
 
+static bool reports_held_turn(const json_t *labels)
+{
+    enum problem_code code = problem_parse_code(in_text(labels, "code"));
+    return code != PROBLEM_NONE && problem_get_row(code)->reports_held_turn;
+}
+
+/* Returns the level of an alert about an agent's problem, or MESSAGE_INFO for any other alert. */
+static enum message_level get_problem_level(const json_t *labels)
+{
+    return has_label(labels, "alertname", "StaggerProblem")
+               ? message_parse_level(in_text(labels, "level"))
+               : MESSAGE_INFO;
+}
+
+/* Returns the highest level of this node's alerts in `list` that hold the turns of other nodes. */
+static enum message_level find_own_level(const struct alerts *alerts, const json_t *list)
+{
+    enum message_level highest = MESSAGE_INFO;
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *labels = get_firing_alert_labels(alerts, json_array_get(list, i));
+        enum message_level level = get_problem_level(labels);
+        if (level > highest && is_own_alert(&alerts->own, labels) && !reports_held_turn(labels))
+            highest = level;
+    }
+    return highest;
+}
+
+/* Returns whether an alert of the shipped rules is about this node, about a held turn, or about a
+ * problem that is no more urgent than this node's own. */
+static bool is_alert_exempt(const struct alert_origin *own, enum message_level own_level,
+                            const json_t *labels)
+{
+    if (!has_label(labels, "alertname", "StaggerProblem") &&
+        !has_label(labels, "alertname", "StaggerAgentDown") &&
+        !has_label(labels, "alertname", "StaggerNotReady"))
+        return false;
+    enum message_level level = get_problem_level(labels);
+    return reports_held_turn(labels) || is_own_alert(own, labels) ||
+           (level > MESSAGE_INFO && level <= own_level);
+}
+
 /* Stores how many relevant alerts in `list` fire, and the alphabetically first name. Returns false,
  * and stores nothing, if none fires but the list is not `complete`. */
 static bool store_firing_alerts(struct alerts *alerts, const json_t *list, bool complete)
 {
+    const enum message_level own_level = find_own_level(alerts, list);
     const char *first = NULL;
     uint32_t count = 0;
     for (size_t i = 0; i < json_array_size(list); i++) {
         const json_t *labels = get_firing_alert_labels(alerts, json_array_get(list, i));
         const char *name = json_string_value(json_object_get(labels, "alertname"));
-        if (!name || !matches_alert_filter(alerts, name) || is_alert_exempt(&alerts->own, labels))
+        if (!name || !matches_alert_filter(alerts, name) ||
+            is_alert_exempt(&alerts->own, own_level, labels))
             continue;
         count++;
         if (!first || strcmp(name, first) < 0)

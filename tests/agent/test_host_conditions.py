@@ -7,7 +7,9 @@ another id in a file.
 import concurrent.futures
 import fcntl
 import http.server
+import itertools
 import json
+import re
 import os
 import signal
 import socket
@@ -35,11 +37,16 @@ class Prometheus(http.server.ThreadingHTTPServer):
     def __init__(self) -> None:
         super().__init__(("127.0.0.1", 0), PrometheusHandler)
         self.alerts: list[tuple[str, str]] | None = []  # None: answer with 503
-        self.labels: dict[str, str] = {}  # further ones of each alert
+        self.labels: list[dict[str, str]] = []  # further ones of the first alerts
         self.asked: dict[str, list[str]] = {}  # the parameters of the latest request
         self.half: dict[str, object] = {}  # extra fields that mark a partial answer
         self.url = f"http://127.0.0.1:{self.server_port}/prefix"
         threading.Thread(target=self.serve_forever, daemon=True).start()
+
+    def list_alerts(self) -> list[tuple[dict[str, str], str]]:
+        """Returns the labels and the state of each alert."""
+        further = itertools.chain(self.labels, itertools.repeat({}))
+        return [({"alertname": name, **next(further)}, state) for name, state in self.alerts or ()]
 
 
 class PrometheusHandler(http.server.BaseHTTPRequestHandler):
@@ -56,21 +63,23 @@ class PrometheusHandler(http.server.BaseHTTPRequestHandler):
                 200,
                 [
                     {
-                        "labels": {"alertname": name, **self.server.labels},
+                        "labels": labels,
                         "status": {"state": state, "silencedBy": [], "inhibitedBy": []},
                     }
-                    for name, state in self.server.alerts or ()
+                    for labels, state in self.server.list_alerts()
                     if state == "active" or asked["silenced"] != ["false"]
                 ],
             )
             return
         good = url.path == "/prefix/api/v1/query" and "ALERTS" in asked["query"][0]
+
+        def keep_grouped(labels: dict[str, str]) -> dict[str, str]:
+            grouped = re.findall(r"\w+", asked["query"][0].partition(")")[0])
+            return {name: value for name, value in labels.items() if name in grouped}
+
         result = [
-            {
-                "metric": {"alertname": name, "alertstate": state, **self.server.labels},
-                "value": [1.5, "1"],
-            }
-            for name, state in self.server.alerts or ()
+            {"metric": {"alertstate": state, **keep_grouped(labels)}, "value": [1.5, "1"]}
+            for labels, state in self.server.list_alerts()
         ]
         self.answer(
             404 if not good else 503 if self.server.alerts is None else 200,
@@ -168,24 +177,15 @@ class Host(unittest.TestCase):
         agent.until(lambda s: s["state"] == "OFFLINE", "it goes on when it is silenced")
         self.does(agent, "unpause")
 
-    def test_shipped_alerts_hold_neither_their_own_node_nor_for_a_held_turn(self) -> None:
+    def check_holds(self, *cases: tuple[bool, list[tuple[str, dict[str, str]]]]) -> None:
+        """Checks whether each list of alerts holds a turn. The answers have to alternate, since an
+        agent that has not asked again would otherwise pass."""
         service = self.prometheus()
-        own = {"chain_id": self.net.public["chain_id"], "moniker": "validator-0"}
-        other = {**own, "moniker": "sentry"}
-        cases = (
-            ("StaggerProblem", {**other, "code": "node-down"}, True),
-            ("StaggerProblem", {**own, "code": "node-down"}, False),
-            ("StaggerProblem", {**own, "code": "node-down", "agent": "a namesake"}, True),
-            ("StaggerProblem", {**other, "code": "turn-held-by-group"}, False),
-            ("DiskFull", {**own, "code": "turn-held"}, True),
-            ("StaggerAgentDown", own, False),
-            ("StaggerAgentDown", {**own, "chain_id": "other-1"}, True),
-            ("StaggerNotReady", own, False),
-        )
         for setting, state in (("prometheus", "firing"), ("alertmanager", "active")):
             agent = self.begin({f"limits__{setting}": service.url})
-            for name, labels, holds in cases:
-                service.alerts, service.labels = [(name, state)], labels
+            for holds, alerts in cases:
+                service.alerts = [(name, state) for name, _ in alerts]
+                service.labels = [labels for _, labels in alerts]
                 agent.asked(
                     lambda agent=agent, holds=holds: (
                         holds
@@ -193,9 +193,41 @@ class Host(unittest.TestCase):
                             one["code"] == "alert" for one in agent.talk("ok-to-stop")["reasons"]
                         )
                     ),
-                    f"{name} with {labels} holds a turn: {holds}",
+                    f"{alerts} hold a turn: {holds}",
                 )
             agent.stop()
+
+    def test_shipped_alerts_hold_neither_their_own_node_nor_for_a_held_turn(self) -> None:
+        own = {"chain_id": self.net.public["chain_id"], "moniker": "validator-0"}
+        other = {**own, "moniker": "sentry"}
+        self.check_holds(
+            (True, [("StaggerProblem", {**other, "code": "node-down"})]),
+            (False, [("StaggerProblem", {**own, "code": "node-down"})]),
+            (True, [("StaggerProblem", {**own, "code": "node-down", "agent": "a namesake"})]),
+            (False, [("StaggerProblem", {**other, "code": "turn-held-by-group"})]),
+            (True, [("DiskFull", {**own, "code": "turn-held"})]),
+            (False, [("StaggerAgentDown", own)]),
+            (True, [("StaggerAgentDown", {**own, "chain_id": "other-1"})]),
+            (False, [("StaggerNotReady", own)]),
+        )
+
+    def test_two_nodes_with_problems_do_not_hold_each_other(self) -> None:
+        def make(
+            moniker: str, level: str, code: str = "halt-not-loaded", name: str = "StaggerProblem"
+        ) -> tuple[str, dict[str, str]]:
+            chain_id = self.net.public["chain_id"]
+            return name, {"chain_id": chain_id, "moniker": moniker, "level": level, "code": code}
+
+        own, other = "validator-0", "sentry"
+        self.check_holds(
+            (True, [make(other, "warning")]),
+            (False, [make(other, "warning"), make(own, "warning")]),
+            (True, [make(other, "error"), make(own, "warning")]),
+            (False, [make(other, "warning"), make(own, "error")]),
+            (True, [make(other, "warning"), make(own, "error", "turn-held")]),
+            (False, [make(other, "critical"), make(own, "critical")]),
+            (True, [make(other, "warning", name="DiskFull"), make(own, "critical")]),
+        )
 
     def test_filters_are_passed_on(self) -> None:
         manager = self.prometheus()

@@ -5,21 +5,22 @@ from __future__ import annotations
 
 import json
 import re
+import shlex
 import shutil
 import subprocess
 import tempfile
 import time
 import unittest
-from datetime import UTC, datetime, timedelta
+from datetime import datetime
 from pathlib import Path
 from urllib.parse import urlencode
-from urllib.request import Request, urlopen
 
 from tests import SOURCE
+from tests.cli.test_docs import read_section
 from tests.runbook.scenes_upgrade import GOOD, NEXT, propose_upgrade
 from tests.runbook.world import World
 from tests.support.metrics import find_value
-from tests.support.net import PATIENCE_S, claim_ports, fetch, poll, skip
+from tests.support.net import claim_ports, fetch, poll, skip
 from tests.support.notify_services import Services
 from tests.support.wire import Account, upgrade
 
@@ -37,7 +38,7 @@ def wait(question, what):
 
 class Monitoring(unittest.TestCase):
     def setUp(self):
-        for program in ("prometheus", "prometheus-alertmanager"):
+        for program in ("prometheus", "prometheus-alertmanager", "amtool"):
             if not shutil.which(program):
                 skip(f"no {program}: sh tests/setup-debian.sh --real")
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
@@ -345,19 +346,11 @@ class Monitoring(unittest.TestCase):
 
     def check_silence_and_dead_agent(self):
         silenced = {"code": "upgrade-unready", "chain_id": self.hub}
-        silence = {
-            "matchers": [{"name": k, "value": v, "isRegex": False} for k, v in silenced.items()],
-            "startsAt": datetime.now(UTC).isoformat(),
-            "endsAt": (datetime.now(UTC) + timedelta(hours=1)).isoformat(),
-            "createdBy": "night",
-            "comment": "no release yet",
-        }
-        request = Request(
-            f"http://{self.manager}/api/v2/silences",
-            json.dumps(silence).encode(),
-            {"Content-Type": "application/json"},
-        )
-        urlopen(request, timeout=PATIENCE_S).close()
+        section = read_section("node/guide/WEB.md", "### Silence an alert")
+        (line,) = re.findall(r"(?m)^    (.+)$", section)
+        words = shlex.split(line.replace("cosmoshub-4", self.hub))
+        self.assertTrue(self.list_alerts(**silenced))
+        subprocess.run([*words, f"--alertmanager.url=http://{self.manager}"], check=True)
         wait(lambda: not self.list_alerts(**silenced), "the silence works")
         self.assertTrue(self.list_alerts(chain_id=self.hub, level="critical"))
         (alert,) = self.list_alerts(chain_id=self.kira_id, kind="unready")

@@ -34,6 +34,7 @@ TASK_PAGES = [
     ),
 ]
 TYPISTS = {
+    "tests/agent/test_prometheus.py": ("node/guide/WEB.md", ["### Silence an alert"]),
     "tests/agent/test_six_tasks.py": (
         "node/guide/INSTALL.md",
         ["## Try it without a node", "## Try a halt"],
@@ -98,7 +99,6 @@ NOT_TYPED = {
     "it needs a failed switch, in which tests/real/outlook.py types it": [
         "stagger upgrade go --accept-loss"
     ],
-    "it needs the operator's own Alertmanager": ["amtool "],
     "it needs the operator's own program": ["printf %s $body"],
 }
 EXCUSED = tuple(start for starts in NOT_TYPED.values() for start in starts)
