@@ -1,5 +1,5 @@
-"""Types the README's six tasks as they are printed, on the devnet of INSTALL.md and on a Cosmos
-one."""
+"""Types the README's six tasks as they are printed, on the devnet of INSTALL.md and on one of
+KIRA."""
 
 import json
 import os
@@ -18,9 +18,11 @@ ENDING = "trap 'kill $agent; wait $agent; stagger devnet stop --dir .' EXIT"
 TASK_MAX_S = 90
 
 
-def list_halt_lines():
+def list_halt_lines(chain):
     """Returns the commands of the tutorial's halt, and waits for what its text promises."""
     vote, supply, others = find_code_blocks(read_section("node/guide/INSTALL.md", "## Try a halt"))
+    if chain == "kira":
+        vote, supply = find_code_blocks(read_section("sim/DEVNET.md", "## A halt on KIRA"))
     wait = "n=0; until stagger {} | grep '{}'; do test $((n += 1)) -lt 600; sleep 1; done".format
     return [
         vote,
@@ -30,12 +32,15 @@ def list_halt_lines():
         others,
         WHEN_READY,
         "stagger explain",
-        "stagger explain | grep 'asked *upgrade v0.4.14'",
+        "stagger explain | grep 'asked *upgrade v1.6.0'",
     ]
 
 
 def type_tasks(folder, chain, more=()):
     (start,) = find_code_blocks(read_section("node/guide/INSTALL.md", "## Try it without a node"))
+    if chain == "kira":
+        start = start.replace("--chain cosmos", "--chain kira")
+        start = start.replace("stagger setup", "stagger setup --import node/0/account.key")
     cells = dict(
         re.findall(r"(?m)^\| ([a-z ]+) \| (`.*?) \|", read_section("README.md", "## Six tasks"))
     )
@@ -45,7 +50,7 @@ def type_tasks(folder, chain, more=()):
     )
     lines = [
         ENDING,
-        start.replace("--detach", f"--detach --base-port {claim_ports()} --chain {chain}"),
+        start.replace("--detach", f"--detach --base-port {claim_ports()}"),
         "agent=$!",
         WHEN_READY,
         check,
@@ -74,7 +79,6 @@ def type_tasks(folder, chain, more=()):
     assert done.returncode == 0, done.stdout
     times = [int(time) for time in re.findall(r"clock=(\d+)", done.stdout)]
     print(done.stdout)
-    assert ("no key is imported" in done.stdout) == (chain == "cosmos"), done.stdout
     assert "too much voting power" not in done.stdout
     genesis = json.loads((folder / "mynet/genesis.json").read_text())
     assert (genesis.get("initial_height") == "512") == (chain == "cosmos")
@@ -99,10 +103,13 @@ class Kira(unittest.TestCase):
 
 class Halt(unittest.TestCase):
     def test_the_tutorial_ends_with_a_halt(self):
-        type_the_readme("kira", list_halt_lines())
+        for chain in ("cosmos", "kira"):
+            with self.subTest(chain):
+                type_the_readme(chain, list_halt_lines(chain))
 
 
 class Cosmos(unittest.TestCase):
     def test_the_readme_keeps_no_one_waiting(self):
         """The times hold on the virtual clock."""
-        self.assertLessEqual(type_the_readme("cosmos"), TASK_MAX_S)
+        needs_no_key = "stagger setup --yes --import node/0/account.key 2>&1 | grep 'no key is'"
+        self.assertLessEqual(type_the_readme("cosmos", [needs_no_key]), TASK_MAX_S)
