@@ -134,7 +134,7 @@ static void on_changed(void *owner, enum runtime_health health, const char *text
 {
     struct agent *agent = owner;
     bool up = health == RUNTIME_UP, expected = agent->node.step != STEP_NONE;
-    const struct runtime_exit exit =
+    struct runtime_exit exit =
         expected ? (struct runtime_exit){.has_words = false} : runtime_take_exit(agent->runtime);
     struct guard_last_words *last = &agent->guard.last_words;
     bool has_fallen = runtime_falls(agent->runtime) > last->falls;
@@ -145,6 +145,8 @@ static void on_changed(void *owner, enum runtime_health health, const char *text
                  up ? "" : runtime_describe_exit(text, &exit, false).text);
     if (!up && (has_fallen || exit.has_words))
         last_words_note_exit(agent, text, &exit);
+    if (!up && exit.has_words)
+        exit.words = last->words; /* the driver's can be a line that the node has outlived */
     /* It may be what the turn, or the attempt of an upgrade, fails with. */
     bool is_failure = !up && !expected && (agent->core.memory.trial || agent->instance.suspended);
     if (is_failure && last->is_down)

@@ -1,6 +1,7 @@
 #include "node/base/reason.h"
 
 #include <stdbool.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -76,6 +77,33 @@ void failure_update_from_rejection(struct failure_line *found, const struct node
     else if (phrase_is_in(line->text, PHRASE_WAL_REPLAYED) ||
              phrase_is_in(line->text, PHRASE_ROUND_WAS_SIGNED))
         *found = (struct failure_line){.kind = FAILURE_NONE};
+}
+
+/* Returns whether the node does no further work after this failure, until it is started again. */
+static bool does_end_run(const struct failure_line *failure)
+{
+    return phrase_is_in(failure->text, PHRASE_CONSENSUS_FAILURE) ||
+           node_words_begin_crash(failure->text) ||
+           phrase_begins_line(failure->text, PHRASE_COMMAND_ERROR);
+}
+
+bool failure_is_replaced_by(const struct failure_line *known, const struct failure_line *later)
+{
+    return later->kind > known->kind ||
+           (known->kind != FAILURE_NEEDS_UPGRADE && does_end_run(known) && does_end_run(later) &&
+            strcmp(known->text, later->text) != 0);
+}
+
+bool failure_is_repeated_in(const struct failure_line *failure, const struct node_words *words)
+{
+    const char *error = phrase_find_end(words->quote, PHRASE_PANIC);
+    char beginning[41]; /* the rest can have an address or a temporary name */
+    snprintf(beginning, sizeof beginning, "%.*s", error ? (int)strcspn(error, "[") : 0,
+             error ? error : "");
+    size_t length = strlen(beginning);
+    if (length > 0 && beginning[length - 1] == ' ')
+        beginning[--length] = '\0';
+    return length > 0 && strstr(failure->text, beginning);
 }
 
 bool failure_read_switch_name(const struct failure_line *failure, char *name, size_t room)

@@ -42,6 +42,14 @@ void failure_update_from_line(struct failure_line *found, const struct node_line
  * start clears `found`, since its own earlier binary can have proposed that block. */
 void failure_update_from_rejection(struct failure_line *found, const struct node_line *line);
 
+/* Returns whether a failure that was logged later takes the place of the known one: its kind ranks
+ * higher, or both end a run, so that the known one is of an earlier run. */
+bool failure_is_replaced_by(const struct failure_line *known, const struct failure_line *later);
+
+/* Returns whether these words are a panic with the failure's own error. A node that replays the
+ * block at its start does not catch it anymore. */
+bool failure_is_repeated_in(const struct failure_line *failure, const struct node_words *words);
+
 /* Writes the name of the KIRA upgrade on the same data for which the node has halted. Returns false
  * if this failure is a different one. */
 bool failure_read_switch_name(const struct failure_line *failure, char *name, size_t room);

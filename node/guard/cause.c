@@ -1,12 +1,14 @@
 /* Finds out why the node is stuck or keeps exiting: from its output, and by comparing its app
  * hash with the one in the chain's next block. The cause is kept in a file, since a node that
- * hangs says it only once. */
+ * hangs says it only once. It belongs to one run of the node. No driver sees each restart, so the
+ * lines that follow a failure decide whether that is over. */
 #include <inttypes.h>
 #include <string.h>
 
 #include "node/base/file.h"
 #include "node/base/json_value.h"
 #include "node/base/light_save.h"
+#include "node/base/phrase.h"
 #include "node/guard/evidence.h"
 #include "node/guard/guard.h"
 #include "node/guard/last_words.h"
@@ -18,12 +20,16 @@
 #define SEEN_LATE_MS 5000 /* by which the agent can see a block after the node has logged it */
 #define CRASHING_EXITS 2
 
-/* Keeps and saves `found` as the cause of the node's failure, if its kind outranks that of the
- * known cause. */
+/* Keeps and saves `found` as the cause of the node's failure, if it explains that better than the
+ * known cause. The next search begins after it, and so shows what has become of the node since. */
 static void record_cause(struct agent *agent, const struct failure_line *found)
 {
     struct guard_cause *cause = &agent->guard.cause;
-    if (found->kind <= cause->line.kind)
+    if (found->kind != FAILURE_NEEDS_UPGRADE) {
+        cause->since = cause->read_to;
+        cause->exits_at_failure = cause->exits;
+    }
+    if (!failure_is_replaced_by(&cause->line, found))
         return;
     cause->line = *found;
     cause->height = agent->guard.progress.height;
@@ -64,6 +70,8 @@ static void begin_search(struct agent *agent)
         cause->signer.search = EXIT_BEING_READ;
     guard_begin_signer_search(agent);
     guard_begin_upgrade_search(agent);
+    cause->later_words = (struct node_words){.rank = WORDS_NONE};
+    cause->has_replayed = false;
     cause->read_to = node_log_find_end(&cause->log);
     node_log_read(&cause->log, cause->since);
     if (!node_log_is_reading(&cause->log))
@@ -71,9 +79,47 @@ static void begin_search(struct agent *agent)
 }
 
 /* Records the failure that the search of the node's log has found. */
+static void drop_failure(struct agent *agent)
+{
+    if (agent->guard.cause.line.kind != FAILURE_NONE)
+        file_remove(agent_dir(agent), NAME);
+    agent->guard.cause.line = (struct failure_line){.kind = FAILURE_NONE};
+}
+
+/* Returns whether the node has exited with a different error since it has last shown its failure.
+ * A stop logs errors too, so a line that is no last word counts only if the node keeps exiting. */
+static bool has_failed_differently(const struct agent *agent)
+{
+    const struct guard_cause *cause = &agent->guard.cause;
+    bool keeps_exiting = cause->exits >= cause->exits_at_failure + CRASHING_EXITS;
+    return !agent->guard.progress.answers &&
+           cause->later_words.rank >= (keeps_exiting ? WORDS_ERROR : WORDS_LAST) &&
+           !failure_is_repeated_in(&cause->line, &cause->later_words);
+}
+
+/* Forgets the failure of an earlier run, after a search that has not found it again. The need for
+ * an upgrade is the chain's, and outlasts each run. */
+static void drop_past_failure(struct agent *agent)
+{
+    struct guard_cause *cause = &agent->guard.cause;
+    if (cause->line.kind == FAILURE_NONE || cause->line.kind == FAILURE_NEEDS_UPGRADE)
+        return;
+    if (has_failed_differently(agent))
+        last_words_replace(agent, &cause->later_words, cause->since);
+    else if (cause->line.kind != FAILURE_CONSENSUS || !cause->has_replayed ||
+             !agent->guard.progress.answers)
+        return;
+    drop_failure(agent);
+    agent_changed(agent);
+}
+
+/* Records the failure that the search of the node's log has found, or that it has found none. */
 static void on_log_read(void *owner, const struct failure_line *found)
 {
-    record_cause(owner, found);
+    if (found->kind == FAILURE_NONE)
+        drop_past_failure(owner);
+    else
+        record_cause(owner, found);
     end_search(owner);
 }
 
@@ -82,7 +128,12 @@ static void on_log_read(void *owner, const struct failure_line *found)
 static void on_log_line(void *owner, const struct node_line *line)
 {
     struct agent *agent = owner;
-    failure_update_from_rejection(&agent->guard.cause.rejection, line);
+    struct guard_cause *cause = &agent->guard.cause;
+    if (cause->line.kind != FAILURE_NONE) {
+        node_words_follow(&cause->later_words, line);
+        cause->has_replayed |= phrase_is_in(line->text, PHRASE_WAL_REPLAYED);
+    }
+    failure_update_from_rejection(&cause->rejection, line);
     guard_take_signer_news(agent, line);
     guard_take_upgrade_news(agent, line);
     guard_take_key_news(agent, line);
@@ -92,10 +143,9 @@ static void on_log_line(void *owner, const struct node_line *line)
 static void clear_cause(struct agent *agent)
 {
     struct guard_cause *cause = &agent->guard.cause;
-    if (cause->line.kind != FAILURE_NONE)
-        file_remove(agent_dir(agent), NAME);
-    cause->line = cause->rejection = (struct failure_line){.kind = FAILURE_NONE};
-    cause->exits = 0;
+    drop_failure(agent);
+    cause->rejection = (struct failure_line){.kind = FAILURE_NONE};
+    cause->exits = cause->exits_at_failure = 0;
     cause->signer.line[0] = '\0';
     cause->signer.connections = 0;
 }

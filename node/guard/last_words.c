@@ -2,16 +2,20 @@
 #include "node/guard/last_words.h"
 
 #define JOURNAL_OUTPUT "journalctl-exit.log"
+#define OUTLIVED_MS 10000 /* a node that still answers this long after a line has outlived it */
 
 /* Takes the words that a search has found. One that has found no error leaves those of the previous
- * exit: a node that restarts at once can have written them before that exit was seen. */
+ * exit: a node that restarts at once can have written them before that exit was seen. The words of
+ * a driver give way only to a different cause. */
 static void on_log_read(void *owner, const struct failure_line *found)
 {
     struct agent *agent = owner;
     struct guard_last_words *last = &agent->guard.last_words;
     const struct node_words *words = &last->log.words;
     (void)found;
-    if (words->rank >= WORDS_ERROR || last->words.rank < WORDS_ERROR)
+    bool is_error = words->rank >= WORDS_ERROR;
+    if (last->is_from_driver ? is_error && words->cause != last->words.cause
+                             : is_error || last->words.rank < WORDS_ERROR)
         last->words = *words;
     if (last->is_of_failure)
         last->of_failure = last->words;
@@ -29,8 +33,28 @@ static void search_log(struct agent *agent)
                                   .seeks_crash = true,
                                   .owner = agent,
                                   .done = on_log_read};
-    last->next_since = node_log_find_end(&last->log);
     node_log_read(&last->log, last->run_since);
+}
+
+static struct log_position find_log_end(const struct agent *agent)
+{
+    return node_log_find_end(
+        &(struct node_log){.settings = agent->settings, .dir = agent_dir(agent)});
+}
+
+/* Lets the search after the next exit begin at `since`, unless it begins later already. */
+static void skip_to(struct guard_last_words *last, struct log_position since)
+{
+    bool has_clock_gone_back = last->next_since.unix_ms > zclock_time();
+    if (since.unix_ms >= last->next_since.unix_ms || has_clock_gone_back)
+        last->next_since = since;
+}
+
+/* Returns whether a driver's words can be a line that the node has outlived. A driver reads far
+ * back, and there a known cause outranks whatever has followed it. */
+static bool might_be_outlived(const struct node_words *words)
+{
+    return words->rank >= WORDS_ERROR && words->cause != ERROR_UNKNOWN;
 }
 
 void last_words_note_exit(struct agent *agent, const char *sentence,
@@ -45,9 +69,23 @@ void last_words_note_exit(struct agent *agent, const char *sentence,
     last->is_of_failure = false;
     last->polls_left = exit->has_words ? 0 : 2;
     last->run_since = last->next_since;
+    last->next_since = find_log_end(agent);
     node_log_close(&last->log);
-    if (!exit->has_words)
+    if (!exit->has_words || might_be_outlived(&exit->words))
         search_log(agent);
+}
+
+void last_words_replace(struct agent *agent, const struct node_words *words,
+                        struct log_position since)
+{
+    struct guard_last_words *last = &agent->guard.last_words;
+    node_log_close(&last->log);
+    if (last->words.cause != ERROR_KILLED)
+        last->words = *words;
+    if (last->is_of_failure)
+        last->of_failure = last->words;
+    last->run_since = since;
+    skip_to(last, since);
 }
 
 void last_words_set_failure(struct agent *agent, const char *sentence,
@@ -69,15 +107,27 @@ void last_words_blame_exit(struct agent *agent, const char *sentence)
 void last_words_outdate(struct agent *agent, struct log_position since)
 {
     agent->guard.last_words.is_current = false;
-    agent->guard.last_words.next_since = since;
+    skip_to(&agent->guard.last_words, since);
+}
+
+/* Passes over the lines that the node has outlived. At the level warn no line says that it works,
+ * and a chain at rest has no block that would. */
+static void skip_outlived_lines(struct agent *agent)
+{
+    struct guard_last_words *last = &agent->guard.last_words;
+    int64_t age_ms = zclock_time() - last->answered_at.unix_ms;
+    if (!agent->guard.progress.answers || agent->guard.cause.line.kind != FAILURE_NONE ||
+        (age_ms >= 0 && age_ms < OUTLIVED_MS))
+        return;
+    if (age_ms > 0)
+        skip_to(last, last->answered_at);
+    last->answered_at = find_log_end(agent);
 }
 
 void last_words_poll(struct agent *agent)
 {
     struct guard_last_words *last = &agent->guard.last_words;
-    if (last->polls_left == 0 || node_log_is_reading(&last->log) || --last->polls_left > 0)
-        return;
-    const struct log_position next_since = last->next_since;
-    search_log(agent);
-    last->next_since = next_since; /* the node's next run can have begun */
+    skip_outlived_lines(agent);
+    if (last->polls_left > 0 && !node_log_is_reading(&last->log) && --last->polls_left == 0)
+        search_log(agent);
 }

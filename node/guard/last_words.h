@@ -1,6 +1,6 @@
 /* Keeps why the node has last exited: the driver's sentence, and apart from it the node's own words.
  * A driver that sees the node's output brings them along. For the others they are read from the
- * node's log, in what it has written since its previous exit or its latest block. */
+ * node's log, in what it has written since its previous exit, and has not outlived. */
 #ifndef STAGGER_NODE_GUARD_LAST_WORDS_H
 #define STAGGER_NODE_GUARD_LAST_WORDS_H
 
@@ -10,6 +10,10 @@
 /* Notes that the node has exited or is down, with what the driver knows about that. */
 void last_words_note_exit(struct agent *agent, const char *sentence,
                           const struct runtime_exit *exit);
+
+/* Takes these words, which the node has written after `since`, as those of its latest exit. */
+void last_words_replace(struct agent *agent, const struct node_words *words,
+                        struct log_position since);
 
 /* Sets node.failure to this sentence, about the latest exit. Its words can still be to come. */
 void last_words_blame_exit(struct agent *agent, const char *sentence);
@@ -21,8 +25,8 @@ void last_words_set_failure(struct agent *agent, const char *sentence,
 /* Notes that what the node has written before `since` explains nothing anymore. */
 void last_words_outdate(struct agent *agent, struct log_position since);
 
-/* Reads the log once more after an exit, since the journal can get a line late. Call it each
- * second. */
+/* Notes what the node has outlived, and reads the log once more after an exit, since the journal
+ * can get a line late. Call it each second. */
 void last_words_poll(struct agent *agent);
 
 /* Returns the words of the latest exit. They are empty if the node has made progress since. */

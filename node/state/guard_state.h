@@ -81,8 +81,8 @@ struct guard_remote_signer {
     bool has_caused_exit; /* the latest exit or failed start; a hit of key_check.c counts too */
 };
 
-/* Why the node does not work. The cause stays until the node's height rises, or a different version
- * is installed. */
+/* Why the node does not work. The cause stays until the node's height rises, a different version is
+ * installed, or its log shows that a later run has fared differently. */
 struct guard_cause {
     struct failure_line line;
     struct failure_line rejection;    /* of a proposed block; it is no failure of this node */
@@ -93,7 +93,10 @@ struct guard_cause {
     /* These serve the search for the cause. */
     struct node_log log;
     struct log_position since, next_since;
-    struct log_position read_to; /* the log's end when the latest search began */
+    struct log_position read_to;   /* the log's end when the latest search began */
+    struct node_words later_words; /* the best that the present search has met after the failure */
+    bool has_replayed;             /* it has met the end of a start's replay */
+    uint32_t exits_at_failure;     /* `exits` when the log has last shown a failure */
     uint64_t seen_height, falls;
     int64_t read_ms;
     uint64_t ticket;
@@ -116,6 +119,7 @@ struct guard_last_words {
     /* These serve the search of the log. */
     struct node_log log;
     struct log_position run_since, next_since; /* of the run that has ended, and of the next */
+    struct log_position answered_at;           /* the log's end at some answer of the node */
     uint32_t polls_left;                       /* until it is repeated; 0: it is not */
 };
 

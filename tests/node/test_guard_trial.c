@@ -259,6 +259,99 @@ static void each_exit_has_its_own_words(void **state)
     assert_true(file_remove(agent_dir(agent), "node.log"));
 }
 
+#define FAILED "ERR CONSENSUS FAILURE!!! err=\"open wal: permission denied\" stack=x\n"
+#define TORN "Error: invalid character 'o'\nUsage:\n"
+
+/* The node logs `output`, and the agent searches it. Returns the failure that it then knows. */
+static enum failure_kind search_after(const char *output, bool answers)
+{
+    append_to_file("node.log", output);
+    agent->owner.life.stage = LIFE_ON_TRIAL; /* so that a chain at rest is no reason to skip it */
+    agent->guard.progress = (struct guard_progress){
+        .answers = answers, .height_ms = zclock_mono() - MINUTE_MS, .idle_ms = MINUTE_MS};
+    agent->guard.cause.read_ms = zclock_mono() - MINUTE_MS;
+    guard_find_failure_cause(agent);
+    return agent->guard.cause.line.kind;
+}
+
+static void a_failure_belongs_to_one_run(void **state)
+{
+    static const struct {
+        const char *first, *later;
+        bool answers;
+        enum failure_kind kind;
+        const char *words; /* of the failure, or else of the exit */
+    } cases[] = {
+        {FAILED, TORN, false, FAILURE_NONE, "invalid character"},
+        {FAILED, "panic: nil map\n", false, FAILURE_NONE, "nil map"},
+        {"panic: " WRONG_HASH "\n", TORN, false, FAILURE_NONE, "invalid character"},
+        {"ERR write: no space left on device\n", TORN, false, FAILURE_NONE, "invalid character"},
+        {FAILED, "INF Replay: Done\n", true, FAILURE_NONE, ""},
+        {FAILED, "ERR CONSENSUS FAILURE!!! err=other\n", true, FAILURE_CONSENSUS, "other"},
+        /* In these the failure lasts. */
+        {FAILED, TORN, true, FAILURE_CONSENSUS, "open wal"},
+        {FAILED, "ERR Stopped accept routine\nError: exit status 1\n", false, FAILURE_CONSENSUS,
+         "open wal"},
+        {FAILED, "panic: open wal: permission denied [recovered]\n", false, FAILURE_CONSENSUS,
+         "open wal"},
+        {FAILED, "INF Replay: Done\n" FAILED, true, FAILURE_CONSENSUS, "open wal"},
+        {"panic: " WRONG_HASH "\n", "INF Replay: Done\n", true, FAILURE_WRONG_HASH, "AppHash"},
+        {"ERR write: no space left on device\n", FAILED, true, FAILURE_DISK_FULL, "no space"},
+        {"panic: UPGRADE \"v2\" NEEDED at height: 7\n", TORN, false, FAILURE_NEEDS_UPGRADE, "v2"},
+    };
+    (void)state;
+    set_path(SETTING_PROCESS_LOG, "/node.log");
+    guard_load_failure_cause(agent);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        assert_int_not_equal(search_after(cases[i].first, true), FAILURE_NONE);
+        if (!cases[i].answers)
+            exit_with(cases[i].later);
+        assert_int_equal(search_after(cases[i].answers ? cases[i].later : "", cases[i].answers),
+                         cases[i].kind);
+        for (int second = 0; second < 3; second++)
+            last_words_poll(agent);
+        bool lasts = cases[i].kind != FAILURE_NONE;
+        assert_non_null(strstr(lasts ? agent->guard.cause.line.text : last_words_get(agent)->quote,
+                               cases[i].words));
+        guard_forget_failure_cause(agent);
+    }
+    assert_true(file_remove(agent_dir(agent), "node.log"));
+}
+
+/* Lets the node answer, or not, for long enough to have outlived what is in its log. */
+static void let_time_pass(bool answers)
+{
+    struct guard_last_words *last = &agent->guard.last_words;
+    agent->guard.progress.answers = answers;
+    for (int i = 0; i < 2; i++) {
+        last->answered_at.unix_ms -= MINUTE_MS;
+        last->next_since.unix_ms -= MINUTE_MS;
+        last_words_poll(agent);
+    }
+}
+
+/* At the level warn no line about a block follows the error. */
+static void an_outlived_error_explains_no_exit(void **state)
+{
+    static const char old[] = "ERR accept: too many open files\n", crash[] = "panic: nil map\n";
+    (void)state;
+    set_path(SETTING_PROCESS_LOG, "/node.log");
+    guard_load_failure_cause(agent);
+    for (int i = 0; i < 4; i++) {
+        bool answers = i % 2, is_from_driver = i / 2;
+        const struct runtime_exit exit = {.has_words = is_from_driver,
+                                          .words =
+                                              node_words_find_in_text(is_from_driver ? old : "")};
+        append_to_file("node.log", old);
+        let_time_pass(answers);
+        append_to_file("node.log", crash);
+        last_words_note_exit(agent, "it has exited", &exit);
+        assert_int_equal(last_words_get(agent)->cause, answers ? ERROR_UNKNOWN : ERROR_HOST_LACKS);
+        guard_forget_failure_cause(agent);
+    }
+    assert_true(file_remove(agent_dir(agent), "node.log"));
+}
+
 static void the_signers_socket_is_removed_only_if_no_one_listens(void **state)
 {
     (void)state;
@@ -658,6 +751,8 @@ int main(void)
         TEST(each_exit_for_the_signer_needs_a_line_of_its_own),
         TEST(only_a_newer_vote_ends_a_complaint_about_the_signer),
         TEST(each_exit_has_its_own_words),
+        TEST(a_failure_belongs_to_one_run),
+        TEST(an_outlived_error_explains_no_exit),
         TEST(the_signers_socket_is_removed_only_if_no_one_listens),
         TEST(a_logged_failure_withholds_the_pass),
         TEST(the_limit_runs_from_a_logged_failure),
