@@ -8,6 +8,7 @@
 #include "node/base/json_value.h"
 #include "node/base/name_text.h"
 #include "proto/base/shown.h"
+#include "proto/base/stranger.h"
 #include "proto/base/url_secret.h"
 
 struct problem problem_make(enum problem_code code)
@@ -67,6 +68,7 @@ void problem_quote(struct problem *problem, enum quote_source source, const char
     text_fit(whole, sizeof whole, "%s", words);
     url_hide_secrets(whole, sizeof whole);
     text_shown(whole, problem->quote, sizeof problem->quote);
+    stranger_disarm_text(problem->quote);
     problem->quoted = source;
 }
 
