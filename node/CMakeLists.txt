@@ -534,6 +534,7 @@ add_library(stagger_node STATIC
     setup/protect.c
     setup/role.c
     setup/service.c
+    setup/journal_socket.c
     setup/shell_words.c
     setup/supervisor.c
     setup/systemctl.c

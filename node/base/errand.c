@@ -301,7 +301,7 @@ static bool begin(struct errand *errand, struct fault *fault)
     struct spawn spawn = {.argv = errand->config.argv,
                           .environment = environment,
                           .output = output,
-                          .held = -1,
+                          .held = errand->config.held ? *errand->config.held : -1,
                           .tied = errand->config.tied,
                           .named = mark_write,
                           .owner = errand};

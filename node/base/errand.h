@@ -55,6 +55,7 @@ struct errand_config {
     const char *dir;    /* of the next two; copied, as they are. NULL: they are whole paths */
     const char *output; /* the file */
     const char *mark;   /* NULL: none */
+    const int *held;    /* a descriptor that it gets as its number 3, or NULL; not with a mark */
     bool tied;          /* it does not outlive us: SIGTERM, however we end */
     /* It has the rights that the agent was started with, and not those of the node's user: it is a command of the operator's, a driver's
      * tool, or stagger itself. */

@@ -276,12 +276,12 @@ static bool can_read_node_journal(const struct setup *setup)
             user->uid >= FIRST_REGULAR_UID);
 }
 
-/* Adds a note on how to let the agent read the node's journal, if it needs that. Setup does not do
- * it, because the group can read the logs of all units. */
+/* Adds a note on how to let an agent without a service read the node's journal, if it needs that. A
+ * service gets a socket (journal_socket.h). The group can read the logs of all units. */
 static void note_unreadable_journal(struct setup *setup)
 {
     char user[SHELL_TEXT_MAX];
-    if (runtime_driver(setup->after)->keeper == KEEPER_UNIT &&
+    if (!setup->service && runtime_driver(setup->after)->keeper == KEEPER_UNIT &&
         !settings_text(setup->after, SETTING_PROCESS_LOG) && !can_read_node_journal(setup))
         setup_add_line(setup->notes,
                        "the agent cannot read the node's journal, so `stagger status` cannot quote "

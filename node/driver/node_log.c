@@ -6,10 +6,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
+#include <sys/un.h>
 #include <unistd.h>
 
 #include "node/base/disk.h"
 #include "node/docker/exit_reason.h"
+#include "node/base/node_journal.h"
 #include "node/base/errand.h"
 #include "node/runtime/runtime.h"
 #include "node/base/rights.h"
@@ -22,7 +25,8 @@
 #define PATIENCE_MS 5000
 /* The errors of journalctl are dropped, because they would be read as the node's lines. */
 #define JOURNAL_SCRIPT                                                                             \
-    "journalctl \"$@\" --output=cat --all --quiet --no-pager --reverse 2>/dev/null | head -n "
+    "journalctl \"--unit=$2\" \"--since=$3\" " NODE_JOURNAL_OPTIONS " 2>/dev/null | head -n \"$1\""
+#define SOCKET_SCRIPT "echo \"$3\" >&3 && exec head -n \"$1\" <&3 2>/dev/null"
 #define JOURNAL_OUTPUT "journalctl.log"
 
 /* Writes the path of the node's log. Returns false if its output goes to no file. */
@@ -123,22 +127,39 @@ static void on_journal_read(void *owner, bool ok, const char *text)
     log->done(log->owner, &log->found);
 }
 
+/* Returns a connection to the socket with this unit's journal, or -1. It never waits for that. */
+static int connect_to_journal(const char *unit)
+{
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+    if (!unit || snprintf(address.sun_path, sizeof address.sun_path, NODE_JOURNAL_SOCKET "%s",
+                          unit) >= (int)sizeof address.sun_path)
+        return -1;
+    int link = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    if (link < 0 || (connect(link, (struct sockaddr *)&address, sizeof address) == 0 &&
+                     fcntl(link, F_SETFL, 0) == 0))
+        return link;
+    close(link);
+    return -1;
+}
+
 /* Starts `journalctl` for the unit's lines since that Unix time. It goes backwards, and `head` ends
  * it. Its own option --lines keeps the oldest lines before systemd 254, and together with --reverse
  * it skips the newest ones before systemd 245. */
 static void start_journal_scan(struct node_log *log, int64_t since_ms)
 {
-    char unit[300], since[40];
-    snprintf(unit, sizeof unit, "--unit=%s", settings_text(log->settings, SETTING_SYSTEMD_UNIT));
-    snprintf(since, sizeof since, "--since=@%" PRId64 ".%03d", since_ms / 1000,
-             (int)(since_ms % 1000));
-    const char *script = log->is_far_back ? JOURNAL_SCRIPT CRASH_LINES : JOURNAL_SCRIPT TAIL_LINES;
-    const char *argv[] = {"sh", "-c", script, "sh", unit, since, NULL};
+    const char *unit = settings_text(log->settings, SETTING_SYSTEMD_UNIT);
+    const char *lines = log->is_far_back ? CRASH_LINES : TAIL_LINES;
+    char since[40];
+    snprintf(since, sizeof since, "@%" PRId64 ".%03d", since_ms / 1000, (int)(since_ms % 1000));
+    int OPENED link = connect_to_journal(unit);
+    const char *script = link >= 0 ? SOCKET_SCRIPT : JOURNAL_SCRIPT;
+    const char *argv[] = {"sh", "-c", script, "sh", lines, unit ? unit : "", since, NULL};
     const struct errand_config config = {.loop = log->loop,
                                          .argv = (char *const *)argv,
                                          .timeout_ms = PATIENCE_MS,
                                          .dir = log->dir,
                                          .output = name_journal_output(log),
+                                         .held = link >= 0 ? &link : NULL,
                                          .tied = true,
                                          .as_agent = true,
                                          .owner = log,

@@ -4,6 +4,8 @@
  *     process.log         that file, with any other driver
  *     systemd, docker     what `journalctl` or the Engine has
  *
+ * The journal comes from the socket of node_journal.h, if `setup` has arranged one for the unit.
+ *
  * Only lines since the node last made progress count. A healthy node logs a wrong app hash too,
  * when someone else proposes a bad block.
  */

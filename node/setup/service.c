@@ -10,6 +10,7 @@
 #include "node/runtime/runtime.h"
 #include "node/setup/dropin.h"
 #include "node/setup/environment.h"
+#include "node/setup/journal_socket.h"
 #include "node/setup/shell_words.h"
 
 #define MANAGE_UNITS "org.freedesktop.systemd1.manage-units"
@@ -286,5 +287,6 @@ void service_build_files(const struct service_plan *plan, struct service_file fi
     service_set_pkla_path(plan->service, &files[SERVICE_POLKIT_PKLA]);
     dropin_write_texts(plan, &files[SERVICE_UNIT], &files[SERVICE_VARIABLES]);
     build_polkit_file(plan, files);
+    journal_socket_build_files(plan, files);
     build_proxy_files(plan, &files[SERVICE_PROXY], &files[SERVICE_PROXY_VARIABLES]);
 }

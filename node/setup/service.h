@@ -4,6 +4,7 @@
  *     a unit                stagger              right to stop and start that unit      50-stagger.rules, where the installed
  *                                                                                       rules cannot read it from agent.conf
  *       with polkit before 0.106                         that for all units, if confirmed 50-stagger.pkla
+ *       that logs to the journal                       a socket with its lines                journal_socket.h
  *     a container           stagger              the group of the Engine's socket       stagger.service.d/setup.conf
  *     the agent's process   the node's user      limits and variables of the old unit   stagger.service.d/setup.conf
  *     any of them           --user NAME          User=                                  stagger.service.d/setup.conf
@@ -43,6 +44,9 @@ enum {
     SERVICE_POLKIT_PKLA,
     SERVICE_PROXY_VARIABLES,
     SERVICE_PROXY,
+    SERVICE_JOURNAL_READER,
+    SERVICE_JOURNAL_SOCKET,
+    SERVICE_JOURNAL,
     SERVICE_FILES
 };
 struct service_file {

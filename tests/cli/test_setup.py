@@ -1112,24 +1112,37 @@ class Kept(OneUnit):
         self.setup_host("--runtime", "process", "--user", "root")
         self.assertEqual(self.users(), ["root"])
 
-    def test_a_journal_that_the_agent_cannot_read(self):
-        """Setup names the command that allows it, only where that is needed."""
+    def test_the_agent_gets_only_the_nodes_journal(self):
+        """The socket is there only while it is needed, and no group opens the other logs."""
+        units = self.root / "etc/systemd/system"
+        files = [
+            units / "stagger-journal.socket",
+            units / "stagger-journal@.service",
+            units / "stagger.service.d/journal.conf",
+        ]
+        assert "systemd-journal" not in str(self.setup_host())
+        socket, reader, dropin = (file.read_text().splitlines() for file in files)
+        assert {"SocketUser=stagger", "SocketMode=0600"} <= set(socket)
+        assert "ListenStream=/run/stagger-journal.node.service" in socket
+        assert any(line.endswith("' node.service") for line in reader)
+        assert "Wants=stagger-journal.socket" in dropin
+        self.setup_host("--user", "kira")
+        assert "SocketUser=kira" in files[0].read_text()
+        self.setup_host("--user", "root")
+        assert not any(file.exists() for file in files)
+        self.setup_host("--user", "kira", "--process-log", "/var/log/node.log")
+        assert not any(file.exists() for file in files)
 
+    def test_an_agent_without_a_service_needs_a_group_for_the_journal(self):
         def list_notes(*words):
-            return [
-                note for note in self.setup_host("--dry-run", *words)["notes"] if "journal" in note
-            ]
+            notes = self.setup_host("--dry-run", "--config", "/srv/own.conf", *words)["notes"]
+            return "".join(note for note in notes if "journal" in note)
 
-        self.assertIn("`usermod -aG systemd-journal stagger`", "".join(list_notes()))
-        self.assertEqual(list_notes("--user", "root"), [])
-        self.assertEqual(list_notes("--process-log", "/var/log/node.log"), [])
-        self.assertIn("systemd-journal kira`", "".join(list_notes("--user", "kira")))
-        self.unit(
-            "node.service", "[Service]\nUser=kira\nExecStart=/bin/sekaid start --home /srv/node\n"
-        )
-        self.assertEqual(list_notes("--user", "kira"), [])
-        self.put("etc/group", "systemd-journal:x:999:dcl,stagger\n")
-        self.assertEqual(list_notes(), [])
+        assert "`usermod -aG systemd-journal kira`" in list_notes("--user", "kira")
+        assert not list_notes("--user", "root")
+        assert not list_notes("--user", "kira", "--process-log", "/var/log/node.log")
+        self.put("etc/group", "systemd-journal:x:999:dcl,kira\n")
+        assert not list_notes("--user", "kira")
 
     def test_a_file_beside_it_counts(self):
         """A file in conf.d overrides the configuration, and setup points that out."""

@@ -92,6 +92,14 @@ class Removal(Host):
             self.put(f"var/lib/{name}", "")
             for name in ("stagger/journal", "stagger/node.log.1", "stagger-second/journal")
         ]
+        own += [
+            self.put(f"etc/systemd/system/{name}", "# Written by `stagger setup`\n")
+            for name in (
+                "stagger-journal.socket",
+                "stagger-journal-second@.service",
+                "stagger.service.d/journal.conf",
+            )
+        ]
         operators = [
             self.put(path, "mine\n")
             for path in (

@@ -28,7 +28,6 @@ def boot_host(image, request):
     host.await_signatures()
     host.install(STAGGER)
     host.shell(f"stagger setup --yes --runtime systemd --node-home {HOME}")
-    host.shell("usermod -aG systemd-journal stagger")  # as the note of setup advises
     host.shell("systemctl enable --now stagger")
     host.await_verdict("OK", PATIENCE_S)
     yield host
@@ -68,7 +67,15 @@ def follow_advice(host, concern):
     host.await_signatures()
 
 
+def assert_only_the_node_is_read(host):
+    """The agent has no group that opens the journal, and no other user can use its socket."""
+    groups = host.shell("grep Groups: /proc/$(systemctl show --value -p MainPID stagger)/status")
+    assert groups.split()[1:] == [host.shell("id -g stagger").strip()]
+    assert host.shell("stat -c '%U %a' /run/stagger-journal.simd.service") == "stagger 600\n"
+
+
 def test_each_error_is_quoted_and_the_advice_leads_out(host):
+    assert_only_the_node_is_read(host)
     configure(host, "app.toml", "pruning", "sometimes")
     host.shell("systemctl restart simd")
     concern = await_quote(host, "unknown pruning strategy sometimes")
