@@ -1,6 +1,7 @@
 #include "sim/devnet/node/signer.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <jansson.h>
 #include <stdio.h>
@@ -77,6 +78,21 @@ bool devnet_signer_open(struct devnet_signer *signer, const char *state_path,
     return access(state_path, F_OK) != 0 || read_state(signer, fault);
 }
 
+/* Overwrites the file that $DEVNET_STATE_COPY names, if there is one. A harness that plays this node
+ * in another home names that home's state, which must not lag behind a vote either. */
+static bool overwrite_copy(const char *text, struct fault *fault)
+{
+    const char *path = getenv("DEVNET_STATE_COPY");
+    int file = path ? open(path, O_WRONLY | O_CLOEXEC) : -1;
+    if (file < 0)
+        return true;
+    ssize_t size = (ssize_t)strlen(text);
+    bool good = (write(file, text, (size_t)size) == size && ftruncate(file, size) == 0) ||
+                fault_set(fault, "%s: %s", path, strerror(errno));
+    close(file);
+    return good;
+}
+
 static bool write_state(const struct devnet_signer *signer, struct fault *fault)
 {
     char text[STATE_MAX];
@@ -87,18 +103,8 @@ static bool write_state(const struct devnet_signer *signer, struct fault *fault)
                    "{\n  \"height\": \"%" PRId64 "\",\n  \"round\": %" PRId32
                    ",\n  \"step\": %d,\n  \"signature\": \"%s\",\n  \"signbytes\": \"%s\"\n}",
                    signer->height, signer->round, STEP_PRECOMMIT, signature, bytes);
-    return devnet_write_alone(signer->path, 0600, text, fault) ||
+    return (devnet_write_alone(signer->path, 0600, text, fault) && overwrite_copy(text, fault)) ||
            fault_within(fault, "nothing is signed");
-}
-
-/* Waits for the receipt of a harness that keeps the state in another home, since that copy too must
- * exist before anybody has the vote. */
-static bool await_saved_copy(struct fault *fault)
-{
-    char receipt;
-    return !getenv("DEVNET_AWAITS_SAVE") ||
-           (dprintf(STDOUT_FILENO, "!signed\n") > 0 && read(STDIN_FILENO, &receipt, 1) == 1) ||
-           fault_set(fault, "nothing is signed: the state was not saved");
 }
 
 /* --- signing --- */
@@ -145,7 +151,7 @@ bool devnet_signer_sign(struct devnet_signer *signer, struct devnet_ballot *ball
     next.size = devnet_vote_bytes(ballot, next.bytes);
     if (!devnet_vote_sign(ballot, signer->key.seed, next.signature))
         return fault_set(fault, "block %" PRId64 ": OpenSSL does not sign", ballot->height);
-    if (!write_state(&next, fault) || !await_saved_copy(fault))
+    if (!write_state(&next, fault))
         return false;
     *signer = next;
     memcpy(signature, signer->signature, ED25519_SIGNATURE_SIZE);

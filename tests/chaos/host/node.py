@@ -1,8 +1,9 @@
 """Plays one process of the node. It locks and writes the data in the home, and lets a devnet node
 do the consensus and the RPC.
 
-The devnet node is a child of that process, and has its home in the devnet. Its signing state is
-copied into the real home before it sends the vote, and upgrade-info.json before it halts.
+The devnet node is a child of that process, and has its home in the devnet. It overwrites the
+signing state in the real home before each vote. That file is then replaced and synced as a real node
+does it, and upgrade-info.json is copied, before the clock moves on.
 """
 
 import asyncio
@@ -228,12 +229,20 @@ class Node:
                 self.handle_line(line)
             except OSError as error:
                 self.panic(error)
+        self.save_last_signature()
 
-    def save_signature(self) -> None:
-        """Lets the vote go only once its state is in the real home, as a real node does."""
-        if is_alive(self.puppet.pid) and not self.run.panic:
-            self.copy_file("priv_validator_state.json", self.disks.state_file)
-            self.puppet.tell("saved")
+    def has_own_state(self) -> bool:
+        return self.disks.state_file.read_text() in (
+            self.copied["priv_validator_state.json"],
+            (self.private_home / "data/priv_validator_state.json").read_text(),
+        )
+
+    def save_last_signature(self) -> None:
+        """It can have signed at the very instant of its end, and a real node saves its state before
+        it sends a vote. A file that someone has replaced since then stays."""
+        with contextlib.suppress(OSError):
+            if self.is_serving and self.has_own_state():
+                self.copy_file("priv_validator_state.json", self.disks.state_file)
 
     def handle_line(self, line: str) -> None:
         if line == "!term":
@@ -241,8 +250,6 @@ class Node:
             pulse(self.nodes.stopping)
             if not self.ignores_sigterm:
                 self.schedule_shutdown()
-        elif line == "!signed":
-            self.save_signature()
         elif line == f"!ended {HALTED_STATUS}":
             self.puppet.tell(f"exit {HALTED_STATUS}")
             pulse(self.nodes.stopping)
@@ -262,6 +269,8 @@ class Node:
         )
 
     def shut_down(self) -> None:
+        if is_alive(self.puppet.pid):
+            self.save_last_signature()
         self.puppet.tell(f"exit {self.shutdown_status}")
 
     def panic(self, error: Exception, quietly: bool = False) -> None:
@@ -384,6 +393,7 @@ class Node:
         self.disks.user.give_tree(self.private_home / "data")
         self.is_serving, self.run.serves_at = True, min(self.run.serves_at, now())
         software = self.version.software + self.nodes.network.sdk + fault
+        self.puppet.tell(f"export DEVNET_STATE_COPY={self.disks.state_file}")
         self.puppet.tell(
             "run "
             + "\t".join(
@@ -405,6 +415,7 @@ class Node:
 
     def copy_output(self, line: str) -> None:
         """The file of an upgrade exists before the node says that it needs one."""
+        self.copy_file("priv_validator_state.json", self.disks.state_file)
         if block := re.search(
             r"block (\d+): |(?:replayed blocks \d+ to|halting node .* after block) (\d+)", line
         ):

@@ -5,8 +5,8 @@
  *     say TEXT        prints a line
  *     lock PATH       opens the file and locks it as goleveldb does; answers "!locked", or "!failed REASON"
  *     hold PATH       opens a file or folder; answers "!held DESCRIPTOR", or "!failed REASON"
+ *     export PAIR     sets a variable, NAME=VALUE, for its later children
  *     run WORDS       starts a child that dies with it and prints to the harness; tabs separate the words
- *     saved           lets the child send its vote, after it has printed "!signed"
  *     become WORDS    replaces itself with that program
  *     exit STATUS     exits
  *
@@ -30,7 +30,6 @@
 #define WORDS_MAX 16
 
 static int harness;
-static int receipts[2]; /* a pipe to the child's standard input */
 
 static void lock_file(const char *path)
 {
@@ -70,14 +69,10 @@ static void become_program(char *line)
 static void start_child(char *line)
 {
     pid_t parent = getpid();
-    if (pipe2(receipts, O_CLOEXEC) != 0)
-        _exit(1);
     if (fork() != 0)
         return;
     if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != parent)
         _exit(1);
-    (void)setenv("DEVNET_AWAITS_SAVE", "1", 1);
-    (void)dup2(receipts[0], STDIN_FILENO);
     (void)dup2(harness, STDOUT_FILENO);
     (void)dup2(harness, STDERR_FILENO);
     closefrom(STDERR_FILENO + 1);
@@ -87,8 +82,6 @@ static void start_child(char *line)
 static void obey(char *line)
 {
     const char *order = strsep(&line, " ");
-    if (strcmp(order, "saved") == 0)
-        (void)dprintf(receipts[1], "\n");
     if (!line)
         return;
     if (strcmp(order, "say") == 0)
@@ -97,6 +90,8 @@ static void obey(char *line)
         lock_file(line);
     else if (strcmp(order, "hold") == 0)
         hold_file(line);
+    else if (strcmp(order, "export") == 0)
+        (void)putenv(strdup(line));
     else if (strcmp(order, "run") == 0)
         start_child(line);
     else if (strcmp(order, "become") == 0)

@@ -263,6 +263,8 @@ class NetworkNode(Node):
         words = list_program_words(self.version.software + fault, "start", "--home", str(home))
         if SKIP_OPTION in self.puppet.arguments:
             words += self.puppet.arguments[self.puppet.arguments.index(SKIP_OPTION) :][:2]
+        if self.signer_states is None:
+            self.puppet.tell(f"export DEVNET_STATE_COPY={self.disks.state_file}")
         self.puppet.tell("run " + "\t".join(words))
 
     async def listen(self) -> None:
@@ -270,6 +272,9 @@ class NetworkNode(Node):
         if self.is_serving:
             self.peer.chain = ""
             self.seat.links.update()
+
+    def has_own_state(self) -> bool:
+        return self.signer_states is not None or super().has_own_state()
 
     def copy_file(self, name: str, to: Path) -> None:
         if name == "priv_validator_state.json" and self.signer_states is not None:
