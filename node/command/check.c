@@ -585,7 +585,7 @@ static void add_agents_history(const struct settings *settings, json_t *facts)
     uint64_t skipped = 0;
     struct fault unused;
     (void)!events_read(dir, keep_event, events, &skipped, &unused);
-    json_object_update_new(facts, json_pack("{s:o, s:o*, s:o*}", "events", events, "owner",
+    json_object_update_new(facts, json_pack("{s:o, s:o*, s:o*}", "log", events, "owner",
                                             record_load_part(dir, RECORD_OWNER), "trial",
                                             record_load_part(dir, RECORD_TRIAL)));
 }

@@ -114,7 +114,7 @@ def test_no_quotation_is_in_the_report(tmp_path):
     event = {"version": 1, "type": "problem", "time": "2030-01-01T00:00:00Z", "quote": quote}
     (tmp_path / "events.jsonl").write_text(json.dumps(event) + "\n")
     report = check(tmp_path, f"[chain]\nnode = http://127.0.0.1:9\n[agent]\ndir = {tmp_path}\n")[2]
-    assert len(json.loads(report)["events"]) == 1 and SECRET not in report
+    assert len(json.loads(report)["log"]) == 1 and SECRET not in report
 
 
 def test_a_running_agent():
@@ -169,7 +169,7 @@ def test_a_running_agent():
             and report["status"]["head"] > 0
             and report["commit"]
         )
-        assert "stop" in [event.get("step") for event in report["events"]]
+        assert "stop" in [event.get("step") for event in report["log"]]
 
 
 def test_the_key_of_a_remote_signer_is_not_said_to_be_watched():
