@@ -35,12 +35,13 @@ struct node {
     const char *chain_id, *platform;
     const char *version, *sha256;          /* of what runs */
     const char *prepared, *prepared_image; /* for the next upgrade */
+    const char *proposal;                  /* the name of that, while it is being voted on */
     struct plan plans[PLAN_COUNT];
 };
 
 /* --- reading --- */
 
-/* A proposal is not compared, as it might never pass. Nor is an upgrade that is called off. */
+/* No node lacks a proposal, as that might never pass, nor an upgrade that is called off. */
 static struct plan read_plan(const json_t *upgrade)
 {
     const char *kind = in_text(upgrade, "kind");
@@ -65,6 +66,8 @@ static struct node read_node(json_t *row)
         .sha256 = in_text(row, "sha256"),
         .prepared = in_text(upgrade, "sha256"),
         .prepared_image = in_text(upgrade, "image_id"),
+        .proposal =
+            strcmp(in_text(upgrade, "kind"), "proposed") == 0 ? in_text(upgrade, "name") : "",
         .plans = {read_plan(upgrade), read_plan(json_object_get(row, "later_upgrade"))}};
 }
 
@@ -99,7 +102,7 @@ static bool are_alike(const struct node *a, const struct node *b)
     }
     return is_same(a->platform, b->platform) && is_same(a->version, b->version) &&
            is_same(a->sha256, b->sha256) && is_same(a->prepared, b->prepared) &&
-           is_same(a->prepared_image, b->prepared_image);
+           is_same(a->prepared_image, b->prepared_image) && is_same(a->proposal, b->proposal);
 }
 
 /* --- marking --- */
@@ -251,15 +254,16 @@ static void compare_prepared(const struct node *node, const struct node *other)
 {
     char text[MESSAGE_TEXT_MAX];
     bool is_image = is_known_to_differ(node->prepared_image, other->prepared_image);
+    bool is_one_proposal = *node->proposal && is_same(node->proposal, other->proposal);
+    const char *name = is_one_proposal ? node->proposal : node->plans[PLAN_NEXT].name;
     if (!have_same_processor(node, other) ||
-        !is_same_upgrade(&node->plans[PLAN_NEXT], &other->plans[PLAN_NEXT]) ||
+        (!is_one_proposal && !is_same_upgrade(&node->plans[PLAN_NEXT], &other->plans[PLAN_NEXT])) ||
         (!is_image && !is_known_to_differ(node->prepared, other->prepared)))
         return;
     text_fit(text, sizeof text,
              "its %s for upgrade %s differs from that of %s (sha256 %.12s... and %.12s...): check "
              "both against the release",
-             is_image ? "image" : "binary", name_shorten(node->plans[PLAN_NEXT].name).text,
-             show_node(other).text,
+             is_image ? "image" : "binary", name_shorten(name).text, show_node(other).text,
              is_image ? skip_image_mark(node->prepared_image) : node->prepared,
              is_image ? skip_image_mark(other->prepared_image) : other->prepared);
     (void)add_difference(node->row, WATCH_BINARIES_DIFFER, MESSAGE_WARNING, text);

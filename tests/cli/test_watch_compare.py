@@ -67,6 +67,13 @@ class Upgrades(Case):
             with self.subTest(case):
                 self.assertEqual(self.compare(node("a", has), other), (0, [[], []]))
 
+    def test_binaries_are_compared_during_the_vote_if_they_are_for_one_proposal(self):
+        first = node("a", announced(kind="proposed"))
+        found = self.compare(first, node("b", announced(kind="proposed", sha256=OTHER)))
+        self.assertEqual(found, (1, [["binaries-differ"]] * 2))
+        found = self.compare(first, node("b", announced("v3", kind="proposed", sha256=OTHER)))
+        self.assertEqual(found, (0, [[], []]))
+
     def test_a_forgotten_host_stays_marked_in_the_halt(self):
         found = self.compare(node("a", announced(stands=True, time=None)), node("b", head=700))
         self.assertEqual(found[1], [[], ["upgrade-lacking"]])
