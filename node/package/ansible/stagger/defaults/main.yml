@@ -2,6 +2,7 @@
 # Secrets stay out of Ansible's output at every verbosity; keep them in ansible-vault.
 
 # The .deb or .tar.gz of a release: a file on the controller, or a URL. Empty: stagger is installed already.
+# Either way, it has to be at least the release that this role comes from.
 stagger_package: ""
 # sha256:HEX; a URL needs it.
 stagger_package_checksum: ""
