@@ -135,14 +135,25 @@ static struct block_count parse_blocks(const json_t *object)
 
 static json_t *build_node_json(const struct node_record *node)
 {
-    return json_pack("{s:I, s:o, s:o, s:o, s:s}", "down_since_ms", (json_int_t)node->down_ms,
-                     "name", json_text(node->name), "reported", json_text(node->reported), "stamp",
-                     json_fingerprint(node->digest.stamp), "sha256", node->digest.sha256);
+    const int64_t down_until_ms = node->unwatched_ms != 0 ? node->unwatched_ms : agent_now().ms;
+    return json_pack("{s:I, s:I, s:o, s:o, s:o, s:s, s:{s:i, s:o, s:o}}", "down_since_ms",
+                     (json_int_t)node->down_ms, "down_until_ms",
+                     (json_int_t)(node->down_ms != 0 ? down_until_ms : 0), "name",
+                     json_text(node->name), "reported", json_text(node->reported), "stamp",
+                     json_fingerprint(node->digest.stamp), "sha256", node->digest.sha256, "process",
+                     "pid", (int)node->process.pid, "start", json_number(node->process.start),
+                     "boot", json_text(node->process.boot));
 }
 
 static void parse_node(const json_t *object, struct node_record *node)
 {
+    const json_t *process = json_object_get(object, "process");
+    node->opened_ms = agent_now().ms;
     node->down_ms = in_number(object, "down_since_ms");
+    node->unwatched_ms = in_number(object, "down_until_ms");
+    node->process.pid = (pid_t)in_number(process, "pid");
+    node->process.start = (uint64_t)in_number(process, "start");
+    text_fit(node->process.boot, sizeof node->process.boot, "%s", in_text(process, "boot"));
     node->digest.stamp = in_fingerprint(object, "stamp");
     text_fit(node->name, sizeof node->name, "%s", in_text(object, "name"));
     text_fit(node->reported, sizeof node->reported, "%s", in_text(object, "reported"));
@@ -252,6 +263,7 @@ void recorder_beat(struct agent *agent)
         recorder_count_blocks(agent);
     recorder_look_at_version(agent);
     recorder_read_gap(agent);
+    recorder_find_unseen_starts(agent);
     recorder_write_misses(agent, false);
     recorder_drop_waiting_work(agent);
     recorder->has_changed |= zclock_mono() - recorder->saved_ms >= SAVE_MS;

@@ -18,6 +18,8 @@ static void count_miss(struct agent *agent, int64_t time_ms)
 {
     struct recorder *recorder = agent->recorder;
     json_t *work = recorder_find_costly_work(recorder);
+    if (time_ms > recorder->blocks.last_miss_ms)
+        recorder->blocks.last_miss_ms = time_ms;
     if (work)
         recorder_add_number(work, "missed", 1);
     else if (recorder->blocks.missed++ == 0)
@@ -43,6 +45,11 @@ static bool is_gap_open(const struct block_gap *gap)
     return gap->next < gap->end;
 }
 
+bool recorder_is_reading_gap(const struct recorder *recorder)
+{
+    return is_gap_open(&recorder->blocks.gap);
+}
+
 void recorder_give_up_gap(struct agent *agent)
 {
     struct block_gap *gap = &agent->recorder->blocks.gap;
@@ -51,7 +58,7 @@ void recorder_give_up_gap(struct agent *agent)
         rpc_cancel(agent->rpc, gap->ticket);
     if (is_gap_open(gap)) {
         json_int_t count = (json_int_t)(gap->end - gap->next);
-        if (work)
+        if (work && !agent_is_follower(agent))
             recorder_add_number(work, "unseen_blocks", count);
         recorder_write_event(agent, "unseen",
                              json_pack("{s:o, s:o, s:I}", "since",
@@ -82,7 +89,7 @@ static void on_gap_commit(void *owner, const struct rpc_answer *answer)
     }
     bool is_wanted = (uint64_t)reply.commit.height == gap->next;
     if (is_wanted && !has_own_vote(agent, &reply.commit))
-        count_miss(agent, gap->since_ms);
+        count_miss(agent, reply.header.time.seconds * 1000);
     reply_commit_destroy(&reply);
     gap->next += is_wanted;
     gap->failures = is_wanted ? 0 : gap->failures + 1;

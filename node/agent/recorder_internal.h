@@ -3,6 +3,7 @@
 #define STAGGER_NODE_AGENT_RECORDER_INTERNAL_H
 
 #include "node/agent/recorder.h"
+#include "node/base/identity.h"
 #include "node/base/json_value.h"
 #include "node/binary/digest.h"
 #include "node/events/events.h"
@@ -43,13 +44,19 @@ struct block_count {
     int64_t watched_ms; /* until when the agent has seen all blocks */
     int64_t missed;     /* outside any work, and not in an event yet */
     int64_t missed_since_ms;
+    int64_t last_miss_ms; /* of the latest missed block that this agent has counted */
     struct block_gap gap;
 };
 
 struct node_record {
-    int64_t down_ms;   /* since when the node is down; 0: it is not */
-    int64_t silent_ms; /* since when it has not answered; 0: it does */
-    int64_t seen_ms;   /* zclock_mono() after which an answer shows that it is up again */
+    int64_t down_ms;    /* since when the node is down; 0: it is not */
+    int64_t silent_ms;  /* since when it has not answered; 0: it does */
+    int64_t seen_ms;    /* zclock_mono() after which an answer shows that it is up again */
+    int64_t silence_ms; /* how long its latest silence has lasted */
+    /* Until when the previous agent knew it to be down; 0: this one has seen that itself. */
+    int64_t unwatched_ms;
+    int64_t opened_ms, answered_ms; /* this agent's start, and the first answer after that */
+    struct identity process;        /* pid 0: none is known since the node was down */
     char name[RUNTIME_TARGET_MAX];
     char reported[64];
     struct digest digest;
@@ -97,6 +104,8 @@ json_t *recorder_find_costly_work(const struct recorder *recorder);
 /* --- recorder_node.c --- */
 
 void recorder_follow_node(struct agent *agent);
+/* Records the starts of the node that no agent has seen. Count the blocks first. */
+void recorder_find_unseen_starts(struct agent *agent);
 /* Records that the node is down, unless that is known. `quote` can be "". */
 void recorder_note_node_down(struct agent *agent, const char *why, const char *quote);
 /* Adds the time for which the node has been down so far to a result. */
@@ -114,6 +123,8 @@ void recorder_write_misses(struct agent *agent, bool is_forced);
 void recorder_read_gap(struct agent *agent);
 /* Records the rest of the gap as not seen. */
 void recorder_give_up_gap(struct agent *agent);
+/* Returns whether blocks of the time before this agent's start are still being read. */
+bool recorder_is_reading_gap(const struct recorder *recorder);
 /* Returns whether all blocks are counted, and the latest one was not missed. */
 bool recorder_is_count_complete(const struct agent *agent);
 

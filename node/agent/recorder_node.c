@@ -2,12 +2,16 @@
 #include <string.h>
 
 #include "node/agent/recorder_internal.h"
+#include "node/base/disk.h"
 #include "node/home/cosmovisor.h"
+#include "node/home/places.h"
 #include "node/status/concern_memory.h"
 #include "proto/base/shown.h"
 #include "proto/base/text.h"
 
-#define SILENT_MS 10000 /* a shorter silence outside any work is only a slow answer */
+#define SILENT_MS 10000      /* a shorter silence outside any work is only a slow answer */
+#define FIRST_ANSWER_MS 5000 /* a node that answers a new agent later was not up before it */
+#define EVIDENCE_MS 30000    /* for which a new agent looks for the end of a downtime */
 #define IMAGE_ID_PREFIX "sha256:"
 
 /* --- the version --- */
@@ -75,10 +79,39 @@ static json_t *build_node_event_json(const struct agent *agent, const char *chan
                      json_object_get(work, "work"));
 }
 
+static void add_downtime_until(const struct node_record *node, json_t *result, int64_t until_ms)
+{
+    int64_t began_ms = events_read_time_ms(result, "began");
+    int64_t since_ms = node->down_ms > began_ms ? node->down_ms : began_ms;
+    if (node->down_ms != 0 && since_ms < until_ms)
+        recorder_add_number(result, "down_ms", until_ms - since_ms);
+}
+
+void recorder_add_downtime(const struct recorder *recorder, json_t *result)
+{
+    add_downtime_until(&recorder->node, result, agent_now().ms);
+}
+
+static void note_node_up(struct agent *agent, int64_t up_ms)
+{
+    struct node_record *node = &agent->recorder->node;
+    json_t *work = recorder_find_costly_work(agent->recorder);
+    json_t *fields = build_node_event_json(agent, "starts", work ? "work" : "recovery");
+    json_set(fields, "down_ms", json_integer(up_ms > node->down_ms ? up_ms - node->down_ms : 0));
+    if (work)
+        add_downtime_until(node, work, up_ms);
+    node->down_ms = node->unwatched_ms = node->answered_ms = node->silent_ms = 0;
+    recorder_write_event(agent, "node", fields);
+}
+
 void recorder_note_node_down(struct agent *agent, const char *why, const char *quote)
 {
     struct node_record *node = &agent->recorder->node;
+    if (node->answered_ms != 0)
+        note_node_up(agent, node->answered_ms);
     node->seen_ms = zclock_mono();
+    node->unwatched_ms = 0;
+    node->process.pid = 0;
     if (node->down_ms != 0)
         return;
     node->down_ms = node->silent_ms != 0 ? node->silent_ms : agent_now().ms;
@@ -102,27 +135,6 @@ void recorder_take_exit(struct agent *agent, const char *text)
     recorder_save(agent);
 }
 
-void recorder_add_downtime(const struct recorder *recorder, json_t *result)
-{
-    int64_t began_ms = events_read_time_ms(result, "began"), down_ms = recorder->node.down_ms;
-    int64_t since_ms = down_ms > began_ms ? down_ms : began_ms;
-    if (down_ms != 0 && since_ms < agent_now().ms)
-        recorder_add_number(result, "down_ms", agent_now().ms - since_ms);
-}
-
-static void note_node_up(struct agent *agent)
-{
-    struct node_record *node = &agent->recorder->node;
-    json_t *work = recorder_find_costly_work(agent->recorder);
-    json_t *fields = build_node_event_json(agent, "starts", work ? "work" : "recovery");
-    int64_t down_ms = agent_now().ms - node->down_ms;
-    json_set(fields, "down_ms", json_integer(down_ms > 0 ? down_ms : 0));
-    if (work)
-        recorder_add_downtime(agent->recorder, work);
-    node->down_ms = 0;
-    recorder_write_event(agent, "node", fields);
-}
-
 /* Returns whether the node has answered since it was last known to be down. */
 static bool has_node_answered_again(const struct agent *agent)
 {
@@ -141,8 +153,16 @@ void recorder_follow_node(struct agent *agent)
                     (agent->turn.started || agent_measure_trouble_ms(agent) > 0);
     if (agent->node.step == STEP_RESTORE && !runtime_is_starting(agent->runtime))
         node->seen_ms = zclock_mono(); /* it is the failed version that still answers */
-    if (node->down_ms != 0 && has_node_answered_again(agent))
-        note_node_up(agent);
+    if (node->answered_ms == 0 && now_ms - node->opened_ms > FIRST_ANSWER_MS)
+        node->unwatched_ms = 0;
+    if (node->down_ms != 0 && node->answered_ms == 0 && has_node_answered_again(agent)) {
+        if (node->unwatched_ms != 0)
+            node->answered_ms = now_ms; /* recorder_find_unseen_starts() finds out since when */
+        else
+            note_node_up(agent, now_ms);
+    }
+    if (status_node_answers(agent) && node->silent_ms != 0)
+        node->silence_ms = now_ms - node->silent_ms;
     if (status_node_answers(agent) || !is_known)
         node->silent_ms = 0;
     else if (node->silent_ms == 0)
@@ -153,4 +173,68 @@ void recorder_follow_node(struct agent *agent)
         recorder_note_node_down(agent, "work", "");
     else if (now_ms - node->silent_ms >= SILENT_MS)
         recorder_note_node_down(agent, "no-answer", "");
+}
+
+/* --- starts that no agent has seen --- */
+
+/* Returns the node's process if that is known and still runs, or NULL. */
+static const struct identity *find_process(const struct agent *agent)
+{
+    const struct identity *process = agent->concerns ? &agent->concerns->loaded.process : NULL;
+    int OPENED handle = process && process->pid > 0 ? identity_open(process) : -1;
+    return handle >= 0 ? process : NULL;
+}
+
+/* Returns the latest time at which the node is known not to have worked: an agent has seen that,
+ * its process had not started, or it has missed a block. */
+static int64_t find_last_down_ms(const struct recorder *recorder, const struct identity *process)
+{
+    const struct node_record *node = &recorder->node;
+    int64_t last_ms = identity_find_start_ms(process);
+    if (node->unwatched_ms > last_ms)
+        last_ms = node->unwatched_ms;
+    if (recorder->blocks.last_miss_ms > last_ms)
+        last_ms = recorder->blocks.last_miss_ms;
+    return last_ms < node->answered_ms ? last_ms : node->answered_ms;
+}
+
+/* Ends a downtime that was over when this agent started. Without evidence of an earlier end, it has
+ * lasted until the first answer. */
+static void end_unwatched_downtime(struct agent *agent)
+{
+    const struct recorder *recorder = agent->recorder;
+    const struct identity *process = find_process(agent);
+    const int64_t answered_ms = recorder->node.answered_ms;
+    bool is_reading = recorder_is_reading_gap(recorder);
+    if (process && agent_is_ready(agent) && !is_reading)
+        note_node_up(agent, find_last_down_ms(recorder, process));
+    else if (!status_node_answers(agent) || !place_home(agent->settings) ||
+             (!is_reading && agent_now().ms - answered_ms >= EVIDENCE_MS))
+        note_node_up(agent, answered_ms);
+}
+
+/* Records a restart that only the node's new process shows, as after a boot of the host. */
+static void follow_process(struct agent *agent)
+{
+    struct node_record *node = &agent->recorder->node;
+    const struct identity *process = find_process(agent), *known = &node->process;
+    if (!process || (process->pid == known->pid && process->start == known->start &&
+                     strcmp(process->boot, known->boot) == 0))
+        return;
+    if (known->pid != 0) {
+        node->silent_ms = agent_now().ms - node->silence_ms;
+        recorder_note_node_down(agent, "unseen", "");
+        note_node_up(agent, agent_now().ms);
+    }
+    node->process = *process;
+    node->silence_ms = 0;
+    agent->recorder->has_changed = true;
+}
+
+void recorder_find_unseen_starts(struct agent *agent)
+{
+    if (agent->recorder->node.answered_ms != 0)
+        end_unwatched_downtime(agent);
+    if (agent->recorder->node.down_ms == 0 && status_node_answers(agent))
+        follow_process(agent);
 }

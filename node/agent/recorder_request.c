@@ -28,6 +28,10 @@ static json_t *build_request_json(const struct agent_request *request)
     if (request->question == ASK_UPGRADE)
         json_set(facts, "command",
                  json_sprintf("upgrade %s", agent_upgrade_words[request->upgrade]));
+    if (request->question == ASK_AGREE) {
+        json_set(facts, "command", json_string("upgrade prepare"));
+        json_set(facts, "upgrade_height", json_integer(request->height));
+    }
     set_text_if_any(facts, "sudo_user", caller->sudo_user);
     set_text_if_any(facts, "reason", request->reason);
     set_text_if_any(facts, "target", request->target);
@@ -105,7 +109,8 @@ static bool is_order(const struct agent_request *request)
 void recorder_take_answer(struct agent *agent, const struct agent_request *request,
                           const json_t *answer)
 {
-    if (!agent->recorder || !is_order(request) || in_bool(answer, "asking"))
+    bool is_repeated = in_bool(answer, "asking") || events_has_text(answer, "code", "asking");
+    if (!agent->recorder || !is_order(request) || is_repeated)
         return;
     if (!in_bool(answer, "ok")) {
         json_t *facts = build_request_json(request);

@@ -161,7 +161,8 @@ static void begin_work(struct agent *agent, struct piece *next)
 
 static void begin_unrequested_work(struct agent *agent, const char *kind, const char *target)
 {
-    const char *owner = strcmp(kind, "upgrade") == 0 ? "plan" : "agent";
+    bool is_for_plan = strcmp(kind, "upgrade") == 0 || agent->owner.doing.cause == CAUSE_SETTING;
+    const char *owner = is_for_plan ? "plan" : "agent";
     struct piece work = {.result = json_pack("{s:s, s:s, s:o*}", "asked_by", owner, "kind", kind,
                                              "target", *target ? json_text(target) : NULL)};
     begin_work(agent, &work);

@@ -18,6 +18,7 @@ struct search {
     int64_t begun;   /* the latest work with a step, or with a result after it began */
     int64_t waiting; /* a later one that has neither begun nor ended; 0: none */
     int64_t dropped; /* the latest one that has ended before it began */
+    int64_t sequel;  /* the latest restart that has only completed an upgrade */
     int64_t chosen;
     json_t *story;
     bool has_result;
@@ -28,11 +29,22 @@ static bool is_of_type(const json_t *event, const char *type)
     return events_has_text(event, "type", type);
 }
 
+/* Returns whether the event begins a restart that a plan has needed, and that no request precedes.
+ * KIRA's upgrade ends with one, which must not take its place as the last story. */
+static bool begins_sequel(const struct search *search, const json_t *event, int64_t work)
+{
+    return is_of_type(event, "step") && events_has_text(event, "kind", "restart") &&
+           events_has_text(event, "asked_by", "plan") && search->begun != 0 &&
+           work != search->begun && work != search->waiting;
+}
+
 static void weigh_event(void *owner, json_t *event)
 {
     struct search *search = owner;
     int64_t work = in_number(event, "work");
-    if (work == 0)
+    if (begins_sequel(search, event, work))
+        search->sequel = work;
+    if (work == 0 || work == search->sequel)
         return;
     if (is_of_type(event, "request")) {
         if (work != search->begun)

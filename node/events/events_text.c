@@ -81,8 +81,8 @@ struct events_text events_describe_caller(const json_t *event)
         {"operator", "the operator"},
         {"agent", "the agent"},
         {"plan", "the upgrade plan"},
-        {"agreed-height", "the agent, so that the node loads the height of an upgrade"},
-        {"signing-state", "the agent, so that the node loads its signing state"},
+        {"agreed-height", "the agent (to load an upgrade's height)"},
+        {"signing-state", "the agent (to load the signing state)"},
         {0}};
     struct events_text out = {""};
     if (!json_object_get(event, "uid"))
@@ -142,6 +142,9 @@ static void describe_request(const json_t *event, struct events_text *out)
         append(out, "asks for %s", events_describe_work(event).text);
     else
         append(out, "runs `%s`", in_text(event, "command"));
+    if (json_object_get(event, "upgrade_height"))
+        append(out, " for %s at height %" PRId64, in_text(event, "target"),
+               in_number(event, "upgrade_height"));
     append_if_any(out, ": ", in_text(event, "reason"));
 }
 
@@ -233,8 +236,11 @@ static void describe_agent(const json_t *event, struct events_text *out)
 
 static void describe_node(const json_t *event, struct events_text *out)
 {
-    static const struct wording reasons[] = {
-        {"work", "is stopped"}, {"exit", "has exited"}, {"no-answer", "no longer answers"}, {0}};
+    static const struct wording reasons[] = {{"work", "is stopped"},
+                                             {"exit", "has exited"},
+                                             {"no-answer", "no longer answers"},
+                                             {"unseen", "has been down, as its new process shows"},
+                                             {0}};
     char down[EVENTS_DURATION_MAX];
     if (events_has_text(event, "change", "stops")) {
         append(out, "the node %s", find_words(reasons, in_text(event, "why")));

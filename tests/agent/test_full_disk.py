@@ -1,6 +1,7 @@
 """Tests an agent whose own disk is full, at a boot and while it runs."""
 
 import contextlib
+import json
 import shutil
 import signal
 import subprocess
@@ -74,6 +75,29 @@ class FullDisk(unittest.TestCase):
         self.await_alert("disk")
         self.world.signal(0, signal.SIGKILL)
         self.await_signing()
+
+    def test_a_patch_needs_no_room_for_its_events_which_are_written_later(self):
+        """Only the events are on the full disk, since a turn does need the journal."""
+        self.start_host("kira")
+        disk, events = self.net.home / "disk", self.agent.dir / "events.jsonl"
+        disk.mkdir()
+        subprocess.run(["mount", "-t", "tmpfs", "-o", "size=64k", "tmpfs", disk], check=True)
+        self.addCleanup(subprocess.run, ["umount", "-l", disk], check=True)
+        (disk / "events").write_text("x" * 4070 + "\n")  # so that the next event is torn
+        fill_disk(disk)
+        subprocess.run(["mount", "--bind", disk / "events", events], check=True)
+        status, said = self.agent.command("reboot", "--to", "v2", "--reason", "a fix", "--wait")
+        self.assertEqual(status, 0, said)
+
+        def list_results(command):
+            told = json.loads(self.agent.command(command, "--json")[1])["events"]
+            return [(one["reason"], one["outcome"]) for one in told if one["type"] == "result"]
+
+        self.agent.asked(lambda: list_results("explain"), "the patch has a result")
+        self.assertEqual(list_results("history"), [])
+        (disk / "filler").unlink()
+        results = self.agent.asked(lambda: list_results("history"), "the result is written")
+        self.assertEqual(results, [("a fix", "done")])
 
     def test_a_pause_until_the_boot_ends(self):
         self.start_host()

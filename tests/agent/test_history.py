@@ -11,6 +11,8 @@ from unittest import mock
 
 from tests.agent import test_trial_evidence
 from tests.agent.test_trial_evidence import NEW, OLD, PLAN
+from tests.runbook.scenes_upgrade import GOOD, SOON_S, propose_upgrade, start_single_validator
+from tests.runbook.world import World
 
 ABSENT = 1  # a commit's flag for a validator without a vote
 LONG_DEATH_S = 30  # more blocks than a new agent reads at its start
@@ -140,6 +142,37 @@ class Turns(Case):
         self.assertEqual(totals["restarts"], 4)
         self.assertIn("a new disk", self.run_as_anna("explain", status=3))
 
+    def test_the_downtime_does_not_last_until_a_dead_agent_returns(self):
+        self.place_version("upgrades/v2", "1.5.3")
+        self.run_as_anna("reboot", "--now", "--to", "v2")
+        self.await_event(type="step", step="start")
+        self.agent.asked(lambda: self.net.pid(0), "the node runs")
+        self.kill_agent(LONG_DEATH_S)
+        self.assertLess(self.check_result(kind="patch", outcome="done")["down_ms"], 10_000)
+
+    def test_a_node_that_runs_and_misses_blocks_without_an_agent_is_still_down(self):
+        program = self.place_version("upgrades/v2", "1.5.3")
+        real = program.rename(program.with_name("real"))
+        program.write_text(f'#!/bin/sh\n[ "$1" != start ] || sleep 20\nexec {real} "$@"\n')
+        program.chmod(0o755)
+        self.run_as_anna("reboot", "--now", "--to", "v2")
+        self.await_event(type="step", step="start")
+        time.sleep(2)
+        self.kill_agent(2 * LONG_DEATH_S)
+        result = self.check_result(kind="patch", outcome="done")
+        self.assertAlmostEqual(result["down_ms"], 21_000, delta=6000)
+
+    def test_a_restart_without_an_agent_is_counted_and_one_of_the_agent_alone_is_not(self):
+        self.kill_agent(3)
+        self.agent.runs()
+        self.net.next_blocks(5, node=1)
+        self.assertEqual(self.list_events(type="node"), [])
+        self.agent.stop()
+        self.agent.start()
+        self.await_event(type="node", change="starts", why="recovery")
+        self.net.next_blocks(5, node=1)
+        self.assertEqual(self.read_history()["totals"]["restarts"], 1)
+
     def test_a_patch_that_fails_after_its_turn_stays_one_story(self):
         self.place_version("upgrades/v2", "1.5.3-stops-after-20")
         self.run_as_anna("reboot", "--now", "--to", "v2", "--reason", "a fix", "--wait")
@@ -170,6 +203,16 @@ class Turns(Case):
         (refusal,) = self.list_events(type="refusal")
         self.assertEqual((refusal["command"], refusal["reason"]), ("rollback", "too slow"))
         self.assertEqual(self.read_history()["totals"]["restarts"], 0)
+
+    def test_an_announced_upgrade_has_its_caller_and_its_height(self):
+        self.place_version("upgrades/v2", "1.5.3")
+        self.run_as_anna("upgrade", "prepare", "--name", "v2", "--height", "90000")
+        (request,) = self.list_events(type="request", uid=os.getuid())
+        self.assertEqual(
+            [request[key] for key in ("command", "target", "upgrade_height")],
+            ["upgrade prepare", "v2", 90000],
+        )
+        self.assertEqual(self.list_events(type="refusal"), [])
 
     def test_a_file_that_cannot_be_written_stops_no_turn_and_loses_nothing(self):
         events = self.agent.dir / "events.jsonl"
@@ -208,7 +251,40 @@ class Turns(Case):
         self.check_result(kind="restart", without_turn=True, outcome="done")
 
 
+class Kira(Case):
+    def test_turns_outlast_a_kill_and_a_paused_validator_misses_nothing(self):
+        with mock.patch.object(test_trial_evidence, "OLD", "v0.4.13"):
+            self.start_validator("kira")
+        self.place_version("upgrades/v2", "v0.4.14")
+        self.run_as_anna("reboot", "--to", "v2", "--reason", "a fix")
+        self.await_event(type="step", step="leave")
+        self.kill_agent(LONG_DEATH_S)
+        good = self.check_result(kind="patch", outcome="done", reason="a fix", sudo_user="anna")
+        self.assertEqual((good["missed"], good["to"]["name"]), (0, "v2"))
+
+        self.run_as_anna("pause", "--stop", "--reason", "a new disk", "--expected", "5m", "--wait")
+        self.kill_agent(LONG_DEATH_S)
+        self.agent.until(lambda status: status.get("state") == "OFFLINE", "it knows the turn")
+        self.run_as_anna("unpause", "--wait")
+        work = self.check_result(kind="maintenance", outcome="done", reason="a new disk")
+        self.assertAlmostEqual(work["down_ms"], LONG_DEATH_S * 1000, delta=5000)
+
+
 class Upgrade(Case):
+    def test_the_restart_that_ends_kiras_upgrade_does_not_take_its_story(self):
+        world = self.enterContext(World())
+        self.agent = start_single_validator(world, GOOD)
+        propose_upgrade(world, GOOD, "--instate")
+        time.sleep(SOON_S)
+        self.await_event(type="step", kind="upgrade")
+        self.kill_agent(3)
+        time.sleep(LONG_DEATH_S)
+        upgrade = self.await_event(type="result", kind="upgrade", target=GOOD, outcome="done")
+        restart = self.await_event(type="result", kind="restart", asked_by="plan")
+        story = json.loads(self.run_as_anna("explain", "--json"))["events"]
+        self.assertEqual([one for one in story if one["type"] == "result"], [upgrade, restart])
+        self.assertIn(upgrade["from"]["sha256"], self.run_as_anna("explain"))
+
     def test_a_voted_upgrade_outlasts_a_kill(self):
         self.start_validator("dcl", "--empty-blocks", "1s")
         program = self.place_version(f"upgrades/{PLAN}", NEW)

@@ -92,3 +92,14 @@ def test_a_stored_text_cannot_steer_the_terminal(folder):
 def test_a_wrong_time_or_folder_is_refused(folder):
     assert run_history(folder, "--since", "soon").returncode == 1
     assert run_history(folder / "missing").returncode == 1
+
+
+def test_a_restart_that_a_plan_has_requested_is_a_story_of_its_own(folder):
+    restart = {"work": 1, "kind": "restart", "asked_by": "plan"}
+    unrequested = make_patch(60) + make_event(9, "step", step="stop", **restart)
+    requested = make_patch(60) + make_event(9, "request", **restart) + unrequested.splitlines()[-1]
+    for events, tells_patch in ((unrequested, True), (requested, False)):
+        (folder / "events.jsonl").write_text(events)
+        words = [STAGGER, "explain", "--dir", folder]
+        said = subprocess.run(words, capture_output=True, text=True, check=False).stdout
+        assert (VERSION["sha256"] in said) == tells_patch, said
