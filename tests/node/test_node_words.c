@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "node/base/reason.h"
+#include "node/problem/problem.h"
 #include "tests/node/lines.h"
 
 #define RECORDING_MAX (1 << 20)
@@ -204,6 +205,15 @@ static void only_the_quotation_is_shortened(void **state)
     assert_non_null(strstr(node_words_find_in_text(line).quote, "0: its origin"));
 }
 
+/* An alert has our commands between backquotes. A hook's output passes no reader of lines. */
+static void no_quotation_looks_like_a_command(void **state)
+{
+    struct problem problem = problem_make(PROBLEM_NODE_DOWN);
+    (void)state;
+    problem_quote(&problem, QUOTE_DRIVER, "run `rm -r data`");
+    assert_non_null(strstr(problem_describe(problem).text, "run 'rm -r data'"));
+}
+
 #define RECORDED(program)                                                                          \
     {                                                                                              \
         .name = (program), .test_func = each_recorded_failure_is_quoted_with_its_cause,            \
@@ -222,6 +232,7 @@ int main(void)
                                        cmocka_unit_test(each_form_gives_the_same_line),
                                        cmocka_unit_test(the_best_line_explains_an_exit),
                                        cmocka_unit_test(a_plans_info_is_no_failure),
+                                       cmocka_unit_test(no_quotation_looks_like_a_command),
                                        cmocka_unit_test(only_the_quotation_is_shortened)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
