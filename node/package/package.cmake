@@ -113,6 +113,7 @@ set(pages
     node/guide/WEB.md
     node/guide/fleet.png
     node/guide/patch.png
+    node/guide/roll-call.png
     node/journal/code.h
     node/keys/keys.h
     node/monitoring/alerts.yml

@@ -25,9 +25,9 @@ from tests import SOURCE
 from tests.manual.transcripts import GUIDE, SKIP, mask_page
 from tests.support.browser import Browser, find_chromium
 
-WIDTHS = {"patch": 900, "fleet": 1400}
+WIDTHS = {"patch": 900, "fleet": 1400, "roll-call": 1100}
 # A picture ends above these parts of the page.
-LEFT_OUT = "#days, #alls, #pasts, #saids"
+LEFT_OUT = "#upgrade, #days, #alls, #pasts, #saids"
 DRAWN = "new Promise(done => requestAnimationFrame(() => requestAnimationFrame(() => done(1))))"
 VARIES = re.compile(
     r"\b(?:Mon|Tue|Wed|Thu|Fri|Sat|Sun) \d+ [A-Z][a-z]{2}\b|(?<!\S)/[\w./-]+|"

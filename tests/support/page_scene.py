@@ -1,5 +1,5 @@
-"""Patches a validator and its two sentries on a Cosmos devnet, and records what their live pages
-get from the program.
+"""Patches a validator and its two sentries on a Cosmos devnet, takes them into an upgrade's
+halt, and records what their live pages get from the program.
 
     STAGGER=build/dev/stagger python3 -m tests.support.page_scene
 
@@ -26,6 +26,7 @@ from tests.support.on_clock import GRID_S, run_on_clock
 VALIDATORS = 10
 MEMBERS = VALIDATOR, *SENTRIES = 0, VALIDATORS, VALIDATORS + 1
 PATCH, UPGRADE, UPGRADE_HEIGHT = "1.5.3", "v1.6.0", "150000"
+EARLIER_UPGRADE, EARLIER_BLOCKS, OTHERS_BACK = "v1.6.1", 100, 5
 PATIENCE_S = 3600
 
 
@@ -137,19 +138,17 @@ class Fleet:
         time.sleep(30)
         record_page("patch", f"http://{self.addresses[VALIDATOR]}")
 
-    def show_fleet(self) -> None:
-        """One sentry lacks the binary for the next upgrade. A Cosmos devnet takes its plans from
-        trustees, as DCL does."""
-        time.sleep(120)
+    def plan_upgrade(self, name: str, height: object) -> None:
+        """A Cosmos devnet takes its plans from trustees, as DCL does."""
         for trustee, words in (
-            (1, ["submit-upgrade", "--height", UPGRADE_HEIGHT]),
+            (1, ["submit-upgrade", "--height", height]),
             (2, ["approve-upgrade"]),
         ):
             run_command(
                 "tx",
                 *words,
                 "--name",
-                UPGRADE,
+                name,
                 "--wait",
                 "--chain",
                 "dcl",
@@ -158,12 +157,32 @@ class Fleet:
                 "--key-file",
                 self.net.home_of(trustee) / "account.key",
             )
+
+    def show_fleet(self) -> None:
+        """One sentry lacks the binary for the next upgrade."""
+        time.sleep(120)
+        self.plan_upgrade(UPGRADE, UPGRADE_HEIGHT)
         for number in MEMBERS[:-1]:
             self.offer_version(number, UPGRADE, "upgrade", "prepare", "--name")
         time.sleep(90)
         self.start_program("watch", "--web-listen", self.view, "--agent", *self.addresses.values())
         time.sleep(20)
         record_page("fleet", f"http://{self.view}")
+
+    def show_roll_call(self) -> None:
+        """A new plan replaces that one, and too few operators install its version at the halt."""
+        net = self.net
+        self.plan_upgrade(EARLIER_UPGRADE, net.height(1) + EARLIER_BLOCKS)
+        for number in MEMBERS:
+            self.offer_version(number, EARLIER_UPGRADE, "upgrade", "prepare", "--name")
+        time.sleep(2 * EARLIER_BLOCKS + 30)
+        for number in range(1, OTHERS_BACK + 1):
+            net.node("stop", number)
+            self.start_program(
+                "devnet", "node", "run", number, "--dir", net.dir, "--software", EARLIER_UPGRADE
+            )
+        time.sleep(120)
+        record_page("roll-call", f"http://{self.addresses[VALIDATOR]}")
 
 
 def main() -> int:
@@ -183,6 +202,7 @@ def main() -> int:
             fleet.start_agent(number)
         fleet.show_patch()
         fleet.show_fleet()
+        fleet.show_roll_call()
     return 0
 
 
