@@ -497,10 +497,8 @@ class Slow(Case):
     def test_the_page_follows_an_agent_that_stops_answering(self):
         if not find_chromium():
             self.skipTest("no Chromium")
-        urls = [
-            self.mocks.add(answer("calm")),
-            self.mocks.add(answer("<b>anna</b>", coming=upgrade("<i>v2", 7200, True, 500))),
-        ]
+        coming = upgrade("<i>v2", 7200, True, 500)
+        urls = [self.mocks.add(answer(name, coming=coming)) for name in ("calm", "<b>anna</b>")]
         words = [STAGGER, "watch", "--web-listen", f"127.0.0.1:{claim_ports()}", "--agent", *urls]
         with (
             subprocess.Popen(words, stdout=subprocess.PIPE, text=True, env=CLEAN) as process,
