@@ -13,7 +13,7 @@ static bool explain_binary(const struct checklist_facts *facts, struct problem *
                     facts->binary.reason);
     if (shell_has_command(&facts->binary.command))
         problem_advise(problem, advice_offer(facts->binary.command, "%s",
-                                             state == READY_ABSENT  ? "bring it"
+                                             state == READY_ABSENT  ? "bring the binary"
                                              : state == READY_UNFIT ? "bring the right one"
                                                                     : "accept it"));
     return true;

@@ -509,7 +509,7 @@ class Slow(Case):
                 browser.until("document.title.includes('All 2 nodes are fine')")
                 self.assertRegex(
                     browser.evaluate("document.body.innerText"),
-                    r"v1.5.2\s.*\sready for <i>v2, about .*, at 500",
+                    r"v1.5.2\s.*\sready for <i>v2, about .*, at height 500",
                 )
                 self.mocks.change(urls[1], HANGS)
                 browser.until("document.title.includes('1 of 2 nodes needs you')")
