@@ -97,7 +97,8 @@ static void print_cause(const struct status_printer *printer, const json_t *conc
 }
 
 /* Prints the steps. Only the problem that `leads` has the line "to type", so that a reader in a
- * hurry finds one command. A step is left out if an earlier problem has had its command. */
+ * hurry finds one command. A command that an earlier problem has had is left out. Its sentence
+ * stays if it is new, since it can have a condition, and the next step can refer to it. */
 static void print_steps(struct status_printer *printer, const json_t *concern, bool leads)
 {
     const json_t *step;
@@ -105,8 +106,13 @@ static void print_steps(struct status_printer *printer, const json_t *concern, b
     json_array_foreach(json_object_get(concern, "steps"), i, step)
     {
         const char *text = in_text(step, "text"), *command = in_text(step, "command");
-        if (*command && !status_take_command(printer, command))
+        if (*command && !status_take_command(printer, command)) {
+            if (*text && strcmp(text, in_text(printer->commands, command)) != 0)
+                status_print_line(printer->out, "to do", "%s (the command is above)", text);
             continue;
+        }
+        if (*command)
+            (void)json_object_set_new_nocheck(printer->commands, command, json_text(text));
         if (!*command || (leads && strcmp(command, in_text(concern, "remedy")) == 0)) {
             status_print_line(printer->out, "to do", "%s", text);
             status_print_line(printer->out, "to type", "%s", command);

@@ -21,7 +21,7 @@
 struct status_printer {
     FILE *out;
     const json_t *status;
-    json_t *commands; /* those that were printed, as its keys */
+    json_t *commands; /* those that were printed, as its keys; each with its sentence */
 };
 
 /* Prints a line with a label in its first column. */

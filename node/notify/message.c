@@ -90,6 +90,8 @@ const char *message_get_headline(const struct message *message)
     const char *info = message->level == MESSAGE_INFO ? info_headlines[message->kind] : NULL;
     if (message->over)
         return kinds[message->kind].over;
+    if (message->kind == MESSAGE_CARE && message->level >= MESSAGE_ERROR)
+        return NULL; /* it cannot wait, whatever its kind says */
     return info ? info : kinds[message->kind].begins;
 }
 

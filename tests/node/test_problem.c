@@ -255,6 +255,48 @@ static void a_conditional_command_is_never_the_one_to_type(void **state)
     assert_string_equal(shell_word_at(&remedy, 0), "df");
 }
 
+static void a_repeated_command_takes_no_sentence_with_it(void **state)
+{
+    (void)state;
+    static const char *const sentences[] = {"first reason", "second reason", "first reason"};
+    json_t *concerns = json_array(), *status = json_pack("{s:o}", "concerns", concerns);
+    for (size_t i = 0; i < sizeof sentences / sizeof *sentences; i++) {
+        struct problem problem = problem_make(PROBLEM_NODE_DOWN);
+        problem_advise(&problem, advice_offer(SHELL_LINE("stagger", "reboot"), "%s", sentences[i]));
+        json_t *concern = problem_build_json(&problem);
+        json_set(concern, "level", json_string("critical"));
+        json_array_append_new(concerns, concern);
+    }
+    char *text = NULL;
+    size_t size = 0;
+    FILE *out = open_memstream(&text, &size);
+    status_page(out, status);
+    assert_int_equal(fclose(out), 0);
+    assert_non_null(strstr(text, sentences[1]));
+    assert_null(strstr(strstr(text, sentences[0]) + 1, sentences[0]));
+    assert_null(strstr(strstr(text, "stagger reboot") + 1, "stagger reboot"));
+    free(text);
+    json_decref(status);
+}
+
+static void an_error_is_never_sent_as_something_that_can_wait(void **state)
+{
+    (void)state;
+    const struct problem problem = problem_make(PROBLEM_DISK_FULL);
+    struct message message = {
+        .problem = problem_build_json(&problem), .kind = MESSAGE_CARE, .level = MESSAGE_WARNING};
+    const char *can_wait = message_get_headline(&message);
+    text_fit(message.text, sizeof message.text, "%s", problem_describe(problem).text);
+    for (; message.level <= MESSAGE_CRITICAL; message.level++)
+        for (enum receiver_type type = 0; type < RECEIVER_COMMAND; type++) {
+            char *body = message_format_body(&message, type, "to");
+            assert_int_equal(strstr(body, can_wait) != NULL, message.level == MESSAGE_WARNING);
+            assert_non_null(strstr(body, message.text));
+            free(body);
+        }
+    json_decref(message.problem);
+}
+
 static void a_problem_without_fields_is_printed_whole(void **state)
 {
     (void)state;
@@ -282,6 +324,8 @@ int main(int count, char **words)
         cmocka_unit_test(hostile_words_stay_in_their_fields),
         cmocka_unit_test(the_command_comes_early_and_no_cause_is_lost),
         cmocka_unit_test(a_conditional_command_is_never_the_one_to_type),
+        cmocka_unit_test(a_repeated_command_takes_no_sentence_with_it),
+        cmocka_unit_test(an_error_is_never_sent_as_something_that_can_wait),
         cmocka_unit_test(a_problem_without_fields_is_printed_whole),
     };
     if (count < 2 || strcmp(words[1], "--update") != 0)
