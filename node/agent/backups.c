@@ -39,12 +39,19 @@ static bool are_copies_needed(const struct agent *agent)
            guard_is_way_back_queued(agent) || agent_node_or_chain_is_upgrading(agent);
 }
 
+static void forget_advice(struct held_room *room)
+{
+    room->advice = (struct room_advice){.steps = {ADVICE_NONE}};
+}
+
 static void on_weighed(void *owner, bool ok, const char *text)
 {
     struct agent *agent = owner;
     struct held_room *room = &agent->node.held_room;
     room->looked_ms += WEIGH_FACTOR * (zclock_mono() - room->looked_ms);
-    text_fit(room->text, sizeof room->text, "%s", ok && !are_copies_needed(agent) ? text : "");
+    (void)text;
+    if (!ok || are_copies_needed(agent))
+        forget_advice(room);
 }
 
 /* It begins a little before the warning does, so that the first notification has the figures. */
@@ -60,14 +67,15 @@ static void weigh_backups(struct agent *agent)
     bool is_filling = place_home(settings) && free_space_find_least(settings, &space, &has_node) &&
                       space.limit_percent < FREE_SPACE_RELIEF_PERCENT;
     if (!is_filling || space.device != room->disk)
-        *room->text = '\0';
+        forget_advice(room);
     if (!is_filling)
         return;
     const struct backup_run_config config = {.loop = agent->loop,
                                              .settings = settings,
                                              .owner = agent,
                                              .done = on_weighed,
-                                             .disk = space.device};
+                                             .disk = space.device,
+                                             .room = &room->advice};
     room->disk = space.device;
     (void)!backup_run(&room->run, &config, BACKUP_WEIGH, NULL, NULL);
 }
@@ -77,7 +85,7 @@ void agent_poll_backups(struct agent *agent)
     if (agent->runtime)
         prepare_patch(agent);
     if (are_copies_needed(agent))
-        *agent->node.held_room.text = '\0';
+        forget_advice(&agent->node.held_room);
     else
         weigh_backups(agent);
 }

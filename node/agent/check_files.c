@@ -43,7 +43,7 @@
 #define TAIL_BYTES 256
 #define QUICK_FILES 100
 #define USE_FOLDER (R_OK | W_OK | X_OK)
-#define PUT_BACK "put the right file back, then `stagger check`"
+#define PUT_BACK "put the right file back"
 #define NOT_JSON "the node would exit at its start: %s is empty or not valid JSON; %s"
 #define ASK_FOR_STATE "`stagger status` shows what to do; never put an older one back"
 #define NO_HOME                                                                                    \
@@ -221,7 +221,6 @@ static enum result weigh_failure(const struct file_trial *trial, const char *pat
 static bool try_path(const struct file_trial *trial, const char *path, int access,
                      enum result if_closed)
 {
-    char line[SHELL_TEXT_MAX];
     if (can_use_path(trial, path, access))
         return true;
     const int why = errno;
@@ -231,10 +230,11 @@ static bool try_path(const struct file_trial *trial, const char *path, int acces
     /* A database's lock is empty, and no one mounts that alone. */
     if (if_closed == RESULT_FAILED && !strstr(path, ".db/"))
         if_closed = weigh_failure(trial, path);
-    finding_add(trial->finding, if_closed,
-                "the node's user %s cannot %s %s (%s), which the node opens when it starts: `%s`",
-                rights_name_user(trial->user), access & W_OK ? "write to" : "read",
-                text_brief(path).text, strerror(why), shell_write_line(&remedy, line));
+    finding_add_with_repair(
+        trial->finding, if_closed, remedy,
+        "the node's user %s cannot %s %s (%s), which the node opens when it starts",
+        rights_name_user(trial->user), access & W_OK ? "write to" : "read", text_brief(path).text,
+        strerror(why));
     return false;
 }
 
@@ -600,10 +600,10 @@ static bool parse_toml_file(struct finding *finding, const char *path, enum resu
     const enum toml_verdict verdict = toml_judge_syntax(text, size, &why);
     free(text);
     if (verdict == TOML_BROKEN)
-        finding_add(finding, if_broken,
-                    "the node cannot parse a file that it reads when it starts: %s, %s; correct "
-                    "that, then `stagger check`",
-                    shell_quote_word(path, word), why.text);
+        finding_add_for_recheck(
+            finding, if_broken,
+            "the node cannot parse a file that it reads when it starts: %s, %s; correct that",
+            shell_quote_word(path, word), why.text);
     else if (verdict == TOML_DOUBTFUL)
         finding_add(finding, RESULT_WARNING,
                     "not every version of a node accepts this: %s, %s; correct that, then `stagger "
@@ -638,7 +638,8 @@ void check_node_syntax(struct finding *finding, const struct settings *settings)
                     "--process-home DIR` sets a different home");
 }
 
-bool check_node_values(const struct settings *settings, const char *binary, struct fault *fault)
+bool check_node_values(const struct settings *settings, const char *binary,
+                       char error[BINARY_ERROR_MAX], struct fault *fault)
 {
     const char *home = place_home(settings);
     if (!home)
@@ -648,16 +649,16 @@ bool check_node_values(const struct settings *settings, const char *binary, stru
         user = rights_find_controller(binary);
     RIGHTS_OF(user);
     return geteuid() != user.uid ||
-           binary_check_settings(binary, home, settings_text(settings, SETTING_PROCESS_ARGS),
+           binary_check_settings(binary, home, settings_text(settings, SETTING_PROCESS_ARGS), error,
                                  fault);
 }
 
 void check_node_toml(struct finding *finding, const struct settings *settings)
 {
-    char binary[PATH_MAX];
+    char binary[PATH_MAX], error[BINARY_ERROR_MAX];
     struct fault why;
     check_node_syntax(finding, settings);
     if (finding->result != RESULT_FAILED && check_find_binary(settings, NULL, binary) &&
-        !check_node_values(settings, binary, &why))
+        !check_node_values(settings, binary, error, &why))
         finding_add(finding, RESULT_FAILED, "%s", why.text);
 }

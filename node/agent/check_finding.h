@@ -13,6 +13,10 @@ enum result { RESULT_NONE, RESULT_OK, RESULT_NOTE, RESULT_UNKNOWN, RESULT_WARNIN
 struct finding {
     enum result result;
     char text[MESSAGE_TEXT_MAX];
+    const char *wording; /* static: the text without what was put into it */
+    /* If the text ends with a command: what comes before that, and the command if it repairs. */
+    char cause[2 * FAULT_MAX];
+    struct shell_line repair;
     bool is_of_problem, has_command; /* it is a problem's text, and a step of that has one */
     uint32_t problems;               /* in the settings */
 };
@@ -23,6 +27,15 @@ __attribute__((format(printf, 3, 4))) void finding_add(struct finding *finding, 
 __attribute__((format(printf, 3, 0))) void finding_add_list(struct finding *finding,
                                                             enum result result, const char *format,
                                                             va_list arguments);
+/* Does the same for a finding that this command repairs. */
+__attribute__((format(printf, 4, 5))) void finding_add_with_repair(struct finding *finding,
+                                                                   enum result result,
+                                                                   struct shell_line repair,
+                                                                   const char *format, ...);
+/* Does the same for one that the operator mends by hand, and then checks again. */
+__attribute__((format(printf, 3, 4))) void finding_add_for_recheck(struct finding *finding,
+                                                                   enum result result,
+                                                                   const char *format, ...);
 
 /* --- check_files.c --- */
 

@@ -6,6 +6,7 @@
 #include <limits.h>
 
 #include "node/agent/check_finding.h"
+#include "node/home/binary_check.h"
 
 /* Returns whether the node might get files at its start that are not in its home now: from a hook,
  * a wrapper, or a mount of its container or unit. */
@@ -23,8 +24,9 @@ bool check_ignores_arguments(const char *path);
 
 void check_node_syntax(struct finding *finding, const struct settings *settings);
 
-/* Checks as the node's user that this binary accepts the node's settings. */
+/* Checks as the node's user that this binary accepts the node's settings. If it does not,
+ * `error` has its own words. */
 MUST_CHECK bool check_node_values(const struct settings *settings, const char *binary,
-                                  struct fault *fault);
+                                  char error[BINARY_ERROR_MAX], struct fault *fault);
 
 #endif

@@ -53,12 +53,17 @@ static void check_host(struct agent *agent, bool is_full)
     findings->can_be_repaired = check_has_repairing_script(settings);
     text_fit(findings->of_host, sizeof findings->of_host, "%s",
              worst.result == RESULT_FAILED ? worst.text : "");
+    bool is_of_files = worst.result == RESULT_FAILED;
     (void)fault_set(&fault, "%s", runtime_get_start_obstacle(agent->runtime));
     /* No hook repairs the first, and the second allows for what a hook can bring. */
     if (*fault.text || !hook_check_all_commands(settings, &fault)) {
         text_fit(findings->of_host, sizeof findings->of_host, "%s", fault.text);
         findings->can_be_repaired = false;
+        is_of_files = false;
     }
+    findings->host_repair = is_of_files ? worst.repair : (struct shell_line){.count = 0};
+    text_fit(findings->host_cause, sizeof findings->host_cause, "%s",
+             is_of_files && *worst.cause ? worst.cause : findings->of_host);
     findings->checked_ms = zclock_mono();
     if (is_full)
         findings->all_checked_ms = findings->checked_ms;
@@ -104,6 +109,7 @@ static void check_binary(struct agent *agent, const char *target, bool is_full)
     if (is_own &&
         (!cosmovisor_find(&tree, settings, why) || !cosmovisor_binary(&tree, NULL, own, why))) {
         findings->binary = 0; /* a file that is put back counts as changed */
+        *findings->binary_error = '\0';
         return;
     }
     bool can_ask = check_find_binary(settings, is_installed ? NULL : target, asked);
@@ -111,8 +117,9 @@ static void check_binary(struct agent *agent, const char *target, bool is_full)
     if (!is_full && files == findings->binary)
         return;
     findings->binary = files;
+    *findings->binary_error = '\0';
     if ((!is_own || check_own_binary(agent, own, tree.home, why)) &&
-        (!can_ask || check_node_values(settings, asked, why)))
+        (!can_ask || check_node_values(settings, asked, findings->binary_error, why)))
         *why->text = '\0';
 }
 

@@ -112,22 +112,25 @@ void agent_retry_following(void *owner)
 }
 
 /* Checks that the chain id and the validator's consensus key are those that the agent remembers, if
- * it remembers any. */
+ * it remembers any. Otherwise it also sets `step`. */
 static bool check_same_identity(struct agent *agent, const struct chain_facts *facts,
-                                const uint8_t consensus[ADDRESS_SIZE], struct fault *fault)
+                                const uint8_t consensus[ADDRESS_SIZE], struct advice *step,
+                                struct fault *fault)
 {
+    const struct shell_line forget = SHELL_LINE("stagger", "forget");
     if (!agent->self.known)
         return true;
-    if (strcmp(agent->self.chain_id, facts->status.chain_id) != 0)
-        return fault_set(
-            fault,
-            "its node is on chain %s, and this agent's chain was %s so far: `stagger forget` if "
-            "that is right, else correct chain.node",
-            facts->status.chain_id, agent->self.chain_id);
-    return memcmp(agent->self.validator, consensus, ADDRESS_SIZE) == 0 ||
-           fault_set(fault,
-                     "the account's validator has a different consensus key from the one that this "
-                     "agent remembers: `stagger forget` lets it start from scratch");
+    if (strcmp(agent->self.chain_id, facts->status.chain_id) != 0) {
+        *step = advice_offer(forget, "correct chain.node, or, if that chain is the right one, "
+                                     "start from scratch");
+        return fault_set(fault, "its node is on chain %s, and this agent's chain was %s so far",
+                         facts->status.chain_id, agent->self.chain_id);
+    }
+    if (memcmp(agent->self.validator, consensus, ADDRESS_SIZE) == 0)
+        return true;
+    *step = advice_offer(forget, "if that is right, start from scratch");
+    return fault_set(fault, "the account's validator has a different consensus key from the one "
+                            "that this agent remembers");
 }
 
 /* Switches to the consensus key that the node now signs with, if the chain has replaced the
@@ -179,7 +182,7 @@ static bool identify_by_node_key(struct agent *agent, struct fault *fault)
 
 /* Finds this validator in the chain's facts, and stores its chain id, moniker and consensus
  * address. Otherwise the fault says what is missing. */
-static bool identify_validator(struct agent *agent, struct fault *fault)
+static bool identify_validator(struct agent *agent, struct advice *step, struct fault *fault)
 {
     const struct chain_facts *facts = chain_facts(agent->chain);
     if (chain_driver_of(agent->chain)->watches_only && !identify_by_node_key(agent, fault))
@@ -202,7 +205,7 @@ static bool identify_validator(struct agent *agent, struct fault *fault)
                          "for a node that is not a validator, set chain.validator = no",
                          account, facts->status.chain_id);
     }
-    if (!check_same_identity(agent, facts, record->consensus, fault))
+    if (!check_same_identity(agent, facts, record->consensus, step, fault))
         return false;
     snprintf(agent->self.chain_id, sizeof agent->self.chain_id, "%s", facts->status.chain_id);
     snprintf(agent->self.moniker, sizeof agent->self.moniker, "%s", record->moniker);
@@ -211,10 +214,10 @@ static bool identify_validator(struct agent *agent, struct fault *fault)
 }
 
 /* Stores the chain id of a node that is not a validator. */
-static bool identify_follower(struct agent *agent, struct fault *fault)
+static bool identify_follower(struct agent *agent, struct advice *step, struct fault *fault)
 {
     const struct chain_facts *facts = chain_facts(agent->chain);
-    if (!check_same_identity(agent, facts, agent->self.validator, fault))
+    if (!check_same_identity(agent, facts, agent->self.validator, step, fault))
         return false;
     if (!agent->self.known)
         agent_say(agent, LEVEL_INFO, "the agent runs this node as one that is not a validator");
@@ -228,12 +231,13 @@ static bool identify_follower(struct agent *agent, struct fault *fault)
 /* Completes the start once the chain has answered: identifies the validator, builds the charter
  * (the settings that all agents share), opens journal, runtime and gossip, and starts reading
  * blocks. */
-static bool start_following_chain(struct agent *agent, struct fault *fault)
+static bool start_following_chain(struct agent *agent, struct advice *step, struct fault *fault)
 {
     const struct chain_facts *facts = chain_facts(agent->chain);
     uint64_t least = facts->properties_at.known ? facts->properties.min_validators : 1;
-    bool is_identified = agent_role_starts_as_follower(agent) ? identify_follower(agent, fault)
-                                                              : identify_validator(agent, fault);
+    bool is_identified = agent_role_starts_as_follower(agent)
+                             ? identify_follower(agent, step, fault)
+                             : identify_validator(agent, step, fault);
     return is_identified &&
            settings_charter(agent->settings, agent->self.chain_id, least > 0 ? least : 1,
                             &agent->charter, fault) &&
@@ -270,7 +274,8 @@ static void on_chain_facts_fetched(void *owner, const struct fault *trouble)
     struct fault fault;
     if (agent->instance.suspended)
         return;
-    if (!trouble && start_following_chain(agent, &fault)) {
+    struct advice step = ADVICE_NONE;
+    if (!trouble && start_following_chain(agent, &step, &fault)) {
         agent->follow.stage = AGENT_READING;
         agent->follow.records_asked_ms = zclock_mono();
         agent->log.trouble_since_ms = 0;
@@ -283,6 +288,8 @@ static void on_chain_facts_fetched(void *owner, const struct fault *trouble)
     }
     if (trouble && status_is_node_starting(agent))
         agent_report_progress(agent, "%s", problem_describe(status_explain_start(agent)).text);
+    else if (advice_exists(&step))
+        agent_wait_for_step(agent, fault.text, step);
     else
         agent_wait_for(agent, "%s",
                        trouble ? obstacle_explain_trouble(agent->chain, trouble->text)

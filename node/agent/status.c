@@ -400,6 +400,7 @@ json_t *agent_status(const struct agent *agent)
         "chain_id", json_some(self->chain_id), "moniker", json_some(self->moniker), "address",
         self->known && !self->is_follower ? json_hex(self->validator, ADDRESS_SIZE) : NULL,
         "account", account_json(agent));
+    json_set(object, "progresses", json_boolean(agent->log.progresses));
     json_set(object, "validator", self->known ? json_boolean(!self->is_follower) : json_null());
     if (agent->turn.started)
         json_object_update_new(object, turn_json(agent));

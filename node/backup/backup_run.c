@@ -20,7 +20,6 @@
 #include "node/base/marked.h"
 #include "node/backup/facts.h"
 #include "node/backup/folder.h"
-#include "node/backup/held_room.h"
 #include "node/backup/outside.h"
 #include "node/backup/config_copy.h"
 #include "node/home/places.h"
@@ -51,6 +50,7 @@ struct backup_run {
     /* the thread's until it has ended */
     bool ok;
     char text[BACKUP_TEXT_MAX];
+    struct room_advice room;
 };
 
 static struct backup_run *stopped; /* their threads have not ended yet */
@@ -215,7 +215,7 @@ static bool work(struct backup_run *run, struct fault *fault)
     case BACKUP_MEASURE:
         return backup_measure(&run->backup, run->text, sizeof run->text, fault);
     case BACKUP_WEIGH:
-        held_room_describe(&run->backup, run->config.disk, run->text, sizeof run->text);
+        run->room = held_room_advise(&run->backup, run->config.disk);
         return true;
     case BACKUP_DROP_AHEAD:
         return backup_remove_early_copies(&run->backup, fault);
@@ -293,6 +293,8 @@ static int on_news(zloop_t *loop, zmq_pollitem_t *item, void *argument)
     struct backup_run_config config = run->config;
     bool ok = run->ok;
     memcpy(text, run->text, sizeof text);
+    if (config.room)
+        *config.room = run->room;
     run_free(run);
     if (config.done)
         config.done(config.owner, ok, text);

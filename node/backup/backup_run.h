@@ -9,13 +9,14 @@
 #include <czmq.h>
 
 #include "node/backup/backup.h"
+#include "node/backup/held_room.h"
 
 #define BACKUP_TEXT_MAX (3 * FAULT_MAX)
 
 enum backup_work {
     BACKUP_LOOK,
     BACKUP_MEASURE, /* the same, and its text says how much room is needed */
-    BACKUP_WEIGH,   /* its text is that of held_room.h */
+    BACKUP_WEIGH,   /* its result is in `room` of the config */
     BACKUP_AHEAD,
     BACKUP_DROP_AHEAD,
     BACKUP_MAKE, /* keeps what a rollback needs: the data, the settings and the version's folder */
@@ -40,6 +41,7 @@ struct backup_run_config {
     struct backup_node node;
     enum backup_sacrifice sacrifice; /* for BACKUP_TIDY */
     dev_t disk;                      /* for BACKUP_WEIGH */
+    struct room_advice *room;        /* its result, which is set just before done() */
     bool precedes_patch;             /* as in struct backup */
     bool is_only_if_changed; /* the data are restored only if they have changed since the backup */
 };

@@ -17,7 +17,6 @@
 #include "proto/base/shown.h"
 
 #define MB UINT64_C(1000000)
-#define TEXT_MAX (2 * FAULT_MAX) /* a warning has room for no more */
 
 struct room {
     dev_t disk;
@@ -90,10 +89,10 @@ static bool is_folder_of_upgrade(int above, const char *name, const char *data)
 
 /* The data of a halt are named whatever their size, since nothing else ever removes those of an
  * earlier chain. */
-static void describe_halts(const char *data, dev_t disk, char *text, size_t size)
+static struct advice advise_on_halts(const char *data, dev_t disk)
 {
     struct room room = {.disk = disk};
-    char above[PATH_MAX], path[PATH_MAX], names[FAULT_MAX / 2] = "", word[SHELL_TEXT_MAX];
+    char above[PATH_MAX], path[PATH_MAX], names[FAULT_MAX / 2] = "";
     struct stat about;
     text_fit(above, sizeof above, "%.*s", (int)(strrchr(data, '/') - data), data);
     int OPENED folder = disk_folder(*above ? above : "/", NULL);
@@ -112,65 +111,53 @@ static void describe_halts(const char *data, dev_t disk, char *text, size_t size
         }
     }
     if (!*room.oldest)
-        return;
-    const struct shell_line remove = root_command_make(SHELL_LINE("rm", "-r"), room.oldest);
-    text_fit(text, size,
-             ". The data of past halts hold %" PRIu64 " MB (%s), and can be the only copy of "
-             "earlier blocks: if no one needs the oldest, `%s` removes them",
-             room.bytes / MB, names, shell_write_line(&remove, word));
+        return ADVICE_NONE;
+    return advice_mention(root_command_make(SHELL_LINE("rm", "-r"), room.oldest),
+                          "the data of past halts hold %" PRIu64 " MB (%s), and can be the only "
+                          "copy of earlier blocks; if no one needs the oldest, remove them",
+                          room.bytes / MB, names);
 }
 
-static void describe_backups(const struct backup *backup, dev_t disk, char *text, size_t size)
+static struct advice advise_on_backups(const struct backup *backup, dev_t disk)
 {
     struct room room = {.disk = disk};
-    char above[COSMOVISOR_PATH_MAX], word[SHELL_TEXT_MAX];
+    char above[COSMOVISOR_PATH_MAX];
     struct stat about;
     add_backups(&room, backup, backup->folder);
     backup_find_above(backup, above);
     if (strcmp(above, backup->folder) != 0)
         add_backups(&room, backup, above);
     if (!*room.oldest)
-        return;
-    if (stat(backup->folder, &about) == 0 && about.st_dev == disk && backup_has_surplus(backup, 1))
-        text_fit(text, size,
-                 ". The node's backups hold %" PRIu64
-                 " MB there: if no rollback needs the older ones, "
-                 "`stagger backup tidy --process-backups 1` removes them",
-                 room.bytes / MB);
-    else
-        text_fit(text, size,
-                 ". The node's backups hold %" PRIu64 " MB there: if no rollback needs the oldest, "
-                 "`rm -r %s` removes it",
-                 room.bytes / MB, shell_quote_word(room.oldest, word));
+        return ADVICE_NONE;
+    bool can_tidy =
+        stat(backup->folder, &about) == 0 && about.st_dev == disk && backup_has_surplus(backup, 1);
+    return advice_mention(
+        can_tidy ? SHELL_LINE("stagger", "backup", "tidy", "--process-backups", "1")
+                 : SHELL_LINE("rm", "-r", room.oldest),
+        "the node's backups hold %" PRIu64 " MB there; if no rollback needs the %s",
+        room.bytes / MB, can_tidy ? "older ones, remove them" : "oldest, remove it");
 }
 
-static void describe_versions(const char *home, dev_t disk, char *text, size_t size)
+static struct advice advise_on_versions(const char *home, dev_t disk)
 {
     struct room room = {.disk = disk};
-    char word[SHELL_TEXT_MAX];
     add_versions(&room, home);
     if (!*room.oldest)
         text_fit(room.oldest, sizeof room.oldest, "%s/cosmovisor/upgrades/NAME", home);
-    const struct shell_line remove = root_command_make(SHELL_LINE("rm", "-r"), room.oldest);
-    if (room.bytes >= MB)
-        text_fit(text, size,
-                 ". The versions that do not run hold %" PRIu64 " MB: remove an old one that no "
-                 "rollback needs, as with `%s`",
-                 room.bytes / MB, shell_write_line(&remove, word));
+    if (room.bytes < MB)
+        return ADVICE_NONE;
+    return advice_mention(root_command_make(SHELL_LINE("rm", "-r"), room.oldest),
+                          "the versions that do not run hold %" PRIu64
+                          " MB; remove an old one that no rollback needs",
+                          room.bytes / MB);
 }
 
-void held_room_describe(const struct backup *backup, dev_t disk, char *text, size_t size)
+struct room_advice held_room_advise(const struct backup *backup, dev_t disk)
 {
-    char sentences[3][PATH_MAX] = {""};
-    *text = '\0';
-    if (swap_has_record(backup->tree.home))
-        return; /* an unfinished restore can need any of them */
-    if (strchr(backup->data, '/'))
-        describe_halts(backup->data, disk, sentences[0], PATH_MAX);
-    if (*backup->data)
-        describe_backups(backup, disk, sentences[1], PATH_MAX);
-    describe_versions(backup->tree.home, disk, sentences[2], PATH_MAX);
-    for (size_t i = 0, used = 0; i < sizeof sentences / sizeof *sentences; i++, used = strlen(text))
-        if (used + strlen(sentences[i]) < TEXT_MAX) /* half a path would remove something else */
-            text_fit(text + used, size - used, "%s", sentences[i]);
+    if (swap_has_record(backup->tree.home)) /* an unfinished restore can need any of them */
+        return (struct room_advice){.steps = {ADVICE_NONE}};
+    return (struct room_advice){
+        .steps = {strchr(backup->data, '/') ? advise_on_halts(backup->data, disk) : ADVICE_NONE,
+                  *backup->data ? advise_on_backups(backup, disk) : ADVICE_NONE,
+                  advise_on_versions(backup->tree.home, disk)}};
 }

@@ -7,9 +7,17 @@
 #include <sys/types.h>
 
 #include "node/backup/backup.h"
+#include "node/problem/advice.h"
 
-/* Writes a sentence for each of the three that holds room, with the command that frees it. Each
- * begins with ". ". It reads whole folders, so it is not for a loop. */
-void held_room_describe(const struct backup *backup, dev_t disk, char *text, size_t size);
+#define ROOM_HOLDERS 3
+
+/* A step for each of the three, with the command that frees its room. It is empty if there is
+ * nothing to free. */
+struct room_advice {
+    struct advice steps[ROOM_HOLDERS];
+};
+
+/* It reads whole folders, so it is not for a loop. */
+struct room_advice held_room_advise(const struct backup *backup, dev_t disk);
 
 #endif

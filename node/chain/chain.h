@@ -256,7 +256,10 @@ struct chain_witness {
     struct reply_status status;
     uint8_t hash[HASH_SIZE]; /* at the common height */
     bool has_hash;
-    char text[FAULT_MAX]; /* one line for the operator, "" when well */
+    char text[FAULT_MAX]; /* one line for the operator, which names the endpoint; "" when well */
+    /* These tell why it is CHAIN_SILENT, without advice. The text can have the endpoint's words. */
+    char failure[FAULT_MAX];
+    bool limits_callers;
 };
 
 struct chain_comparison {
@@ -275,6 +278,8 @@ const struct chain_comparison *chain_comparison(const struct chain *chain);
 /* A line for each endpoint that is not well, as of the latest comparison: number 0, 1 ... until
  * NULL. *endpoint: which one; may be NULL. */
 const char *chain_warning(const struct chain *chain, uint32_t number, uint32_t *endpoint);
+/* Says what to do about an endpoint whose verdict is CHAIN_SILENT. */
+const char *chain_advise_on_silence(const struct chain_witness *witness);
 
 /* --- submitting: node/chain/submit.c --- */
 

@@ -57,8 +57,11 @@ static void caught_apply(struct chain *chain)
         struct chain_witness *w = &c->witnesses[i];
         const char *caught = rpc_suspicion(chain->rpc, i);
         if (caught && w->verdict == CHAIN_WELL && c->count > 1) {
+            struct fault why;
+            (void)fault_set(&why, "%.340s; it is not used for a while", caught);
             w->verdict = CHAIN_DISPROVED;
-            snprintf(w->text, sizeof w->text, "%.340s; it is not used for a while", caught);
+            line_write(chain, i, why.text, strstr(caught, rpc_endpoint_url(chain->rpc, i)),
+                       w->text);
         }
     }
     best_choose(c);
@@ -89,6 +92,7 @@ void compare_doubt(struct chain *chain, uint32_t endpoint, const char *text)
     bool named = strstr(text, rpc_endpoint_url(chain->rpc, endpoint)) != NULL;
     w->verdict = CHAIN_SILENT;
     line_write(chain, endpoint, text, named, w->text);
+    memcpy(w->failure, w->text, sizeof w->failure);
     best_choose(c);
     if (c->best == RPC_ANY) /* nobody is left: perhaps one has come back */
         chain->compared_ms = INT64_MIN;
@@ -126,6 +130,13 @@ bool compare_usable(const struct chain *chain, uint32_t endpoint)
 const struct chain_comparison *chain_comparison(const struct chain *chain)
 {
     return &chain->comparison;
+}
+
+const char *chain_advise_on_silence(const struct chain_witness *witness)
+{
+    return witness->limits_callers
+               ? "it limits its callers: if that lasts, add a different node to chain.others"
+               : "start it, or correct its address";
 }
 
 const char *chain_warning(const struct chain *chain, uint32_t number, uint32_t *endpoint)
@@ -185,6 +196,7 @@ __attribute__((format(printf, 4, 5))) static void judge(struct compare *compare,
     const char *url = url_of(compare, endpoint);
     w->verdict = verdict;
     line_write(compare->job.chain, endpoint, text, strncmp(text, url, strlen(url)) == 0, w->text);
+    memcpy(w->failure, w->text, sizeof w->failure);
 }
 
 /* Of two endpoints with another block each. */
@@ -490,14 +502,12 @@ static void status_done(struct job *job, uint32_t endpoint, const struct rpc_ans
     struct compare *compare = (struct compare *)job;
     struct chain_witness *w = &compare->result.witnesses[endpoint];
     struct fault fault;
-    if (answer->failure == RPC_FAILURE_LIMITED && endpoint > 0)
-        judge(compare, endpoint, CHAIN_SILENT,
-              "%.200s; it limits its callers: if that lasts, add a different node to chain.others",
-              answer->text);
-    else if (answer->outcome != RPC_OK)
-        judge(compare, endpoint, CHAIN_SILENT, "%.200s; start it, or correct its address",
-              answer->text);
-    else if (!reply_status(answer->result, &w->status, &fault))
+    w->limits_callers = answer->failure == RPC_FAILURE_LIMITED && endpoint > 0;
+    if (answer->outcome != RPC_OK) {
+        judge(compare, endpoint, CHAIN_SILENT, "%.200s", answer->text);
+        (void)fault_set(&fault, "%s; %s", w->failure, chain_advise_on_silence(w));
+        memcpy(w->text, fault.text, sizeof w->text);
+    } else if (!reply_status(answer->result, &w->status, &fault))
         judge(compare, endpoint, CHAIN_SILENT, "%s", fault.text);
     else
         w->answered = true;

@@ -83,7 +83,8 @@ struct chain {
     uint64_t failed;                              /* chain_came_back() */
     bool lists_expired;                           /* chain_list_expired_proposals() */
     char obstacle[FAULT_MAX];                     /* obstacle_get_sentence() */
-    int64_t obstacle_found_ms, obstacle_due_ms;   /* zclock_mono() */
+    char obstacle_cause[FAULT_MAX];
+    int64_t obstacle_found_ms, obstacle_due_ms; /* zclock_mono() */
     struct chain_comparison comparison;
     /* zclock_mono() of the latest one; INT64_MIN: compare before the next use */
     int64_t compared_ms;

@@ -30,20 +30,20 @@ static void free_search(struct job *job)
     free(search->set.members);
 }
 
-/* Ends the search with an obstacle, or with none if `what` is NULL. Of the evidence only the first
- * clause is kept, as the others give advice about a single faulty node. */
+/* Ends the search with an obstacle, or with none if `what` is NULL. */
 static void finish_search(struct search *search, const char *what, const char *evidence)
 {
     struct chain *chain = search->job.chain;
     void (*done)(void *owner) = search->done;
     void *owner = search->owner;
-    size_t length = strcspn(evidence, ";");
     *chain->obstacle = '\0';
-    if (what)
+    if (what) {
+        text_fit(chain->obstacle_cause, sizeof chain->obstacle_cause,
+                 "stagger cannot follow this chain, because %s (%.170s)", what, evidence);
         text_fit(chain->obstacle, sizeof chain->obstacle,
-                 "stagger cannot follow this chain, because %s (%.*s); if that is the wrong node, "
-                 "`stagger setup --node URL` sets the right one",
-                 what, length < 170 ? (int)length : 170, evidence);
+                 "%s; if that is the wrong node, `stagger setup --node URL` sets the right one",
+                 chain->obstacle_cause);
+    }
     chain->obstacle_found_ms = zclock_mono();
     chain->obstacle_due_ms = chain->obstacle_found_ms + AGAIN_MS;
     job_end(&search->job);
@@ -107,11 +107,13 @@ static bool check_signatures(const struct search *search, struct fault *fault)
 {
     const struct header *header = &search->previous.header;
     const struct reply_set *set = &search->set;
-    return members_other_key(set->members, set->total) ||
-           (header_check_set(header, false, set->members, set->total, fault) &&
-            commit_verify(&search->previous.commit, false, header->chain_id,
-                          &search->latest.header.last_block_id, header->height, set->members,
-                          set->total, fault));
+    if (members_other_key(set->members, set->total))
+        return true;
+    if (!header_check_set(header, false, set->members, set->total, fault))
+        return fault_set(fault, "its validators do not match validators_hash");
+    return commit_verify(&search->previous.commit, false, header->chain_id,
+                         &search->latest.header.last_block_id, header->height, set->members,
+                         set->total, fault);
 }
 
 static void request_validators(struct search *search, uint32_t page);
@@ -148,12 +150,16 @@ static void request_validators(struct search *search, uint32_t page)
 
 /* --- the blocks --- */
 
+/* It has sentences of its own, since those of the checks give advice about a single faulty node. */
 static bool check_hashes(const struct search *search, struct fault *fault)
 {
     const struct header *header = &search->latest.header;
-    return header_check_id(header, &search->latest.commit.block_id, fault) &&
-           header_check_commit(header, &search->previous.commit, fault) &&
-           header_check_next_header(&search->previous.header, header, fault);
+    if (!header_check_id(header, &search->latest.commit.block_id, fault))
+        return fault_set(fault, "a header does not match block_id.hash");
+    if (!header_check_commit(header, &search->previous.commit, fault))
+        return fault_set(fault, "a commit does not match last_commit_hash");
+    return header_check_next_header(&search->previous.header, header, fault) ||
+           fault_set(fault, "a header does not follow from the one before it");
 }
 
 /* Takes the commit that is `depth` blocks below the latest one. */
@@ -207,6 +213,11 @@ const char *obstacle_get_sentence(const struct chain *chain)
 {
     return *chain->obstacle && zclock_mono() - chain->obstacle_found_ms < FRESH_MS ? chain->obstacle
                                                                                    : "";
+}
+
+const char *obstacle_get_cause(const struct chain *chain)
+{
+    return *obstacle_get_sentence(chain) ? chain->obstacle_cause : "";
 }
 
 const char *obstacle_explain_trouble(struct chain *chain, const char *trouble)

@@ -22,6 +22,8 @@ void obstacle_search(struct chain *chain, void (*done)(void *owner), void *owner
 /* Returns a sentence with the obstacle and what to do, if a recent search has found one, or else
  * "". It is the chain's. */
 const char *obstacle_get_sentence(const struct chain *chain);
+/* Returns the same without what to do. */
+const char *obstacle_get_cause(const struct chain *chain);
 
 /* Returns that sentence in place of `trouble`, which says why the agent reads no blocks, if there
  * is one. Starts a search if one is due. KIRA and DCL are known to work, so there the trouble is

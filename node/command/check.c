@@ -117,6 +117,7 @@ static void check_concerns(struct host_check *check, const json_t *concerns)
         if (result <= finding->result)
             continue;
         finding_add(finding, result, "%s", in_text(concern, "text"));
+        finding->wording = problem_get_row(problem_parse_code(in_text(concern, "code")))->headline;
         finding->is_of_problem = true;
         finding->has_command = has_concern_command(concern);
     }
@@ -654,6 +655,9 @@ static int run_check(struct command_call *call)
     else
         print_count(counts);
     (void)fflush(stdout);
+    for (enum check_topic topic = 0; topic < TOPIC_COUNT; topic++) /* the report hides each text */
+        json_set(json_array_get(lines, topic), "wording",
+                 json_some(check->findings[topic].wording));
     bool is_written = !check->report || write_report(call, facts);
     json_decref(facts);
     return is_well && is_written ? COMMAND_DONE : COMMAND_FAILED;

@@ -1,5 +1,6 @@
 /* Builds the file of `stagger check --report`. A secret can be anywhere in what the operator, a
- * hook or the node has written, so only what is known to be harmless is copied. */
+ * hook or the node has written, so only what is known to be harmless is copied:
+ * numbers, codes and versions, and no sentence. */
 #include <string.h>
 #include <sys/utsname.h>
 
@@ -7,7 +8,7 @@
 #include "node/command/check.h"
 
 #define HIDDEN "***"
-#define TEXT_MAX 400
+#define NAME_CHARS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_+~"
 #define SECRET_MIN 6 /* bytes; shorter words, such as "node", are in many paths */
 
 extern const char stagger_commit[]; /* made by node/package/commit.cmake */
@@ -28,45 +29,17 @@ static bool is_number_or_choice(enum setting_kind kind)
 
 /* --- texts --- */
 
-/* Returns the length of stagger's own words at the beginning of a sentence. What it quotes comes
- * after a colon or semicolon, a quotation mark or a bracket. */
-static size_t measure_own_words(const char *text)
+/* Returns whether a version's name might be a command, a URL, a path, a variable, or a part of a
+ * setting. */
+static bool is_name_suspect(const struct settings *settings, const char *name)
 {
-    const char *colon = strstr(text, ": ");
-    const char *quote = strstr(text, " '");
-    size_t length = strcspn(text, "\"`([;");
-    if (quote && (size_t)(quote - text) < length)
-        length = (size_t)(quote - text);
-    return colon && (size_t)(colon - text) < length ? (size_t)(colon - text) : length;
-}
-
-/* Returns whether a word might be a URL, a path, a variable, or a part of a setting. */
-static bool is_word_suspect(const struct settings *settings, const char *word, size_t length)
-{
-    char bare[TEXT_MAX];
-    snprintf(bare, sizeof bare, "%.*s", (int)strcspn(word, " ,:;"), word);
-    for (enum setting i = 0; i < SETTING_COUNT && strlen(bare) >= SECRET_MIN; i++) {
+    for (enum setting i = 0; i < SETTING_COUNT && strlen(name) >= SECRET_MIN; i++) {
         const char *value =
             settings_is_default(settings, i) ? NULL : settings_get_spelling(settings, i);
-        if (value && !is_number_or_choice(setting_row(i)->kind) && strstr(value, bare))
+        if (value && !is_number_or_choice(setting_row(i)->kind) && strstr(value, name))
             return true;
     }
-    return strcspn(word, "/@=?") < length || strcspn(word, ":") + 1 < length;
-}
-
-static json_t *copy_own_words(const struct settings *settings, const char *text)
-{
-    char copy[TEXT_MAX] = "";
-    const char *end = text + measure_own_words(text);
-    for (const char *word = text; word < end; word += strspn(word, " ")) {
-        size_t length = strcspn(word, " "), used = strlen(copy);
-        int shown = (int)(word + length < end ? length : (size_t)(end - word));
-        bool is_hidden = is_word_suspect(settings, word, length);
-        snprintf(copy + used, sizeof copy - used, "%s%.*s", used ? " " : "",
-                 is_hidden ? (int)strlen(HIDDEN) : shown, is_hidden ? HIDDEN : word);
-        word += length;
-    }
-    return json_text(copy);
+    return name[strspn(name, NAME_CHARS)] != '\0';
 }
 
 static json_t *copy_harmless_text(const struct settings *settings, const char *key,
@@ -74,14 +47,12 @@ static json_t *copy_harmless_text(const struct settings *settings, const char *k
 {
     static const char codes[] =
         " asked_by began chain_id change code driver ended errand health head_time kind level "
-        "outcome owner phase result sha256 since stage state step time topic type until whose ";
-    static const char sentences[] =
-        " failure headline installed needs node_version patch previous sentence "
-        "state_sentence target text version waiting_for ";
-    if (is_listed(codes, key))
-        return json_text(text);
-    return is_listed(sentences, key) ? copy_own_words(settings, text)
-                                     : json_string(*text ? HIDDEN : "");
+        "outcome owner phase problem result sha256 since situation stage state step time topic "
+        "type until whose word wording ";
+    static const char versions[] = " installed node_version patch previous target version ";
+    bool is_harmless =
+        is_listed(codes, key) || (is_listed(versions, key) && !is_name_suspect(settings, text));
+    return json_text(is_harmless || !*text ? text : HIDDEN);
 }
 
 /* NOLINTNEXTLINE(misc-no-recursion): jansson's parser has limited the depth. */

@@ -167,7 +167,7 @@ static bool is_only_reading(const struct control_talk *talk, const json_t *statu
     if (talk->only_restarts && in_bool(json_object_get(status, "evidence"), "silent"))
         return false;
     return !*in_text(status, "state") && strcmp(in_text(status, "stage"), "reading") == 0 &&
-           text_starts_with(in_text(status, "waiting_for"), CONTROL_READING);
+           in_bool(status, "progresses");
 }
 
 /* Returns whether the agent will soon take a request that it would refuse now. One that has replaced

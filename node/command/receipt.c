@@ -57,10 +57,7 @@ static void print_rollback(const struct receipt *receipt, const json_t *answer)
 /* Prefers the agent's advice on a stop by hand to its state, since that names the process. */
 static const char *describe_maintenance(const json_t *answer)
 {
-    if (*in_text(answer, "advice"))
-        return in_text(answer, "advice");
-    const char *state = in_text(answer, "state_sentence"), *lead = "its turn: ";
-    return strncmp(state, lead, strlen(lead)) == 0 ? state + strlen(lead) : state;
+    return in_text(answer, *in_text(answer, "advice") ? "advice" : "state_sentence");
 }
 
 static void print_pause(const struct receipt *receipt, const json_t *answer)

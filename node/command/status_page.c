@@ -361,7 +361,8 @@ static void print_upgrade(struct status_printer *printer)
     print_field_if_set(out, "doubt", upgrade, "doubt");
     if (!has_rows)
         print_field_if_set(out, "outlook", json_object_get(status_json, "outlook"), "text");
-    if (!status_has_problem(status_json, PROBLEM_LOSS_AHEAD))
+    if (!status_has_problem(status_json, PROBLEM_LOSS_AHEAD) &&
+        !status_has_problem(status_json, PROBLEM_RETURN_WOULD_LOSE))
         print_field_if_set(out, "loss", json_object_get(status_json, "loss"), "text");
     const json_t *lost = json_object_get(status_json, "lost");
     for (size_t i = 0; i < json_array_size(lost); i++)

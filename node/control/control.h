@@ -32,7 +32,7 @@
 #define CONTROL_USER_MAX 65 /* of the name that a command reports as its sudo_user */
 #define CONTROL_CLIENTS_MAX 64
 #define CONTROL_BACKLOG_MAX ((size_t)1 << 20) /* bytes of news that a client has not read */
-#define CONTROL_READING "reading blocks" /* begins `waiting_for` if nothing else is in the way */
+#define CONTROL_READING "reading blocks"
 #define CONTROL_PATIENCE_MS 10000
 #define CONTROL_ANSWER_MS 12500 /* even an agent that reads blocks of 20 MB answers in this time */
 #define CONTROL_PATH_MAX 108    /* with its terminator: what the kernel takes */

@@ -241,14 +241,16 @@ static void condense_error(const char *text, char *error, size_t room)
 }
 
 bool binary_check_settings(const char *path, const char *home, const char *args,
-                           struct fault *fault)
+                           char error[BINARY_ERROR_MAX], struct fault *fault)
 {
-    char **words = settings_words(args, NULL), *text = calloc(1, HELP_MAX + 1), error[170];
+    char **words = settings_words(args, NULL), *text = calloc(1, HELP_MAX + 1);
     const char *command = words && *words && **words != '-' ? *words : "start";
     assert(text);
     bool refuses = ask_for_help(path, command, home, "", text) == ANSWER_REFUSES;
-    condense_error(text, error, sizeof error);
+    condense_error(text, error, BINARY_ERROR_MAX);
     refuses = refuses && refuses_only_copies(path, command, home, text);
+    if (!refuses)
+        *error = '\0';
     free(text);
     free(words);
     return !refuses ||

@@ -28,10 +28,13 @@ MUST_CHECK bool binary_check_start_args(const char *path, const char *home, cons
 MUST_CHECK bool binary_check_runs(const char *path, const char *home, const char *args,
                                   int64_t timeout_ms, struct fault *fault);
 
+#define BINARY_ERROR_MAX 170
+
 /* Checks that the binary accepts the settings in this home, which it decodes before every command.
  * It fails only if the binary also refuses a scratch home with copies of them, and accepts an empty
- * one. A binary that does not answer within three seconds passes. */
+ * one. A binary that does not answer within three seconds passes. `error` receives the words of
+ * one that fails, and otherwise "". */
 MUST_CHECK bool binary_check_settings(const char *path, const char *home, const char *args,
-                                      struct fault *fault);
+                                      char error[BINARY_ERROR_MAX], struct fault *fault);
 
 #endif

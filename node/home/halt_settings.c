@@ -20,6 +20,7 @@
 #include "node/home/cosmovisor.h"
 #include "node/home/upgrade_info.h"
 #include "proto/base/text.h"
+#include "proto/base/shown.h"
 
 #define SKIP "--unsafe-skip-upgrades"
 
@@ -69,7 +70,7 @@ void halt_settings_list_unused_versions(const struct settings *settings, uint64_
 }
 
 /* Returns whether block `last` has reached halt-height, or the clock halt-time. If so, writes
- * advice to `text`. */
+ * that to `text`. */
 static bool describe_reached_halt(const char *home, const char *program, char *const *args,
                                   uint64_t last, char *text, size_t size)
 {
@@ -79,12 +80,8 @@ static bool describe_reached_halt(const char *home, const char *program, char *c
     bool is_at_height = height > 0 && last >= height, is_at_time = moment > 0 && now >= moment;
     if (!is_at_height && !is_at_time)
         return false;
-    snprintf(text, size,
-             "%s %" PRIu64
-             " has stopped the node, as it was told to. Install the new version first, if "
-             "there is one; then take that out of %.100s/config/app.toml (or process.args), and "
-             "whatever is installed starts at once",
-             is_at_height ? "halt-height" : "halt-time", is_at_height ? height : moment, home);
+    snprintf(text, size, "%s %" PRIu64 " has stopped the node, as it was told to",
+             is_at_height ? "halt-height" : "halt-time", is_at_height ? height : moment);
     return true;
 }
 
@@ -115,7 +112,7 @@ static const char *get_binary_name(const struct settings *settings)
 }
 
 /* Returns whether the node's latest height plus `ahead` has reached its halt-height, or the clock
- * its halt-time. If so, writes advice to `text`. `shown` is as in find_latest_height(). */
+ * its halt-time. If so, writes that to `text`. `shown` is as in find_latest_height(). */
 static bool is_halt_reached(const struct settings *settings, uint64_t shown, uint64_t ahead,
                             char *text, size_t size)
 {
@@ -147,9 +144,23 @@ uint64_t halt_settings_read_time(const struct settings *settings)
     return read_halt_setting(settings, "halt-time");
 }
 
+const char *halt_settings_advise(const struct settings *settings, char text[FAULT_MAX])
+{
+    const char *home = place_home(settings);
+    return text_fit(text, FAULT_MAX,
+                    "install the new version first, if there is one; then take that out of "
+                    "%.100s/config/app.toml (or process.args), and whatever is installed starts at "
+                    "once",
+                    home ? home : "HOME");
+}
+
 bool halt_settings_block_start(const struct settings *settings, uint64_t shown, struct fault *why)
 {
-    return is_halt_reached(settings, shown, 0, why->text, sizeof why->text);
+    char cause[FAULT_MAX], advice[FAULT_MAX];
+    if (!is_halt_reached(settings, shown, 0, cause, sizeof cause))
+        return false;
+    (void)fault_set(why, "%s; %s", cause, halt_settings_advise(settings, advice));
+    return true;
 }
 
 /* A running node refuses the block at its halt height, so it stays one block short of it. */

@@ -14,6 +14,9 @@
  * so, `why` says how to continue. */
 bool halt_settings_block_start(const struct settings *settings, uint64_t shown, struct fault *why);
 
+/* Writes how to continue after such a halt, and returns `text`. */
+const char *halt_settings_advise(const struct settings *settings, char text[FAULT_MAX]);
+
 /* Returns the height at which the node's settings will stop it; 0 for none. */
 uint64_t halt_settings_read_height(const struct settings *settings);
 
@@ -42,7 +45,7 @@ void halt_settings_list_unused_versions(const struct settings *settings, uint64_
                                         void (*take)(void *owner, const char *name), void *owner);
 
 /* Returns whether a running node that is stuck at block `shown` is one block short of its
- * halt-height, or past that or its halt-time. If so, writes advice to `text`. Its settings might
+ * halt-height, or past that or its halt-time. If so, writes that to `text`. Its settings might
  * have been written after it started. */
 bool halt_settings_have_stopped_node(const struct settings *settings, uint64_t shown, char *text,
                                      size_t size);

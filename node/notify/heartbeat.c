@@ -78,9 +78,7 @@ bool heartbeat_explain_failure(const struct heartbeat *heartbeat, char *text, si
 {
     if (!heartbeat || heartbeat->failures < FAILURES_MAX)
         return false;
-    snprintf(text, size,
-             "notify.heartbeat_file: %s does not accept the heartbeat: %.200s; `stagger notify "
-             "--test` tries it",
+    snprintf(text, size, "notify.heartbeat_file: %s does not accept the heartbeat: %.200s",
              get_monitor_host(heartbeat), heartbeat->why);
     return true;
 }

@@ -103,6 +103,7 @@ static void note_trouble(struct agent *agent, const char text[FAULT_MAX])
         log->trouble_since_ms = zclock_mono() - 1;
     log->trouble_ms = zclock_mono();
     snprintf(log->trouble, sizeof log->trouble, "%s", text);
+    log->trouble_step = ADVICE_NONE;
 }
 
 /* Stores the sentence that says what the agent waits for, and announces a change. It is logged only
@@ -130,6 +131,13 @@ void agent_wait_for(struct agent *agent, const char *format, ...)
     va_start(list, format);
     set_waiting_status(agent, false, format, list);
     va_end(list);
+}
+
+void agent_wait_for_step(struct agent *agent, const char *cause, struct advice step)
+{
+    agent_wait_for(agent, "%s; %s", cause, advice_describe(step).text);
+    text_fit(agent->log.trouble, sizeof agent->log.trouble, "%s", cause);
+    agent->log.trouble_step = step;
 }
 
 void agent_report_progress(struct agent *agent, const char *format, ...)

@@ -28,5 +28,5 @@ const char *reason_get_cause(const struct agent_reason *why)
          reason++)
         if (causes[reason] && strcmp(why->code, coord_reason_code(reason)) == 0)
             return causes[reason];
-    return why->sentence;
+    return *why->cause ? why->cause : why->sentence;
 }

@@ -9,7 +9,8 @@ struct agent_reason {
     const char *code; /* of coord.h, view.h, or "agent", "node"; NULL: there is no obstacle */
     bool lasts;       /* new blocks alone do not remove it */
     char sentence[FAULT_MAX];
-    char shortage[80]; /* how many are live and needed, if that is the obstacle; or "" */
+    char cause[FAULT_MAX]; /* the same without advice and quotation, if it has either; or "" */
+    char shortage[80];     /* how many are live and needed, if that is the obstacle; or "" */
     struct shell_line remedy;
     enum problem_code problem; /* that says the same; PROBLEM_NONE: there is none */
 };
@@ -20,7 +21,8 @@ __attribute__((format(printf, 3, 4))) struct agent_reason reason_format(const ch
                                                                         bool lasts,
                                                                         const char *format, ...);
 
-/* Returns the sentence without the remedy, for a problem that has the remedy as a step. */
+/* Returns the sentence without the remedy and the node's words, for a problem that has fields for
+ * those. */
 const char *reason_get_cause(const struct agent_reason *why);
 
 #endif

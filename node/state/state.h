@@ -26,12 +26,15 @@
 
 #include "coord/change.h"
 #include "coord/owner.h"
+#include "node/backup/held_room.h"
 #include "node/base/identity.h"
 #include "node/base/wake.h"
 #include "node/chain/chain.h"
 #include "coord/boundary.h"
 #include "node/feed/feed.h"
+#include "node/home/binary_check.h"
 #include "node/journal/journal.h"
+#include "node/problem/advice.h"
 #include "node/state/config.h"
 #include "node/base/errand.h"
 #include "node/runtime/runtime.h"
@@ -209,8 +212,12 @@ struct node_restart {
 struct start_findings {
     char of_host[2 * FAULT_MAX]; /* it holds for any version; "": nothing */
     struct fault of_binary;      /* it holds for the installed version */
-    bool can_be_repaired;        /* a hook or script runs before the start, so neither is a proof */
-    bool holds_turn;             /* the requested restart or patch waits for the repair */
+    /* These are parts of those two, for the fields of a problem. */
+    char host_cause[2 * FAULT_MAX];      /* `of_host` without the command for its repair */
+    struct shell_line host_repair;       /* that command; it can be empty */
+    char binary_error[BINARY_ERROR_MAX]; /* the binary's words, if it refuses the settings; or "" */
+    bool can_be_repaired; /* a hook or script runs before the start, so neither is a proof */
+    bool holds_turn;      /* the requested restart or patch waits for the repair */
     int64_t checked_ms, all_checked_ms; /* zclock_mono() of the latest check, and of a full one */
     uint64_t binary;                    /* identifies the file that was tried last */
 };
@@ -220,7 +227,7 @@ struct held_room {
     struct backup_run *run;
     int64_t looked_ms; /* zclock_mono() from which the pause until the next look counts */
     dev_t disk;
-    char text[2 * FAULT_MAX];
+    struct room_advice advice;
 };
 
 struct agent_node {
@@ -290,6 +297,7 @@ struct agent_log {
     bool progresses;             /* `waiting_for` reports normal progress, not a problem */
     /* The latest problem in `waiting_for`, and since when one has kept returning; 0: none has. */
     char trouble[FAULT_MAX];
+    struct advice trouble_step; /* if there is one, `trouble` has only the cause */
     int64_t trouble_ms, trouble_since_ms;
     uint32_t kept_aside;               /* the records that could not be read (damage.h) */
     char notify_trouble[FAULT_MAX];    /* which receiver accepts no messages, and why; "": none */
@@ -427,6 +435,9 @@ __attribute__((format(printf, 3, 4))) void agent_say(struct agent *agent, enum c
 /* Sets what keeps the agent from working, or "" for nothing. It is logged when it changes. */
 __attribute__((format(printf, 2, 3))) void agent_wait_for(struct agent *agent, const char *format,
                                                           ...);
+
+/* Does the same for a trouble that the operator ends with this step. */
+void agent_wait_for_step(struct agent *agent, const char *cause, struct advice step);
 
 /* Does what agent_wait_for() does, for the normal progress of a start. */
 __attribute__((format(printf, 2, 3))) void agent_report_progress(struct agent *agent,

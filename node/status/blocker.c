@@ -151,7 +151,11 @@ static struct agent_reason make_reason_from_problem(const char *code, bool lasts
                                .lasts = lasts,
                                .problem = problem.code,
                                .remedy = problem_get_remedy(&problem)};
+    char headline[PROBLEM_HEADLINE_MAX];
     text_fit(why.sentence, sizeof why.sentence, "%s", problem_describe(problem).text);
+    problem_write_headline(problem.code, problem.subject, false, headline);
+    text_fit(why.cause, sizeof why.cause, "%s%s%s", headline, *headline && *problem.why ? ": " : "",
+             problem.why);
     return why;
 }
 
@@ -305,10 +309,14 @@ static struct agent_reason explain_step_delay(const struct agent *agent)
         return nothing;
     if (step == STEP_STOP && node->lapsed_ms > 0 && agent_is_follower(agent))
         return permit_decide(agent, agent->core.memory.expected_ms).why;
-    if (agent->core.again.ms != INSTANT_NEVER.ms)
-        return reason_format("step", true, "%s the node has failed%s%.200s%s", steps[step],
-                             *node->failure ? ": " : "", last_words_describe_failure(agent).text,
-                             format_retry_time(agent->core.again, again));
+    if (agent->core.again.ms != INSTANT_NEVER.ms) {
+        struct agent_reason why =
+            reason_format("step", true, "%s the node has failed%s%.200s%s", steps[step],
+                          *node->failure ? ": " : "", last_words_describe_failure(agent).text,
+                          format_retry_time(agent->core.again, again));
+        text_fit(why.cause, sizeof why.cause, "%s the node has failed", steps[step]);
+        return why;
+    }
     if (agent->owner.wanted[CAUSE_TURN] != WANT_NOTHING && agent_upgrade_has_node(agent))
         return reason_format("upgrade", true,
                              "an upgrade is using the node; the turn continues after the upgrade");
@@ -424,12 +432,18 @@ static struct agent_reason find_blocker_besides_group(const struct agent *agent,
                           "the node could not be started again: find out who signs with its key, "
                           "and then run `stagger unpause`");
         why.remedy = SHELL_LINE("stagger", "unpause");
+        text_fit(why.cause, sizeof why.cause,
+                 "the node could not be started again before you know who signs with its key");
         return why;
     }
     const struct start_findings *found = &agent->node.findings;
-    if (found->holds_turn)
-        return reason_format("cannot-start", true, "the node could not start again: %s",
-                             *found->of_host ? found->of_host : found->of_binary.text);
+    if (found->holds_turn) {
+        struct agent_reason why =
+            reason_format("cannot-start", true, "the node could not start again: %s",
+                          *found->of_host ? found->of_host : found->of_binary.text);
+        text_fit(why.cause, sizeof why.cause, "the node could not start again");
+        return why;
+    }
     if (agent_is_follower(agent))
         return status->wanted || agent->core.memory.held ? follower_explain_wait(agent) : nothing;
     if (!agent_is_ready(agent))

@@ -8,6 +8,7 @@
 #include "node/guard/evidence.h"
 #include "node/home/free_space.h"
 #include "node/state/damage.h"
+#include "node/home/places.h"
 #include "node/status/concern.h"
 #include "node/status/concern_memory.h"
 #include "node/status/concern_standing.h"
@@ -56,6 +57,14 @@ static void add_absent_source(const struct agent *agent, struct concerns *all,
         is_overdue ? expected_ms : INT64_MAX;
 }
 
+/* The failure can have the words of that node, which is a stranger's. */
+static void explain_silent_source(const struct chain_witness *witness, struct problem *problem)
+{
+    problem_explain(problem, "%s gives no usable answer", problem->subject);
+    problem_quote(problem, QUOTE_SOURCE, witness->failure);
+    problem_advise(problem, advice_say("%s", chain_advise_on_silence(witness)));
+}
+
 /* Reports the warnings from the periodic comparison of endpoints. Whether the own node answers
  * and is in sync is left to the feed, which knows better. */
 static void check_endpoints(const struct agent *agent, struct concerns *all)
@@ -73,8 +82,6 @@ static void check_endpoints(const struct agent *agent, struct concerns *all)
     uint32_t endpoint;
     for (uint32_t i = 0; (line = chain_warning(agent->chain, i, &endpoint)); i++) {
         const char *url = rpc_endpoint_url(agent->rpc, endpoint);
-        size_t length = strlen(url);
-        bool named = strncmp(line, url, length) == 0 && strncmp(line + length, ": ", 2) == 0;
         const struct chain_witness *witness = &chain_comparison(agent->chain)->witnesses[endpoint];
         if (witness->verdict == CHAIN_FOREIGN &&
             (agent->follow.halted || halt_begins_chain(agent, witness->status.chain_id)))
@@ -90,7 +97,10 @@ static void check_endpoints(const struct agent *agent, struct concerns *all)
         }
         struct problem problem = problem_make_about(
             endpoint > 0 ? PROBLEM_SOURCE_TROUBLE : PROBLEM_OWN_SOURCE_TROUBLE, url);
-        problem_explain(&problem, "%s%s%s", named ? "" : url, named ? "" : ": ", line);
+        if (line == witness->text && witness->verdict == CHAIN_SILENT)
+            explain_silent_source(witness, &problem);
+        else
+            problem_explain(&problem, "%s", line);
         if (endpoint > 0 && is_endpoint_absent(witness->verdict))
             add_absent_source(agent, all, problem, url);
         else
@@ -165,10 +175,11 @@ static void check_free_space(const struct agent *agent, struct concerns *all)
         return;
     const struct held_room *held = &agent->node.held_room;
     struct problem problem = problem_make(is_full ? PROBLEM_DISK_FULL : PROBLEM_DISK_FILLING);
-    problem_explain(&problem, "%s%s", free_space_describe(&space, figures),
-                    held->disk == space.device ? held->text : "");
+    problem_explain(&problem, "%s", free_space_describe(&space, figures));
     problem_advise(&problem, advice_offer(free_space_make_command(&space),
                                           "make room, since a node crashes on a full disk"));
+    for (uint32_t i = 0; i < ROOM_HOLDERS && held->disk == space.device; i++)
+        problem_advise(&problem, held->advice.steps[i]);
     concern_add(agent, all, is_full && !is_told ? MESSAGE_ERROR : MESSAGE_WARNING, problem);
 }
 
@@ -192,12 +203,24 @@ static void check_signing_errors(const struct agent *agent, struct concerns *all
 static void check_held_turn(const struct agent *agent, struct concerns *all)
 {
     const struct start_findings *found = &agent->node.findings;
-    if (found->holds_turn)
-        add_warning(agent,
-                    problem_make_because(PROBLEM_TURN_HELD,
-                                         *found->of_host ? found->of_host : found->of_binary.text),
-                    advice_offer(SHELL_LINE("stagger", "check"), "fix that, and check it again"),
-                    all);
+    if (!found->holds_turn)
+        return;
+    struct problem problem = problem_make(PROBLEM_TURN_HELD);
+    if (*found->of_host) {
+        problem_explain(&problem, "%s", found->host_cause);
+        if (shell_has_command(&found->host_repair))
+            problem_advise(&problem, advice_offer(found->host_repair, "let that user open it"));
+    } else if (*found->binary_error) {
+        problem_explain(&problem, "its binary refuses the settings in %s/config",
+                        place_home(agent->settings));
+        problem_quote(&problem, QUOTE_NODE, found->binary_error);
+    } else {
+        problem_explain(&problem, "%s", found->of_binary.text);
+    }
+    add_warning(agent, problem,
+                advice_offer(SHELL_LINE("stagger", "check"), "%s check it again",
+                             problem.step_count > 0 ? "then" : "mend that, and"),
+                all);
 }
 
 static void check_web_page(const struct agent *agent, struct concerns *all)

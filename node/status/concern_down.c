@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "node/driver/remedy.h"
+#include "node/home/halt_settings.h"
 #include "node/home/databases.h"
 #include "node/home/holder.h"
 #include "node/home/node_user.h"
@@ -137,18 +138,28 @@ static void advise_on_unknown_error(const struct agent *agent, const struct node
     problem_advise(problem, situation_advise_comparison(agent));
 }
 
-/* Explains that the node is down because of `trouble`, and how to start it. If its own settings
- * have halted it, `trouble` already says what to do. */
+bool status_explain_own_halt(const struct agent *agent, uint64_t shown, struct problem *problem)
+{
+    char text[FAULT_MAX];
+    if (!agent->node.halted ||
+        !halt_settings_have_stopped_node(agent->settings, shown, text, sizeof text))
+        return false;
+    *problem = problem_make_because(PROBLEM_NODE_HALTED, text);
+    problem_advise(problem, advise_next_version(agent));
+    problem_advise(problem, advice_say("%s%s", problem->step_count > 0 ? "by hand, " : "",
+                                       halt_settings_advise(agent->settings, text)));
+    return true;
+}
+
+/* Explains that the node is down because of `trouble`, and how to start it. */
 static struct problem explain_exited_node(const struct agent *agent, const char *trouble,
                                           const struct node_words *words)
 {
-    struct problem problem =
-        problem_make(agent->node.halted ? PROBLEM_NODE_HALTED : PROBLEM_NODE_DOWN);
-    if (agent->node.halted) {
-        problem_explain(&problem, "%s", trouble);
-        problem_advise(&problem, advise_next_version(agent));
+    struct problem problem = problem_make(PROBLEM_NODE_DOWN);
+    if (status_explain_own_halt(agent, agent->node.facts.shown, &problem))
         return problem;
-    }
+    if (agent->node.halted) /* the setting has just been removed */
+        return problem_make_because(PROBLEM_NODE_HALTED, trouble);
     last_words_explain(&problem, trouble, words);
     problem_advise(&problem, situation_advise_on_exit(agent, words->cause));
     problem_advise(&problem, advise_start(agent));

@@ -15,7 +15,6 @@
 #include "node/backup/backup.h"
 #include "node/backup/folder.h"
 #include "node/home/free_space.h"
-#include "node/home/halt_settings.h"
 #include "node/home/places.h"
 #include "node/status/concern.h"
 #include "node/status/concern_agreed.h"
@@ -191,11 +190,8 @@ static void check_node_lag(const struct agent *agent, const struct feed_own *own
     bool is_syncing = own->catching_up && !status_is_sync_stalled(agent);
     bool lags = fresh && !is_syncing && rests && own->latest.n + most < head;
     const char *missed = agent->node.missed;
-    char halted[FAULT_MAX];
-    if (agent->node.halted &&
-        halt_settings_have_stopped_node(agent->settings, own->latest.n, halted, sizeof halted)) {
-        struct problem problem = problem_make_because(PROBLEM_NODE_HALTED, halted);
-        problem_advise(&problem, advise_next_version(agent));
+    struct problem problem;
+    if (status_explain_own_halt(agent, own->latest.n, &problem)) {
         concern_add(agent, all, MESSAGE_CRITICAL, problem);
     } else if (lags && *missed) {
         report_missed_upgrade(agent, missed, false, all);
@@ -457,16 +453,22 @@ static void report_missing_signer(const struct agent *agent, struct concerns *al
 static const char *find_obstacle(const struct agent *agent)
 {
     bool is_following = agent->follow.stage == AGENT_RUNNING;
-    return is_following || !agent->chain ? "" : obstacle_get_sentence(agent->chain);
+    return is_following || !agent->chain ? "" : obstacle_get_cause(agent->chain);
 }
 
-/* Returns the command that helps with the agent's trouble. */
-static struct advice advise_on_agent_trouble(const struct agent *agent)
+static void advise_on_agent_trouble(const struct agent *agent, struct problem *problem)
 {
     if (agent_is_in_maintenance(agent))
-        return advise_on_absence(agent);
-    return (struct advice){.command = *find_obstacle(agent) ? SHELL_LINE("stagger", "check")
-                                                            : SHELL_LINE("stagger", "forget")};
+        problem_advise(problem, advise_on_absence(agent));
+    if (*find_obstacle(agent)) {
+        problem_advise(problem, (struct advice){.command = SHELL_LINE("stagger", "check")});
+        problem_advise(problem, advice_mention(SHELL_LINE("stagger", "setup", "--node", "URL"),
+                                               "if that is the wrong node, set the right one"));
+        return;
+    }
+    problem_advise(problem, agent->log.trouble_step);
+    /* The agent accepts this only if the node has a different chain or key. */
+    problem_advise(problem, (struct advice){.command = SHELL_LINE("stagger", "forget")});
 }
 
 /* Returns the problem that keeps the agent from working, or "". While it reads blocks, one counts
@@ -484,8 +486,10 @@ static const char *find_agent_trouble(const struct agent *agent)
         return "";
     if (*find_obstacle(agent))
         return find_obstacle(agent);
+    if (agent->follow.stage != AGENT_READING && log->progresses)
+        return "";
     if (agent->follow.stage != AGENT_READING)
-        return log->progresses ? "" : log->waiting_for;
+        return advice_exists(&log->trouble_step) ? log->trouble : log->waiting_for;
     return agent_measure_trouble_ms(agent) > PROBLEM_DOWN_SETTLE_MS ? log->trouble : "";
 }
 
@@ -500,7 +504,7 @@ static void report_agent_trouble(const struct agent *agent, const char *trouble,
         problem.code = PROBLEM_AGENT_LACKS_NODE;
     else if (is_of_request && agent->follow.stage == AGENT_READING)
         problem.code = PROBLEM_AGENT_LACKS_BLOCKS;
-    problem_advise(&problem, advise_on_agent_trouble(agent));
+    advise_on_agent_trouble(agent, &problem);
     concern_add(agent, all, is_away ? MESSAGE_CRITICAL : MESSAGE_ERROR, problem);
 }
 

@@ -156,7 +156,7 @@ static const char *describe_away(const struct draw_wait *wait, const struct open
     return text_fit(
         text, FAULT_MAX,
         "validators with %.1f %% of the voting power are down, which leaves no room for "
-        "this one (`stagger chain validators` lists them). They count until they sign again, "
+        "this one. They count until they sign again, "
         "are jailed, or have been down for two hours%s",
         wait->away_percent, doubt);
 }
@@ -199,13 +199,11 @@ static const char *describe_wait_for_pause(const struct agent *agent, char text[
 {
     const struct agent_reason why = status_compute(agent).why;
     const struct draw *draw = agent_draw(agent);
-    const char *sentence = why.code ? why.sentence : "it is joining the queue again";
+    const char *sentence = why.code ? reason_get_cause(&why) : "it is joining the queue again";
     if (!draw || draw->live_count >= draw->reference_count)
         return text_fit(text, FAULT_MAX, "%s", sentence);
-    return text_fit(text, FAULT_MAX,
-                    "%.280s. Only %u of %u validators are live (`stagger chain validators` lists "
-                    "them)",
-                    sentence, draw->live_count, draw->reference_count);
+    return text_fit(text, FAULT_MAX, "%.280s. Only %u of %u validators are live", sentence,
+                    draw->live_count, draw->reference_count);
 }
 
 static const char *describe_cause(const struct agent *agent, char text[FAULT_MAX])
@@ -217,6 +215,13 @@ static const char *describe_cause(const struct agent *agent, char text[FAULT_MAX
         return describe_obstacle(&agent->turn.draw_wait, latest.at, text);
     const struct agent_permit permit = permit_decide(agent, agent->core.memory.expected_ms);
     return text_fit(text, FAULT_MAX, "%s", permit.why.sentence);
+}
+
+static bool are_others_down(const struct agent *agent)
+{
+    const struct draw *draw = agent_draw(agent);
+    return awaits_pause(agent) ? draw && draw->live_count < draw->reference_count
+                               : find_main_obstacle(&agent->turn.draw_wait) == HELD_BY_AWAY;
 }
 
 static struct advice advise_skipping_turn(const struct agent *agent)
@@ -253,6 +258,9 @@ void concerns_check_draw(const struct agent *agent, struct concerns *all)
     if (is_clock)
         problem_advise(&problem, advice_offer(SHELL_LINE("timedatectl", "set-ntp", "true"),
                                               "correct it by chrony, or by systemd"));
+    if (are_others_down(agent))
+        problem_advise(&problem, advice_mention(SHELL_LINE("stagger", "chain", "validators"),
+                                                "see who is down"));
     problem_advise(&problem, advise_skipping_turn(agent));
     concern_add(agent, all, MESSAGE_WARNING, problem);
 }

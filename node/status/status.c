@@ -283,6 +283,11 @@ static bool does_tell_reason(const struct agent *agent, const struct problem *pr
     case PROBLEM_JAILED:
     case PROBLEM_TURN_OVERDUE:
         return true;
+    case PROBLEM_AGENT_BLOCKED:
+    case PROBLEM_AGENT_LACKS_NODE:
+    case PROBLEM_AGENT_LACKS_BLOCKS:
+        return strcmp(why->code, "agent") == 0 && !why->problem && !agent->log.progresses &&
+               *agent->log.waiting_for;
     case PROBLEM_TURN_HELD:
         return strcmp(why->code, "cannot-start") == 0;
     case PROBLEM_TURN_HELD_BY_DRAW:

@@ -118,6 +118,9 @@ bool status_is_node_starting(const struct agent *agent);
 bool status_is_node_stray(const struct agent *agent);
 /* Says that the node is starting, and where to watch that. */
 struct problem status_explain_start(const struct agent *agent);
+/* Returns whether the node's own halt-height or halt-time has stopped it at the block `shown`. Only
+ * then is `problem` set. */
+bool status_explain_own_halt(const struct agent *agent, uint64_t shown, struct problem *problem);
 /* Updates since when the node has not answered; call it each second. */
 void status_track_node_downtime(struct agent *agent);
 /* Returns whether the node's RPC has answered the latest request. */

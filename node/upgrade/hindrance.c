@@ -147,7 +147,10 @@ void hindrance_add_to_report(const struct agent *agent, struct upgrade_report *u
     if (!is_still_to_come(agent, upgrade))
         return;
     if (*findings->of_host)
-        add_host_hindrance(upgrade, !findings->can_be_repaired, findings->of_host, ADVICE_NONE);
+        add_host_hindrance(upgrade, !findings->can_be_repaired, findings->host_cause,
+                           shell_has_command(&findings->host_repair)
+                               ? advice_offer(findings->host_repair, "let that user open it")
+                               : ADVICE_NONE);
     if (would_exit_for_own_signature(agent, upgrade->height > 0))
         add_host_hindrance(
             upgrade, true,

@@ -12,12 +12,27 @@
 #include "node/binary/plan_info.h"
 #include "node/binary/unchanged.h"
 
-static void copy_sentence(const struct agent *agent, char text[UPGRADE_TEXT_MAX])
+static bool does_any_step_have_command(const struct problem *problem)
+{
+    for (uint32_t i = 0; i < problem->step_count; i++)
+        if (shell_has_command(&problem->steps[i].command))
+            return true;
+    return false;
+}
+
+/* Writes the upgrade's sentence, and a command unless its problem has one or it `is_over`. */
+static void describe_upgrade(const struct agent *agent, bool is_over, char text[UPGRADE_TEXT_MAX])
 {
     struct upgrade_report report;
+    const char *advice = "; `stagger upgrade status` shows who is missing";
     report_collect(agent, &report);
-    if (*report.text)
-        text_fit(text, UPGRADE_TEXT_MAX, "%s", report.text);
+    bool is_on_trial = report.subject == REPORT_LADDER && !report.tells_halt;
+    if (is_over || does_any_step_have_command(&report.problem))
+        advice = "";
+    else if (agent->instance.suspended && !is_on_trial)
+        advice = "; `stagger upgrade retry` starts the node again";
+    text_fit(text, UPGRADE_TEXT_MAX, "%.600s%s",
+             *report.text ? report.text : "an upgrade is using this node", advice);
     report_release(&report);
 }
 
@@ -28,7 +43,7 @@ json_t *report_refuse_turn(const struct agent *agent)
     bool over = together && upgrade->halt.core.memory.state == LADDER_PROVEN;
     bool ours =
         agent->follow.halted && !agent->node.halted && (together || upgrade->at_height.manages);
-    char text[UPGRADE_TEXT_MAX] = "an upgrade is using this node";
+    char text[UPGRADE_TEXT_MAX];
     if (!held && !ours)
         return NULL;
     if (!held && together && upgrade->halt.asks && halt_is_ready(&upgrade->halt))
@@ -38,13 +53,9 @@ json_t *report_refuse_turn(const struct agent *agent)
         snprintf(text, sizeof text,
                  "an upgrade waits for the maintenance: `stagger unpause` ends that");
     else
-        copy_sentence(agent, text);
-    const char *advice = "";
-    if (!over && !strchr(text, '`'))
-        advice = held ? "; `stagger upgrade retry` starts the node again"
-                      : "; `stagger upgrade status` shows who is missing";
+        describe_upgrade(agent, over, text);
     return json_refusal(held ? COMMAND_NO_NETWORK : COMMAND_REFUSED, held ? "not-ready" : "halted",
-                        "no turn starts before this is over: %.600s%s", text, advice);
+                        "no turn starts before this is over: %s", text);
 }
 
 /* --- KIRA's plans without a halt --- */

@@ -236,7 +236,12 @@ static struct advice advise_accepting_loss(void)
 static void advise_fix_or_loss(const struct wording *w, struct problem *problem)
 {
     char records[UNEXPORTED_TEXT_MAX];
-    advise_binary(w, "a return would lose state, so provide a fixed binary", false, problem);
+    advise_binary(w,
+                  w->facts->of.defect == DEFECT_UNKNOWN
+                      ? "a return would lose state; if the other operators have the same failure "
+                        "or a different checksum, provide a fixed binary"
+                      : "a return would lose state, so provide a fixed binary",
+                  false, problem);
     if (loss_awaits_consent(w->agent)) {
         problem_advise(problem, advise_accepting_loss());
         problem_warn(problem, "this agent does not give up by itself");

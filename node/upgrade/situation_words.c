@@ -196,7 +196,8 @@ static void explain_defect(const struct wording *w, struct problem *problem)
         problem_explain(problem, "it might have run out of memory");
     else if (cause == ERROR_NO_HANDLER || cause == ERROR_OLDER_THAN_DATA)
         problem_explain(problem, "its binary has no handler for this upgrade");
-    if (w->diagnosis.advice != ADVISE_FIND_CAUSE)
+    if (w->facts->of.defect != DEFECT_UNKNOWN ||
+        (w->diagnosis.advice != ADVISE_FIND_CAUSE && w->diagnosis.advice != ADVISE_FIX_OR_LOSE))
         return;
     problem_explain(problem, "the cause is not known");
     explain_checksum(w, problem);

@@ -127,6 +127,8 @@ def test_settings_that_the_binary_refuses(world):
     expect(agent, 0, "", "reboot")
     file.write_text('pruning = "bad"\n')
     world.wait_for("turn-held", says="refuses the settings", limit_s=20)
+    (held,) = [one for one in agent.status()["concerns"] if one["code"] == "turn-held"]
+    assert "pruning" in held["quote"]["text"] and "pruning" not in held["why"]
     for line in ("reboot", "reboot --dry-run", "reboot --to v2"):
         expect(agent, 2, "refuses the settings.*--force", line)
     expect(agent, 0, "", "reboot --to v3 --dry-run")

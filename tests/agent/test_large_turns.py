@@ -2,7 +2,6 @@
 
 import json
 import os
-import re
 import shlex
 import shutil
 import subprocess
@@ -180,8 +179,11 @@ class Backups(HostCase):
         (host.home / "filler").write_bytes(bytes(shutil.disk_usage(host.home).free - 1_000_000))
         halts = "halts hold 4 MB (data-upgrade-ab12)"
         for words in "backups hold 2 MB", "backups hold 1 MB", halts, "do not run hold 3 MB":
-            advice = self.await_concern(host, words).partition(words)[2]
-            program, *arguments = shlex.split(re.findall("`(.*?)`", advice)[0])
+            self.await_concern(host, words)
+            (problem,) = [one for one in host.read_status()["concerns"] if one["about"] == "disk"]
+            (step,) = [step for step in problem["steps"] if words in step["text"]]
+            self.assertNotIn("`", problem["why"])
+            program, *arguments = shlex.split(step["command"])
             free = shutil.disk_usage(host.home).free
             if program == "stagger":
                 host.command(*arguments)

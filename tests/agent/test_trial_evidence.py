@@ -224,6 +224,14 @@ class BusyChain(Case):
         poll(lambda: self.net.height() >= 70, "the new chain has block 70", 180)
         agent.stop()
         agent.start()
+        blocked = agent.until(
+            lambda status: any(one["code"] == "agent-blocked" for one in status["concerns"]),
+            "it has a different chain",
+        )
+        (problem,) = [one for one in blocked["concerns"] if one["code"] == "agent-blocked"]
+        self.assertEqual(problem["remedy"], "stagger forget")
+        self.assertNotIn("`", problem["why"])
+        self.assertIn("`stagger forget`", blocked["waiting_for"])
         poll(lambda: agent.command("forget")[0] == 0, "the agent forgets the old chain", again_s=1)
         agent.until(lambda status: status.get("signing"), "it signs on the new chain")
         self.net.next_blocks(20)

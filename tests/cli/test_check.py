@@ -169,6 +169,10 @@ def test_a_running_agent():
             and report["status"]["head"] > 0
             and report["commit"]
         )
+        assert {line["text"] for line in report["checks"]} == {"***"}
+        assert any(line["wording"] for line in report["checks"])
+        assert report["status"]["verdict"]["word"].isupper()
+        assert report["status"]["verdict"]["sentence"] == report["status"]["headline"] == "***"
         assert "stop" in [event.get("step") for event in report["log"]]
 
 

@@ -29,6 +29,7 @@ def make_starting_status(waiting_for: str, validator: bool | None = False) -> Ob
         "ok": True,
         "stage": "reading",
         "waiting_for": waiting_for,
+        "progresses": waiting_for.startswith("reading blocks"),
         "state_sentence": "starting",
         "validator": validator,
         "concerns": [],

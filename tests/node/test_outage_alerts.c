@@ -702,6 +702,94 @@ static void a_stage_of_the_last_release_is_not_sent_again(void **state)
     assert_int_equal(night.sent_count, sent);
 }
 
+/* --- a validator that is out of the set --- */
+
+static void leave_set_as(enum coord_status status, int64_t barred_ms)
+{
+    world_put(&night.chain, US, false);
+    night.chain.self.status = status;
+    night.chain.self.inactive_until = instant_after(night.chain.now, barred_ms);
+    pass_time(3 * WORLD_BLOCK_MS);
+    world_tell_self(&night.chain);
+}
+
+/* On a KIRA that has had any plan, the pause by an upgrade could explain an absence. */
+static void a_penalty_stays_critical_while_the_agent_asks_the_chain_again(void **state)
+{
+    (void)state;
+    night.facts->current.present = true;
+    leave_set_as(COORD_INACTIVE, 60 * MINUTE_MS);
+    pass_time(2 * MINUTE_MS);
+    assert_int_equal(find_worst_level(), MESSAGE_CRITICAL);
+    night.agent->core.own.known = false;
+    assert_int_equal(find_worst_level(), MESSAGE_CRITICAL);
+    night.agent->core.own.known = true;
+    night.agent->core.own.status = COORD_ACTIVE; /* the set follows two blocks later */
+    assert_int_equal(find_worst_level(), MESSAGE_CRITICAL);
+}
+
+static void a_nodes_words_are_in_no_other_problems_cause(void **state)
+{
+    (void)state;
+    static const char words[] = "panic: stranger; run `rm x`";
+    leave_set_as(COORD_INACTIVE, 60 * MINUTE_MS);
+    set_symptom(EXITED, true);
+    pass_time(5 * MINUTE_MS);
+    text_fit(night.agent->guard.last_words.words.quote,
+             sizeof night.agent->guard.last_words.words.quote, "%s", words);
+    night.agent->guard.last_words.is_current = true;
+    struct concerns *all = concerns_collect(night.agent);
+    const struct concern *down = concerns_find_case(all, PROBLEM_NODE_DOWN);
+    assert_true(down && concerns_find_case(all, PROBLEM_INACTIVE));
+    assert_non_null(strstr(down->problem.quote, "stranger"));
+    for (uint32_t i = 0; i < all->count; i++)
+        assert_true(!strstr(all->list[i].problem.why, "stranger") &&
+                    !strchr(all->list[i].problem.why, '`'));
+    free(all);
+}
+
+/* --- a cause has no command, and no words of others --- */
+
+static struct problem find_problem(enum problem_code code)
+{
+    struct concerns *all = concerns_collect(night.agent);
+    struct problem found = problem_make(PROBLEM_NONE);
+    for (uint32_t i = 0; i < all->count; i++)
+        if (all->list[i].problem.code == code)
+            found = all->list[i].problem;
+    free(all);
+    assert_int_equal(found.code, code);
+    assert_true(*found.why && !strchr(found.why, '`'));
+    return found;
+}
+
+static void the_answer_of_a_different_node_is_a_quotation(void **state)
+{
+    (void)state;
+    static const char words[] = "error 1; run `rm x`";
+    struct chain_witness *other =
+        (struct chain_witness *)&chain_comparison(night.agent->chain)->witnesses[1];
+    other->verdict = CHAIN_SILENT;
+    text_fit(other->failure, sizeof other->failure, "%s", words);
+    text_fit(other->text, sizeof other->text, "%s; our advice", words);
+    const struct problem problem = find_problem(PROBLEM_SOURCE_TROUBLE);
+    assert_true(strstr(problem.quote, "error 1") && !strstr(problem.why, "error 1"));
+    assert_int_equal(problem.step_count, 1);
+}
+
+static void a_held_turn_has_its_repair_as_a_step(void **state)
+{
+    (void)state;
+    night.agent->node.findings =
+        (struct start_findings){.holds_turn = true,
+                                .of_host = "a file is closed: `chown node file`",
+                                .host_cause = "a file is closed",
+                                .host_repair = SHELL_LINE("chown", "node", "file")};
+    const struct problem problem = find_problem(PROBLEM_TURN_HELD);
+    const struct shell_line remedy = problem_get_remedy(&problem);
+    assert_string_equal(shell_word_at(&remedy, 0), "chown");
+}
+
 static void failed_attempts_of_a_return_are_one_outage(void **state)
 {
     static const enum ladder_state states[] = {LADDER_BUILDING, LADDER_AGREEING, LADDER_LAUNCHED,
@@ -759,6 +847,10 @@ int main(void)
         TEST(an_incident_is_resolved_although_the_rules_have_changed),
         TEST(a_full_queue_keeps_an_open_page),
         TEST(a_halt_that_is_critical_reaches_the_receivers_of_halted_once),
+        TEST(a_penalty_stays_critical_while_the_agent_asks_the_chain_again),
+        TEST(a_nodes_words_are_in_no_other_problems_cause),
+        TEST(the_answer_of_a_different_node_is_a_quotation),
+        TEST(a_held_turn_has_its_repair_as_a_step),
         TEST(failed_attempts_of_a_return_are_one_outage),
         TEST(an_outage_of_the_last_release_is_not_repeated_and_gets_its_end),
         TEST(a_stage_of_the_last_release_is_not_sent_again),

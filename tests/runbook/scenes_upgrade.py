@@ -410,7 +410,7 @@ def settings_are_not_saved(world: World) -> None:
     propose_upgrade(world, GOOD, "--new-chain-id", "next-1")
 
 
-@scene("return-would-lose", limit_s=200)
+@scene("return-would-lose", says="the cause is not known", limit_s=200)
 def switch_awaits_fix(world: World) -> Acts:
     """The new version exits, and a return would lose a dApp."""
     start_single_validator(world, GOOD)
@@ -424,7 +424,7 @@ def switch_awaits_fix(world: World) -> Acts:
         program.write_text(good)
         world.run(0, "stagger upgrade retry")
 
-    return {"provide a fixed binary": retry_with_fix}
+    return {"a different checksum, provide a fixed binary": retry_with_fix}
 
 
 @scene("chain-on-trial", informs=True, limit_s=150)
