@@ -18,6 +18,13 @@ class Edits(signer.Case):
         super().setUp()
         self.agent.asked((self.agent.dir / "loaded").exists, "the agent knows the process")
 
+    def await_problem(self, code: str, level: str) -> Any:
+        def find(status: Any) -> Any:
+            found = (one for one in status["concerns"] if one["code"] == code)
+            return next((one for one in found if one["level"] == level), None)
+
+        return find(self.agent.until(find, f"{code} is {level}"))
+
     def set_value(self, name: str, key: str, value: object) -> None:
         path = self.home / "config" / name
         path.write_text(f"{key} = {value}\n" + re.sub(rf"(?m)^{key} *=.*\n", "", path.read_text()))
@@ -56,19 +63,19 @@ class Process(Edits):
 
     def test_a_halt_height_warns_then_pages_and_stays_when_it_is_missed(self) -> None:
         self.set_value("app.toml", "halt-height", 900000)
-        self.await_alarm("has not loaded halt-height 900000", "warning")
+        self.assertIn("900000", self.await_problem("halt-not-loaded", "warning")["why"])
         self.agent.stop()
         self.set_value("app.toml", "halt-height", self.world.head() + 40)
         self.agent.start()
-        self.await_alarm("has not loaded halt-height")
-        self.assertNotIn("remedy", self.await_alarm("has run past halt-height"))
+        self.await_problem("halt-not-loaded", "critical")
+        self.assertNotIn("remedy", self.await_problem("halt-passed", "critical"))
         self.set_value("app.toml", "halt-height", 0)
         self.agent.until(lambda status: not status["concerns"], "the alert is gone")
 
     def test_a_turn_that_can_come_too_late_is_not_left_as_the_advice(self) -> None:
         self.assertEqual(self.agent.command("hold")[0], 0)
         self.set_value("app.toml", "halt-height", 900000)
-        self.assertNotIn("--now", self.await_alarm("has not loaded", "warning")["text"])
+        self.assertNotIn("--now", self.await_problem("halt-not-loaded", "warning")["text"])
         self.assertEqual(self.agent.command("reboot")[0], 0)
         self.assertNotIn("remedy", self.await_alarm("its restart is requested", "warning"))
         self.set_value("app.toml", "halt-height", self.world.head() + 500)
@@ -99,7 +106,7 @@ class Process(Edits):
         self.await_signing()
         self.assertEqual(self.find_halt_concern()["level"], "warning")
         self.set_value("app.toml", "halt-height", 0)
-        self.await_alarm("still halts at halt-height 900000", "warning")
+        self.await_problem("halt-withdrawn", "warning")
 
     def test_an_agent_without_a_record_goes_by_the_times(self) -> None:
         self.net.next_blocks(10, 1)
@@ -107,7 +114,7 @@ class Process(Edits):
         (self.agent.dir / "loaded").unlink()
         self.set_value("app.toml", "halt-height", 900000)
         self.agent.start()
-        self.await_alarm("might not have loaded halt-height 900000", "warning")
+        self.await_problem("halt-maybe-not-loaded", "warning")
         self.assertNotIn("config.toml", str(self.list_concerns()))
 
 
@@ -130,4 +137,4 @@ class ByHand(Edits):
     def test_a_halt_height_is_noticed(self) -> None:
         self.set_value("app.toml", "halt-height", 900000)
         self.restart_agent()
-        self.await_alarm("has not loaded halt-height 900000", "warning")
+        self.assertIn("900000", self.await_problem("halt-not-loaded", "warning")["why"])
