@@ -148,6 +148,12 @@ def test_a_running_agent():
         ), report
         assert report["counts"]["ok"] == len(good) and sum(report["counts"].values()) == len(TOPICS)
         assert not re.search("not checked|has not loaded", report["checks"][0]["text"]), report
+        show_log = json.loads(world.run(0, "stagger status --json").stdout)["runtime"][
+            "log_command"
+        ]
+        assert show_log in world.run(0, "stagger status --details").stdout
+        world.until(lambda: show_log in world.run(0, "stagger check").stdout, "the node is well")
+        assert subprocess.check_output(show_log, shell=True)
         answer = json.dumps(agent.talk("check"))
         assert "hooks.pre_stop" in answer and "chain.others" in answer and SECRET not in answer
 
