@@ -262,16 +262,16 @@ static void advise_call(const struct wording *w, struct problem *problem)
     enum ladder_state state = w->report->ladder.state;
     bool waits_for_reports =
         wording_is_in_attempt(w) && (state == LADDER_HALTED || state == LADDER_AGREEING);
-    struct advice call = advice_say("call their operators");
+    struct advice call = advice_say("call the missing operators");
     struct advice last = ADVICE_NONE;
     if (w->diagnosis.advice == ADVISE_CHECK_PEERS_AND_CALL)
-        call = advice_say(CHECK_PEERS "; then call their operators");
+        call = advice_say(CHECK_PEERS "; then call the missing operators");
     else if (w->agent->upgrade->halt.policy.vouches && state == LADDER_AGREEING)
         last = advice_mention(trust, "if you know that this node's genesis is right, continue");
     else if (waits_for_reports && w->diagnosis.level == DIAGNOSIS_CRITICAL)
         last = advice_mention(trust, "if they have upgraded by hand, continue");
     else
-        call = advice_say("call their operators, and leave this node as it is");
+        call = advice_say("call the missing operators, and leave this node as it is");
     problem_advise(problem, call);
     problem_advise(problem, (struct advice){.command = SHELL_LINE("stagger", "upgrade", "status")});
     problem_advise(problem, last);
@@ -286,7 +286,7 @@ static struct advice find_single_step(const struct wording *w)
     const char *home = place_home(w->agent->settings);
     switch (w->diagnosis.advice) {
     case ADVISE_BRING_BINARY:
-        return offer_or_say(versions_advise(w->agent, w->report->name), "bring it",
+        return offer_or_say(versions_advise(w->agent, w->report->name), "bring the binary",
                             "install it by your own means");
     case ADVISE_CONFIRM:
         return advice_offer(SHELL_LINE("stagger", "upgrade", "go"), "confirm it");
