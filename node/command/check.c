@@ -20,6 +20,7 @@
 #include "node/driver/container.h"
 #include "node/driver/driver.h"
 #include "node/driver/remedy.h"
+#include "node/home/binary_check.h"
 #include "node/home/free_space.h"
 #include "node/home/places.h"
 #include "node/base/record_file.h"
@@ -636,6 +637,7 @@ static json_t *check_host(struct host_check *check, const struct command_call *c
 static int run_check(struct command_call *call)
 {
     struct host_check *check = call->wishes;
+    binary_check_share_help();
     json_t *facts = check_host(check, call), *lines = json_array();
     uint32_t counts[RESULT_FAILED + 1] = {0};
     json_set(facts, "checks", lines);

@@ -25,7 +25,7 @@
 #define SETTINGS_MS 3000 /* the agent's loop waits for each of three answers */
 #define HELP_MAX ((size_t)1 << 18)
 #define ARGS_MAX 100
-#define DOES_NOT_RUN "it does not run"
+#define NOT_RUN 126 /* from this exit status on, the shell could not run it, or it was killed */
 #define FLAG_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_."
 #define PIECE 65536
 #define OVERLAP 64
@@ -104,6 +104,69 @@ bool binary_lacks_command(const char *path, const char *command)
     return has_cobra;
 }
 
+/* --- the binary's help --- */
+
+/* The binary is asked about a command in this home. That first gets copies of the settings in
+ * `original`, unless that is "". */
+struct help_question {
+    const char *path, *command, *home, *original;
+};
+
+/* The first answer, for a command that asks the same again. */
+static struct {
+    bool is_wanted;
+    char question[3 * PATH_MAX];
+    long status;
+    char *text;
+} shared_help;
+
+/* Returns the binary's exit status, or -1 if it has not ended in time. `text` gets its output. */
+static long run_help(const struct help_question *question, int64_t timeout_ms, char *text)
+{
+    static const char script[] =
+        "for name in ${3:+config.toml app.toml client.toml}; do "
+        "[ -f \"$3/config/$name\" ] || continue; mkdir -p \"$2/config\" && "
+        "head -c 4194304 \"$3/config/$name\" >\"$2/config/$name\" || exit; done 2>/dev/null; "
+        "\"$0\" help \"$1\" --home \"$2\" 2>&1; printf '\\n%d' $?";
+    const char *argv[] = {
+        "/bin/sh",          "-c", script, question->path, question->command, question->home,
+        question->original, NULL};
+    struct filter filter = {
+        .argv = (char *const *)argv, .timeout_ms = timeout_ms, .output = text, .room = HELP_MAX};
+    bool has_ended = filter_run(&filter, NULL);
+    text[filter.output_size] = '\0';
+    char *last = has_ended ? strrchr(text, '\n') : NULL;
+    if (!last)
+        return -1;
+    *last = '\0';
+    return strtol(last + 1, NULL, 10);
+}
+
+static long recall_or_run_help(const struct help_question *question, int64_t timeout_ms, char *text)
+{
+    char asked[sizeof shared_help.question];
+    text_fit(asked, sizeof asked, "%u\n%s\n%s\n%s", (unsigned)geteuid(), question->path,
+             question->command, question->home);
+    if (shared_help.text && strcmp(asked, shared_help.question) == 0) {
+        snprintf(text, HELP_MAX + 1, "%s", shared_help.text);
+        return shared_help.status;
+    }
+    long status = run_help(question, timeout_ms, text);
+    if (shared_help.is_wanted && !shared_help.text && status >= 0) {
+        memcpy(shared_help.question, asked, sizeof asked);
+        shared_help.status = status;
+        shared_help.text = strdup(text);
+    }
+    return status;
+}
+
+void binary_check_share_help(void)
+{
+    shared_help.is_wanted = true;
+}
+
+/* --- the node's command --- */
+
 /* Checks that the binary accepts the flags in `words`. `text` holds its help, and is overwritten. A
  * flag that the help omits might be hidden, so the binary is then run with the flags and --help. */
 static bool check_flags_known(const char *path, char *const *words, char *text, int64_t timeout_ms,
@@ -152,18 +215,16 @@ bool binary_check_start_args(const char *path, const char *home, const char *arg
 bool binary_check_runs(const char *path, const char *home, const char *args, int64_t timeout_ms,
                        struct fault *fault)
 {
-    static const char script[] = "\"$0\" help \"$1\" --home \"$2\" 2>&1; [ $? -lt 126 ] || "
-                                 "printf '\\n" DOES_NOT_RUN "'";
     char **words = settings_words(args, NULL), *text = calloc(1, HELP_MAX + 1);
-    const char *argv[] = {"/bin/sh", "-c", script, path, words ? *words : NULL, home, NULL};
-    struct filter filter = {
-        .argv = (char *const *)argv, .timeout_ms = timeout_ms, .output = text, .room = HELP_MAX};
+    const struct help_question question = {path, words ? *words : NULL, home, ""};
     bool good = !words || !*words || words[1] || !strstr(*words, " -") ||
                 fault_set(fault, "the node would get all of its arguments as one word: remove the "
                                  "quotation marks around them");
     assert(text);
-    if (good && words && *words && **words != '-' && filter_run(&filter, NULL)) {
-        if (strstr(text, "\n" DOES_NOT_RUN)) {
+    bool has_command = good && words && *words && **words != '-';
+    long status = has_command ? recall_or_run_help(&question, timeout_ms, text) : -1;
+    if (status >= 0) {
+        if (status >= NOT_RUN) {
             text[strcspn(text, "\n")] = '\0';
             stranger_disarm_text(text);
             good = fault_set(fault, "%s does not run here: %s", text_brief(path).text, text);
@@ -182,26 +243,13 @@ bool binary_check_runs(const char *path, const char *home, const char *args, int
 
 enum answer { ANSWER_NONE, ANSWER_ACCEPTS, ANSWER_REFUSES };
 
-/* Asks the binary for help on a command in this home. It first gets copies of the settings in
- * `original`, unless that is "". `text` receives the output. */
 static enum answer ask_for_help(const char *path, const char *command, const char *home,
                                 const char *original, char *text)
 {
-    static const char script[] =
-        "for name in ${3:+config.toml app.toml client.toml}; do "
-        "[ -f \"$3/config/$name\" ] || continue; mkdir -p \"$2/config\" && "
-        "head -c 4194304 \"$3/config/$name\" >\"$2/config/$name\" || exit; done 2>/dev/null; "
-        "\"$0\" help \"$1\" --home \"$2\" 2>&1; printf '\\n%d' $?";
-    const char *argv[] = {"/bin/sh", "-c", script, path, command, home, original, NULL};
-    struct filter filter = {
-        .argv = (char *const *)argv, .timeout_ms = SETTINGS_MS, .output = text, .room = HELP_MAX};
-    bool has_ended = filter_run(&filter, NULL);
-    text[filter.output_size] = '\0';
-    char *last = has_ended ? strrchr(text, '\n') : NULL;
-    long status = last ? strtol(last + 1, NULL, 10) : -1;
-    if (status < 0 || status >= 126) /* it was not run, or was killed */
+    const struct help_question question = {path, command, home, original};
+    long status = recall_or_run_help(&question, SETTINGS_MS, text);
+    if (status < 0 || status >= NOT_RUN)
         return ANSWER_NONE;
-    *last = '\0';
     return status == 0 ? ANSWER_ACCEPTS : ANSWER_REFUSES;
 }
 
@@ -220,8 +268,8 @@ static bool refuses_only_copies(const char *path, const char *command, const cha
     int OPENED made = disk_folder(folder, NULL);
     bool refuses = marked_write(made, "scratch", folder, NULL) && mkdir(empty, S_IRWXU) == 0 &&
                    mkdir(copied, S_IRWXU) == 0 &&
-                   ask_for_help(path, command, copied, home, text) == ANSWER_REFUSES &&
-                   ask_for_help(path, command, empty, "", text) == ANSWER_ACCEPTS;
+                   ask_for_help(path, command, empty, "", text) == ANSWER_ACCEPTS &&
+                   ask_for_help(path, command, copied, home, text) == ANSWER_REFUSES;
     (void)!marked_remove(AT_FDCWD, folder, NULL, &(struct mark_owner){.data = folder}, NULL);
     return refuses;
 }

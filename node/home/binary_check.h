@@ -37,4 +37,8 @@ MUST_CHECK bool binary_check_runs(const char *path, const char *home, const char
 MUST_CHECK bool binary_check_settings(const char *path, const char *home, const char *args,
                                       char error[BINARY_ERROR_MAX], struct fault *fault);
 
+/* Lets these checks share the binary's first answer from now on, since a node's binary is slow to
+ * start. That is for a command which changes no file. */
+void binary_check_share_help(void);
+
 #endif
