@@ -343,6 +343,7 @@ add_library(stagger_node STATIC
     feed/map.c
     feed/observer.c
     feed/past.c
+    feed/proof.c
     feed/range.c
     feed/replay.c
     feed/set.c

@@ -58,7 +58,9 @@ static void on_changed(struct agent *agent)
 
 static void on_event(struct agent *agent, struct coord_event *event)
 {
-    if (!agent_look_holds_event(agent, event->kind))
+    bool rests_on_blocks = event->kind == EVENT_BLOCK || event->kind == EVENT_PERMIT;
+    if (!agent_look_holds_event(agent, event->kind) &&
+        (agent_prove_blocks(agent) || !rests_on_blocks))
         agent_step(agent, event);
 }
 
@@ -193,13 +195,14 @@ static void judge_facts(struct agent *agent)
 static void on_beat(void *owner)
 {
     struct agent *agent = owner;
-    wake_set(agent->instance.beat, STALL_BEAT_MS);
+    wake_set_as_beat(agent->instance.beat, STALL_BEAT_MS);
     stall_watch();
     if (has_new_key(agent)) {
         agent_request_restart(agent);
         return;
     }
     agent_sync_beat(agent);
+    (void)agent_prove_blocks(agent); /* before the guard's verdicts */
     sight_poll_version(agent, agent->rpc && status_node_answers(agent));
     guard_poll(agent);
     /* The guard judges nothing in KIRA's halt, but the diagnosis needs the heights and the log. */
@@ -352,7 +355,7 @@ struct agent *agent_create(const struct agent_config *config, struct fault *faul
         agent_destroy(&agent);
         return NULL;
     }
-    wake_set(agent->instance.beat, STALL_BEAT_MS);
+    wake_set_as_beat(agent->instance.beat, STALL_BEAT_MS);
     agent_connect(agent);
     return agent;
 }

@@ -234,6 +234,27 @@ static void on_commit(void *owner, const struct feed_commit *commit)
     guard_take_commit(owner, commit);
 }
 
+/* Returns whether the agent only watches: no request, trial or upgrade can rest on the blocks. */
+static bool is_at_rest(const struct agent *agent)
+{
+    const struct coord *core = &agent->core;
+    return agent_is_ready(agent) && core->memory.errand == ERRAND_NONE &&
+           coord_between_turns(core->memory.state) && !agent->turn.hasty && !core->memory.trial &&
+           agent->owner.life.stage == LIFE_PROVEN && !core->plan.pending &&
+           core->plan.height.n == 0 && agent->node.agreed.height == 0 &&
+           !agent_node_or_chain_is_upgrading(agent);
+}
+
+static bool can_defer_proof(void *owner, const struct commit *commit)
+{
+    return is_at_rest(owner) && !guard_questions_commit(owner, commit);
+}
+
+bool agent_prove_blocks(struct agent *agent)
+{
+    return !agent->feed || agent->follow.blind || is_at_rest(agent) || feed_prove(agent->feed);
+}
+
 static void on_own_changed(void *owner, const struct feed *feed)
 {
     (void)feed;
@@ -266,6 +287,7 @@ static bool start_feed(struct agent *agent, const struct charter *charter, struc
         .progress = on_progress,
         .note = on_note,
         .commit = on_commit,
+        .can_defer_proof = can_defer_proof,
         .block = on_block,
         .done = on_done,
         .begun = on_begun,

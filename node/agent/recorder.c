@@ -5,11 +5,13 @@
 #include <string.h>
 
 #include "node/agent/recorder_internal.h"
+#include "node/base/recent.h"
 #include "proto/base/shown.h"
 #include "proto/base/text.h"
 
 #define RECENT_EVENTS_MAX 128
-#define SAVE_MS 10000        /* blocks that were only signed are saved no more often */
+#define SAVE_MS 10000 /* blocks that were only signed are saved no more often */
+#define VERSION_MS 5000
 #define PROBLEM_END_MS 10000 /* a problem that returns sooner has not ended */
 #define PROBLEM_KEY_MAX (PROBLEM_SUBJECT_MAX + 64)
 
@@ -249,6 +251,18 @@ void recorder_poll(struct agent *agent)
     recorder_save(agent);
 }
 
+/* Each piece of work looks at the version itself. Between them it changes only by hand. */
+static bool is_version_due(const struct agent *agent)
+{
+    const struct recorder *recorder = agent->recorder;
+    const struct node_record *node = &recorder->node;
+    bool is_all_known =
+        *node->digest.sha256 &&
+        (!status_node_answers(agent) || strcmp(node->reported, sight_get_version(agent)) == 0);
+    return !is_all_known || agent->node.step != STEP_NONE ||
+           !is_recent(recorder->version_ms, VERSION_MS);
+}
+
 void recorder_beat(struct agent *agent)
 {
     struct recorder *recorder = agent->recorder;
@@ -261,7 +275,10 @@ void recorder_beat(struct agent *agent)
     (void)write_unwritten_events(agent, &unused);
     if (agent_is_ready(agent)) /* an idle chain brings no block */
         recorder_count_blocks(agent);
-    recorder_look_at_version(agent);
+    if (is_version_due(agent)) {
+        recorder->version_ms = zclock_mono();
+        recorder_look_at_version(agent);
+    }
     recorder_read_gap(agent);
     recorder_find_unseen_starts(agent);
     recorder_write_misses(agent, false);

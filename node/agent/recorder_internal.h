@@ -65,6 +65,7 @@ struct node_record {
 struct recorder {
     struct piece works[WORK_PLACE_COUNT];
     int64_t last_work_id;
+    int64_t version_ms;   /* zclock_mono() when a beat last looked at the version */
     uint64_t last_serial; /* of the latest command whose request is recorded */
     struct block_count blocks;
     struct node_record node;

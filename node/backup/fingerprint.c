@@ -84,17 +84,6 @@ struct listing {
 static struct listing listings[LISTINGS_MAX];
 static size_t listing_count;
 
-static uint64_t stamp_path(const char *path)
-{
-    struct stat about;
-    if (stat(path, &about) != 0)
-        return 0;
-    uint64_t stamp = fnv_add(FNV_BASIS, &about.st_dev, sizeof about.st_dev);
-    stamp = fnv_add(stamp, &about.st_ino, sizeof about.st_ino);
-    stamp = fnv_add(stamp, &about.st_size, sizeof about.st_size);
-    return fnv_add(stamp, &about.st_ctim, sizeof about.st_ctim);
-}
-
 /* The stamp is taken before the content is read, so a change in between shows at the next look. */
 static void watch_path(struct listing *listing, const char *path, size_t length)
 {
@@ -102,7 +91,7 @@ static void watch_path(struct listing *listing, const char *path, size_t length)
     snprintf(part, sizeof part, "%.*s", (int)length, path);
     if (!json_object_get(listing->watched, part) &&
         json_object_set_new_nocheck(listing->watched, part, json_true()) == 0)
-        listing->stamp += stamp_path(part);
+        listing->stamp += disk_stamp_path(part);
 }
 
 static void watch_with_its_folder(struct listing *listing, const char *path)
@@ -151,7 +140,7 @@ static bool is_listing_current(struct listing *listing)
     listing->looked_ms = now_ms;
     for (void *at = json_object_iter(listing->watched); at;
          at = json_object_iter_next(listing->watched, at))
-        stamp += stamp_path(json_object_iter_key(at));
+        stamp += disk_stamp_path(json_object_iter_key(at));
     return stamp == listing->stamp;
 }
 

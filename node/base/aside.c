@@ -57,6 +57,14 @@ static void await_change(struct worker *worker, int64_t ms)
     (void)pthread_cond_timedwait(&worker->changed, &mutex, &until);
 }
 
+/* Wakes the other side. The mutex is released for that, or it would at once sleep again. */
+static void announce_change(struct worker *worker)
+{
+    pthread_mutex_unlock(&mutex);
+    pthread_cond_broadcast(&worker->changed);
+    pthread_mutex_lock(&mutex);
+}
+
 static void destroy_worker(struct worker *worker)
 {
     struct worker **place = &workers;
@@ -83,7 +91,7 @@ static void find_answer(struct worker *worker)
     worker->latest =
         (struct aside_reply){.is_known = true, .began_ms = began_ms, .ended_ms = worker->asked_ms};
     worker->is_working = false;
-    pthread_cond_broadcast(&worker->changed);
+    announce_change(worker);
 }
 
 static void *run_worker(void *argument)
@@ -163,7 +171,7 @@ static bool try_work(struct worker *worker)
         rested_ms = began_ms;
     const int64_t until_ms = began_ms + ASIDE_WAIT_MS - (rested_ms - began_ms) / WAITING_PART;
     worker->is_working = worker->is_awaited = true;
-    pthread_cond_broadcast(&worker->changed);
+    announce_change(worker);
     for (int64_t now_ms = began_ms; worker->is_working && now_ms < until_ms; now_ms = zclock_mono())
         await_change(worker, until_ms - now_ms);
     worker->is_awaited = false;

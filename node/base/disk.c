@@ -5,13 +5,16 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 #include <inttypes.h>
 
+#include "proto/base/fnv.h"
 #include "proto/base/input.h"
 #include "proto/base/stranger.h"
 
 #define SMALL 4096
+#define SETTLED_S 2 /* within which a file system can give two changes the same time */
 
 void disk_close(const int *fd)
 {
@@ -93,7 +96,9 @@ int disk_folder(const char *path, struct fault *fault)
 
 bool disk_allows(const char *path, int mode)
 {
-    return faccessat(AT_FDCWD, path, mode, getuid() == geteuid() ? 0 : AT_EACCESS) == 0;
+    uid_t real, effective, saved;
+    (void)getresuid(&real, &effective, &saved);
+    return faccessat(AT_FDCWD, path, mode, real == effective ? 0 : AT_EACCESS) == 0;
 }
 
 int64_t disk_read_mtime_ns(const char *path)
@@ -173,6 +178,29 @@ int64_t disk_count_open_files(void)
     while (disk_next(folder))
         count++;
     return count;
+}
+
+static uint64_t make_stamp(const struct stat *about)
+{
+    uint64_t stamp = fnv_add(FNV_BASIS, &about->st_dev, sizeof about->st_dev);
+    stamp = fnv_add(stamp, &about->st_ino, sizeof about->st_ino);
+    stamp = fnv_add(stamp, &about->st_size, sizeof about->st_size);
+    return fnv_add(stamp, &about->st_ctim, sizeof about->st_ctim);
+}
+
+uint64_t disk_stamp_path(const char *path)
+{
+    struct stat about;
+    return stat(path, &about) == 0 ? make_stamp(&about) : 0;
+}
+
+bool disk_is_unchanged(const char *path, uint64_t *stamp)
+{
+    const uint64_t before = *stamp;
+    struct stat about;
+    bool is_settled = stat(path, &about) == 0 && about.st_ctime + SETTLED_S < time(NULL);
+    *stamp = is_settled ? make_stamp(&about) : 0;
+    return *stamp != 0 && *stamp == before;
 }
 
 uint64_t disk_fingerprint_file(const char *path)

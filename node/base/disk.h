@@ -70,6 +70,15 @@ int64_t disk_read_mtime_ns(const char *path);
 /* Returns a number that changes when the file is replaced or written, or 0 if there is none. */
 uint64_t disk_fingerprint_file(const char *path);
 
+/* Does the same, and also notices a copy that keeps the times, and new permissions. It is not
+ * meant to be stored. */
+uint64_t disk_stamp_path(const char *path);
+
+/* Returns whether what was read from the file after the previous call with this `stamp`
+ * still holds. Begin with 0, and set it to 0 if the file could not be read. A missing file and one
+ * that was written a moment ago always count as changed. */
+bool disk_is_unchanged(const char *path, uint64_t *stamp);
+
 /* Returns whether both paths refer to the same file or folder. */
 bool disk_same(const char *one, const char *other);
 

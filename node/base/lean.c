@@ -18,7 +18,7 @@
 /* Larger pieces come from the system and go back to it, and those that are zero are not touched before they are used: that
  * holds only for what does not fit into the piece that malloc keeps in advance, so that is small. Set, so that malloc
  * does not change its mind. */
-#define MMAP_BYTES (16 << 10)
+#define MMAP_BYTES (20 << 10) /* above the buffer that libcurl takes for each call */
 #define AHEAD_BYTES (8 << 10)
 #define TRIM_BYTES (64 << 10)
 

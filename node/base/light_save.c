@@ -65,6 +65,7 @@ bool light_save_json(const char *folder, const char *name, json_t *object, struc
 /* The question for the thread that completes the saves of one file. */
 struct whole_file {
     char folder[FILE_PATH_MAX], name[NAME_MAX + 1], draft[NAME_MAX + 1];
+    bool syncs_folder;
 };
 
 static void describe_file(struct whole_file *file, const char *folder, const char *name)
@@ -83,7 +84,7 @@ static void publish_draft(const void *question, void *is_saved)
     int OPENED fd = openat(folder, file->draft, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
     *(bool *)is_saved = fd >= 0 && fsync(fd) == 0 &&
                         renameat(folder, file->draft, folder, file->name) == 0 &&
-                        fsync(folder) == 0;
+                        (!file->syncs_folder || fsync(folder) == 0);
 }
 
 static bool has_content(int folder, const char *name, const char *text)
@@ -98,12 +99,14 @@ static bool has_content(int folder, const char *name, const char *text)
 }
 
 /* No new draft is written while the thread works, so it never publishes one that is not synced. */
-static bool save_whole_text(const char *folder, const char *name, const char *text)
+static bool save_whole_text(const char *folder, const char *name, const char *text,
+                            bool syncs_folder)
 {
     RIGHTS_OF_AGENT(folder);
     struct whole_file file;
     bool is_saved = false, is_missing;
     describe_file(&file, folder, name);
+    file.syncs_folder = syncs_folder;
     const struct aside_job job = {.work = publish_draft,
                                   .question = &file,
                                   .question_size = sizeof file,
@@ -121,13 +124,23 @@ static bool save_whole_text(const char *folder, const char *name, const char *te
     return false;
 }
 
-bool light_save_whole(const char *folder, const char *name, json_t *object)
+static bool save_whole_json(const char *folder, const char *name, json_t *object, bool syncs_folder)
 {
     char *text = json_dumps(object, JSON_COMPACT);
-    bool is_saved = text && save_whole_text(folder, name, text);
+    bool is_saved = text && save_whole_text(folder, name, text, syncs_folder);
     free(text);
     json_decref(object);
     return is_saved;
+}
+
+bool light_save_whole(const char *folder, const char *name, json_t *object)
+{
+    return save_whole_json(folder, name, object, true);
+}
+
+void light_save_refresh(const char *folder, const char *name, json_t *object)
+{
+    (void)save_whole_json(folder, name, object, false);
 }
 
 void light_save_cancel(const char *folder, const char *name)

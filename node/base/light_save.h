@@ -23,7 +23,12 @@ MUST_CHECK bool light_save_json(const char *folder, const char *name, json_t *ob
  * durable. Returns whether the file has this content now; if not, call it again later. */
 MUST_CHECK bool light_save_whole(const char *folder, const char *name, json_t *object);
 
-/* Keeps an unfinished light_save_whole() from replacing the file. Call it before any other change
+/* Does the same with one sync in place of two, for a file that is saved again every few seconds.
+ * The new name becomes durable with the file system's next commit; until then a power cut leaves
+ * the previous content. Use only one of the two for a file. */
+void light_save_refresh(const char *folder, const char *name, json_t *object);
+
+/* Keeps an unfinished save of these two kinds from replacing the file. Call it before any other change
  * of that file, which the older content would otherwise undo. */
 void light_save_cancel(const char *folder, const char *name);
 

@@ -17,6 +17,7 @@
 #include "node/base/identity.h"
 #include "node/base/launch.h"
 #include "node/base/scratch_path.h"
+#include "node/base/wake.h"
 #include "proto/base/input.h"
 
 #define WORDS_ROOM 65536 /* of a command line or an environment */
@@ -24,7 +25,6 @@
 #define LOOK_S 60 /* between two looks at what runs */
 #define VARIABLE_MAX 200
 #define UNSIGNED_MAX 10000
-#define CONFIG_MAX ((size_t)1 << 20)
 
 /* The options that can come from flags and variables. Callers pass `key`; flags and variables use
  * `whole`, which includes the TOML table. Sei and other chains on Tendermint 0.35 use `other`. */
@@ -53,12 +53,20 @@ typedef char values[NAMES][NODE_CONFIG_VALUE_MAX];
 
 static struct {
     pthread_mutex_t lock; /* backups have threads */
-    char home[PATH_MAX];
+    char home[PATH_MAX];  /* without links */
+    char home_as_given[PATH_MAX];
+    uint64_t home_stamp, home_event;
     time_t looked;
     int64_t due_ms;        /* since when a late scan is awaited; 0: none is */
     values value, written; /* of what runs; of its unit */
     values of_container;
 } running = {.lock = PTHREAD_MUTEX_INITIALIZER};
+
+/* The text of the config.toml that was read last. `running.lock` guards it. */
+static struct {
+    char *text; /* NULL: it cannot be read */
+    uint64_t stamp;
+} config;
 
 /* The options of a home's running node. */
 struct running_options {
@@ -369,34 +377,41 @@ static bool is_value_usable(const char *value, size_t index, const char *home)
     return *value && (index > 1 || access(path, F_OK) == 0);
 }
 
-/* Copies the option names[index] of the running node to `value`, or with `written` that of its
- * unit or container. Returns false if it is not set. If the cache is older than LOOK_S, it first
- * reads the unit and scans /proc again. */
-static bool find_cached_option(const char *home, size_t index, bool written,
-                               char value[NODE_CONFIG_VALUE_MAX])
+/* Returns whether this home was looked at in the loop's present event, and notes that it is now. */
+static bool is_home_known(const char *home)
+{
+    uint64_t event = loop_identify_event();
+    if (event != 0 && event == running.home_event && strcmp(running.home_as_given, home) == 0)
+        return true;
+    running.home_event = event;
+    snprintf(running.home_as_given, sizeof running.home_as_given, "%s", home);
+    return false;
+}
+
+/* Makes the cache one of this home. If it is older than LOOK_S, this reads the unit and scans /proc
+ * again. Returns false if the home is missing. The caller holds the lock. */
+static bool update_options(const char *home)
 {
     char real[PATH_MAX];
     time_t now = time(NULL);
-    if (!realpath(home, real))
+    bool is_due = now < running.looked || now >= running.looked + LOOK_S;
+    if ((is_home_known(home) || disk_is_unchanged(home, &running.home_stamp)) && !is_due)
+        return true;
+    if (!realpath(home, real)) {
+        running.home_stamp = running.home_event = 0;
         return false;
-    pthread_mutex_lock(&running.lock);
+    }
     if (strcmp(running.home, real) != 0) {
         memset(running.value, 0, sizeof running.value);
         memset(running.written, 0, sizeof running.written);
         running.looked = 0;
         running.due_ms = 0;
+        is_due = true;
     }
     snprintf(running.home, sizeof running.home, "%s", real);
-    if (now < running.looked || now >= running.looked + LOOK_S)
+    if (is_due)
         refresh_options(real);
-    const char *found = written ? running.written[index] : running.value[index];
-    if (written && !*found)
-        found = running.of_container[index];
-    bool known = written ? *found != '\0' : is_value_usable(found, index, real);
-    if (known)
-        snprintf(value, NODE_CONFIG_VALUE_MAX, "%s", found);
-    pthread_mutex_unlock(&running.lock);
-    return known;
+    return true;
 }
 
 /* --- all sources together --- */
@@ -419,21 +434,30 @@ void node_options_set_container_flag(const char *key, const char *value)
     pthread_mutex_unlock(&running.lock);
 }
 
-static bool find_in_own_command(size_t index, char value[NODE_CONFIG_VALUE_MAX])
+static bool copy_value(const char *found, char value[NODE_CONFIG_VALUE_MAX])
 {
-    pthread_mutex_lock(&running.lock);
-    bool is_found =
-        node_options_find_in_command(start_program, start_args, NULL, names[index].whole, value);
-    pthread_mutex_unlock(&running.lock);
-    return is_found;
+    if (*found)
+        snprintf(value, NODE_CONFIG_VALUE_MAX, "%s", found);
+    return *found != '\0';
 }
 
+/* The running node counts first, then the agent's own command, and then the unit or container. */
 bool node_options_find_override(const char *home, const char *key,
                                 char value[NODE_CONFIG_VALUE_MAX])
 {
     size_t i = find_name(key);
-    return i < NAMES && (find_cached_option(home, i, false, value) ||
-                         find_in_own_command(i, value) || find_cached_option(home, i, true, value));
+    if (i == NAMES)
+        return false;
+    pthread_mutex_lock(&running.lock);
+    bool has_home = update_options(home);
+    bool is_found =
+        (has_home && is_value_usable(running.value[i], i, running.home) &&
+         copy_value(running.value[i], value)) ||
+        node_options_find_in_command(start_program, start_args, NULL, names[i].whole, value) ||
+        (has_home &&
+         (copy_value(running.written[i], value) || copy_value(running.of_container[i], value)));
+    pthread_mutex_unlock(&running.lock);
+    return is_found;
 }
 
 void node_options_forget(void)
@@ -444,11 +468,31 @@ void node_options_forget(void)
     pthread_mutex_unlock(&running.lock);
 }
 
+/* Returns the text of the home's config.toml, which is read only if it has changed; or NULL. The
+ * caller holds the lock. */
+static const char *recall_or_read_config(const char *home)
+{
+    char path[PATH_MAX];
+    snprintf(path, sizeof path, "%s/config/config.toml", home);
+    if (!disk_is_unchanged(path, &config.stamp) || !config.text) {
+        free(config.text);
+        config.text = node_config_read_text(path);
+    }
+    return config.text;
+}
+
 bool node_options_find_value(const char *home, const char *key, char value[NODE_CONFIG_VALUE_MAX])
 {
     size_t i = find_name(key);
-    return node_options_find_override(home, key, value) || node_config_value(home, key, value) ||
-           (i < NAMES && names[i].other && node_config_value(home, names[i].other, value));
+    if (node_options_find_override(home, key, value))
+        return true;
+    pthread_mutex_lock(&running.lock);
+    const char *text = recall_or_read_config(home);
+    bool is_found =
+        node_config_copy_value(text, key, value) ||
+        (i < NAMES && names[i].other && node_config_copy_value(text, names[i].other, value));
+    pthread_mutex_unlock(&running.lock);
+    return is_found;
 }
 
 bool node_options_has_pex_off(const char *home)
@@ -460,15 +504,11 @@ bool node_options_has_pex_off(const char *home)
 
 static bool has_agents_check(const char *home)
 {
-    char path[PATH_MAX], error[INPUT_ERROR_MAX], *text;
-    size_t size;
-    snprintf(path, sizeof path, "%s/config/config.toml", home);
-    if (!input_text(path, CONFIG_MAX, true, &text, &size, error))
-        return false;
-    const char *value = node_config_find(text, "double_sign_check_height");
+    pthread_mutex_lock(&running.lock);
+    const char *value = node_config_find(recall_or_read_config(home), "double_sign_check_height");
     bool has =
         value && strncmp(value, NODE_OPTIONS_AGENTS_CHECK, strlen(NODE_OPTIONS_AGENTS_CHECK)) == 0;
-    free(text);
+    pthread_mutex_unlock(&running.lock);
     return has;
 }
 

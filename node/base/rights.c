@@ -116,7 +116,7 @@ static struct capabilities read_capabilities(void)
 struct rights_owner rights_find_present(void)
 {
     struct rights_owner present = {.uid = geteuid(), .gid = getegid()};
-    if (rights_can_be_root() && present.uid != 0)
+    if (present.uid != 0 && rights_can_be_root())
         present.is_shut_out = (read_capabilities().sets[0].effective & SEARCH_RIGHT) != 0;
     return present;
 }
@@ -181,10 +181,12 @@ static bool switch_thread(struct rights_owner owner)
 /* Returns whether this thread has to change its user to act as `owner`, and is able to. */
 static bool needs_switch(struct rights_owner owner)
 {
-    if (!rights_can_be_root())
+    uid_t real, effective, saved;
+    (void)getresuid(&real, &effective, &saved);
+    if (real != 0)
         return false;
-    const struct rights_owner present = rights_find_present();
-    return owner.uid != present.uid || owner.is_shut_out != present.is_shut_out;
+    return owner.uid != effective ||
+           owner.is_shut_out != (effective != 0 && rights_find_present().is_shut_out);
 }
 
 /* Sets the fault that root could not switch to this user. Returns false. */

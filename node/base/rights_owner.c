@@ -25,7 +25,7 @@ enum walk_end {
 struct walk {
     enum walk_end end;
     struct rights_owner owner;
-    struct rights_owner first_user; /* on the way, other than root */
+    struct rights_owner first_user; /* on the way, other than root; only walk_path() tells */
 };
 
 static struct stat admitted_folder, home_folder;
@@ -93,6 +93,22 @@ static struct walk walk_path(const char *path)
     return walk;
 }
 
+/* Finds the owner of a path that exists and has no link in it, which needs no walk. The kernel's
+ * name for the open file proves that. Returns false for any other path. */
+static bool find_owner_of_plain_path(const char *path, struct rights_owner *owner)
+{
+    RIGHTS_AS(0);
+    char descriptor[40], real[PATH_MAX];
+    struct stat about;
+    int OPENED file = open(path, O_PATH | O_CLOEXEC);
+    snprintf(descriptor, sizeof descriptor, "/proc/self/fd/%d", file);
+    if (file < 0 || !disk_link(AT_FDCWD, descriptor, real, sizeof real) || *real != '/' ||
+        strcmp(real, path) != 0 || fstat(file, &about) != 0 || about.st_nlink == 0)
+        return false;
+    *owner = read_owner(&about);
+    return true;
+}
+
 /* Returns whether a closed folder on the way keeps the owner from reaching the path. Returns false
  * for a user that root cannot become: the attempt to act as that user reports what is wrong. */
 static bool is_shut_out(struct rights_owner owner, const char *path)
@@ -112,7 +128,9 @@ static struct walk find_owner(const char *path)
     int before = errno;
     if (!rights_can_be_root() || !path || !*path)
         return (struct walk){.end = WALK_MISSING};
-    struct walk walk = walk_path(path);
+    struct walk walk = {.end = WALK_ARRIVED};
+    if (!find_owner_of_plain_path(path, &walk.owner))
+        walk = walk_path(path);
     if (walk.owner.uid != 0 && walk.end != WALK_FOREIGN_LINK)
         walk.owner.is_shut_out = is_shut_out(walk.owner, path);
     errno = before;

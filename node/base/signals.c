@@ -16,6 +16,8 @@ struct signals {
     void *owner;
 };
 
+static bool are_pipes_ignored;
+
 static int on_signal(zloop_t *loop, zmq_pollitem_t *item, void *owner)
 {
     struct signals *signals = owner;
@@ -36,6 +38,12 @@ static void hold_back(struct signals *signals, sigset_t *held)
     int wrong = pthread_sigmask(SIG_BLOCK, held, &signals->before);
     assert(wrong == 0);
     (void)signal(SIGPIPE, SIG_IGN);
+    are_pipes_ignored = true;
+}
+
+bool signals_ignore_broken_pipes(void)
+{
+    return are_pipes_ignored;
 }
 
 struct signals *signals_create(zloop_t *loop, bool (*due)(void *owner, int signal), void *owner)

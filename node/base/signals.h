@@ -15,6 +15,9 @@ struct signals;
  * has no descriptor left. */
 struct signals *signals_create(zloop_t *loop, bool (*due)(void *owner, int signal), void *owner);
 
+/* Returns whether this process has ever called that. */
+bool signals_ignore_broken_pipes(void);
+
 /* They do again what they did before. */
 void signals_destroy(struct signals **signals);
 

@@ -19,6 +19,7 @@ struct timer {
     int64_t armed_ns;     /* when the descriptor becomes readable, or NEVER */
     uint32_t wake_count;  /* whether they are set or not */
     struct wake *waiting; /* those that are set, the earliest first */
+    struct wake *beat;    /* or NULL */
     struct timer *next;   /* of a different loop of this thread */
 };
 
@@ -32,6 +33,7 @@ struct wake {
 };
 
 static _Thread_local struct timer *timers;
+static _Thread_local uint64_t event_count, present_event;
 
 /* --- the timer of a loop --- */
 
@@ -73,10 +75,12 @@ static int on_time(zloop_t *loop, zmq_pollitem_t *item, void *argument)
     timer->armed_ns = NEVER;
     arm_timer(timer);
     int64_t left_ms = wake->awake_due_ms != 0 ? wake->awake_due_ms - stall_read_awake_ms() : 0;
+    loop_begin_event();
     if (left_ms > 0)
         wake_set_without_stalls(wake, left_ms);
     else
         wake->due(wake->owner);
+    loop_end_event();
     return 0;
 }
 
@@ -138,6 +142,8 @@ void wake_destroy(struct wake **wake)
         return;
     struct timer *timer = (*wake)->timer;
     wake_stop(*wake);
+    if (timer->beat == *wake)
+        timer->beat = NULL;
     if (--timer->wake_count == 0)
         close_timer(timer);
     free(*wake);
@@ -153,20 +159,44 @@ static void unlist_wake(struct wake *wake)
         *place = wake->next;
 }
 
-void wake_set(struct wake *wake, int64_t after_ms)
+static int64_t compute_due_ns(int64_t after_ms)
 {
     assert(after_ms >= 0);
     int64_t now_ns = read_clock_ns();
     bool is_in_range = after_ms < (NEVER - now_ns) / NS_PER_MS;
+    return is_in_range ? now_ns + after_ms * NS_PER_MS : NEVER;
+}
+
+static void list_wake(struct wake *wake, int64_t due_ns)
+{
     unlist_wake(wake);
     wake->awake_due_ms = 0;
-    wake->due_ns = is_in_range ? now_ns + after_ms * NS_PER_MS : NEVER;
+    wake->due_ns = due_ns;
     struct wake **place = &wake->timer->waiting;
     while (*place && (*place)->due_ns <= wake->due_ns)
         place = &(*place)->next;
     wake->next = *place;
     *place = wake;
     arm_timer(wake->timer);
+}
+
+void wake_set(struct wake *wake, int64_t after_ms)
+{
+    list_wake(wake, compute_due_ns(after_ms));
+}
+
+void wake_set_as_beat(struct wake *wake, int64_t after_ms)
+{
+    wake->timer->beat = wake;
+    wake_set(wake, after_ms);
+}
+
+void wake_set_with_beat(struct wake *wake, int64_t most_ms)
+{
+    const struct wake *beat = wake->timer->beat;
+    int64_t due_ns = compute_due_ns(most_ms);
+    bool can_join = beat && beat->due_ns > read_clock_ns() && beat->due_ns < due_ns;
+    list_wake(wake, can_join ? beat->due_ns : due_ns);
 }
 
 void wake_set_without_stalls(struct wake *wake, int64_t after_ms)
@@ -184,6 +214,21 @@ void wake_stop(struct wake *wake)
 }
 
 /* --- the loop --- */
+
+void loop_begin_event(void)
+{
+    present_event = ++event_count;
+}
+
+void loop_end_event(void)
+{
+    present_event = 0;
+}
+
+uint64_t loop_identify_event(void)
+{
+    return present_event;
+}
 
 int loop_end(zloop_t *loop, int timer, void *owner)
 {

@@ -24,7 +24,18 @@ void wake_destroy(struct wake **wake);
 void wake_set(struct wake *wake, int64_t after_ms);
 /* Does the same for a timeout: the time in which the agent stalls does not count (stall.h). */
 void wake_set_without_stalls(struct wake *wake, int64_t after_ms);
+/* Does the same as wake_set() for the one wake that the loop has at regular times anyway. */
+void wake_set_as_beat(struct wake *wake, int64_t after_ms);
+/* Calls due() right after that beat, so that the process wakes only once; but after `most_ms` at
+ * the latest. */
+void wake_set_with_beat(struct wake *wake, int64_t most_ms);
 void wake_stop(struct wake *wake);
+
+/* Returns a number that stands for the wake or the answer that is being handled, or else 0. What
+ * was read from files under this number is as good as reading them again. */
+uint64_t loop_identify_event(void);
+void loop_begin_event(void);
+void loop_end_event(void);
 
 /* A timer of zloop whose loop ends. */
 int loop_end(zloop_t *loop, int timer, void *owner);

@@ -70,12 +70,19 @@ void watch_destroy(struct watch **watch)
     *watch = NULL;
 }
 
+void watch_pause(struct watch *watch)
+{
+    if (watch->folder >= 0)
+        (void)inotify_rm_watch(watch->fd, watch->folder);
+    watch->folder = -1;
+}
+
 void watch_renew(struct watch *watch, const char *folder)
 {
     int now = watch->fd < 0
                   ? -1
                   : inotify_add_watch(watch->fd, folder, IN_CLOSE_WRITE | IN_MOVED_TO | IN_ONLYDIR);
-    if (watch->folder >= 0 && watch->folder != now)
-        (void)inotify_rm_watch(watch->fd, watch->folder);
+    if (watch->folder != now)
+        watch_pause(watch);
     watch->folder = now;
 }

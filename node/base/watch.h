@@ -20,5 +20,7 @@ void watch_destroy(struct watch **watch);
 
 /* Points the watch at the folder that this path refers to now. */
 void watch_renew(struct watch *watch, const char *folder);
+/* Ends the watch until it is renewed. Until then, no file of the folder wakes the process. */
+void watch_pause(struct watch *watch);
 
 #endif

@@ -24,7 +24,9 @@
 #define KEPT (48 * MIB)
 #define KEPT_BY_COPY (4 * MIB)
 #define CHECK_MS 1000
-#define AFTER_WRITE_MS 5 /* so that many lines share one check */
+#define AFTER_WRITE_MS 5    /* so that many lines share one check */
+#define CLOSE_WATCH_MS 3000 /* after a start or a flood, writes are followed for so long */
+#define FLOOD_BYTES MIB     /* between two checks */
 #define BACKLOG_MS 20
 #define PIECE_BYTES 65536
 #define PIECES_AT_ONCE 8
@@ -39,6 +41,8 @@ struct node_output {
     bool forwards;
     int64_t sent;  /* the offset up to which lines are forwarded */
     int64_t begun; /* where the output of the latest start begins */
+    int64_t size;  /* at the latest check */
+    int64_t watched_until_ms;
 };
 
 /* --- forwarding lines to the journal --- */
@@ -127,20 +131,29 @@ static void trim_log(struct node_output *output, int file, int64_t size)
     save_sent_offset(output, output->sent - dropped);
 }
 
-/* Forwards new lines to the journal, trims a log that is too long, and schedules the next check. */
+/* Forwards new lines to the journal, trims a log that is too long, and schedules the next check.
+ * That comes with the agent's beat, unless the node has just started or floods its log. */
 static void forward_and_trim_log(void *owner)
 {
     struct node_output *output = owner;
     RIGHTS_OF(output->user);
     struct stat about;
-    /* Before the size is read, so that no write goes unnoticed. */
-    (void)inotify_add_watch(output->writes, output->path, IN_MODIFY | IN_ONESHOT | IN_DONT_FOLLOW);
+    if (zclock_mono() < output->watched_until_ms) /* first, so that no write goes unnoticed */
+        (void)inotify_add_watch(output->writes, output->path,
+                                IN_MODIFY | IN_ONESHOT | IN_DONT_FOLLOW);
     int OPENED file = open(output->path, O_RDWR | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
     bool is_there = file >= 0 && fstat(file, &about) == 0 && S_ISREG(about.st_mode);
     bool has_backlog = is_there && output->forwards && forward_lines(output, file, about.st_size);
     if (is_there && about.st_size > LONGEST)
         trim_log(output, file, about.st_size);
-    wake_set(output->check, has_backlog ? BACKLOG_MS : CHECK_MS);
+    bool floods = is_there && about.st_size - output->size >= FLOOD_BYTES;
+    output->size = is_there ? about.st_size : 0;
+    if (floods)
+        output->watched_until_ms = zclock_mono() + CLOSE_WATCH_MS;
+    if (floods || has_backlog)
+        wake_set(output->check, floods ? AFTER_WRITE_MS : BACKLOG_MS);
+    else
+        wake_set_with_beat(output->check, CHECK_MS);
 }
 
 /* Schedules a check of the log after inotify has reported a write. */
@@ -172,6 +185,7 @@ int node_output_open(struct node_output *output, struct fault *fault)
     output->begun = file < 0 ? 0 : lseek(file, 0, SEEK_END);
     if (file >= 0 && output->begun < output->sent)
         save_sent_offset(output, 0);
+    output->watched_until_ms = zclock_mono() + CLOSE_WATCH_MS;
     wake_set(output->check, 0); /* it can be a new file, which is not watched yet */
     return file;
 }

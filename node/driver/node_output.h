@@ -2,9 +2,10 @@
  * file, so that nothing can block or break its output while the agent is away, and so that the
  * agent can read its last lines.
  *
- * The file is looked at shortly after each write, and kept below 128 MiB while the agent runs. If
- * the agent's own output is the journal of systemd, new lines are passed on to it; node.log.sent
- * says how far, for the next agent.
+ * The file is looked at once a second, and shortly after each write while the node starts or floods
+ * it. That keeps it below 128 MiB while the agent runs, unless the first second of a flood brings
+ * more than 48 MiB. If the agent's own output is the journal of systemd, new lines are passed on to
+ * it; node.log.sent says how far, for the next agent.
  */
 #ifndef STAGGER_NODE_DRIVER_NODE_OUTPUT_H
 #define STAGGER_NODE_DRIVER_NODE_OUTPUT_H

@@ -192,10 +192,27 @@ static void dispatch_result(struct feed *feed, struct call *call, const json_t *
     }
 }
 
+/* A node that lets the time run out is silent. After any other failure its status tells more. */
+static void handle_head_block(struct feed *feed, const struct rpc_answer *answer)
+{
+    struct reply_block block;
+    struct fault unused;
+    if (answer->outcome == RPC_OK && reply_block(answer->result, &block, &unused)) {
+        feed_take_head_block(feed, &block);
+        reply_block_destroy(&block);
+    } else if (rpc_failure_is_timeout(answer->failure)) {
+        feed_miss_status(feed, feed->own, answer->failure, answer->text);
+    } else {
+        feed_take_head_block(feed, NULL);
+    }
+}
+
 /* Handles the outcome of one RPC call: passes its result on, or retries it. */
 void feed_answer(struct feed *feed, struct call *call, const struct rpc_answer *answer)
 {
-    if (answer->outcome == RPC_OK)
+    if (call->reads_block)
+        handle_head_block(feed, answer);
+    else if (answer->outcome == RPC_OK)
         dispatch_result(feed, call, answer->result);
     else
         handle_failed_call(feed, call, answer);

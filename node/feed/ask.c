@@ -60,6 +60,13 @@ static json_t *params_of(const struct call *call)
                                   : params_height(height - (call->kind == CALL_LAST));
 }
 
+static const char *choose_method(const struct feed *feed, const struct call *call)
+{
+    if (call->reads_block)
+        return kinds[feed->config.chain->watches_only ? CALL_BARE : CALL_BLOCK].method;
+    return call->head_age_ms > 0 ? "commit" : kinds[call->kind].method;
+}
+
 /* No longer among the calls; the caller frees it. */
 static void leave(struct feed *feed, struct call *call)
 {
@@ -102,9 +109,8 @@ void feed_pump(struct feed *feed)
         const struct rpc_needs needs = {.wants_final = c->kind == CALL_LAST,
                                         .awaits_commit = true,
                                         .head_age_ms = c->head_age_ms};
-        const char *method = c->head_age_ms > 0 ? "commit" : kinds[c->kind].method;
-        c->ticket = rpc_call_with(feed->config.rpc, method, params_of(c), c->endpoint, needs,
-                                  take_answer, c);
+        c->ticket = rpc_call_with(feed->config.rpc, choose_method(feed, c), params_of(c),
+                                  c->endpoint, needs, take_answer, c);
     }
 }
 
@@ -139,6 +145,14 @@ void feed_ask_status(struct feed *feed, uint32_t endpoint, int64_t head_age_ms)
 {
     struct call *call = make_call(feed, CALL_STATUS, 0, endpoint);
     call->head_age_ms = head_age_ms;
+    call->place = zlistx_add_end(feed->calls, call);
+    feed_pump(feed);
+}
+
+void feed_ask_head_block(struct feed *feed)
+{
+    struct call *call = make_call(feed, CALL_STATUS, 0, feed->own);
+    call->reads_block = true;
     call->place = zlistx_add_end(feed->calls, call);
     feed_pump(feed);
 }

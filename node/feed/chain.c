@@ -178,25 +178,22 @@ static bool must_be_signed(const struct feed *feed, const struct slot *slot)
     return goes_on && (changed || newest);
 }
 
-/* Whether the set has signed this block. One without keys is believed. */
-static bool has_signed(const struct feed *feed, const struct set *set, const struct commit *commit,
-                       const struct block_id *id, uint64_t height, struct fault *fault)
-{
-    return !set->keyed || commit_verify(commit, false, feed->config.charter.chain_id, id,
-                                        (int64_t)height, set->members, set->count, fault);
-}
-
 /* The last commit of block h by V(h-1), signature by signature. */
 static bool signed_by(struct feed *feed, struct slot *slot)
 {
     struct fault fault;
-    bool wanted = feed->config.thorough || few_signatures(feed) || must_be_signed(feed, slot);
-    if (!wanted || !slot->full || !feed->before ||
-        has_signed(feed, feed->before, &slot->block.last_commit, &slot->header.last_block_id,
-                   slot->height - 1, &fault))
+    bool is_thorough = feed->config.thorough || few_signatures(feed);
+    if (!slot->full || !feed->before ||
+        (!is_thorough && (!must_be_signed(feed, slot) || feed_defer_proof(feed, slot))))
         return true;
+    if (feed_has_set_signed(feed, feed->before, &slot->block.last_commit,
+                            &slot->header.last_block_id, slot->height - 1, &fault)) {
+        feed_note_proof(feed, feed->now);
+        return true;
+    }
     fault_within(&fault, "last_commit");
-    replace_block(feed, slot, &fault);
+    if (feed_check_owed_commit(feed)) /* or else the blocks below are false too */
+        replace_block(feed, slot, &fault);
     return false;
 }
 
@@ -266,7 +263,8 @@ static void tell_commit(const struct feed *feed, const struct slot *slot)
                                        .is_own = is_own,
                                        .is_own_latest = is_own && own->usable && feed->live &&
                                                         own->latest == slot->height &&
-                                                        !own->catching_up};
+                                                        !own->catching_up,
+                                       .is_without_status = feed->is_head_by_block};
     feed->config.commit(feed->config.owner, &commit);
 }
 
@@ -289,6 +287,8 @@ static bool take(struct feed *feed, struct slot *slot)
             fail_at(feed, CALL_BLOCK, slot->height, slot->block_from, &fault);
         return false;
     }
+    if (slot->full && feed_slot_has_txs(slot))
+        feed->txs_ms = zclock_mono();
     tell_commit(feed, slot);
     if (feed->config.kept && slot->height == feed->first.n)
         feed_kept_taken(feed);
@@ -329,7 +329,7 @@ static bool commit_fits(const struct feed *feed, const struct slot *top,
 {
     if (!header_check_id(&reply->header, &top->id, fault))
         return fault_set(fault, "signed_header.header is not that of the block");
-    return has_signed(feed, feed->before, &reply->commit, &top->id, top->height, fault);
+    return feed_has_set_signed(feed, feed->before, &reply->commit, &top->id, top->height, fault);
 }
 
 /* Whether the set of the top's height has signed the header that came with the commit. */
@@ -338,7 +338,7 @@ static bool is_signed(const struct feed *feed, const struct reply_commit *reply)
     const struct block_id *id = &reply->commit.block_id;
     struct fault fault;
     return header_check_id(&reply->header, id, &fault) &&
-           has_signed(feed, feed->before, &reply->commit, id, feed->top.n, &fault);
+           feed_has_set_signed(feed, feed->before, &reply->commit, id, feed->top.n, &fault);
 }
 
 /* Of one who leads in the place of one's own node nothing is believed without a commit: all that was read with this one
@@ -388,8 +388,8 @@ static bool go_without(struct feed *feed)
         feed_note(feed, line.text);
     feed->unsealed = true;
     if (older && top->full &&
-        !has_signed(feed, older, &top->block.last_commit, &top->header.last_block_id,
-                    top->height - 1, &fault)) {
+        !feed_has_set_signed(feed, older, &top->block.last_commit, &top->header.last_block_id,
+                             top->height - 1, &fault)) {
         fault_within(&fault, "last_commit");
         if (feed->config.follow)
             reject_both(feed, top, &fault);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "node/base/recent.h"
 #include "node/feed/internal.h"
 
 /* --- what the loop calls --- */
@@ -51,7 +52,10 @@ void feed_answered(struct feed *feed, struct call *call, const struct rpc_answer
 static void tick(void *owner)
 {
     struct feed *feed = owner;
-    wake_set(feed->poll_wake, feed->config.poll_ms);
+    if (feed->live && feed->config.poll_ms >= FEED_POLL_MS_DEFAULT)
+        wake_set_with_beat(feed->poll_wake, feed->config.poll_ms);
+    else
+        wake_set(feed->poll_wake, feed->config.poll_ms);
     feed_hedge(feed);
     if (feed->live)
         feed_schedule(feed); /* a backlog can be waiting for its next minute */
@@ -137,6 +141,7 @@ static void free_chain(struct feed *feed)
     for (uint32_t i = 0; i < FEED_SETS_KEPT; i++)
         feed_set_drop(&feed->kept[i]);
     feed_facts_forget(feed, NULL);
+    feed_forget_proof(feed);
     reply_commit_destroy(&feed->seal.commit);
 }
 
@@ -189,6 +194,16 @@ void feed_look(struct feed *feed)
         return;
     feed_head_look(feed, true);
     settle(feed);
+}
+
+bool feed_prove(struct feed *feed)
+{
+    bool has_ended = feed->phase == FEED_STOPPED;
+    if (feed_check_owed_commit(feed))
+        return true;
+    if (!has_ended)
+        wake_set(feed->poll_wake, 0); /* the caller can be within a callback */
+    return false;
 }
 
 void feed_pace(struct feed *feed, int64_t poll_ms)
@@ -289,6 +304,11 @@ struct height feed_head(const struct feed *feed)
     if (own->usable && own->latest > head && !feed_is_suspect(feed, feed->own))
         head = own->latest;
     return height_at(head);
+}
+
+bool feed_has_shown_txs(const struct feed *feed, int64_t within_ms)
+{
+    return is_recent(feed->txs_ms, within_ms);
 }
 
 const struct feed_own *feed_own(const struct feed *feed)

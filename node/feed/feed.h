@@ -63,6 +63,12 @@
  * it shows a block that is new. One that is behind one's own node (coord/source.h) never leads, whatever its height, and is left out if
  * its blocks turn out to be of the chain before a fork. What one's own node shows is told apart: feed_own(), own_changed().
  *
+ * While each look at the usual pace finds a new block, the look asks for that block, and for the status only every ten
+ * seconds. Any answer but a new and recent block is followed by a call for the status.
+ *
+ * Proof. An owner that decides nothing can put off the check of its own node's commits, for a minute at most and while
+ * at most a hundredth of the power has moved. It calls feed_prove() before it decides: one commit proves all below it.
+ *
  * So EVENT_BLOCK of coord/coord.h is to be given for every block() of the feed, whoever showed it first: it says what
  * the chain has decided. That one's own node is behind is EVENT_NODE, from feed_own() and feed_head(), and that is
  * what keeps SYNCING waiting and a member from joining; hashes for gossip_opinion() come from feed_hash_at(), which
@@ -183,6 +189,7 @@ struct feed_commit {
     const struct member *signers; /* one for each of its signatures */
     bool is_own;                  /* one's own node has shown it, */
     bool is_own_latest;           /* as its latest block, and is not catching up */
+    bool is_without_status;       /* that it is not catching up is known from up to 10 s before */
 };
 
 /* How it stands, or why it ended. */
@@ -229,6 +236,8 @@ struct feed_config {
     /* A draw has been made; the view's head is its boundary. */
     void (*draw)(void *owner, const struct feed *feed, const struct draw *draw);
     void (*commit)(void *owner, const struct feed_commit *commit);
+    /* Returns whether no decision rests on this last commit of the own node, or on its blocks. */
+    bool (*can_defer_proof)(void *owner, const struct commit *commit);
     /* after view_block() */
     void (*block)(void *owner, const struct feed *feed, struct height height);
     /* NULL: the range has been read to its end (`follow` goes on); otherwise the feed has stopped for good. */
@@ -263,6 +272,10 @@ void feed_pace(struct feed *feed, int64_t poll_ms);
 /* Looks now. Before the range has been read and without `follow` both do nothing. */
 void feed_look(struct feed *feed);
 
+/* Checks the signatures that can_defer_proof() has put off. If they are false, it returns false and
+ * the feed ends with FEED_GAP, since the view has to be read again. */
+bool feed_prove(struct feed *feed);
+
 /* The records as of now, copied: names for feed_validator(), whose pointers of before are void. */
 void feed_records(struct feed *feed, const struct query_record *records, uint32_t count);
 
@@ -285,6 +298,9 @@ bool feed_is_level(const struct feed *feed);
 /* The consensus key of a validator of the view: NULL when the latest verified set is without it, or it
  * is not ed25519. Borrowed, up to the next block. */
 const uint8_t *feed_public_key(const struct feed *feed, uint32_t validator);
+
+/* Returns whether a block that was read within this time had transactions. */
+bool feed_has_shown_txs(const struct feed *feed, int64_t within_ms);
 
 /* What one's own node shows. Borrowed, up to the next look. */
 const struct feed_own *feed_own(const struct feed *feed);

@@ -2,19 +2,31 @@
 #include <string.h>
 
 #include "coord/source.h"
+#include "node/base/recent.h"
 #include "node/feed/internal.h"
 #include "proto/base/encoding.h"
 #include "proto/base/shown.h"
 
+#define JITTER_MS 100
+
 /* --- asking --- */
 
+/* Returns whether this time has passed, or nearly: looks that come with the owner's beat can be a
+ * few milliseconds less than a second apart. */
+static bool has_passed(int64_t since_ms, int64_t ms)
+{
+    return zclock_mono() - since_ms >= (ms < FEED_POLL_MS_DEFAULT ? ms : ms - JITTER_MS);
+}
+
 /* Returns how old a provider's latest commit can be if that serves as its status, or else 0. It
- * does while others keep a light feed going: the commit is also the top's header and seal, and the
- * key's watch needs it too. */
+ * does while others keep the feed going: the commit is also the top's seal, and the key's watch
+ * needs it too. Where transactions matter, that is only for a node that stays away. */
 static int64_t choose_head_age_ms(const struct feed *feed, uint32_t endpoint)
 {
     const struct endpoint *own = &feed->endpoints[feed->own];
-    if (!feed->config.chain->watches_only || !feed->live || endpoint == feed->own ||
+    bool stays_away = !own->usable && !is_recent(feed->shown.seen_ms, FEED_AWAY_MS) &&
+                      feed->config.poll_ms >= FEED_POLL_MS_DEFAULT;
+    if (!(feed->config.chain->watches_only || stays_away) || !feed->live || endpoint == feed->own ||
         !feed->endpoints[endpoint].usable || feed->lost || own->younger ||
         (own->usable && own->latest >= feed->top.n))
         return 0;
@@ -144,7 +156,7 @@ static void hear_own(struct feed *feed, const struct reply_status *status, enum 
         feed_note(feed, why);
     feed->silent = !status && feed->live;
     if (!status)
-        feed->lacks_metas = false;
+        feed->lacks_metas = feed->lacks_head_block = false;
 }
 
 /* --- who leads --- */
@@ -154,7 +166,7 @@ static bool own_is_silent(const struct feed *feed, int64_t now)
 {
     const struct endpoint *own = &feed->endpoints[feed->own];
     return !own->usable || feed_is_suspect(feed, feed->own) || own->latest < feed->top.n ||
-           (own->asking && now - feed->own_asked_ms >= feed_wait(feed, FEED_OTHERS_MS)) ||
+           (own->asking && has_passed(feed->own_asked_ms, feed_wait(feed, FEED_OTHERS_MS))) ||
            (feed->trouble_ms > 0 && now - feed->trouble_ms < feed_wait(feed, FEED_TROUBLE_MS));
 }
 
@@ -428,7 +440,37 @@ void feed_take_status(struct feed *feed, uint32_t endpoint, const struct reply_s
 {
     struct fault fault;
     const char *wrong = unusable(feed, endpoint, status, &fault);
+    if (endpoint == feed->own) {
+        feed->own_status = *status;
+        feed->own_status_ms = zclock_mono();
+        feed->is_head_by_block = false;
+    }
     end_look(feed, endpoint, status, wrong ? RPC_FAILURE_OTHER : RPC_FAILURE_NONE, wrong);
+}
+
+static bool is_new_and_recent(const struct feed *feed, const struct header *header)
+{
+    const struct instant time = {time_stamp_ms(&header->time)}, now = {zclock_time()};
+    return header->height > (int64_t)feed->endpoints[feed->own].latest &&
+           strcmp(header->chain_id, feed->config.charter.chain_id) == 0 &&
+           source_is_block_recent(time, now, view_block_ms(feed->view, view_head(feed->view)));
+}
+
+void feed_take_head_block(struct feed *feed, struct reply_block *block)
+{
+    if (!block || !is_new_and_recent(feed, &block->header)) {
+        feed->lacks_head_block = !block;
+        feed_ask_status(feed, feed->own, 0);
+        return;
+    }
+    struct reply_status status = feed->own_status;
+    status.latest_height = block->header.height;
+    status.latest_time_ms = time_stamp_ms(&block->header.time);
+    memcpy(status.latest_hash, block->id.hash.bytes, HASH_SIZE);
+    feed->is_head_by_block = true;
+    feed->head_block = block;
+    end_look(feed, feed->own, &status, RPC_FAILURE_NONE, NULL);
+    feed->head_block = NULL;
 }
 
 void feed_miss_status(struct feed *feed, uint32_t endpoint, enum rpc_failure failure,
@@ -446,7 +488,7 @@ static void look_at_others(struct feed *feed, int64_t now)
     if (feed->config.chain->watches_only && feed->live && now - feed->moved_ms >= FEED_STILL_MS &&
         apart < FEED_REST_MS)
         apart = FEED_REST_MS;
-    if (now - feed->others_asked_ms >= apart &&
+    if (has_passed(feed->others_asked_ms, apart) &&
         (own_is_silent(feed, now) || own_is_still(feed, now)))
         ask_others(feed);
 }
@@ -465,11 +507,38 @@ static bool is_resting(const struct feed *feed, int64_t now)
            since_ms < instant_since(last->time, before->time) / 2;
 }
 
+/* Returns whether the look can ask for the own node's latest block: that is probably a new one, and
+ * the status has little to add. A light feed does not load transactions, so it expects none. */
+static bool expects_new_block(const struct feed *feed, int64_t now)
+{
+    const struct endpoint *own = &feed->endpoints[feed->own];
+    int64_t near_ms = feed->config.poll_ms * 3 / 2;
+    if (feed->phase != FEED_LIVE || !feed->told || feed->config.poll_ms < FEED_POLL_MS_DEFAULT ||
+        own->asking || own_is_silent(feed, now) || own->catching_up || own->latest != feed->top.n ||
+        feed->lacks_head_block || !is_recent(feed->own_status_ms, FEED_STATUS_MS - JITTER_MS))
+        return false;
+    int64_t pace_ms = view_block_ms(feed->view, view_head(feed->view));
+    return pace_ms > 0 && pace_ms <= near_ms && is_recent(feed->moved_ms, near_ms) &&
+           (!feed->config.chain->watches_only || !feed_slot_has_txs(&feed->base.slot));
+}
+
+static void ask_for_head_block(struct feed *feed)
+{
+    feed->endpoints[feed->own].asking = true;
+    feed->own_asked_ms = zclock_mono();
+    feed_ask_head_block(feed);
+}
+
 void feed_head_moved(struct feed *feed, uint64_t blocks)
 {
     judge_own(feed);
-    if (blocks > 1 && feed->told) /* it took its time: there may be more by now */
+    if (blocks <= 1 || !feed->told)
+        return;
+    /* It took its time, so there may be more by now. A node that is away has its regular look. */
+    if (feed->endpoints[feed->own].usable)
         feed_head_look(feed, true);
+    else
+        look_at_others(feed, zclock_mono());
 }
 
 void feed_head_look(struct feed *feed, bool now_or_never)
@@ -484,8 +553,10 @@ void feed_head_look(struct feed *feed, bool now_or_never)
     }
     bool is_due = feed->phase == FEED_LIVE
                       ? !is_resting(feed, now)
-                      : now - feed->own_asked_ms >= feed_wait(feed, FEED_OTHERS_MS);
-    if (now_or_never || is_due)
+                      : has_passed(feed->own_asked_ms, feed_wait(feed, FEED_OTHERS_MS));
+    if (!now_or_never && is_due && expects_new_block(feed, now))
+        ask_for_head_block(feed);
+    else if (now_or_never || is_due)
         ask(feed, feed->own);
     look_at_others(feed, now);
 }

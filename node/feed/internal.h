@@ -5,6 +5,7 @@
  *     head.c                      status of the endpoints: who leads, what one's own node shows, when is looked
  *     range.c                     from which height to which: the first range, then round after round; going back
  *     chain.c                     one height after the other: checks against the block before; the seal
+ *     proof.c                     signatures that are checked only when a decision needs them
  *     slot.c                      the window of heights under way; checks of what stands by itself
  *     set.c                       validator sets, put together from pages
  *     ask.c                       calls: who is asked, and who next
@@ -50,6 +51,8 @@
 #define FEED_STILL_BLOCKS 3
 #define FEED_REST_MS                                                                               \
     3000 /* the longest time after a block in which the next one is not asked for */
+#define FEED_STATUS_MS 10000 /* for so long, new blocks can stand in for the own node's status */
+#define FEED_AWAY_MS 20000 /* after which an own node that does not answer is not just restarting */
 #define FEED_STILL_MS 60000  /* and at most: on some chains silence is usual, and a look is cheap */
 #define FEED_PAUSE_MS 250    /* before a round that failed is begun again */
 #define FEED_TROUBLE_MS 5000 /* how long others are looked at after such a round */
@@ -144,6 +147,7 @@ struct call {
     int64_t since_ms;      /* zclock_mono() of the first try, */
     int64_t sent_ms;       /* and of this one */
     int64_t head_age_ms;   /* of a status, as feed_ask_status() has it */
+    bool reads_block;      /* a look at the head that asks for the latest block, and no status */
     uint64_t ticket;       /* 0: waits to be sent */
 };
 
@@ -208,6 +212,16 @@ struct base {
     struct set *older, *before, *now;
 };
 
+/* What signatures have proven, and the commit that would prove the rest. All sets are held. */
+struct proof {
+    struct set *proven; /* that the latest signed header has promised */
+    int64_t proven_ms;  /* zclock_mono() of that check; 0: there was none */
+    struct commit commit;
+    struct block_id id;
+    uint64_t height;
+    struct set *signers, *promised; /* of that height and the next; NULL: no commit is owed */
+};
+
 struct kept_hash {
     uint64_t height;
     uint8_t hash[HASH_SIZE];
@@ -229,8 +243,14 @@ struct feed {
     struct endpoint endpoints[RPC_ENDPOINTS_MAX];
     uint32_t endpoint_count, own, leader;
     struct feed_own shown;
+    struct reply_status own_status; /* the latest that the own node has told, */
+    int64_t own_status_ms;          /* and when */
+    bool is_head_by_block;          /* it has shown a later block since, and no status */
+    bool lacks_head_block;          /* it has refused such a look */
+    struct reply_block *head_block; /* of that look, only while its answer is handled */
     int64_t survey_ms, own_asked_ms, others_asked_ms; /* zclock_mono(), as below */
     int64_t moved_ms;                                 /* the view got a block */
+    int64_t txs_ms;                                   /* a new block had transactions */
     int64_t trouble_ms, pause_until_ms;               /* a round failed */
     int64_t gap_ms;                                   /* since then it looks like a gap */
 
@@ -264,6 +284,7 @@ struct feed {
     bool back_all;      /* FEED_BACK: nothing that the view has not got is believed */
     struct seal seal;
     struct base base;
+    struct proof proof;
     struct kept_hash hashes[FEED_HASHES_KEPT];
     bool begun; /* view_begin() has been called, with V(first): */
     struct view_change *begin_set;
@@ -366,6 +387,8 @@ bool feed_ask(struct feed *feed, enum call_kind kind, uint64_t height, uint32_t 
               uint32_t tried);
 /* With a `head_age_ms`, its latest commit stands in for the status (node/rpc/spare.h). */
 void feed_ask_status(struct feed *feed, uint32_t endpoint, int64_t head_age_ms);
+/* Looks at the own node's head by its latest block. */
+void feed_ask_head_block(struct feed *feed);
 bool feed_ask_page(struct feed *feed, struct set_ask *into, uint32_t page, uint32_t endpoint);
 void feed_ask_again(struct feed *feed, const struct call *call); /* of the same endpoint */
 void feed_pump(struct feed *feed);
@@ -391,6 +414,7 @@ void feed_set_take(struct feed *feed, const struct call *call, struct reply_vali
 
 /* --- slot.c --- */
 
+bool feed_slot_has_txs(const struct slot *slot); /* by its header */
 void feed_schedule(struct feed *feed);
 enum call_kind feed_block_call(const struct feed *feed, bool full); /* how one is asked for */
 void feed_take_block(struct feed *feed, const struct call *call, struct reply_block *block);
@@ -409,6 +433,22 @@ void feed_results_again(struct feed *feed);
 bool feed_awaits_set(struct feed *feed, struct slot *slot);
 /* of a slot that is here */
 bool feed_wants_results(const struct feed *feed, const struct slot *slot);
+
+/* --- proof.c --- */
+
+/* Returns whether the set has signed this block. One without keys is believed. */
+bool feed_has_set_signed(const struct feed *feed, const struct set *set,
+                         const struct commit *commit, const struct block_id *id, uint64_t height,
+                         struct fault *fault);
+/* Records that signatures have proven the header which promises this set, and all before it. */
+void feed_note_proof(struct feed *feed, struct set *promised);
+/* Keeps the last commit of the slot at `next` for later. Returns false if it has to be checked
+ * now. */
+bool feed_defer_proof(struct feed *feed, const struct slot *slot);
+/* Checks the commit that was kept, if any. If it is false, the feed ends, and this returns
+ * false. */
+bool feed_check_owed_commit(struct feed *feed);
+void feed_forget_proof(struct feed *feed);
 
 /* --- chain.c --- */
 
@@ -429,6 +469,9 @@ uint64_t feed_range_go_on(struct feed *feed); /* returns how many blocks the vie
 bool feed_is_behind(const struct feed *feed, uint32_t endpoint);
 void feed_survey(struct feed *feed);
 void feed_take_status(struct feed *feed, uint32_t endpoint, const struct reply_status *status);
+/* Takes the own node's answer to feed_ask_head_block(), or asks for its status after all. `block`
+ * is NULL if it has given none. */
+void feed_take_head_block(struct feed *feed, struct reply_block *block);
 /* Records that the endpoint has given no status. `why` is the sentence for that failure. */
 void feed_miss_status(struct feed *feed, uint32_t endpoint, enum rpc_failure failure,
                       const char *why);

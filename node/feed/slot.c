@@ -28,6 +28,12 @@ static bool is_light(const struct feed *feed)
     return feed->config.chain->watches_only && feed->config.follow;
 }
 
+bool feed_slot_has_txs(const struct slot *slot)
+{
+    struct fault unused;
+    return !header_check_data(&slot->header, NULL, 0, &unused);
+}
+
 enum call_kind feed_block_call(const struct feed *feed, bool full)
 {
     return !full ? CALL_HEADERS : is_light(feed) ? CALL_HEAD : CALL_BLOCK;
@@ -49,7 +55,11 @@ static void open_slots(struct feed *feed, uint64_t height, uint32_t count, bool 
         slot->full = full;
     }
     feed->asked = height + count - 1;
-    if (!feed_ask(feed, feed_block_call(feed, full), height, count, 0))
+    if (full && feed->head_block && (uint64_t)feed->head_block->header.height == height) {
+        const struct call look = {.height = height, .endpoint = feed->own};
+        feed_take_block(feed, &look, feed->head_block);
+        feed->head_block = NULL;
+    } else if (!feed_ask(feed, feed_block_call(feed, full), height, count, 0))
         lost(feed, height);
 }
 

@@ -169,6 +169,8 @@ void guard_close_key(struct agent *agent);
 /* Reads the node and asks the sources for the key's signatures, unless the node shows the chain's
  * latest blocks. */
 void guard_poll_key(struct agent *agent);
+/* Returns whether this commit could become evidence about a second signer. */
+bool guard_questions_commit(const struct agent *agent, const struct commit *commit);
 /* Judges the key's signature in a commit that the feed has read. */
 void guard_take_commit(struct agent *agent, const struct feed_commit *shown);
 

@@ -428,6 +428,13 @@ static bool is_near_but_behind(const struct agent *agent, struct instant time)
            instant_since(agent_now(), time) < HASTE_NEAR_MS;
 }
 
+bool guard_questions_commit(const struct agent *agent, const struct commit *commit)
+{
+    const struct guard_key *key = &agent->guard.key;
+    return guard_awaits_key_release(agent) ||
+           (key->is_local && key_scan_questions_commit(key->scan, commit));
+}
+
 void guard_take_commit(struct agent *agent, const struct feed_commit *shown)
 {
     struct guard_key *key = &agent->guard.key;
@@ -438,6 +445,10 @@ void guard_take_commit(struct agent *agent, const struct feed_commit *shown)
         key_scan_take_commit(key->scan, shown);
     if (!shown->is_own_latest || is_near_but_behind(agent, time) || key_is_answer_foreign(agent))
         return;
+    if (shown->is_without_status && key_awaits_reading(&key->history)) {
+        wake_set(key->wake, 0); /* whether the node is catching up decides about that signature */
+        return;
+    }
     /* The node has just answered with this block, so it need not be asked. */
     struct key_reading reading = key_begin_reading(agent);
     reading.node = KEY_NODE_VOTING;

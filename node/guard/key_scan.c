@@ -211,6 +211,13 @@ static void take_public_key(struct key_scan *scan, const struct member *member)
     scan->has_public_key = memcmp(address, scan->target.address, ADDRESS_SIZE) == 0;
 }
 
+bool key_scan_questions_commit(const struct key_scan *scan, const struct commit *commit)
+{
+    uint32_t index;
+    return find_vote(scan, commit, &index) &&
+           key_is_in_question(scan->config.history, read_signature(commit, index));
+}
+
 void key_scan_take_commit(struct key_scan *scan, const struct feed_commit *shown)
 {
     uint32_t index;

@@ -77,6 +77,8 @@ void key_scan_ask(struct key_scan *scan, const struct key_scan_wish *wish);
 /* Makes a round due with each source whose latest one has failed, even if it rests. */
 void key_scan_retry_sources(struct key_scan *scan);
 
+/* Returns whether the commit has a signature of the key that is not known as the node's own. */
+bool key_scan_questions_commit(const struct key_scan *scan, const struct commit *commit);
 /* Takes a commit that the feed has read. */
 void key_scan_take_commit(struct key_scan *scan, const struct feed_commit *shown);
 

@@ -13,6 +13,7 @@
 #include "node/guard/guard.h"
 #include "node/guard/health.h"
 #include "node/guard/witness.h"
+#include "node/home/databases.h"
 #include "node/home/places.h"
 #include "node/state/pace.h"
 #include "node/rpc/spare.h"
@@ -434,10 +435,10 @@ bool guard_is_node_down(const struct agent *agent, enum down_evidence evidence)
     if (runtime_driver(agent->settings)->is_parent)
         return (agent->runtime ? runtime_pid(agent->runtime)
                                : daemon_find(place_home(agent->settings))) == 0 &&
-               !node_progress_has_locked_databases(place_home(agent->settings));
+               databases_recall_holder(place_home(agent->settings)) == 0;
     bool has_ended =
         health == RUNTIME_DOWN || (health != RUNTIME_UP && agent->guard.signing.was_stopped);
-    return has_ended && !node_progress_has_locked_databases(place_home(agent->settings));
+    return has_ended && databases_recall_holder(place_home(agent->settings)) == 0;
 }
 
 bool guard_is_node_seen_running(const struct agent *agent)
@@ -447,5 +448,5 @@ bool guard_is_node_seen_running(const struct agent *agent)
         return false;
     return runtime_driver(agent->settings)->is_parent || health == RUNTIME_UP ||
            agent->guard.progress.answers ||
-           node_progress_has_locked_databases(place_home(agent->settings));
+           databases_recall_holder(place_home(agent->settings)) != 0;
 }

@@ -10,6 +10,7 @@
 
 #include "coord/source.h"
 #include "node/base/disk.h"
+#include "node/base/recent.h"
 #include "node/guard/guard.h"
 #include "node/guard/refresh.h"
 #include "node/home/places.h"
@@ -298,13 +299,16 @@ void guard_poll_signing_state(struct agent *agent, bool at_once)
                   zclock_mono() - s->read_ms >= READ_MS;
     record_height_while_down(agent, is_down);
     bool was_final = s->is_final;
+    /* A copy that has long stood still is saved already, unless the disk has failed. */
+    bool might_be_unsaved = zclock_mono() / READ_MS != s->read_ms / READ_MS;
     bool has_changed = is_due && update_copy_from_file(agent, is_down);
     s->was_down = is_down;
     s->is_owner_current &= !is_down;
     s->has_chain_halted = s->copy.content && has_chain_halted_at_copy(agent);
     if (s->has_chain_halted != had_halted || (has_changed && (at_once || is_down || was_final)))
         guard_save_signing_copy(agent);
-    else if (is_due && s->raised_ms != 0 && s->copy.content)
+    else if (is_due && s->raised_ms != 0 && s->copy.content &&
+             (might_be_unsaved || has_changed || is_recent(s->raised_ms, READ_MS)))
         guard_refresh_saved_signing_copy(agent);
 }
 

@@ -51,7 +51,7 @@ static bool save_present_copy(struct agent *agent)
 
 void guard_refresh_saved_signing_copy(struct agent *agent)
 {
-    (void)!light_save_whole(agent_dir(agent), NAME, build_copy_json(&agent->guard.signing));
+    light_save_refresh(agent_dir(agent), NAME, build_copy_json(&agent->guard.signing));
 }
 
 void guard_save_signing_copy(struct agent *agent)

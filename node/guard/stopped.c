@@ -116,7 +116,7 @@ static bool shows_running_node(const struct stopped_signs *signs, int64_t now_ms
 static int find_process(const struct agent *agent, bool runs)
 {
     const char *home = place_home(agent->settings);
-    int pid = home ? databases_look_for_holder(home) : 0;
+    int pid = databases_recall_holder(home);
     if (pid == 0 && runtime_sees_node(agent->runtime))
         pid = runtime_pid(agent->runtime);
     return pid == 0 && runs && home ? holder_find_by_command(home) : pid;

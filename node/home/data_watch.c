@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <signal.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <time.h>
@@ -92,8 +93,18 @@ static bool does_process_run(const struct identity *process)
     return handle >= 0;
 }
 
+/* Returns whether nothing suggests a change. That spares the costly proof that the pid is still
+ * the same process. */
+static bool is_all_as_before(const struct data_watch *watch, const char *home, bool answers)
+{
+    return answers && watch->process.pid > 0 && !watch->was_seen_late && !watch->have_vanished &&
+           (kill(watch->process.pid, 0) == 0 || errno == EPERM) && !has_changed_mark(watch, home);
+}
+
 void data_watch_poll(struct data_watch *watch, const char *home, int first_pid, bool answers)
 {
+    if (is_all_as_before(watch, home, answers))
+        return;
     /* A supervisor outlives its node, and can give the next one new data. */
     bool is_known_node = watch->is_lock_holder || watch->was_seen_late;
     if (watch->process.pid > 0 &&

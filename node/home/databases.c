@@ -12,9 +12,11 @@
 #include "node/base/disk.h"
 #include "node/base/identity.h"
 #include "node/base/lock.h"
+#include "node/base/recent.h"
 #include "node/home/places.h"
 
-#define RECENT_MS 1500 /* a caller that asks again gets a late list within this time */
+#define RECENT_MS 1500   /* a caller that asks again gets a late list within this time */
+#define SAME_LOOK_MS 250 /* no node gets from its locks to a signature in this time */
 
 /* Patterns for the node's databases, below HOME/data or db_dir. */
 static const char *const databases[] = {
@@ -55,8 +57,9 @@ static int probe_entry(const char *folder, const char *name, const char *rest,
                        const struct lock_probe *probe)
 {
     char path[PLACE_MAX];
+    struct stat unused;
     if (snprintf(path, sizeof path, "%s/%s", folder, name) >= (int)sizeof path ||
-        !disk_allows(path, F_OK))
+        stat(path, &unused) != 0)
         return 0;
     return rest ? probe_matches(path, rest + 1, probe) : probe_database(path, probe);
 }
@@ -144,6 +147,7 @@ static _Thread_local struct {
     char home[PLACE_MAX];
     struct database_holder holder;
     int64_t unnamed_ms; /* since when the databases might be locked, by no one known; 0: not so */
+    int64_t free_ms;    /* when the latest look began, if it has found them free; 0: not so */
 } known;
 
 static int look_up_holder(const char *path, void *context)
@@ -202,7 +206,7 @@ static int recall_or_search_holder(const char *home, struct aside_reply *reply)
         if (holder->process.pid <= 0 || (!reply->is_fresh && !does_still_hold(holder)))
             return 0;
     }
-    known.unnamed_ms = 0;
+    known.unnamed_ms = known.free_ms = 0;
     return holder->process.pid;
 }
 
@@ -218,12 +222,15 @@ int databases_look_for_holder(const char *home)
     bool is_any_closed = false;
     if (!home)
         return 0;
+    const int64_t began_ms = zclock_mono();
+    known.free_ms = 0;
     int pid = recall_or_search_holder(home, &reply);
     if (pid > 0)
         return pid;
     if (reply.is_fresh ||
         (probe_home(home, &(struct lock_probe){try_lock, &is_any_closed}) == 0 && !is_any_closed)) {
         known.unnamed_ms = 0;
+        known.free_ms = began_ms;
         return 0;
     }
     /* The list never shows some holders, such as those of other containers. So one that was begun
@@ -234,4 +241,11 @@ int databases_look_for_holder(const char *home)
                       reply.began_ms >= known.unnamed_ms &&
                       zclock_mono() - reply.ended_ms < RECENT_MS;
     return is_settled ? 0 : DATABASES_HOLDER_NOT_KNOWN;
+}
+
+int databases_recall_holder(const char *home)
+{
+    bool is_free = home && aside_is_in_loop() && strcmp(known.home, home) == 0 &&
+                   is_recent(known.free_ms, SAME_LOOK_MS);
+    return is_free ? 0 : databases_look_for_holder(home);
 }

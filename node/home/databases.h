@@ -34,4 +34,8 @@ int databases_find_holder(const char *home);
  * DATABASES_HOLDER_NOT_KNOWN unless they are free. The caller then asks again. */
 int databases_look_for_holder(const char *home);
 
+/* Does the same for the parts of an agent that keep watching the node. In one beat they share the
+ * answer that the databases are free. Whatever starts the node or changes its data looks itself. */
+int databases_recall_holder(const char *home);
+
 #endif

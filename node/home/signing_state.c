@@ -149,16 +149,24 @@ static void read_public_part(const char *path, char text[KEY_HEAD_BYTES])
     }
 }
 
+/* A file that has told nothing is read again, since that can have been a passing failure. */
 struct signing_owner signing_owner_read(const char *home)
 {
-    struct signing_owner owner = {.key = ""};
+    static _Thread_local struct signing_owner owner;
+    static _Thread_local uint64_t key_stamp, genesis_stamp;
     char path[PLACE_MAX], head[KEY_HEAD_BYTES];
     place_find_key_file(home, path);
-    read_public_part(path, head);
-    append_json_member_value(head, "\"address\"", owner.key, sizeof owner.key);
-    owner.is_key_of_other_kind = strstr(head, "PubKey") && !strstr(head, "PubKeyEd25519");
+    if (!disk_is_unchanged(path, &key_stamp) || !*owner.key) {
+        memset(owner.key, 0, sizeof owner.key);
+        read_public_part(path, head);
+        append_json_member_value(head, "\"address\"", owner.key, sizeof owner.key);
+        owner.is_key_of_other_kind = strstr(head, "PubKey") && !strstr(head, "PubKeyEd25519");
+    }
     place_find_genesis_file(home, path);
-    append_network_identity(path, owner.network, sizeof owner.network);
+    if (!disk_is_unchanged(path, &genesis_stamp) || !*owner.network) {
+        memset(owner.network, 0, sizeof owner.network);
+        append_network_identity(path, owner.network, sizeof owner.network);
+    }
     return owner;
 }
 

@@ -12,6 +12,7 @@
 #define UNSURE_PAUSE_MS 500
 #define HALTED_PAUSE_MS 750
 #define RUNNING_PAUSE_MS 2000
+#define PROVIDER_PAUSE_MS 2500 /* in a halt; each look takes two of its calls */
 #define IDLE_PAUSE_MS 5000
 #define LONG_HALT_MS 60000
 #define SETTLE_MS 5000
@@ -134,7 +135,8 @@ static int64_t compute_provider_pause_ms(const struct rollcall *rollcall, const 
     if (!rollcall->config.rpc || probe->endpoint == 0)
         return 0;
     if (rollcall->judgement == JUDGED_HALTED)
-        return zclock_mono() - rollcall->halted_ms >= LONG_HALT_MS ? IDLE_PAUSE_MS : 0;
+        return zclock_mono() - rollcall->halted_ms >= LONG_HALT_MS ? IDLE_PAUSE_MS
+                                                                   : PROVIDER_PAUSE_MS;
     if (probe->look.kind != LOOK_RUNNING || rollcall->hints.halt_block != 0)
         return 0;
     return probe->look.block_born_ms + JUDGE_LATE_MS - zclock_mono();

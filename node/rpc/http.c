@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "node/base/signals.h"
 #include "node/base/stall.h"
 #include "node/base/transfer_failure.h"
 #include "node/base/wake.h"
@@ -49,6 +50,7 @@ struct rpc_transfer {
     char *body;
     size_t size, room, received, headers_size;
     int64_t sent_ms;
+    uint64_t round;     /* of its client, when it was begun */
     struct sieve sieve; /* if its limit is not 0 */
     bool is_direct, was_delayed, is_too_large;
     struct fault refusal;              /* why the body is not wanted; "": it is */
@@ -67,6 +69,7 @@ struct rpc_http {
     struct curl_slist *headers;
     zlistx_t *busy, *idle; /* transfers */
     long name_ms;          /* that names may take here */
+    uint64_t rounds;       /* how often curl has acted */
     struct wake *wake;
     struct seat *seat, own_seat;
 };
@@ -376,17 +379,29 @@ static void finish(struct rpc_http *http, CURL *easy, CURLcode code)
     answer.error = answer.status != 0 ? "" : explain(transfer, code, text);
     answer.cause = transfer_name_failure(code, answer.error);
     detach(http, transfer);
+    loop_begin_event();
     http->done(http->owner, transfer->subject, &answer);
+    loop_end_event();
     keep_idle(http, transfer);
+}
+
+static void let_curl_act(struct rpc_http *http, curl_socket_t fd, int events)
+{
+    int running;
+    http->rounds++;
+    CURLMcode code = curl_multi_socket_action(http->multi, fd, events, &running);
+    assert(code == CURLM_OK);
 }
 
 /* A socket in the file system is the Docker Engine's, which an agent that is root reaches as root. */
 static void advance_transfers(struct rpc_http *http, curl_socket_t fd, int events)
 {
-    int running;
-    RIGHTS_OF(http->config.unix_socket ? (struct rights_owner){.uid = 0} : rights_find_present());
-    CURLMcode code = curl_multi_socket_action(http->multi, fd, events, &running);
-    assert(code == CURLM_OK);
+    if (!http->config.unix_socket) {
+        let_curl_act(http, fd, events);
+        return;
+    }
+    RIGHTS_AS(0);
+    let_curl_act(http, fd, events);
 }
 
 static void step(struct rpc_http *http, curl_socket_t fd, int events)
@@ -470,7 +485,7 @@ static struct curl_slist *make_headers(void)
     } while (0)
 
 /* What is the same for all transfers. QUICK_EXIT: a transfer that ends while its name is being resolved does
- * not wait for that thread. */
+ * not wait for that thread. NOSIGNAL spares curl from ignoring SIGPIPE around each of its steps. */
 static void set_common(const struct rpc_http *http, struct rpc_transfer *transfer)
 {
     CURL *easy = transfer->easy;
@@ -493,6 +508,7 @@ static void set_common(const struct rpc_http *http, struct rpc_transfer *transfe
     SET(easy, CURLOPT_TCP_KEEPALIVE, 1L);
     SET(easy, CURLOPT_MAXAGE_CONN, UNUSED_S);
     SET(easy, CURLOPT_QUICK_EXIT, 1L);
+    SET(easy, CURLOPT_NOSIGNAL, (long)signals_ignore_broken_pipes());
     if (http->config.unix_socket != NULL)
         SET(easy, CURLOPT_UNIX_SOCKET_PATH, http->config.unix_socket);
     SET(easy, CURLOPT_MAXFILESIZE_LARGE, (curl_off_t)http->config.reply_max);
@@ -589,6 +605,7 @@ struct rpc_transfer *rpc_http_send(struct rpc_http *http, const struct rpc_http_
     CURL *easy = transfer->easy;
     transfer->subject = subject;
     transfer->sent_ms = zclock_mono();
+    transfer->round = http->rounds;
     transfer->part = request->part;
     transfer->leaves = request->leaves;
     transfer->is_direct = request->is_direct;
@@ -605,6 +622,11 @@ struct rpc_transfer *rpc_http_send(struct rpc_http *http, const struct rpc_http_
     CURLMcode code = curl_multi_add_handle(http->multi, easy);
     assert(code == CURLM_OK);
     return transfer;
+}
+
+bool rpc_http_is_unsent(const struct rpc_transfer *transfer)
+{
+    return transfer->round == transfer->http->rounds;
 }
 
 /* --- life --- */

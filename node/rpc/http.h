@@ -79,6 +79,8 @@ struct rpc_http_request {
  */
 struct rpc_transfer *rpc_http_send(struct rpc_http *http, const struct rpc_http_request *request,
                                    void *subject);
+/* Returns whether nothing of the transfer has happened yet. */
+bool rpc_http_is_unsent(const struct rpc_transfer *transfer);
 /* Frees the body of the answer, from within rpc_http_done(), when it has been parsed. */
 void rpc_http_free_body(struct rpc_transfer *transfer);
 /* Ends one without a word; not from within part(). */

@@ -15,7 +15,13 @@
 #define TEXT_MAX 640 /* a URL, a method and a fault */
 #define SHARED_MAX 48
 
-enum subject_kind { SUBJECT_OTHER, SUBJECT_COMMIT, SUBJECT_VALIDATORS, SUBJECT_BARE_BLOCK };
+enum subject_kind {
+    SUBJECT_OTHER,
+    SUBJECT_COMMIT,
+    SUBJECT_VALIDATORS,
+    SUBJECT_BARE_BLOCK,
+    SUBJECT_BLOCK
+};
 
 /* What a call asks for. */
 struct subject {
@@ -55,6 +61,7 @@ struct call {
     struct sieve_limit limit; /* of its reply */
     bool is_head;             /* a call of heads[0] at one endpoint, tried as: */
     uint32_t head;
+    bool is_first_try;
     bool brief;        /* the first of them has taken all the time */
     uint32_t wanted;   /* an endpoint or RPC_ANY */
     uint32_t endpoint; /* where it is tried */
@@ -70,7 +77,8 @@ struct call {
     int64_t made_ms;
     uint32_t lags;         /* tries that met a node which had not reached the height */
     int64_t not_before_ms; /* after such a try */
-    rpc_done *done;
+    uint64_t carrier;      /* of a rider: the ticket of the call whose answer it gets */
+    rpc_done *done;        /* NULL: it was cancelled, and only runs for its riders */
     void *owner;
     struct rpc_transfer *transfer; /* NULL while it waits */
     void *place;                   /* in its list */
@@ -88,6 +96,7 @@ struct rpc {
     int64_t timeout_ms;
     struct wake *wake;           /* for calls that wait until an endpoint may be asked */
     zlistx_t *waiting, *running; /* of calls */
+    zlistx_t *riders;            /* calls that get the answer of a different one */
     struct shared_result shared[SHARED_MAX]; /* the newest first */
     uint64_t last_ticket;
     bool answering; /* within an rpc_done() */

@@ -146,6 +146,7 @@ static void begin_call(struct rpc *rpc, struct call *call, uint32_t endpoint)
         .may_detour = true,
         .timeout_ms = call->brief ? rpc->timeout_ms / BRIEF : 0,
     };
+    call->is_first_try = call->sent_us == 0;
     call->sent_us = zclock_usecs();
     pace_record_sent(&rpc->endpoints[endpoint].pace, call->sent_us);
     call->transfer = rpc_http_send(rpc->http, &request, call);
@@ -264,6 +265,19 @@ void rpc_allow_large_blocks(struct rpc *rpc)
     rpc->allows_large_blocks = true;
 }
 
+/* Returns a call for the same head as this one that has not left yet, or NULL. Its answer is as
+ * fresh as one of its own would be. */
+static const struct call *find_carrier(const struct rpc *rpc, const struct call *call)
+{
+    if (!call->is_head || !rpc->spares_providers || call->needs.is_for_key)
+        return NULL;
+    for (const struct call *one = zlistx_first(rpc->running); one; one = zlistx_next(rpc->running))
+        if (one->is_head && one->wanted == call->wanted && one->is_first_try &&
+            !one->needs.is_for_key && rpc_http_is_unsent(one->transfer))
+            return one;
+    return NULL;
+}
+
 uint64_t rpc_call(struct rpc *rpc, const char *method, json_t *params, uint32_t endpoint,
                   rpc_done *done, void *owner)
 {
@@ -289,6 +303,12 @@ uint64_t rpc_call_with(struct rpc *rpc, const char *method, json_t *params, uint
     call->done = done;
     call->owner = owner;
     call->is_urgent = strncmp(method, "broadcast_", strlen("broadcast_")) == 0;
+    const struct call *carrier = find_carrier(rpc, call);
+    if (carrier) {
+        call->carrier = carrier->ticket;
+        call->place = zlistx_add_end(rpc->riders, call);
+        return call->ticket;
+    }
     call->place = call->is_urgent || needs.is_for_key ? zlistx_add_start(rpc->waiting, call)
                                                       : zlistx_add_end(rpc->waiting, call);
     begin_calls(rpc);
@@ -318,28 +338,57 @@ static void leave_running(struct rpc *rpc, struct call *call)
     rpc->endpoints[call->endpoint].running--;
 }
 
-void rpc_cancel(struct rpc *rpc, uint64_t ticket)
+static struct call *find_rider(const struct rpc *rpc, uint64_t carrier)
 {
-    struct call *call = find_call(rpc->waiting, ticket);
-    if (call != NULL) {
+    struct call *rider = zlistx_first(rpc->riders);
+    while (rider != NULL && rider->carrier != carrier)
+        rider = zlistx_next(rpc->riders);
+    return rider;
+}
+
+/* Drops a call that has ceased to matter to its owner and to all riders. */
+static void drop_if_unwanted(struct rpc *rpc, uint64_t ticket)
+{
+    struct call *waiting = find_call(rpc->waiting, ticket);
+    struct call *call = waiting ? waiting : find_call(rpc->running, ticket);
+    if (call == NULL || call->done != NULL || find_rider(rpc, ticket) != NULL)
+        return;
+    if (waiting) {
         zlistx_detach(rpc->waiting, call->place);
         free_call(call);
         return;
     }
-    call = find_call(rpc->running, ticket);
-    if (call == NULL)
-        return;
     leave_running(rpc, call);
     rpc_http_drop(rpc->http, call->transfer);
     free_call(call);
     begin_calls(rpc);
 }
 
-/* Tells the owner; the call is in no list any more. */
+void rpc_cancel(struct rpc *rpc, uint64_t ticket)
+{
+    struct call *call = find_call(rpc->riders, ticket);
+    if (call != NULL) {
+        ticket = call->carrier;
+        zlistx_detach(rpc->riders, call->place);
+        free_call(call);
+    } else if ((call = find_call(rpc->waiting, ticket)) != NULL ||
+               (call = find_call(rpc->running, ticket)) != NULL) {
+        call->done = NULL;
+    }
+    drop_if_unwanted(rpc, ticket);
+}
+
+/* Tells the owner, and then those of the riders. The call is in no list any more. */
 static void answer_call(struct rpc *rpc, struct call *call, const struct rpc_answer *answer)
 {
     rpc->answering = true;
-    call->done(call->owner, answer);
+    if (call->done != NULL)
+        call->done(call->owner, answer);
+    for (struct call *rider; (rider = find_rider(rpc, call->ticket)) != NULL;) {
+        zlistx_detach(rpc->riders, rider->place);
+        rider->done(rider->owner, answer);
+        free_call(rider);
+    }
     rpc->answering = false;
     free_call(call);
 }
@@ -655,6 +704,7 @@ struct rpc *rpc_create(zloop_t *loop, const struct rpc_config *config, struct fa
     rpc->loop = loop;
     rpc->waiting = zlistx_new();
     rpc->running = zlistx_new();
+    rpc->riders = zlistx_new();
     rpc->wake = wake_create(loop, may_go_on, rpc);
     assert(rpc->wake != NULL);
     if (!configure(rpc, config, fault))
@@ -678,6 +728,7 @@ void rpc_destroy(struct rpc **rpc_pointer)
     rpc_http_destroy(&rpc->http); /* before the bodies that it sends */
     free_calls(&rpc->waiting);
     free_calls(&rpc->running);
+    free_calls(&rpc->riders);
     for (uint32_t i = 0; i < rpc->endpoint_count; i++) {
         spare_drop_results(rpc, i);
         rpc_url_destroy(&rpc->endpoints[i].url);

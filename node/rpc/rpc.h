@@ -27,6 +27,9 @@
  * A call of "status" that names its endpoint asks what the node's head is. One that is there and does not tell it so is asked for
  * its latest commit, then for its latest block, and for a minute these come first; reply_status() reads all three.
  *
+ * In an agent, all parts that ask one node for its status before the loop has sent the first of those
+ * calls get the one answer. It is never older than any of their questions.
+ *
  * What CometBFT's refusals mean stands in refusal.h. An agent also spares its providers: spare.h.
  *
  * I1 A reply is cut off while it arrives beyond reply_max bytes, or as soon as it would take more memory than its kind can (kinds.c,

@@ -55,6 +55,8 @@ struct subject spare_read_subject(const char *method, const json_t *params)
         subject.kind = SUBJECT_VALIDATORS;
     else if (strcmp(method, RPC_BLOCK_WITHOUT_TXS) == 0 && subject.height > 0)
         subject.kind = SUBJECT_BARE_BLOCK;
+    else if (strcmp(method, "block") == 0 && subject.height > 0)
+        subject.kind = SUBJECT_BLOCK;
     return subject;
 }
 
@@ -63,12 +65,22 @@ static bool is_same_subject(struct subject a, struct subject b)
     return a.kind != SUBJECT_OTHER && a.kind == b.kind && a.height == b.height && a.page == b.page;
 }
 
+/* Returns whether an answer about this subject has what the call asks for. The key's watch also
+ * reads a commit from the block that follows. */
+static bool covers_call(struct subject subject, const struct call *call)
+{
+    if (subject.kind != SUBJECT_BLOCK)
+        return is_same_subject(subject, call->subject);
+    return call->needs.is_for_key && call->subject.kind == SUBJECT_COMMIT &&
+           call->subject.height > 0 && call->subject.height + 1 == subject.height;
+}
+
 static bool serves_call(const struct shared_result *shared, const struct call *call)
 {
     int64_t age_ms = zclock_mono() - shared->sent_ms;
     if (call->subject.kind == SUBJECT_COMMIT && call->subject.height == 0)
         return shared->is_head && age_ms < call->needs.head_age_ms;
-    return is_same_subject(shared->subject, call->subject) && age_ms < SHARED_MS &&
+    return covers_call(shared->subject, call) && age_ms < SHARED_MS &&
            !(call->needs.wants_final && rpc_is_commit_provisional(shared->result));
 }
 
@@ -117,7 +129,7 @@ static bool is_being_asked(const struct rpc *rpc, const struct call *call, uint3
     if (call->subject.height == 0 && call->needs.head_age_ms == 0)
         return false;
     for (const struct call *one = zlistx_first(rpc->running); one; one = zlistx_next(rpc->running))
-        if (one->endpoint == endpoint && is_same_subject(one->subject, call->subject))
+        if (one->endpoint == endpoint && covers_call(one->subject, call))
             return true;
     return false;
 }

@@ -9,7 +9,7 @@
  *     otherwise                         the call is sent, that of the key's watch first
  *
  * Commits, blocks without transactions and pages of validators are shared, and only as the answer
- * of the provider that gave them. Nothing is believed here: each caller verifies a result as if it
+ * of the provider that gave them. So is the last commit of a whole block, with the key's watch. Nothing is believed here: each caller verifies a result as if it
  * had come for it alone.
  *
  * The nodes behind one address can be a few blocks apart. If one has not reached a height that the

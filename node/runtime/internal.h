@@ -49,6 +49,7 @@ struct runtime {
     struct wake *wake;
     struct rollback *rollback; /* NULL: no node is started */
     struct host_lock hold;     /* from a step, or work by hand, until it is meant to run again */
+    int64_t home_free_ms;      /* zclock_mono() when that lock was last found free; 0: it was not */
     char target[RUNTIME_TARGET_MAX], previous[RUNTIME_TARGET_MAX], word[RUNTIME_WORD_MAX];
     char version[RUNTIME_TARGET_MAX]; /* of an upgrade's step */
 

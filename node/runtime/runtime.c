@@ -16,7 +16,9 @@
 #include "proto/base/shown.h"
 #include "node/home/cosmovisor.h"
 #include "node/runtime/internal.h"
+#include "node/base/recent.h"
 
+#define HOME_LOOK_MS 10000
 #define SYNC_AGAIN_MS 100
 
 /* --- steps --- */
@@ -487,9 +489,20 @@ const char *runtime_name(const struct runtime *runtime)
     return runtime->driver->name;
 }
 
+/* Releases the home's lock, and returns whether it is free. Each try writes to the home, so it is
+ * repeated only now and then while the node runs, and nothing can be started. */
+static bool yield_home(struct runtime *runtime)
+{
+    if (runtime->hold.lock.folder < 0 && is_recent(runtime->home_free_ms, HOME_LOOK_MS) &&
+        runtime_health(runtime) == RUNTIME_UP)
+        return true;
+    runtime->home_free_ms = host_lock_yield(&runtime->hold) ? zclock_mono() : 0;
+    return runtime->home_free_ms != 0;
+}
+
 void runtime_supervise(struct runtime *runtime)
 {
-    if (!host_lock_yield(&runtime->hold))
+    if (!yield_home(runtime))
         return;
     if (runtime->rollback)
         rollback_idle(runtime->rollback, true);

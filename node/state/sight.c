@@ -7,6 +7,7 @@
 #include "node/state/state.h"
 #include "proto/base/text.h"
 
+#define VERSION_MS 30000  /* until the page asks again, unless the node has been away */
 #define REFUSED_MS 300000 /* until the page asks again for a version that was not told */
 
 static void tell_listener(struct agent *agent, enum sight_news news,
@@ -46,7 +47,7 @@ static void take_version(struct node_sight *sight, const struct rpc_answer *answ
 {
     const json_t *info =
         answer->outcome == RPC_OK ? json_object_get(answer->result, "response") : NULL;
-    sight->version_due_ms = zclock_mono() + (info ? SIGHT_FRESH_MS : REFUSED_MS);
+    sight->version_due_ms = zclock_mono() + (info ? VERSION_MS : REFUSED_MS);
     if (answer->outcome == RPC_FAILED)
         return;
     sight->is_version_current = true;
@@ -83,7 +84,7 @@ void sight_request(struct agent *agent)
             rpc_call(agent->rpc, "abci_info", NULL, 0, on_abci_info_answered, agent);
 }
 
-static bool is_upgrade_in_vote(const struct agent *agent)
+bool sight_is_upgrade_in_vote(const struct agent *agent)
 {
     const struct chain_facts *facts = agent_facts(agent);
     return facts->ballot_count > 0 || (facts->proposals && facts->proposals->count > 0);
@@ -95,7 +96,7 @@ void sight_poll_version(struct agent *agent, bool answers)
     struct node_sight *sight = &agent->sight;
     bool is_awaited =
         !sight->is_version_current && agent->runtime && runtime_traits(agent->runtime)->reinit;
-    bool is_wanted = agent->page || (!sight->is_version_current && is_upgrade_in_vote(agent));
+    bool is_wanted = agent->page || (!sight->is_version_current && sight_is_upgrade_in_vote(agent));
     if (!answers || agent->node.step != STEP_NONE) {
         sight->is_version_current = false;
         sight->version_due_ms = 0;

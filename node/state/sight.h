@@ -47,6 +47,8 @@ void sight_poll_version(struct agent *agent, bool answers);
 /* Drops any open question, and counts the latest answer as one of an earlier run. */
 void sight_forget(struct agent *agent);
 
+/* Returns whether the chain has an open proposal about an upgrade. */
+bool sight_is_upgrade_in_vote(const struct agent *agent);
 bool sight_is_fresh(const struct agent *agent);
 /* Returns the version that the node's present run has reported, or "". */
 const char *sight_get_version(const struct agent *agent);

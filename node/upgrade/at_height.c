@@ -20,8 +20,9 @@
 #include "proto/base/stranger.h"
 
 #define NEAR_BLOCKS 10
-#define WRITTEN_MS 1500 /* a file unchanged for this long counts as complete */
-#define RESTS_MS 5000   /* without a new block: its own settings may have stopped it */
+#define TX_NOTICED_MS 900000 /* by then, a plan or a proposal has been read */
+#define WRITTEN_MS 1500      /* a file unchanged for this long counts as complete */
+#define RESTS_MS 5000        /* without a new block: its own settings may have stopped it */
 
 /* --- the node --- */
 
@@ -365,9 +366,11 @@ static void find_upgrade_in_log(struct agent *agent)
     const struct height_facts *facts = &agent->upgrade->at_height.facts;
     const char *at = phrase_find_end(last_words_quote_driver(agent), PHRASE_BEFORE_MISSING_PLAN);
     const char *end = at ? phrase_find(at, PHRASE_AFTER_MISSING_PLAN) : NULL;
+    if (!end)
+        return;
     struct height_plan plan = {.height = place_signed_height(tree->home)};
     plan.height = plan.height > 0 ? plan.height : 1;
-    if (!end || end - at >= HEIGHT_NAME_MAX || facts->node != HEIGHT_NODE_ENDS ||
+    if (end - at >= HEIGHT_NAME_MAX || facts->node != HEIGHT_NODE_ENDS ||
         life_owes_install(&agent->owner.life) || facts->asked.height >= plan.height ||
         agent->upgrade->program.kind != VERSIONS_IN_TREE)
         return;
@@ -633,6 +636,18 @@ static void prepare_near_height(struct agent *agent, bool ours)
         runtime_ahead(agent->runtime, versions_get_target(agent, next.name));
 }
 
+/* Returns whether the node cannot be about to ask for an upgrade: none is planned or proposed, and
+ * no transaction can have changed that unnoticed. Its data then need no watch, which each of its
+ * votes would trigger. Each beat still reads upgrade-info.json. */
+static bool is_halt_ruled_out(const struct agent *agent)
+{
+    const struct chain_facts *facts = agent_facts(agent);
+    return agent_is_ready(agent) && guard_is_node_in_sync(agent) && facts->plan_at.known &&
+           !facts->next.present && !sight_is_upgrade_in_vote(agent) &&
+           agent->upgrade->at_height.plan.height == 0 && agent->node.agreed.height == 0 &&
+           !feed_has_shown_txs(agent->feed, TX_NOTICED_MS);
+}
+
 void at_height_poll(void *owner)
 {
     struct agent *agent = owner;
@@ -648,7 +663,10 @@ void at_height_poll(void *owner)
         upgrade_update_halted(agent);
         return;
     }
-    upgrade_info_renew_watch(&agent->upgrade->program.tree, at_height->asked);
+    if (is_halt_ruled_out(agent))
+        watch_pause(at_height->asked);
+    else
+        upgrade_info_renew_watch(&agent->upgrade->program.tree, at_height->asked);
     gather_facts(agent, ours);
     if (ours)
         perform_effect(agent, height_decide(&at_height->machine, &at_height->facts));

@@ -2,12 +2,14 @@
 #include <string.h>
 
 #include "node/base/disk.h"
+#include "node/base/recent.h"
 #include "node/backup/fingerprint.h"
 #include "node/home/halt_settings.h"
 #include "node/upgrade/internal.h"
 #include "proto/base/text.h"
 
 #define PAST_BLOCKS 2 /* after an upgrade's own, of which the old version can have one */
+#define NOTE_MS 10000 /* between two looks at the folder of a version that keeps running */
 
 /* Writes the path of the version's binary, if cosmovisor's folders have one. */
 static bool find_binary(const struct agent *agent, const char *version,
@@ -80,6 +82,14 @@ bool era_has_node_entered(const struct agent *agent)
     return pulse && (uint64_t)pulse->time.ms / 1000 >= era;
 }
 
+/* Returns whether the version was noted a moment ago, in this era and this run of the node. */
+static bool is_noted_lately(const struct agent *agent)
+{
+    int64_t seen_ms = agent->upgrade->era_seen_ms;
+    return is_recent(seen_ms, NOTE_MS) && agent->upgrade->era_seen == agent->owner.requests.era &&
+           seen_ms > agent->queries.node_started_ms && seen_ms > agent->alarm.node_started_ms;
+}
+
 void era_follow_node(struct agent *agent)
 {
     struct owner_record *owner = &agent->owner;
@@ -90,9 +100,10 @@ void era_follow_node(struct agent *agent)
     if (plan)
         requests_enter_era(&owner->requests, (uint64_t)plan->upgrade_time_s);
     if (rose_ms <= agent->upgrade->era_seen_ms || rose_ms < agent->queries.node_started_ms ||
-        !era_has_node_entered(agent) || !has_read_first_headers(agent))
+        is_noted_lately(agent) || !era_has_node_entered(agent) || !has_read_first_headers(agent))
         return;
     agent->upgrade->era_seen_ms = rose_ms;
+    agent->upgrade->era_seen = owner->requests.era;
     note_running_version(agent);
 }
 

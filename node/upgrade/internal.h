@@ -469,7 +469,8 @@ struct upgrade_loss {
     uint64_t proposal; /* for which the node was last asked */
     int64_t again_ms;  /* zclock_mono(), as is the next */
     bool is_asking;
-    bool was_due; /* the plan's time had come when the node was last asked */
+    bool was_due;       /* the plan's time had come when the node was last asked */
+    uint64_t halted_at; /* the last executed block of a halt at the latest question; 0: none */
     /* The latest export: its start, its version, the modules that had records, its last line. */
     struct errand *errand;
     int64_t exported_ms;
@@ -552,6 +553,7 @@ const char *report_explain_unmanaged(const struct agent *agent);
 struct upgrade {
     bool timed;          /* the chain's plans name a time */
     int64_t era_seen_ms; /* when the node took the block for which its version was last noted */
+    uint64_t era_seen;   /* the era of that note */
     struct next_binary program;
     struct space_check room; /* for the backup before it is installed */
     struct pending_verdict open;

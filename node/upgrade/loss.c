@@ -293,7 +293,9 @@ static void on_records_found(void *owner, struct unexported result)
     if (!plan || upgrade->halt.core.memory.begun)
         return;
     int64_t left_ms = instant_since(chain_upgrade_time(plan), upgrade_now(agent));
-    upgrade->loss.again_ms = zclock_mono() + choose_pause_ms(left_ms, result.is_complete);
+    bool is_final = upgrade->loss.halted_at > 0 && result.is_complete; /* until a further block */
+    upgrade->loss.again_ms =
+        zclock_mono() + (is_final ? ASK_MAX_MS : choose_pause_ms(left_ms, result.is_complete));
     unexported_note_halt(&result, plan->upgrade_time_s);
     bool is_early = left_ms > EARLY_MS;
     if (!result.is_complete) {
@@ -327,11 +329,14 @@ static void follow_coming_plan(struct agent *agent)
     }
     int64_t left_ms = instant_since(chain_upgrade_time(plan), upgrade_now(agent));
     export_if_due(agent, left_ms);
-    bool is_same =
-        upgrade->loss.proposal == plan->proposal && upgrade->loss.was_due == (left_ms <= 0);
+    uint64_t halted_at =
+        node_height_shows_halt(agent, chain_upgrade_time(plan)) ? agent->sight.applied : 0;
+    bool is_same = upgrade->loss.proposal == plan->proposal &&
+                   upgrade->loss.was_due == (left_ms <= 0) && upgrade->loss.halted_at == halted_at;
     if (upgrade->loss.is_asking || (is_same && zclock_mono() < upgrade->loss.again_ms))
         return;
     upgrade->loss.was_due = left_ms <= 0;
+    upgrade->loss.halted_at = halted_at;
     upgrade->loss.is_asking = true;
     upgrade->loss.proposal = plan->proposal;
     unexported_ask(agent->chain, on_records_found, agent);

@@ -6,6 +6,7 @@
 #include "node/base/argv.h"
 #include "node/base/json_value.h"
 #include "node/base/name_text.h"
+#include "node/base/wake.h"
 #include "node/backup/fingerprint.h"
 #include "node/binary/unchanged.h"
 #include "node/upgrade/internal.h"
@@ -62,9 +63,23 @@ static uint64_t fingerprint_folder(const struct halt *halt, const char *name)
     return is_file ? fingerprint_read_version(path) : 0;
 }
 
-/* Returns the plan and the versions that a rehearsal would try now. */
+static bool has_same_names(const struct rehearsal_subject *one,
+                           const struct rehearsal_subject *other)
+{
+    return strcmp(one->plan, other->plan) == 0 && strcmp(one->before, other->before) == 0 &&
+           strcmp(one->after, other->after) == 0;
+}
+
+/* Returns the plan and the versions that a rehearsal would try now. Each report asks many times, so
+ * their folders are read once for each event. */
 static struct rehearsal_subject identify_subject(const struct halt *halt)
 {
+    static _Thread_local struct {
+        uint64_t event;
+        bool asks;
+        struct rehearsal_subject subject;
+    } known;
+    const uint64_t event = loop_identify_event();
     const struct next_binary *program = halt->program;
     const uint8_t *digest = ready_get_digest(program->ready);
     struct rehearsal_subject subject = {.plan = ""};
@@ -76,18 +91,23 @@ static struct rehearsal_subject identify_subject(const struct halt *halt)
     if (halt->agent->runtime)
         text_fit(subject.before, sizeof subject.before, "%s",
                  runtime_version(halt->agent->runtime));
+    if (event != 0 && event == known.event && halt->asks == known.asks &&
+        has_same_names(&subject, &known.subject))
+        return known.subject;
     subject.before_content = fingerprint_folder(halt, NULL);
     subject.after_content = digest ? fingerprint_folder(halt, halt->kept.name) : 0;
     subject.is_accepted =
         !halt->asks || !program->has_tree || !fetch_is_from_plan(&program->tree, halt->kept.name);
+    known.event = event;
+    known.asks = halt->asks;
+    known.subject = subject;
     return subject;
 }
 
 static bool is_same_subject(const struct rehearsal_subject *one,
                             const struct rehearsal_subject *other)
 {
-    return strcmp(one->plan, other->plan) == 0 && strcmp(one->before, other->before) == 0 &&
-           strcmp(one->after, other->after) == 0 && one->is_accepted == other->is_accepted &&
+    return has_same_names(one, other) && one->is_accepted == other->is_accepted &&
            one->before_content == other->before_content &&
            one->after_content == other->after_content;
 }

@@ -218,7 +218,7 @@ static void open_listener(struct web *web)
 static void on_tick(void *context)
 {
     struct web *web = context;
-    wake_set(web->tick, TICK_MS);
+    wake_set_with_beat(web->tick, TICK_MS);
     if (web->listener < 0)
         open_listener(web);
     web->beats++;

@@ -368,7 +368,9 @@ static bool file_read(int fd, size_t max, char **text, size_t *size, char error[
                 return input_fail(error, "out of memory");
             *text = larger;
         }
-        ssize_t got = input_read(fd, *text + *size, room - *size, INPUT_PATIENCE_MS);
+        ssize_t got = read(fd, *text + *size, room - *size); /* it was opened not to block */
+        if (got < 0)
+            got = input_read(fd, *text + *size, room - *size, INPUT_PATIENCE_MS);
         if (got < 0)
             return input_fail(error, "it cannot be read: %s", input_trouble(errno));
         *size += (size_t)got;

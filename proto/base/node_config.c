@@ -80,20 +80,31 @@ const char *node_config_find(const char *text, const char *key)
     return found;
 }
 
+char *node_config_read_text(const char *path)
+{
+    char error[INPUT_ERROR_MAX], *text;
+    size_t size;
+    return input_text(path, FILE_MAX, true, &text, &size, error) ? text : NULL;
+}
+
+bool node_config_copy_value(const char *text, const char *key, char value[NODE_CONFIG_VALUE_MAX])
+{
+    const char *found = node_config_find(text, key);
+    if (found)
+        copy_toml_value(found, value);
+    return found && *value;
+}
+
 /* Reads a key from HOME/config/`file`. Returns false if it is missing or empty. */
 static bool read_config_value(const char *home, const char *file, const char *key,
                               char value[NODE_CONFIG_VALUE_MAX])
 {
-    char path[PATH_ROOM], error[INPUT_ERROR_MAX], *text;
-    size_t size;
+    char path[PATH_ROOM];
     snprintf(path, sizeof path, "%s/config/%s", home, file);
-    if (!input_text(path, FILE_MAX, true, &text, &size, error))
-        return false;
-    const char *found = node_config_find(text, key);
-    if (found)
-        copy_toml_value(found, value);
+    char *text = node_config_read_text(path);
+    bool is_found = node_config_copy_value(text, key, value);
     free(text);
-    return found && *value;
+    return is_found;
 }
 
 bool node_config_value(const char *home, const char *key, char value[NODE_CONFIG_VALUE_MAX])

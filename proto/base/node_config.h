@@ -18,6 +18,12 @@
 /* Reads a key of config.toml. Returns false if the file or key is missing or the value is empty. */
 bool node_config_value(const char *home, const char *key, char value[NODE_CONFIG_VALUE_MAX]);
 
+/* Returns the text of such a file, to be freed, or NULL if it cannot be read. */
+char *node_config_read_text(const char *path);
+
+/* Like node_config_value(), for that text, which can be NULL. */
+bool node_config_copy_value(const char *text, const char *key, char value[NODE_CONFIG_VALUE_MAX]);
+
 /* Returns where the value of this key starts in the text of such a file, or NULL if not found. */
 const char *node_config_find(const char *text, const char *key);
 

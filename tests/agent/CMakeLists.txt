@@ -63,6 +63,7 @@ stagger_script(test_fault_recovery_all sweep 3600 TOOLS systemd_standin)
 
 # --- a chain like a mainnet ---
 
+stagger_pytest(test_cost long 600 test_cost.py ON_CLOCK)
 stagger_pytest(test_large_chain long 900 test_large_chain.py ON_CLOCK)
 stagger_pytest(test_large_turns long 1200 test_large_turns.py ON_CLOCK)
 stagger_script(test_week sweep 14400 ON_CLOCK)

@@ -17,6 +17,7 @@
 
 #include <cmocka.h>
 
+#include "node/base/disk.h"
 #include "node/base/node_options.h"
 
 static char home[200];
@@ -38,6 +39,26 @@ static void assert_node_option(const char *key, const char *expected)
     char value[NODE_CONFIG_VALUE_MAX] = "";
     assert_int_equal(node_options_find_value(home, key, value), *expected != '\0');
     assert_string_equal(value, expected);
+}
+
+/* A file is remembered only once its time can tell it from the next version. */
+static void remembered_file_is_read_again_after_a_change(void **state)
+{
+    char path[300];
+    uint64_t stamp = 0;
+    (void)state;
+    snprintf(path, sizeof path, "%s/config/config.toml", home);
+    write_home_file("config/config.toml", "db_dir = \"one\"\n");
+    while (!disk_is_unchanged(path, &stamp))
+        usleep(100000);
+    assert_node_option("db_dir", "one");
+    write_home_file("config/config.toml", "db_dir = \"two\"\n");
+    assert_false(disk_is_unchanged(path, &stamp));
+    assert_node_option("db_dir", "two");
+    write_home_file("config/config.toml", "db_dir = \"six\"\n");
+    assert_node_option("db_dir", "six");
+    assert_int_equal(unlink(path), 0);
+    assert_node_option("db_dir", "");
 }
 
 static void flag_overrides_variable_overrides_file(void **state)
@@ -258,6 +279,8 @@ int main(int argc, char **argv)
         cmocka_unit_test_setup_teardown(flag_overrides_variable_overrides_file, create_home,
                                         remove_home),
         cmocka_unit_test_setup_teardown(no_thread_reads_replaced_arguments, create_home,
+                                        remove_home),
+        cmocka_unit_test_setup_teardown(remembered_file_is_read_again_after_a_change, create_home,
                                         remove_home),
         cmocka_unit_test_setup_teardown(backup_is_not_taken_for_the_node, create_home, remove_home),
         cmocka_unit_test_setup_teardown(throwaway_node_is_not_taken_for_the_node, create_home,

@@ -11,6 +11,7 @@
 #include <cmocka.h>
 
 #include "node/rpc/rpc.h"
+#include "node/rpc/spare.h"
 #include "tests/node/rpc_process.h"
 #include "tests/node/rpc_wait.h"
 
@@ -600,6 +601,57 @@ static void test_tls(void **state)
     rpc_process_stop(&secure);
 }
 
+static int64_t count_statuses(struct client *client)
+{
+    ask(client, "counts", NULL, 0);
+    return json_integer_value(json_object_get(json_object_get(client->result, "asked"), "status"));
+}
+
+/* The first and the last of four askers cancel. The other two still get the one answer. */
+static void test_unsent_questions_share_one_status(void **state)
+{
+    struct client client;
+    uint64_t tickets[4];
+    (void)state;
+    client_open_usual(&client);
+    rpc_spare_providers(client.rpc);
+    int64_t before = count_statuses(&client);
+    client.answers = 0;
+    for (size_t i = 0; i < 4; i++)
+        tickets[i] = start(&client, "status", NULL, 0);
+    rpc_cancel(client.rpc, tickets[0]);
+    rpc_cancel(client.rpc, tickets[3]);
+    client.left -= 2;
+    rpc_wait(client.loop, &client.done);
+    assert_int_equal(client.answers, 2);
+    assert_int_equal(count_statuses(&client), before + 1);
+    client_close(&client);
+}
+
+static void ask_status_again(void *owner, const struct rpc_answer *answer)
+{
+    (void)answer;
+    (void)start(owner, "status", NULL, 0);
+}
+
+/* The second question comes while the first is on its way, so that answer could be too old. */
+static void test_a_sent_status_is_not_shared(void **state)
+{
+    struct client client;
+    (void)state;
+    client_open_usual(&client);
+    rpc_spare_providers(client.rpc);
+    int64_t before = count_statuses(&client);
+    (void)rpc_call(client.rpc, "who", NULL, 1, ask_status_again, &client);
+    (void)start(&client, "status", NULL, 0);
+    while (client.answers < 3) { /* with that of the count */
+        client.done = false;
+        rpc_wait(client.loop, &client.done);
+    }
+    assert_int_equal(count_statuses(&client), before + 2);
+    client_close(&client);
+}
+
 static int start_servers(void **state)
 {
     (void)state;
@@ -633,6 +685,8 @@ int main(void)
         cmocka_unit_test(test_keep_alive),
         cmocka_unit_test(test_in_flight),
         cmocka_unit_test(test_cancel),
+        cmocka_unit_test(test_a_sent_status_is_not_shared),
+        cmocka_unit_test(test_unsent_questions_share_one_status),
         cmocka_unit_test(test_calls_from_done),
         cmocka_unit_test(test_destroy),
         cmocka_unit_test(test_slow_name),
