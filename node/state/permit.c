@@ -178,7 +178,7 @@ static bool describe_shortage(const struct agent *agent, const struct draw *draw
         return false;
     if (is_at_minimum && (draw->by_power || needed <= (int64_t)least)) {
         needed = (int64_t)least;
-        rule = is_chains_rule ? "min_validators, below which KIP_54's low-validator state begins"
+        rule = is_chains_rule ? "min_validators, below which the chain refuses most transactions"
                               : "min_validators";
     }
     if (draw->by_power && !is_at_minimum)
