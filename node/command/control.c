@@ -217,17 +217,22 @@ static enum control_heard await_agent(const struct control_talk *talk, struct co
     return heard;
 }
 
+void control_add_sudo_user(const json_t *status, json_t *request)
+{
+    const char *user = getenv("SUDO_USER");
+    char shown[CONTROL_USER_MAX];
+    if (user && *user && json_object_get(status, "events_version"))
+        json_set(request, "sudo_user", json_text(text_shown(user, shown, sizeof shown)));
+}
+
 /* Adds who has called sudo to a request. The agent of 0.7.0 records no events, and would refuse
  * the keys that only they need. */
 static void fit_request(const struct control_talk *talk, const json_t *status, json_t *request)
 {
-    const char *user = getenv("SUDO_USER");
-    char shown[CONTROL_USER_MAX];
-    if (json_object_get(status, "events_version")) {
-        if (user && *user && (!control_is_question(request) || in_bool(request, "preliminary")))
-            json_set(request, "sudo_user", json_text(text_shown(user, shown, sizeof shown)));
+    if (!control_is_question(request) || in_bool(request, "preliminary"))
+        control_add_sudo_user(status, request);
+    if (json_object_get(status, "events_version"))
         return;
-    }
     (void)json_object_del(request, "sudo_user");
     (void)json_object_del(request, "preliminary");
     if (strcmp(in_text(request, "command"), "pause") != 0 &&

@@ -207,7 +207,7 @@ class Turns(Case):
     def test_an_announced_upgrade_has_its_caller_and_its_height(self):
         self.place_version("upgrades/v2", "1.5.3")
         self.run_as_anna("upgrade", "prepare", "--name", "v2", "--height", "90000")
-        (request,) = self.list_events(type="request", uid=os.getuid())
+        (request,) = self.list_events(type="request", sudo_user="anna")
         self.assertEqual(
             [request[key] for key in ("command", "target", "upgrade_height")],
             ["upgrade prepare", "v2", 90000],
