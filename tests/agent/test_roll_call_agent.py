@@ -86,10 +86,14 @@ class Night(unittest.TestCase):
         wider than a phone."""
         if not self.browser:
             return ""
-        self.browser.until(
-            f"!!document.querySelector({json.dumps(selector)})?.innerText.match("
-            f"{json.dumps(pattern)})"
-        )
+        try:
+            self.browser.until(
+                f"!!document.querySelector({json.dumps(selector)})?.innerText.match("
+                f"{json.dumps(pattern)})"
+            )
+        except AssertionError as error:
+            error.add_note(self.browser.evaluate("document.body.innerText"))
+            raise
         self.browser.shape(390)
         self.assertLessEqual(self.browser.evaluate("document.documentElement.scrollWidth"), 390)
         for width in (390, 1280) if os.environ.get("PAGE_PICTURES") else ():

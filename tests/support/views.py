@@ -49,15 +49,12 @@ class Views:
     def get_row(self, name: str) -> Row:
         return next(row for row in self.checklist["rows"] if row["name"] == name)
 
-    def is_task_told(self, row: str, state: str, command: str) -> bool:
-        """Returns whether `status` has the task's name or cause, or else a problem about it."""
-        cause = re.split(r"[:;] ", self.get_row(row)["reason"])[-1]
-        kind = {"vote": "vote", "network": "few-ready"}.get(row)
-        return any(words in self.status for words in (f"{row} {state}", cause)) or any(
-            concern["kind"] == kind or (command and concern.get("remedy") == command)
+    def is_task_told(self, row: str, state: str) -> bool:
+        """Returns whether `status` has the task's name, or else the problem that its row names."""
+        return f"{row} {state}" in self.status or any(
+            concern["headline"].removeprefix("its ") in self.status
             for concern in self.concerns
-            if concern["level"] != "info"
-            and concern["headline"].removeprefix("its ") in self.status
+            if concern["code"] == self.get_row(row).get("problem")
         )
 
     def check(self) -> None:
@@ -80,7 +77,7 @@ class Views:
         for row, state, level, command in verdicts:
             if level == "task":
                 assert command in self.status, (command, self.status)
-                assert row == "progress" or self.is_task_told(row, state, command), self.status
+                assert row == "progress" or self.is_task_told(row, state), self.status
         if self.checklist["ready"] is False:
             assert any(verdict[2] != "ok" for verdict in verdicts), verdicts
 
