@@ -132,13 +132,18 @@ static bool might_peers_hide_chain(const struct agent *agent)
     return !agent->upgrade->timed && !guard_is_halt_proven(agent);
 }
 
-/* A node without peers misses all votes, so its count says nothing about who is back. */
+/* A node without peers misses all votes, so its count says nothing about who is back. A lack that
+ * it has found earlier still stands: peers also vanish because they are among the missing. */
 static void add_votes(const struct agent *agent, struct situation_facts *facts)
 {
     const json_t *call = rollcall_get(agent->rollcall);
-    if (!agent->guard.progress.answers || !rollcall_is_counted(call) ||
-        witness_measure_alone_ms(agent) > 0)
+    if (!agent->guard.progress.answers || !rollcall_is_counted(call))
         return;
+    if (witness_measure_alone_ms(agent) > 0) {
+        if (agent->upgrade->situation.known == SITUATION_TOO_FEW)
+            facts->of.votes = VOTES_LACK_OTHERS;
+        return;
+    }
     bool lacks_own = json_is_false(json_object_get(call, "own_vote"));
     int64_t voters = in_number(call, "members") - in_number(call, "missing_count");
     facts->is_counted = true;

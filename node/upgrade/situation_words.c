@@ -132,6 +132,10 @@ static void explain_votes(const struct wording *w, struct problem *problem)
         (void)rollcall_add_to_problem(rollcall_get(w->agent->rollcall), problem);
         return;
     }
+    if (w->facts->of.votes == VOTES_LACK_OTHERS && w->facts->of.muteness >= MUTE_ALONE) {
+        problem_explain(problem, "votes were lacking, and since then its node has lost its peers");
+        return;
+    }
     problem_explain(problem,
                     "%s; only %" PRId64 " of %" PRId64
                     " validators have come that far, and %" PRId64 " are needed",

@@ -205,6 +205,17 @@ static void a_node_without_peers_does_not_count_who_is_back(void **state)
     }
 }
 
+static void a_lack_of_votes_outlasts_the_peers_for_five_minutes(void **state)
+{
+    (void)state;
+    (void)watch_with_lost_answers(1, 30000, 1000);
+    lose_peers();
+    assert_int_equal(diagnose(), SITUATION_TOO_FEW);
+    assert_says("check its peers");
+    assert_int_equal(watch_with_lost_answers(0, 310000, 1000), DIAGNOSIS_CRITICAL);
+    assert_int_equal(diagnose(), SITUATION_CANNOT_VOTE);
+}
+
 static void a_node_without_peers_lacks_blocks_unless_others_prove_a_halt(void **state)
 {
     (void)state;
@@ -522,6 +533,7 @@ int main(void)
         TEST(a_node_that_sees_only_its_own_vote_cannot_tell),
         TEST(votes_of_others_show_that_too_few_are_back),
         TEST(a_node_without_peers_does_not_count_who_is_back),
+        TEST(a_lack_of_votes_outlasts_the_peers_for_five_minutes),
         TEST(a_node_without_peers_lacks_blocks_unless_others_prove_a_halt),
         TEST(a_node_is_sent_to_its_peers_only_while_they_stand),
         TEST(a_node_that_freezes_after_its_first_blocks_is_restarted),
