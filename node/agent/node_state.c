@@ -26,6 +26,15 @@ static bool awaits_signatures(const struct agent *agent)
            zclock_mono() - sight->block.made_ms < HALTED_MS;
 }
 
+/* Returns whether the node's latest answer had a recent block, and its next answer is on its way.
+ * The time that answers take is no time without blocks. */
+static bool awaits_later_block(const struct agent *agent)
+{
+    const struct alarm_sight *sight = &agent->alarm.sight;
+    return sight->ticket != 0 && sight->answers &&
+           sight->status_asked_ms - sight->block.made_ms < HALTED_MS;
+}
+
 /* Returns whether the chain makes no blocks, or the node has missed an upgrade and so signs
  * nothing. In a halt for an upgrade it is false: the upgrade decides. The agent must have followed
  * the chain for a while, as blocks that were just read can end long before the chain does. A node
@@ -35,7 +44,7 @@ static bool has_chain_stopped(const struct agent *agent, const struct coord_node
     bool asked = agent->turn.asked_ms > agent->follow.block_seen_ms;
     int64_t least_ms = asked || !node->reachable ? HALTED_MS : UNATTENDED_HALT_MS;
     bool followed = zclock_mono() - agent->follow.ready_ms >= HALTED_MS;
-    bool is_disproved = unseen_is_node_voting(agent) || awaits_signatures(agent) ||
+    bool is_disproved = unseen_is_node_voting(agent) || awaits_later_block(agent) ||
                         alarm_measure_evidence_ms(agent) < HALTED_MS;
     return agent_is_ready(agent) && !agent_node_or_chain_is_upgrading(agent) &&
            (*agent->node.missed ||

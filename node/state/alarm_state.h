@@ -30,6 +30,7 @@ struct alarm_sight {
     bool has_asked, answers;
     enum rpc_failure failure;   /* of the latest request */
     struct reply_status status; /* the latest; all zero before the first */
+    int64_t status_asked_ms;    /* when that was asked for */
     int64_t rose_ms;            /* 0: its height has not been seen to rise */
     struct dated_block block;   /* the latest in `status` */
     uint64_t checked_height;    /* whose signatures were read last */

@@ -99,6 +99,7 @@ static void store_status(struct alarm_sight *sight, const struct reply_status *s
         sight->block = date_block(height, (struct instant){status->latest_time_ms},
                                   has_risen && !status->catching_up);
     sight->status = *status;
+    sight->status_asked_ms = sight->asked_ms;
     sight->answers = true;
 }
 

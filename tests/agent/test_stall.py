@@ -156,7 +156,7 @@ def test_timeouts_stop_no_node_until_it_ceases_to_sign(world):
         agent.says("without a turn")
 
 
-@pytest.mark.parametrize(("stall_s", "late_s"), [(35, 6), (35, 9), (120, 6)])
+@pytest.mark.parametrize(("stall_s", "late_s"), [(35, 6), (35, 9), (35.75, 9.5), (120, 6)])
 def test_late_answers_after_a_stall_stop_no_node_without_a_signing_state(world, stall_s, late_s):
     """As with a remote signer. Each answer comes in time, but two take longer than one timeout."""
     is_late = threading.Event()
