@@ -75,10 +75,10 @@ void agent_forget_files(struct agent *agent);
 
 /* --- step.c --- */
 
-/* Sets how often the node is asked for its latest block, by what the turn waits for. */
 /* Checks the signatures that were put off, unless the agent is still at rest. Returns false if the
  * blocks are false; they are read again then. */
 bool agent_prove_blocks(struct agent *agent);
+/* Sets how often the node is asked for its latest block, by what the turn waits for. */
 void agent_pace_feed(struct agent *agent);
 /* Notes that the block has just come, and compares this host's clock with it. A new block shows
  * what time it was when the one before it was signed. */
