@@ -39,7 +39,7 @@ class SlowVersion(unittest.TestCase):
         new.write_text(BINARY.format(runs=home / "runs"))
         new.chmod(0o755)
         if note:
-            new.write_text("#!/bin/sh\nsleep 25\n")
+            new.write_text("#!/bin/sh\nsleep 3600\n")  # the sandbox has the real clock
             new.with_name(".plan").write_text(note)
         net.node("stop", 0)
         agent = self.enterContext(
