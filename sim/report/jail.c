@@ -13,11 +13,13 @@ struct missed_span {
     uint64_t first, count;
 };
 
-/* One validator's missed blocks. The spans before `oldest` have left the window. */
+/* One validator's missed blocks. The spans before `oldest` have left the window. The latest one is
+ * not in the list, so that most misses touch no other memory. */
 struct missed_blocks {
+    struct missed_span latest;
     struct missed_span *spans;
     uint32_t oldest, span_count, room;
-    uint64_t in_window;
+    uint64_t in_window; /* at most: old blocks are forgotten only when that decides */
     bool jailed;
 };
 
@@ -51,8 +53,11 @@ void jail_destroy(struct jail_watch **watch)
 /* Forgets the missed blocks before `first`. The latest one is never among them. */
 static void forget_blocks_before(struct missed_blocks *missed, uint64_t first)
 {
-    while (missed->spans[missed->oldest].first < first) {
-        struct missed_span *span = &missed->spans[missed->oldest];
+    for (;;) {
+        struct missed_span *span =
+            missed->oldest < missed->span_count ? &missed->spans[missed->oldest] : &missed->latest;
+        if (span->first >= first)
+            return;
         uint64_t gone = first - span->first < span->count ? first - span->first : span->count;
         span->first += gone;
         span->count -= gone;
@@ -66,16 +71,17 @@ void jail_note_miss(struct jail_watch *watch, uint32_t validator, uint64_t block
     if (!watch || watch->validators[validator].jailed)
         return;
     struct missed_blocks *missed = &watch->validators[validator];
-    const struct missed_span *last =
-        missed->span_count ? &missed->spans[missed->span_count - 1] : NULL;
-    if (!last || last->first + last->count != block) {
+    struct missed_span *latest = &missed->latest;
+    if (latest->count > 0 && latest->first + latest->count != block) {
         missed->spans =
             list_room(missed->spans, missed->span_count, &missed->room, sizeof *missed->spans);
-        missed->spans[missed->span_count++] = (struct missed_span){block, 0};
+        missed->spans[missed->span_count++] = *latest;
+        latest->count = 0;
     }
-    missed->spans[missed->span_count - 1].count++;
+    if (latest->count++ == 0)
+        latest->first = block;
     missed->in_window++;
-    if (block >= watch->window)
+    if (missed->in_window > watch->allowed && block >= watch->window)
         forget_blocks_before(missed, block - watch->window + 1);
     missed->jailed = missed->in_window > watch->allowed;
 }
