@@ -60,7 +60,6 @@ static struct {
     int64_t due_ms;        /* since when a late scan is awaited; 0: none is */
     values value, written; /* of what runs; of its unit */
     values of_container;
-    pid_t holder; /* of the latest scan */
 } running = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
 /* The text of the config.toml that was read last. `running.lock` guards it. */
@@ -72,7 +71,6 @@ static struct {
 /* The options of a home's running node. */
 struct running_options {
     bool is_seen;
-    pid_t holder; /* the process that has the values, if it has locked the databases; or 0 */
     values value;
 };
 
@@ -309,7 +307,6 @@ static void read_process_options(const char *pid, const char *home, struct words
     if (!files.is_of_home && !is_started_with_home(process, program, args, more, home))
         return;
     found->is_seen = true;
-    found->holder = files.locks_databases && files.is_of_home ? number : 0;
     for (size_t i = 0; i < NAMES; i++) {
         const char *open = "";
         if (i == 0)
@@ -332,18 +329,11 @@ static void on_unit_read(const char *program, char *const *args, char *const *en
             running.written[i][0] = '\0';
 }
 
-/* A node that still has the databases is the only one, so the host's other processes are spared. */
-static void scan_processes(const void *home, void *answer)
+static void scan_processes(const void *home, void *found)
 {
-    struct running_options *found = answer;
     struct words *words = malloc(2 * sizeof *words);
-    char holder[16];
     assert(words);
-    pthread_mutex_lock(&running.lock);
-    snprintf(holder, sizeof holder, "%d", (int)running.holder);
-    pthread_mutex_unlock(&running.lock);
-    read_process_options(holder, home, &words[0], &words[1], found);
-    DIR *LISTED list = found->holder == 0 ? opendir("/proc") : NULL;
+    DIR *LISTED list = opendir("/proc");
     for (const char *name; (name = disk_next(list)) != NULL;)
         if (isdigit((unsigned char)*name))
             read_process_options(name, home, &words[0], &words[1], found);
@@ -371,7 +361,6 @@ static void refresh_options(const char *home)
         for (size_t i = 0; i < NAMES; i++)
             if (found->is_seen || names[i].passes)
                 memcpy(running.value[i], found->value[i], sizeof running.value[i]);
-        running.holder = found->holder;
         running.looked = now;
         running.due_ms = 0;
     }
