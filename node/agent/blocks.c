@@ -76,11 +76,10 @@ static void on_resulted(void *owner, const struct view *view, const struct view_
 }
 
 /* While blocks are read it may be why that does not go on. */
-static void on_note(void *owner, const char *line)
+static void on_note(void *owner, const char *line, bool awaits_own)
 {
     struct agent *agent = owner;
-    const char *own = rpc_endpoint_url(agent->rpc, 0);
-    bool is_planned = strncmp(line, own, strlen(own)) == 0 && planned_explains_absence(agent);
+    bool is_planned = awaits_own && planned_explains_absence(agent);
     if (agent->follow.ready)
         agent_say(agent, is_planned ? LEVEL_INFO : LEVEL_UNUSUAL, "%s", line);
     else

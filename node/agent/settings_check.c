@@ -51,18 +51,23 @@ struct check {
     struct fault fault; /* of what was asked last */
 };
 
+static void tell_fault(struct check *check, enum check_remark remark)
+{
+    check->faults++;
+    check->tell(check->owner, check->topic, remark, check->fault.text);
+}
+
 /* Tells the fault unless all was well. */
 static bool expect(struct check *check, bool good)
 {
-    check->faults += !good;
     if (!good)
-        check->tell(check->owner, check->topic, true, check->fault.text);
+        tell_fault(check, REMARK_FAULT);
     return good;
 }
 
 static void note(const struct check *check, const char *line)
 {
-    check->tell(check->owner, check->topic, false, line);
+    check->tell(check->owner, check->topic, REMARK_NOTE, line);
 }
 
 __attribute__((format(printf, 3, 4))) static void refuse(struct check *check, enum setting setting,
@@ -73,7 +78,8 @@ __attribute__((format(printf, 3, 4))) static void refuse(struct check *check, en
     va_start(list, format);
     vsnprintf(text, sizeof text, format, list);
     va_end(list);
-    expect(check, settings_refuse(check->settings, setting, &check->fault, "%s", text));
+    (void)!settings_refuse(check->settings, setting, &check->fault, "%s", text);
+    tell_fault(check, setting == SETTING_ACCOUNT_KEY ? REMARK_KEY_FAULT : REMARK_FAULT);
 }
 
 static const char *text_of(const struct check *check, enum setting setting)
@@ -582,9 +588,9 @@ static bool note_files_to_come(const struct check *check, const char *section)
                                                         settings_secret_is_path(text_of(check, i)));
         if (!is_file || disk_allows(text_of(check, i), F_OK) || errno != ENOENT)
             continue;
-        snprintf(line, sizeof line, NOT_CHECKED "[%s], as the file of %s.%s does not exist yet",
+        snprintf(line, sizeof line, "not checked: [%s], as the file of %s.%s does not exist yet",
                  section, section, row->key);
-        note(check, line);
+        check->tell(check->owner, check->topic, REMARK_UNTRIED, line);
         has_some = true;
     }
     return has_some;

@@ -13,8 +13,6 @@
 
 #include "node/settings/settings.h"
 
-#define NOT_CHECKED "not checked: " /* begins a note about what could not be tried */
-
 /* The lines of `stagger check`. */
 enum check_topic {
     TOPIC_SETTINGS,
@@ -33,7 +31,21 @@ enum check_topic {
     TOPIC_COUNT,
 };
 
-typedef void settings_check_tell(void *owner, enum check_topic topic, bool is_fault,
+/* What a line of the check is. */
+enum check_remark {
+    REMARK_PASSED,
+    REMARK_NOTE,
+    REMARK_UNTRIED, /* a note about what could not be tried */
+    REMARK_FAULT,
+    REMARK_KEY_FAULT, /* a fault of the setting account.key */
+};
+
+static inline bool remark_is_fault(enum check_remark remark)
+{
+    return remark == REMARK_FAULT || remark == REMARK_KEY_FAULT;
+}
+
+typedef void settings_check_tell(void *owner, enum check_topic topic, enum check_remark remark,
                                  const char *line);
 
 /* Tells every fault, and notes for what may be meant. Returns how many faults there were. */

@@ -322,13 +322,10 @@ enum fetch_listing fetch_recheck_list(const struct fetch *fetch, struct fault *f
 static bool check_draft_binary(const struct fetch_draft *draft, struct fault *fault)
 {
     char path[COSMOVISOR_PATH_MAX];
-    struct fault why;
     snprintf(path, sizeof path, "%.4000s/" DRAFT_VERSION "/bin/%s", draft->path,
              draft->fetch->tree->name);
-    if (!binary_check_format(path, &why)) {
-        const char *colon = strrchr(why.text, ':'), *cause = colon ? colon + 2 : why.text;
-        return fault_set(fault, "%s%s", strncmp(cause, "is ", 3) == 0 ? "it " : "", cause);
-    }
+    if (!binary_check_draft_format(path, fault))
+        return false;
     return draft->fetch->takes_broken || !binary_is_cut_short(path) ||
            fault_set(fault, "it is cut short, as after an interrupted copy, and does not run here");
 }

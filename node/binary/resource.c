@@ -201,6 +201,7 @@ static bool choose_checksum(const struct query_resource *from, const struct sett
     found->checksum[0] = '\0';
     if (is_checksum_waived(own))
         return true;
+    found->has_advice = true;
     if (sources)
         return fault_set(fault,
                          "the plan's resource %.40s has sources at \"%.40s\", which can change: "
@@ -232,7 +233,8 @@ static bool pin_image_digest(const struct query_resource *from, const struct set
         return true;
     int length =
         snprintf(found->url, sizeof found->url, "%.*s@%s", (int)name, from->url, found->checksum);
-    return (size_t)length < sizeof found->url ||
+    found->has_advice = (size_t)length >= sizeof found->url;
+    return !found->has_advice ||
            fault_set(fault,
                      "the plan's resource %.40s has an image whose name is too long: get it "
                      "elsewhere, and pass it to `stagger upgrade prepare` with --image IMAGE",
@@ -257,7 +259,8 @@ static bool accept_resource(const struct query_resource *from, const struct sett
     bool uses_images = runtime_driver(settings)->takes_image;
     struct plan_info_source source;
     *found = (struct resource){.form = resource_classify_url(from->url)};
-    if (text_is_cut(from->url, sizeof from->url))
+    found->has_advice = text_is_cut(from->url, sizeof from->url);
+    if (found->has_advice)
         return fault_set(
             fault,
             "the plan's resource %.40s has a URL of more than %zu bytes, which is not supported: "
@@ -279,6 +282,7 @@ static bool accept_resource(const struct query_resource *from, const struct sett
         [RESOURCE_SOURCES] = "sources: set upgrade.build, or build them",
         [RESOURCE_IMAGE] = "a container image and not a binary: get the binary elsewhere"};
     bool built = found->form == RESOURCE_SOURCES && uses_images;
+    found->has_advice = runtime_driver(settings)->starts;
     return fault_set(fault, "the plan's resource %.40s (%.120s) has %s, and %s", from->id,
                      plan_info_redact_url(from->url).text,
                      built ? "sources: set upgrade.build = " RESOURCE_DOCKER_BUILD
@@ -315,6 +319,7 @@ bool resource_find_binary(const struct query_plan *plan, const struct settings *
     if (named)
         return false;
     resource_list_ids(plan, settings, RESOURCE_UNKNOWN, unknown);
+    found->has_advice = runtime_driver(settings)->starts;
     return fault_set(fault, "the plan has no binary for the node: %s%s%.100s", bring,
                      *unknown ? "; if it is one of these, set upgrade.resources: " : "", unknown);
 }

@@ -49,6 +49,7 @@ struct resource {
     enum resource_form form;
     char url[512], version[64];
     char checksum[RESOURCE_CHECKSUM_MAX]; /* or commit; "" when the operator wants none */
+    bool has_advice;                      /* the fault that refuses it says what to type */
 };
 
 /* Validates upgrade.resources and upgrade.checksum. The fault names the setting. */

@@ -323,10 +323,12 @@ static void check_node(struct host_check *check, struct settings *settings, cons
 
 /* --- the settings and the disk --- */
 
-static void on_setting_checked(void *owner, enum check_topic topic, bool is_fault, const char *line)
+static void on_setting_checked(void *owner, enum check_topic topic, enum check_remark remark,
+                               const char *line)
 {
     struct host_check *check = owner;
-    if (strncmp(line, CHECKED_AS, strlen(CHECKED_AS)) == 0) {
+    bool is_fault = remark_is_fault(remark);
+    if (remark == REMARK_PASSED) {
         add_finding(check, topic, RESULT_OK, "%s", line);
         return;
     }
@@ -340,10 +342,10 @@ static void on_setting_checked(void *owner, enum check_topic topic, bool is_faul
 }
 
 /* Keeps the faults of settings that the agent will read at its next start. */
-static void on_next_setting_checked(void *owner, enum check_topic topic, bool is_fault,
+static void on_next_setting_checked(void *owner, enum check_topic topic, enum check_remark remark,
                                     const char *line)
 {
-    if (is_fault)
+    if (remark_is_fault(remark))
         add_finding(owner, topic, RESULT_FAILED, "%s", line);
 }
 
@@ -614,7 +616,7 @@ static json_t *check_host(struct host_check *check, const struct command_call *c
     if (*call->unread.text) {
         add_finding(check, TOPIC_SETTINGS, RESULT_FAILED, "they cannot be read: %s%s",
                     call->unread.text,
-                    strchr(call->unread.text, '`') ? "" : "; correct that, then `stagger check`");
+                    call->has_unread_advice ? "" : "; correct that, then `stagger check`");
         return json_object();
     }
     bool is_unnamed;

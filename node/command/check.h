@@ -11,8 +11,6 @@
 
 #include "node/agent/settings_check.h"
 
-#define CHECKED_AS "checked as the user"
-
 /* Makes root the user of the agent's service for good, and tells what in the rights of its files
  * could be tighter. */
 void check_become_agent(const struct settings *settings, settings_check_tell *tell, void *owner);

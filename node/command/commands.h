@@ -94,8 +94,9 @@ struct command_call {
     const char *config; /* NULL: nobody names one */
     char *words[COMMAND_WORDS_MAX];
     int word_count;
-    struct fault unread; /* why the settings cannot be read, for a command that reports that */
-    struct fault fault;  /* becomes a line when the command fails; "": it has said why */
+    struct fault unread;    /* why the settings cannot be read, for a command that reports that */
+    bool has_unread_advice; /* that ends with what to type */
+    struct fault fault;     /* becomes a line when the command fails; "": it has said why */
 };
 
 struct command {

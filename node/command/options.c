@@ -183,10 +183,12 @@ static bool installed_read(struct command_call *call)
     if (!settings_denied(call->settings))
         return false;
     (void)settings_installed(path);
-    if (!call->command->input->for_all)
+    if (!call->command->input->for_all) {
+        call->has_unread_advice = true;
         return fault_set(&call->fault,
                          "%.200s: only root and the agent's user can read it: `sudo stagger %s`",
                          path, command);
+    }
     stderr_say(
         command,
         "note: only root and the agent's user can read %.200s, so the defaults are used; `sudo "

@@ -314,10 +314,11 @@ int run_agent(struct command_call *call, const struct run_way *way)
 
 /* --- --check-config --- */
 
-static void on_checked(void *owner, enum check_topic topic, bool is_fault, const char *line)
+static void on_checked(void *owner, enum check_topic topic, enum check_remark remark,
+                       const char *line)
 {
     (void)owner, (void)topic;
-    stderr_say(COMMAND, "%s%s", is_fault ? "" : "note: ", line);
+    stderr_say(COMMAND, "%s%s", remark_is_fault(remark) ? "" : "note: ", line);
 }
 
 struct wishes {

@@ -637,11 +637,14 @@ bool setup_write_files(struct setup *setup, struct fault *fault)
 
 /* --- the check --- */
 
-/* Writes a result of the check to the stream `owner`, after 'F' for a fault or 'N' for a note. */
-static void on_check_result(void *owner, enum check_topic topic, bool is_fault, const char *line)
+/* Writes a result of the check to the stream `owner`, after 'K' for a fault of account.key, 'F' for
+ * any other, or 'N' for a note. */
+static void on_check_result(void *owner, enum check_topic topic, enum check_remark remark,
+                            const char *line)
 {
     (void)topic;
-    fprintf(owner, "%c%s\n", is_fault ? 'F' : 'N', line);
+    int mark = remark == REMARK_KEY_FAULT ? 'K' : remark == REMARK_FAULT ? 'F' : 'N';
+    fprintf(owner, "%c%s\n", mark, line);
 }
 
 /* Reports to `out` if the signing account does not own the node's validator, or if that cannot be
@@ -652,7 +655,7 @@ static void check_account(const struct setup *setup, const struct settings *sett
     if (!setup->network.answers) {
         if (settings_need_account(settings))
             on_check_result(
-                out, TOPIC_KEY, false,
+                out, TOPIC_KEY, REMARK_UNTRIED,
                 "account: whether this node's validator belongs to it shows when the node answers");
         return;
     }
@@ -660,7 +663,8 @@ static void check_account(const struct setup *setup, const struct settings *sett
     if (found == ACCOUNT_FITS)
         return;
     (void)fault_within(&fault, "account");
-    on_check_result(out, TOPIC_KEY, found == ACCOUNT_WRONG, fault.text);
+    on_check_result(out, TOPIC_KEY, found == ACCOUNT_WRONG ? REMARK_FAULT : REMARK_NOTE,
+                    fault.text);
 }
 
 /* Reports to `out` each written setting that a file in conf.d overrides. */
@@ -688,7 +692,7 @@ static void check_as_agent_user(const struct setup *setup, FILE *out)
     if (user.uid == 0 && setup->config_user.uid != 0)
         user = (struct host_user){.uid = setup->config_user.uid, .gid = setup->config_user.gid};
     if (!install_become(&setup->host, &user, setup->after))
-        on_check_result(out, TOPIC_SETTINGS, false,
+        on_check_result(out, TOPIC_SETTINGS, REMARK_UNTRIED,
                         "the files in it were not checked: only root can do that");
     else if (settings_read_file(settings, setup->config, &fault) &&
              settings_place_agent(settings, setup->config, &fault)) {
@@ -696,14 +700,15 @@ static void check_as_agent_user(const struct setup *setup, FILE *out)
         if (settings_check(settings, on_check_result, out) == 0)
             check_account(setup, settings, out);
     } else
-        on_check_result(out, TOPIC_SETTINGS, true, fault.text);
+        on_check_result(out, TOPIC_SETTINGS, REMARK_FAULT, fault.text);
     settings_destroy(&settings);
 }
 
-static void on_draft_result(void *owner, enum check_topic topic, bool is_fault, const char *line)
+static void on_draft_result(void *owner, enum check_topic topic, enum check_remark remark,
+                            const char *line)
 {
-    if (is_fault || strncmp(line, NOT_CHECKED, strlen(NOT_CHECKED)) == 0)
-        on_check_result(owner, topic, is_fault, line);
+    if (remark_is_fault(remark) || remark == REMARK_UNTRIED)
+        on_check_result(owner, topic, remark, line);
 }
 
 /* Checks the settings of a dry run in this child process, and writes the faults to `out`. It has
@@ -726,10 +731,11 @@ static void check_draft(const struct setup *setup, FILE *out)
  * error. A line about a key that is still to be imported is dropped. */
 static void record_check_line(struct setup *setup, const char *line)
 {
-    if (setup->key_missing && strstr(line, ": account.key: "))
+    bool is_fault = *line != 'N';
+    if (setup->key_missing && *line == 'K')
         return;
-    setup->faults += *line == 'F';
-    setup_add_line(setup->notes, "%s%s", *line == 'F' ? "fault: " : "", line + 1);
+    setup->faults += is_fault;
+    setup_add_line(setup->notes, "%s%s", is_fault ? "fault: " : "", line + 1);
 }
 
 void setup_check_config(struct setup *setup)

@@ -109,8 +109,9 @@ static void take_range(void *owner, const struct fault *fault)
                run->awaited.n);
 }
 
-static void note_unusual(void *owner, const char *line)
+static void note_unusual(void *owner, const char *line, bool awaits_own)
 {
+    (void)awaits_own;
     clear_progress(owner);
     stderr_say(COMMAND, "note: %s", line);
 }

@@ -174,7 +174,7 @@ int prepare_advise_own_file(struct command_call *call, const char *name)
 {
     const struct fault why = call->fault;
     char quoted[SHELL_TEXT_MAX];
-    if (!((const struct prepare_wishes *)call->wishes)->file && !strchr(why.text, '`'))
+    if (!((const struct prepare_wishes *)call->wishes)->file)
         (void)fault_set(&call->fault,
                         "%.250s; `stagger upgrade prepare --name %s --file FILE` uses yours",
                         why.text, shell_quote_word(name, quoted));
@@ -327,7 +327,8 @@ static int put_version_in_place(struct command_call *call)
     if (args->file && !args->recheck && !check_own_file(args->file, fault))
         return COMMAND_USAGE;
     if (!choose_download_source(args, settings, &fetch, fault))
-        return prepare_advise_own_file(call, fetch.name);
+        return args->resource.has_advice ? COMMAND_FAILED
+                                         : prepare_advise_own_file(call, fetch.name);
     fetch.takes_broken = args->force;
     args->is_for_container = is_inside;
     args->binary = &fetch;

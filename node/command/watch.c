@@ -324,9 +324,9 @@ static void on_feed_finished(void *owner, const struct fault *fault)
         watch->trouble[0] = '\0';
 }
 
-static void on_feed_warned(void *owner, const char *line)
+static void on_feed_warned(void *owner, const char *line, bool awaits_own)
 {
-    (void)owner;
+    (void)owner, (void)awaits_own;
     stderr_say(COMMAND, "note: %s", line);
 }
 

@@ -231,8 +231,9 @@ struct feed_config {
 
     void *owner; /* of all that follow; NULL: not told */
     void (*progress)(void *owner, const struct feed_progress *progress); /* after every height */
-    /* something unusual, for the operator; once each */
-    void (*note)(void *owner, const char *line);
+    /* Tells the operator of something unusual, once each. `awaits_own` is true if that is only that
+     * one's own node does not answer, or lacks a block. */
+    void (*note)(void *owner, const char *line, bool awaits_own);
     /* A draw has been made; the view's head is its boundary. */
     void (*draw)(void *owner, const struct feed *feed, const struct draw *draw);
     void (*commit)(void *owner, const struct feed_commit *commit);

@@ -153,7 +153,7 @@ static void hear_own(struct feed *feed, const struct reply_status *status, enum 
 {
     show_own(feed, status, failure, why);
     if (!status && feed->live && !feed->silent)
-        feed_note(feed, why);
+        feed_note_own_absence(feed, why);
     feed->silent = !status && feed->live;
     if (!status)
         feed->lacks_metas = feed->lacks_head_block = false;
@@ -269,7 +269,7 @@ static void begin_kept(struct feed *feed)
         feed_start_range(feed, choose(feed, head - 1, true));
         break;
     case KEPT_WAIT:
-        feed_lost(feed, fault.text);
+        feed_await_own(feed, fault.text);
         break;
     case KEPT_GAP:
         judge_gap(feed, head);
@@ -295,7 +295,7 @@ static void begin(struct feed *feed)
         fault_set(&fault, "%s has no block yet", feed_url(feed, feed->own));
         if (!feed->shown.answers)
             fault_set(&fault, "%s", feed->shown.why);
-        feed_lost(feed, fault.text);
+        feed_await_own(feed, fault.text);
     }
 }
 

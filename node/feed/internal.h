@@ -319,6 +319,9 @@ void *feed_room(void *memory, size_t count, size_t size);
 
 void feed_note(struct feed *feed, const char *line);
 void feed_lost(struct feed *feed, const char *why); /* notes it, once until a round succeeds */
+/* These do the same if the feed only waits for one's own node. */
+void feed_note_own_absence(struct feed *feed, const char *line);
+void feed_await_own(struct feed *feed, const char *why);
 void feed_stop(struct feed *feed, enum feed_end end, const struct fault *fault);
 
 /* While following: later once more, what has been read since the view's head again if `all`. */

@@ -42,7 +42,7 @@ void feed_stop(struct feed *feed, enum feed_end end, const struct fault *fault)
 
 /* Passes a log line to the feed's owner, unless it is like the previous one and comes within
  * NOTE_AGAIN_MS. */
-void feed_note(struct feed *feed, const char *line)
+static void pass_note(struct feed *feed, const char *line, bool awaits_own)
 {
     int64_t now_ms = zclock_mono();
     uint32_t gist = text_gist(line);
@@ -50,7 +50,17 @@ void feed_note(struct feed *feed, const char *line)
         return;
     feed->noted = gist;
     feed->note_again_ms = now_ms + NOTE_AGAIN_MS;
-    feed->config.note(feed->config.owner, line);
+    feed->config.note(feed->config.owner, line, awaits_own);
+}
+
+void feed_note(struct feed *feed, const char *line)
+{
+    pass_note(feed, line, false);
+}
+
+void feed_note_own_absence(struct feed *feed, const char *line)
+{
+    pass_note(feed, line, true);
 }
 
 /* Marks that the feed cannot follow the chain, and logs the reason, but only once until it reads
@@ -59,6 +69,13 @@ void feed_lost(struct feed *feed, const char *why)
 {
     if (!feed->lost)
         feed_note(feed, why);
+    feed->lost = true;
+}
+
+void feed_await_own(struct feed *feed, const char *why)
+{
+    if (!feed->lost)
+        feed_note_own_absence(feed, why);
     feed->lost = true;
 }
 

@@ -78,7 +78,7 @@ static void begin_search(struct agent *agent)
         end_search(agent);
 }
 
-/* Records the failure that the search of the node's log has found. */
+/* Forgets the known failure, and removes its file. */
 static void drop_failure(struct agent *agent)
 {
     if (agent->guard.cause.line.kind != FAILURE_NONE)

@@ -50,18 +50,32 @@ static bool has_our_architecture(const unsigned char head[HEAD])
             memcmp(head + EI_NIDENT + 2, ours + EI_NIDENT + 2, 2) == 0);
 }
 
+/* Returns what a file with these first bytes is, or NULL if it can run here. */
+static const char *name_wrong_format(const unsigned char head[HEAD])
+{
+    if (memcmp(head, "#!", 2) == 0)
+        return NULL;
+    if (memcmp(head, ELFMAG, SELFMAG) != 0)
+        return *head == '<' ? "a web page, no program" : "no program";
+    return has_our_architecture(head) ? NULL : "a program for a different processor";
+}
+
 bool binary_check_format(const char *path, struct fault *fault)
 {
     unsigned char head[HEAD];
     if (!read_file_header(path, head, fault))
         return fault_within(fault, path);
-    if (memcmp(head, "#!", 2) == 0)
-        return true;
-    if (memcmp(head, ELFMAG, SELFMAG) != 0)
-        return fault_set(fault, "%s: %s", text_brief(path).text,
-                         *head == '<' ? "is a web page, no program" : "is no program");
-    return has_our_architecture(head) ||
-           fault_set(fault, "%s: is a program for a different processor", text_brief(path).text);
+    const char *format = name_wrong_format(head);
+    return !format || fault_set(fault, "%s: is %s", text_brief(path).text, format);
+}
+
+bool binary_check_draft_format(const char *path, struct fault *fault)
+{
+    unsigned char head[HEAD];
+    if (!read_file_header(path, head, fault))
+        return false;
+    const char *format = name_wrong_format(head);
+    return !format || fault_set(fault, "it is %s", format);
 }
 
 bool binary_is_cut_short(const char *path)

@@ -9,6 +9,8 @@
 
 /* Checks by its first bytes that a file is a script, or an ELF binary for this machine. */
 MUST_CHECK bool binary_check_format(const char *path, struct fault *fault);
+/* Does the same for a temporary file, which the fault does not name. */
+MUST_CHECK bool binary_check_draft_format(const char *path, struct fault *fault);
 
 /* Returns whether an ELF binary ends before the parts that it would load, as after an interrupted
  * copy. */

@@ -247,7 +247,7 @@ class Following(FeedTest):
         feed = Feed(trace[0], [grower.node], *self.WORDS, heard=heard)
         self.assert_heights(feed, 1, 200)
         self.assert_draws(feed, expected(trace))
-        self.assertEqual(len(feed.of("note")), 1)
+        self.assertEqual([note["awaits_own"] for note in feed.of("note")], [False])  # it answers
 
     def test_a_new_block_that_is_wrong(self):
         history, trace = made("--seed", "1")
@@ -562,6 +562,7 @@ class Elsewhere(FeedTest):
                 if name != "delay_s":
                     self.assertIn(False, states)
                     self.assertLessEqual(len(feed.of("note")), 2)
+                    self.assertIn(True, [note["awaits_own"] for note in feed.of("note")])
                 self.assertEqual(feed.of("done"), feed.of("done")[:1])
 
     def test_others_are_left_alone_while_own_node_leads(self):

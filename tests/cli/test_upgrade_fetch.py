@@ -520,6 +520,12 @@ class Fetch(unittest.TestCase):
             status, said = prepare_from_node("--checksum", right)
             self.assertEqual((status, self.program.read_bytes()), (0, PROGRAM), said)
 
+    def test_a_backquote_in_a_failed_download_hides_no_advice(self):
+        with Server({}) as server:
+            status, said = self.bring("--url", f"{server.url}/`x`", "--checksum", sha256(b""))
+        self.assertNotEqual(status, 0, said)
+        self.assertEqual(said.count("`stagger upgrade prepare --name v2 --file FILE`"), 1, said)
+
     def test_what_the_node_waits_for(self):
         """The other nodes have passed the height, so the chain no longer lists the plan that this
         node waits for."""

@@ -1,9 +1,10 @@
 """Finds code that decides by the wording of a message, so that any message can be reworded.
 
 It reports each search or comparison whose pattern is written out, and is either several words, or
-a word that is looked for in a text for people. Instead, read the failure's kind, or add another
-program's wording to node/base/phrase.c. A mark that one part of stagger writes for another is a
-macro that both use. sentences.txt lists the patterns that are none of these, each with its reason.
+a word or a punctuation mark that is looked for in a text for people. Instead, read the failure's
+kind, or add another program's wording to node/base/phrase.c. A mark that one part of stagger writes
+for another is a macro that both use. sentences.txt lists the patterns that are none of these, each
+with its reason.
 
 usage: python3 -m tests.lint.sentences ROOT
 """
@@ -20,7 +21,8 @@ ALL = "anything"
 FOLDERS = ("coord/", "node/")
 STRING = r'"(?:\\.|[^"\\\n])*"'
 SEARCHES = re.compile(
-    r"\b(?:strstr|strcasestr|memmem|strn?cmp|strn?casecmp|text_starts_with|sscanf|fnmatch)\("
+    r"\b(?:strstr|strcasestr|memmem|strn?cmp|strn?casecmp|text_starts_with|sscanf|fnmatch|strr?chr)"
+    r"\("
 )
 ARGUMENT_TOKEN = re.compile(rf"{STRING}|'(?:\\.|[^'\\\n])*'|[][(),]")
 CONSTANT = re.compile(
@@ -30,6 +32,8 @@ CONSTANT = re.compile(
 CONVERSION = re.compile(r"%\*?\d*(?:\[\^?\]?[^]]*\]|[a-z]*)|\\.")
 WORDS = re.compile(r"[A-Za-z]{2}:? +[A-Za-z]{2}")
 WORD = re.compile(r"[A-Za-z]{3}")
+WORD_OF_SENTENCE = re.compile(r"[a-z]{3}:? $")  # the space shows that further words follow
+PUNCTUATION = re.compile(r"'[`:;,.]'")
 MESSAGE = re.compile(
     r"(?:\.|->)(?:text|why|trouble|failure|sentence|error|cause)$"
     r"|^(?:why|trouble|failure|sentence|error|cause|ended)$"
@@ -96,11 +100,14 @@ def find_searches(text: str) -> Iterator[Search]:
             if found.start() < start
         }
         is_in_message = any(MESSAGE.search(argument) for argument in arguments)
+        if is_in_message and PUNCTUATION.fullmatch(arguments[-1]):
+            yield Search(code.count("\n", 0, start) + 1, arguments[-1][1])
         for pattern in (
             one for argument in arguments for one in list_patterns(argument, constants)
         ):
             words = CONVERSION.sub("%", pattern)
-            if WORDS.search(words) or (is_in_message and WORD.search(words)):
+            is_prose = WORDS.search(words) or WORD_OF_SENTENCE.search(words)
+            if is_prose or (is_in_message and WORD.search(words)):
                 yield Search(code.count("\n", 0, start) + 1, pattern)
 
 

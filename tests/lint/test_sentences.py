@@ -14,8 +14,13 @@ DECISIONS = (
     'static const char *const signs[] = {"Failed signing vote"};\nreturn strstr(line, signs[i]);',
     'struct sign signs[] = {{"no space left", FULL}};\nreturn strstr(line, signs[i].words);',
     '#define READING "reading blocks"\nreturn strncmp(at, READING, strlen(READING));',
+    "return strchr(finding->text, '`') != NULL;",
+    "return strrchr(why.text, ':');",
+    'return strncmp(text, "upgrade ", 8) == 0;',
+    'return strstr(line, ": account.key: ");',
 )
 HARMLESS = (
+    "return strchr(word, '`') || strrchr(path, '/') || strchr(fault.text, '/');",
     "return own->failure == RPC_FAILURE_TIMED_OUT;",
     'return strstr(url->text, "://");',
     'return strcmp(in_text(status, "errand"), "maintenance") == 0;',

@@ -243,10 +243,10 @@ static void print_text(const char *name, const char *text)
     putchar('"');
 }
 
-static void tell_note(void *owner, const char *line)
+static void tell_note(void *owner, const char *line, bool awaits_own)
 {
     (void)owner;
-    printf("{\"type\":\"note\"");
+    printf("{\"type\":\"note\",\"awaits_own\":%s", awaits_own ? "true" : "false");
     print_text("text", line);
     puts("}");
     fflush(stdout);

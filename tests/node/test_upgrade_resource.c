@@ -146,6 +146,8 @@ static void each_plan_gives_its_binary_or_error(void **state)
              (strcmp(found.url, row->url) != 0 || strcmp(found.checksum, row->vouched) != 0)) ||
             (!good && !strstr(fault.text, row->says)))
             fail_msg("row %zu: %d %s %s, %s", i, good, found.url, found.checksum, fault.text);
+        if (!good && found.has_advice != (strstr(fault.text, "`stagger upgrade prepare") != NULL))
+            fail_msg("row %zu: has_advice does not fit: %s", i, fault.text);
         settings_destroy(&settings);
     }
 }
