@@ -69,9 +69,6 @@ static void record_failure(const struct attempt *attempt, int status, const char
     bool names_sandbox = attempt->hidden_home && result->outcome != PREPARE_FAILS;
     (void)fault_set(&result->said, "%s%s%s", names_sandbox ? "in the sandbox, " : "",
                     words ? "its command" : "", words ? words : why);
-    char *colon = strrchr(result->said.text, ':');
-    if (colon && strcmp(colon, ": ") == 0) /* the binary has printed nothing */
-        *colon = '\0';
     if (attempt->hidden_home)
         stranger_disarm_text(result->said.text);
 }

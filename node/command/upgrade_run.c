@@ -11,6 +11,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "node/base/name_text.h"
 #include "node/base/wake.h"
 #include "node/base/json_value.h"
 #include "node/base/lean.h"
@@ -103,14 +104,25 @@ __attribute__((format(printf, 1, 2))) static void print_with_time(const char *fo
     (void)fflush(stdout);
 }
 
-/* Prints the agent's log lines about the upgrade, and its other lines if they are warnings. */
+/* Prints the agent's log lines that are not about an upgrade, if they are warnings. */
 static void on_agent_logged(void *owner, enum coord_level level, const char *text)
 {
+    (void)owner;
+    if (level >= LEVEL_UNUSUAL)
+        print_with_time("%s", text);
+}
+
+/* Prints the agent's log lines about an upgrade. The one that is being run needs no name. */
+static void on_upgrade_logged(void *owner, enum coord_level level, const char *name,
+                              const char *text)
+{
     const struct foreground_run *foreground = owner;
-    char ours[SHOWN_MAX];
-    size_t length = (size_t)snprintf(ours, sizeof ours, "upgrade %s: ", foreground->name);
-    if (level >= LEVEL_UNUSUAL || (strncmp(text, "upgrade ", 8) == 0 && level >= LEVEL_INFO))
-        print_with_time("%s", strncmp(text, ours, length) == 0 ? text + length : text);
+    if (level < LEVEL_INFO)
+        return;
+    if (!name || strcmp(name, foreground->name) == 0)
+        print_with_time("%s", text);
+    else
+        print_with_time("upgrade %s: %s", name_shorten(name).text, text);
 }
 
 /* Returns the sentence that tells the operator what happens in the upgrade's present state, and
@@ -380,6 +392,7 @@ static void on_agent_configured(void *owner, struct agent_config *config)
     foreground->loop = config->loop;
     config->notify = NULL;
     config->say = on_agent_logged;
+    config->say_of_upgrade = on_upgrade_logged;
     config->anew = on_agent_finished;
     config->vouches = true;
     config->owner = foreground;

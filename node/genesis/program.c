@@ -316,8 +316,8 @@ static bool explain_failure(const char *const *argv, const char *log, bool ended
     char message[ERROR_LINE_MAX];
     read_error_line(log, message);
     quote_shorten_program_paths(message, argv[0]);
-    return fault_set(fault, "%.150s %s %s: %s", argv[0], argv[1],
-                     ended ? "failed" : "did not finish in time", message);
+    return fault_set(fault, "%.150s %s %s%s%s", argv[0], argv[1],
+                     ended ? "failed" : "did not finish in time", *message ? ": " : "", message);
 }
 
 bool program_run_for_status(const char *const *argv, const char *home, const char *log, int ms,

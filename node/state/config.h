@@ -16,6 +16,8 @@ struct agent_config {
     void (*notify)(void *owner, const char *state);
     /* Logs a line of at least the level that agent.log asks for. It can be NULL. */
     void (*say)(void *owner, enum coord_level level, const char *text);
+    /* Takes the lines about an upgrade in its place, with the name apart. It can be NULL. */
+    void (*say_of_upgrade)(void *owner, enum coord_level level, const char *name, const char *text);
     /* Asks for the agent to be destroyed and created again once its handlers have returned, as
      * after an upgrade. */
     void (*anew)(void *owner);

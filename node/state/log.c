@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "node/base/file.h"
+#include "node/base/name_text.h"
 #include "proto/base/text.h"
 #include "proto/base/shown.h"
 
@@ -74,24 +75,49 @@ static bool is_repetition(const struct agent_log *log, const char *text)
     return count >= AGENT_LOG_REPEATS_MAX;
 }
 
-void agent_say(struct agent *agent, enum coord_level level, const char *format, ...)
+/* Keeps the line for the key `said`. Returns whether agent.log asks for its level. */
+static bool keep_line(struct agent *agent, struct agent_log_line *line)
 {
-    struct agent_log_line said, *line = &said;
     agent_mark_crash_point(agent); /* sending and the runtime log each of their steps here */
-    va_list list;
-    va_start(list, format);
-    vsnprintf(line->text, sizeof line->text, format, list);
-    va_end(list);
     (void)text_shown(line->text, line->text, sizeof line->text);
     line->at = agent_now();
-    line->level = level;
     line->height = agent->node.facts.height;
     /* A node that stays down must not push the turn in which it has failed out of `explain`. */
     if (agent->guard.progress.answers || !is_repetition(&agent->log, line->text))
-        agent->log.lines[agent->log.line_count++ % AGENT_LOG_LINES_MAX] = said;
-    if (agent->config.say &&
-        level >= (enum coord_level)settings_choice(agent->settings, SETTING_AGENT_LOG))
-        agent->config.say(agent->config.owner, level, line->text);
+        agent->log.lines[agent->log.line_count++ % AGENT_LOG_LINES_MAX] = *line;
+    return line->level >= (enum coord_level)settings_choice(agent->settings, SETTING_AGENT_LOG);
+}
+
+void agent_say(struct agent *agent, enum coord_level level, const char *format, ...)
+{
+    struct agent_log_line line = {.level = level};
+    va_list list;
+    va_start(list, format);
+    vsnprintf(line.text, sizeof line.text, format, list);
+    va_end(list);
+    if (keep_line(agent, &line) && agent->config.say)
+        agent->config.say(agent->config.owner, level, line.text);
+}
+
+void agent_say_of_upgrade(struct agent *agent, enum coord_level level, const char *name,
+                          const char *format, ...)
+{
+    struct agent_log_line line = {.level = level};
+    char text[sizeof line.text];
+    va_list list;
+    va_start(list, format);
+    vsnprintf(text, sizeof text, format, list);
+    va_end(list);
+    if (name)
+        text_fit(line.text, sizeof line.text, "upgrade %s: %s", name_shorten(name).text, text);
+    else
+        memcpy(line.text, text, sizeof text);
+    if (!keep_line(agent, &line))
+        return;
+    if (agent->config.say_of_upgrade)
+        agent->config.say_of_upgrade(agent->config.owner, level, name, text);
+    else if (agent->config.say)
+        agent->config.say(agent->config.owner, level, line.text);
 }
 
 static void note_trouble(struct agent *agent, const char text[FAULT_MAX])

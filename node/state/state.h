@@ -432,6 +432,12 @@ void agent_request_restart(struct agent *agent);
 /* Logs a sentence for the operator, and keeps it for the key `said`. */
 __attribute__((format(printf, 3, 4))) void agent_say(struct agent *agent, enum coord_level level,
                                                      const char *format, ...);
+/* Does the same for a sentence about the upgrade of this name, which is put in front of it. The
+ * name is NULL if the sentence has it already. */
+__attribute__((format(printf, 4, 5))) void agent_say_of_upgrade(struct agent *agent,
+                                                                enum coord_level level,
+                                                                const char *name,
+                                                                const char *format, ...);
 /* Sets what keeps the agent from working, or "" for nothing. It is logged when it changes. */
 __attribute__((format(printf, 2, 3))) void agent_wait_for(struct agent *agent, const char *format,
                                                           ...);

@@ -192,8 +192,7 @@ static void keep_setting(struct agent *agent)
     else if (!*trouble.text && agreed_might_have_halted(agent))
         explain_unseen_halt(agent, &trouble);
     if (*trouble.text && strcmp(trouble.text, agreed->trouble.text) != 0)
-        agent_say(agent, LEVEL_UNUSUAL, "upgrade %s: %s", name_shorten(record->plan.name).text,
-                  trouble.text);
+        agent_say_of_upgrade(agent, LEVEL_UNUSUAL, record->plan.name, "%s", trouble.text);
     if (!agreed->is_unsaved)
         agreed->trouble = trouble;
 }

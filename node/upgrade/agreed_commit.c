@@ -56,8 +56,9 @@ static void report_change(struct agent *agent, const struct agreed_record *befor
         is_armed && (!agreed_is_armed(before) || record->loaded != before->loaded);
     char text[UPGRADE_TEXT_MAX];
     if (record->stage == AGREED_NONE && before->stage == AGREED_CANCELLED)
-        agent_say(agent, LEVEL_INFO, "upgrade %s is cancelled, and the node will not halt for it",
-                  name_shorten(before->plan.name).text);
+        agent_say_of_upgrade(agent, LEVEL_INFO, NULL,
+                             "upgrade %s is cancelled, and the node will not halt for it",
+                             name_shorten(before->plan.name).text);
     if (record->stage == AGREED_NONE || (!is_new && !is_newly_armed))
         return;
     agreed_report_describe(agent, text, sizeof text);

@@ -172,8 +172,8 @@ static void log_end_of_upgrade(struct agent *agent, bool is_skipped)
                   "can install the previous version",
                   name_shorten(name).text);
     else
-        agent_say(agent, LEVEL_INFO, "upgrade %s has succeeded: %s", name_shorten(name).text,
-                  proof);
+        agent_say_of_upgrade(agent, LEVEL_INFO, NULL, "upgrade %s has succeeded: %s",
+                             name_shorten(name).text, proof);
 }
 
 /* Ends the stage LIFE_FINAL once its version works. Until then it keeps at_height->failure current,
@@ -351,8 +351,8 @@ static void check_halt_settings(struct agent *agent, bool ours)
             agent, LEVEL_INFO,
             "the node has stopped, and no halt-height keeps it down any more: starting it again");
     else if (!at_height->is_stuck && hangs)
-        agent_say(agent, LEVEL_INFO, "upgrade %s: its binary hangs, and the node is started again",
-                  name_shorten(agent->owner.life.upgrade.name).text);
+        agent_say_of_upgrade(agent, LEVEL_INFO, agent->owner.life.upgrade.name,
+                             "its binary hangs, and the node is started again");
     bool has_stale_state = agent->guard.signing.needs_restart && agent->node.awaits_upgrade;
     at_height->is_stuck = at_height->manages && (is_freed || hangs || has_stale_state);
 }
@@ -509,9 +509,9 @@ static void note_needed_upgrade(struct agent *agent)
         return;
     at_height_note(agent, LIFE_UPGRADE_IS_NEEDED, &facts->planned);
     if (facts->elsewhere)
-        agent_say(agent, LEVEL_INFO,
-                  "upgrade %s is noted, since the node keeps no data in process.home",
-                  name_shorten(facts->planned.name).text);
+        agent_say_of_upgrade(agent, LEVEL_INFO, NULL,
+                             "upgrade %s is noted, since the node keeps no data in process.home",
+                             name_shorten(facts->planned.name).text);
     else
         agent_say(agent, LEVEL_UNUSUAL,
                   "the node has halted at height %" PRIu64 " and has written no upgrade-info.json: "
@@ -557,13 +557,13 @@ static void log_stop_reason(struct agent *agent)
     const struct life *life = &agent->owner.life;
     const struct height_plan *plan = &agent->upgrade->at_height.plan;
     if (life_owes_install(life) && *life->version)
-        agent_say(agent, LEVEL_INFO, "upgrade %s: stopping the node, to install %s for it",
-                  name_shorten(plan->name).text, life->version);
+        agent_say_of_upgrade(agent, LEVEL_INFO, plan->name,
+                             "stopping the node, to install %s for it", life->version);
     else if (life_awaits_upgrade(life) && life_is_about(life, plan))
-        agent_say(agent, LEVEL_INFO, "upgrade %s: %s, and the node is started again",
-                  name_shorten(plan->name).text,
-                  versions_read_asked_ns(agent) > life->past_ns ? "the node has halted for it again"
-                                                                : "its binary was replaced");
+        agent_say_of_upgrade(agent, LEVEL_INFO, plan->name, "%s, and the node is started again",
+                             versions_read_asked_ns(agent) > life->past_ns
+                                 ? "the node has halted for it again"
+                                 : "its binary was replaced");
     else
         agent_say(agent, LEVEL_INFO,
                   "height %" PRIu64 " has come, and upgrade %s with it: stopping the node, "
@@ -698,10 +698,10 @@ void at_height_end_change(struct agent *agent, bool ok, const char *text)
                   pause);
     } else {
         at_height->failure.text[0] = '\0';
-        agent_say(agent, LEVEL_INFO,
-                  "upgrade %s: the new version is installed; it counts as good when %s with it",
-                  name_shorten(name).text,
-                  agent_is_follower(agent) ? "the node is in sync" : "this validator signs");
+        agent_say_of_upgrade(agent, LEVEL_INFO, name,
+                             "the new version is installed; it counts as good when %s with it",
+                             agent_is_follower(agent) ? "the node is in sync"
+                                                      : "this validator signs");
     }
     publish_state(agent);
 }

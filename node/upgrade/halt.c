@@ -31,8 +31,8 @@ static void log_ladder_message(struct halt *halt, const struct ladder_say *what)
                                               [LADDER_UNUSUAL] = LEVEL_UNUSUAL,
                                               [LADDER_BROKEN] = LEVEL_BROKEN};
     char text[300];
-    agent_say(halt->agent, levels[ladder_level(what)], "upgrade %s: %s",
-              name_shorten(halt->kept.name).text, ladder_sentence(what, text, sizeof text));
+    agent_say_of_upgrade(halt->agent, levels[ladder_level(what)], halt->kept.name, "%s",
+                         ladder_sentence(what, text, sizeof text));
 }
 
 /* Makes the validators' present STALLED reports (no block for too long) irrevocable, here and in
@@ -427,8 +427,7 @@ static void check_node_home(struct halt *halt)
         fits = runtime_beside(agent->runtime, runtime_version(agent->runtime), &old, &fault) &&
                check_binary_is_in_image(agent->settings, agent->runtime, &fault);
     if (!fits && strcmp(fault.text, halt->hindrance) != 0)
-        agent_say(agent, LEVEL_UNUSUAL, "upgrade %s: %.280s", name_shorten(halt->kept.name).text,
-                  fault.text);
+        agent_say_of_upgrade(agent, LEVEL_UNUSUAL, halt->kept.name, "%.280s", fault.text);
     text_fit(halt->hindrance, sizeof halt->hindrance, "%s", fits ? "" : fault.text);
 }
 

@@ -55,9 +55,9 @@ static void report_first_height(struct halt *halt, uint32_t endpoint, uint64_t f
     event.shown.missed = node_height_bound_missed_blocks(halt->agent, before.plan.time);
     halt->event(halt, event);
     if (halt->core.memory.left > before.left)
-        agent_say(halt->agent, LEVEL_UNUSUAL,
-                  "upgrade %s: %s shows that the validators have returned to the previous version",
-                  name_shorten(halt->kept.name).text, rpc_endpoint_url(halt->agent->rpc, endpoint));
+        agent_say_of_upgrade(halt->agent, LEVEL_UNUSUAL, halt->kept.name,
+                             "%s shows that the validators have returned to the previous version",
+                             rpc_endpoint_url(halt->agent->rpc, endpoint));
 }
 
 static void on_round_answered(void *owner, const struct rpc_answer *answer)

@@ -49,10 +49,9 @@ static void end_trial_early(struct halt *halt)
     struct ladder_event event = {.kind = LADDER_BLOCK};
     event.block.attempt = halt->core.memory.attempt;
     event.block.height = height_after(halt_get_attempt(halt).first, halt->policy.trial);
-    agent_say(halt->agent, LEVEL_INFO,
-              "upgrade %s: the chain has halted for a further plan, which counts as the last "
-              "block of this upgrade's trial",
-              name_shorten(halt->kept.name).text);
+    agent_say_of_upgrade(halt->agent, LEVEL_INFO, halt->kept.name,
+                         "the chain has halted for a further plan, which counts as the last "
+                         "block of this upgrade's trial");
     halt->event(halt, event);
 }
 

@@ -135,8 +135,7 @@ static void end_data_step(void *owner, bool ok, const char *text)
 {
     struct halt *halt = owner;
     if (!ok && !is_step_outdated(halt))
-        agent_say(halt->agent, LEVEL_BROKEN, "upgrade %s: %.250s",
-                  name_shorten(halt->kept.name).text, text);
+        agent_say_of_upgrade(halt->agent, LEVEL_BROKEN, halt->kept.name, "%.250s", text);
     halt->agent->callbacks.ended(halt->agent, ok, text);
 }
 
@@ -314,12 +313,10 @@ static void adapt_settings_to_genesis(const struct halt *halt)
     char changes[FAULT_MAX];
     struct fault fault;
     if (!launch_settings_adapt(halt->home, get_chain_id(halt, &halt->work.served), changes, &fault))
-        agent_say(halt->agent, LEVEL_UNUSUAL, "upgrade %s: %s", name_shorten(halt->kept.name).text,
-                  fault.text);
+        agent_say_of_upgrade(halt->agent, LEVEL_UNUSUAL, halt->kept.name, "%s", fault.text);
     if (*changes)
-        agent_say(halt->agent, LEVEL_INFO,
-                  "upgrade %s: the node starts from a genesis, so it now has %s",
-                  name_shorten(halt->kept.name).text, changes);
+        agent_say_of_upgrade(halt->agent, LEVEL_INFO, halt->kept.name,
+                             "the node starts from a genesis, so it now has %s", changes);
 }
 
 bool halt_steps_prepare(struct halt *halt, struct node_step *step, struct fault *fault)
@@ -367,9 +364,8 @@ static void report_fix(struct halt *halt)
     voters_note_genesis(halt, halt->core.memory.attempt, halt->core.memory.genesis);
     if (strcmp(before, halt->fix) == 0)
         return;
-    agent_say(halt->agent, LEVEL_INFO,
-              "upgrade %s: the genesis now has the version of the fixed binary, %s",
-              name_shorten(halt->kept.name).text, halt->fix);
+    agent_say_of_upgrade(halt->agent, LEVEL_INFO, halt->kept.name,
+                         "the genesis now has the version of the fixed binary, %s", halt->fix);
     halt->agent->callbacks.announce(halt->agent);
 }
 

@@ -174,10 +174,10 @@ static void on_check_ended(void *owner, bool ok, const char *text)
                                    rehearsal_result_to_json(&result)),
                          NULL);
     if (result.state != earlier.state || result.obstacle != earlier.obstacle)
-        agent_say(agent, result.state == REHEARSAL_FAILED ? LEVEL_UNUSUAL : LEVEL_INFO,
-                  "upgrade %s: the check of its binary: %s; %.250s",
-                  name_shorten(agent->upgrade->at_height.plan.name).text,
-                  rehearsal_name_state(result.state), result.text);
+        agent_say_of_upgrade(agent, result.state == REHEARSAL_FAILED ? LEVEL_UNUSUAL : LEVEL_INFO,
+                             agent->upgrade->at_height.plan.name,
+                             "the check of its binary: %s; %.250s",
+                             rehearsal_name_state(result.state), result.text);
     agent->callbacks.announce(agent);
     agent_changed(agent);
 }

@@ -17,8 +17,8 @@
 static void on_readiness_changed(void *owner, bool well, const char *text)
 {
     struct agent *agent = owner;
-    agent_say(agent, well ? LEVEL_INFO : LEVEL_UNUSUAL, "upgrade %s: %s",
-              name_shorten(agent->upgrade->program.name).text, text);
+    agent_say_of_upgrade(agent, well ? LEVEL_INFO : LEVEL_UNUSUAL, agent->upgrade->program.name,
+                         "%s", text);
     if (agent->upgrade->at_height.is_supervised) /* the switch might wait for this */
         wake_set(agent->upgrade->at_height.soon, 0);
 }

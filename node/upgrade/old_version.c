@@ -95,8 +95,8 @@ bool old_version_replace(struct agent *agent, const char *version, struct fault 
         plan_notes_put(&agent->upgrade->notes, "previous", NULL, NULL); /* it was refused */
         return false;
     }
-    agent_say(agent, LEVEL_INFO, "upgrade %s: %.100s takes the place of the old version",
-              name_shorten(halt->kept.name).text, version);
+    agent_say_of_upgrade(agent, LEVEL_INFO, halt->kept.name,
+                         "%.100s takes the place of the old version", version);
     if (halt->kept.placed == halt->core.memory.attempt + 1)
         halt->kept.placed = 0; /* a return installs the old version before it exports */
     enum ladder_state state = halt->core.memory.state;

@@ -34,8 +34,8 @@ static void on_image_changed(void *owner, bool is_well, const char *text)
     struct upgrade *upgrade = agent->upgrade;
     const struct upgrade_image *image = image_watch_get(upgrade->program.images);
     if (!*upgrade->program.name && strcmp(image->upgrade, upgrade->rolling.name) == 0) {
-        agent_say(agent, is_well ? LEVEL_INFO : LEVEL_UNUSUAL, "upgrade %s: %s",
-                  name_shorten(upgrade->rolling.name).text, text);
+        agent_say_of_upgrade(agent, is_well ? LEVEL_INFO : LEVEL_UNUSUAL, upgrade->rolling.name,
+                             "%s", text);
         upgrade->rolling.again_ms = 0;
     } else if (*image->id && (!*get_plan_image(&upgrade->program) ||
                               strcmp(image->id, find_outdated_id(upgrade, image->upgrade)) != 0)) {

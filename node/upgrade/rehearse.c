@@ -256,9 +256,10 @@ static void note_result(struct halt *halt, enum rehearsal_part part,
     if (part == REHEARSAL_NEW_VERSION)
         plan_notes_put(notes, OLDER_NOTE, NULL, NULL);
     halt->rehearsal.has_reported[part] = true;
-    agent_say(halt->agent, result->state == REHEARSAL_PASSED ? LEVEL_INFO : LEVEL_UNUSUAL,
-              "upgrade %s: rehearsal, %s: %s: %.250s", name_shorten(halt->kept.name).text,
-              rehearsal_name_part(part), rehearsal_name_state(result->state), result->text);
+    agent_say_of_upgrade(halt->agent,
+                         result->state == REHEARSAL_PASSED ? LEVEL_INFO : LEVEL_UNUSUAL,
+                         halt->kept.name, "rehearsal, %s: %s: %.250s", rehearsal_name_part(part),
+                         rehearsal_name_state(result->state), result->text);
     halt->agent->callbacks.announce(halt->agent);
     agent_changed(halt->agent);
 }

@@ -144,8 +144,9 @@ void rolling_check_plan(struct agent *agent)
     if (request_plans_include(&agent->upgrade->standing.plans, fingerprint))
         return;
     if (agent_chain_time(agent).ms < rolling->time_s * 1000)
-        agent_say(agent, LEVEL_INFO, "upgrade %s was %s", name_shorten(rolling->name).text,
-                  agent_facts(agent)->next.present ? "replaced by another plan" : "cancelled");
+        agent_say_of_upgrade(
+            agent, LEVEL_INFO, NULL, "upgrade %s was %s", name_shorten(rolling->name).text,
+            agent_facts(agent)->next.present ? "replaced by another plan" : "cancelled");
     /* the binary in place might be of a still earlier plan */
     if (rolling->stage == ROLLING_CHANGED)
         rolling->content = OTHER_CONTENT;
@@ -393,8 +394,8 @@ void rolling_note_refusal(struct agent *agent, const char *text)
     if (rolling->refusals < REFUSALS_LASTING)
         rolling->refusals++;
     if (strcmp(before.text, rolling->refusal.text) != 0)
-        agent_say(agent, LEVEL_UNUSUAL, "upgrade %s: no turn is requested, trying again: %.250s",
-                  name_shorten(rolling->name).text, text);
+        agent_say_of_upgrade(agent, LEVEL_UNUSUAL, rolling->name,
+                             "no turn is requested, trying again: %.250s", text);
     agent_changed(agent);
 }
 

@@ -133,8 +133,8 @@ static bool confirm_upgrade(struct agent *agent, struct fault *fault)
         return false;
     if (ready_get_state(upgrade->program.ready) == READY_UNTRIED)
         prepare_next_binary(agent);
-    agent_say(agent, LEVEL_INFO, "upgrade %s: the operator confirms it",
-              name_shorten(rolls ? upgrade->rolling.name : upgrade->halt.kept.name).text);
+    agent_say_of_upgrade(agent, LEVEL_INFO, rolls ? upgrade->rolling.name : upgrade->halt.kept.name,
+                         "the operator confirms it");
     if (!rolls)
         halt_on_gossip(&agent->upgrade->halt, false);
     agent->callbacks.announce(agent);
