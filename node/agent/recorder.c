@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "node/agent/recorder_internal.h"
+#include "node/base/disk.h"
 #include "node/base/recent.h"
 #include "proto/base/shown.h"
 #include "proto/base/text.h"
@@ -138,9 +139,10 @@ static struct block_count parse_blocks(const json_t *object)
 static json_t *build_node_json(const struct node_record *node)
 {
     const int64_t down_until_ms = node->unwatched_ms != 0 ? node->unwatched_ms : agent_now().ms;
-    return json_pack("{s:I, s:I, s:o, s:o, s:o, s:s, s:{s:i, s:o, s:o}}", "down_since_ms",
-                     (json_int_t)node->down_ms, "down_until_ms",
-                     (json_int_t)(node->down_ms != 0 ? down_until_ms : 0), "name",
+    const int64_t stop_ms = node->unwatched_stop_ms != 0 ? node->unwatched_stop_ms : node->stop_ms;
+    return json_pack("{s:I, s:I, s:I, s:o, s:o, s:o, s:s, s:{s:i, s:o, s:o}}", "stop_began_ms",
+                     (json_int_t)stop_ms, "down_since_ms", (json_int_t)node->down_ms,
+                     "down_until_ms", (json_int_t)(node->down_ms != 0 ? down_until_ms : 0), "name",
                      json_text(node->name), "reported", json_text(node->reported), "stamp",
                      json_fingerprint(node->digest.stamp), "sha256", node->digest.sha256, "process",
                      "pid", (int)node->process.pid, "start", json_number(node->process.start),
@@ -156,6 +158,8 @@ static void parse_node(const json_t *object, struct node_record *node)
     node->process.pid = (pid_t)in_number(process, "pid");
     node->process.start = (uint64_t)in_number(process, "start");
     text_fit(node->process.boot, sizeof node->process.boot, "%s", in_text(process, "boot"));
+    int OPENED survivor = node->process.pid > 0 ? identity_open(&node->process) : -1;
+    node->unwatched_stop_ms = survivor >= 0 ? 0 : in_number(object, "stop_began_ms");
     node->digest.stamp = in_fingerprint(object, "stamp");
     text_fit(node->name, sizeof node->name, "%s", in_text(object, "name"));
     text_fit(node->reported, sizeof node->reported, "%s", in_text(object, "reported"));

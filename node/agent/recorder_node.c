@@ -115,6 +115,9 @@ void recorder_note_node_down(struct agent *agent, const char *why, const char *q
     if (node->down_ms != 0)
         return;
     node->down_ms = node->silent_ms != 0 ? node->silent_ms : agent_now().ms;
+    if (node->unwatched_stop_ms != 0)
+        node->down_ms = node->unwatched_stop_ms;
+    node->unwatched_stop_ms = node->stop_ms = 0;
     json_t *fields = build_node_event_json(agent, "stops", why);
     if (*quote)
         json_set(fields, "quote", recorder_build_quote_json(quote));
@@ -161,6 +164,8 @@ void recorder_follow_node(struct agent *agent)
         else
             note_node_up(agent, now_ms);
     }
+    if (status_node_answers(agent))
+        node->unwatched_stop_ms = 0;
     if (status_node_answers(agent) && node->silent_ms != 0)
         node->silence_ms = now_ms - node->silent_ms;
     if (status_node_answers(agent) || !is_known)

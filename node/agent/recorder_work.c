@@ -373,6 +373,8 @@ void recorder_begin_step(struct agent *agent)
         return;
     recorder_write_misses(agent, true);
     work->has_touched_node = true;
+    if (doing->step != OWNER_STOP && agent->recorder->node.unwatched_stop_ms != 0)
+        recorder_note_node_down(agent, "work", ""); /* the stop has ended without an agent */
     work->is_plain_restart = is_plain;
     work->over_ms = 0;
     if (doing->step == OWNER_RESTORE)
@@ -383,6 +385,11 @@ void recorder_begin_step(struct agent *agent)
                json_pack("{s:s, s:o, s:o*}", "step", step_codes[step], "node_version",
                          json_some(find_step_version(agent, step)), "with_data",
                          restores && runtime_has_backup(agent->runtime) ? json_true() : NULL));
+    if (doing->step == OWNER_STOP && agent->recorder->node.down_ms == 0 &&
+        runtime_traits(agent->runtime)->starts) {
+        agent->recorder->node.stop_ms = agent_now().ms;
+        agent->recorder->has_changed = true;
+    }
     if (doing->step == OWNER_RESTORE) /* it stops the node too */
         recorder_note_node_down(agent, "work", "");
     recorder_save(agent);
@@ -393,6 +400,7 @@ void recorder_end_step(struct agent *agent, bool ok, const char *text)
     const struct owner_change *doing = &agent->owner.doing;
     if (!agent->recorder)
         return;
+    agent->recorder->node.stop_ms = 0;
     if (!ok && !doing->is_interrupted)
         recorder_note_failure(agent, step_codes[doing->step], text);
     if (ok && doing->step == OWNER_INSTALL && get_current(agent)->result &&

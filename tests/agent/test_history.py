@@ -150,6 +150,30 @@ class Turns(Case):
         self.kill_agent(LONG_DEATH_S)
         self.assertLess(self.check_result(kind="patch", outcome="done")["down_ms"], 10_000)
 
+    def kill_agent_in_slow_stop(self, on_signal):
+        """Restarts a node whose wrapper runs these commands at SIGTERM, and returns the result."""
+        program = self.place_version("upgrades/v2", "1.5.3")
+        real = program.rename(program.with_name("real"))
+        program.write_text(
+            f'#!/bin/sh\n[ "$1" = start ] || exec {real} "$@"\n'
+            f"setsid {real} \"$@\" &\nnode=$!\ntrap '{on_signal}; exit' TERM\nwait\n"
+        )
+        program.chmod(0o755)
+        self.run_as_anna("reboot", "--now", "--to", "v2", "--wait")
+        self.net.next_blocks(5, node=1)
+        self.run_as_anna("reboot", "--now")
+        self.await_event(type="step", step="stop", kind="restart")
+        self.kill_agent(LONG_DEATH_S)
+        return self.await_event(type="result", kind="restart")
+
+    def test_the_downtime_begins_with_a_stop_whose_end_no_agent_has_seen(self):
+        result = self.kill_agent_in_slow_stop("kill $node; sleep 5")
+        self.assertGreaterEqual(result["down_ms"], LONG_DEATH_S * 1000)
+
+    def test_a_node_that_outlives_an_unseen_stop_was_not_down(self):
+        result = self.kill_agent_in_slow_stop(f"sleep {LONG_DEATH_S + 5}; kill $node")
+        self.assertLess(result["down_ms"], LONG_DEATH_S * 1000 / 2)
+
     def test_a_node_that_runs_and_misses_blocks_without_an_agent_is_still_down(self):
         program = self.place_version("upgrades/v2", "1.5.3")
         real = program.rename(program.with_name("real"))
