@@ -54,6 +54,15 @@ static void finish_turn(struct step *s)
              (int64_t)(signing ? s->c->signing.n : m->entered.n), 0);
 }
 
+/* Returns whether the turn's own pause still stands. Without blocks, the return was taken from a
+ * node's word (alone.c), and one with restored data still knows nothing of the pause. */
+static bool is_own_pause_standing(const struct step *s)
+{
+    const struct coord_memory *m = &s->c->memory;
+    struct height latest = view_validator(s->view, s->c->self)->pause;
+    return m->entered.n == m->pause.n && latest.n > 0 && latest.n <= m->pause.n;
+}
+
 /* Handles the SETTLING state: ends the turn once the validator signs, or finds out why it has
  * not entered the set. */
 void settle_act(struct step *s)
@@ -75,6 +84,9 @@ void settle_act(struct step *s)
          * installed. */
         if (!c->policy->needs_new_signature || c->memory.membership.n == c->memory.entered.n)
             change_disprove(s);
+        c->memory.entered = HEIGHT_NONE;
+        step_move(s, COORD_UNPAUSING);
+    } else if (c->own.known && c->own.status == COORD_IS_PAUSED && is_own_pause_standing(s)) {
         c->memory.entered = HEIGHT_NONE;
         step_move(s, COORD_UNPAUSING);
     } else if (c->own.known && c->own.status == COORD_IS_PAUSED) {

@@ -283,6 +283,45 @@ static void a_return_on_a_resting_chain_waits_for_its_node(void **state)
     world_close(&world);
 }
 
+/* Restarts the agent with the journal of a turn that has believed a node's outdated "active". */
+static void believe_outdated_status(bool is_paused_again)
+{
+    world_begin_offline(&world);
+    world_kill(&world);
+    if (is_paused_again) {
+        world_tx(&world, US, TX_UNPAUSE, 0);
+        world_commit(&world);
+        world_tx(&world, US, TX_PAUSE, 0);
+        world_commit(&world);
+    }
+    world.journal.state = COORD_SETTLING;
+    world.journal.step = STEP_NONE;
+    world.journal.errand = ERRAND_NONE;
+    world.journal.entered = world.journal.pause;
+    world.node.up = true;
+    world.manual = false;
+    world_start(&world, JOURNAL_KEPT);
+    world_blocks(&world, 20);
+}
+
+static void an_outdated_status_leaves_no_validator_paused(void **state)
+{
+    (void)state;
+    believe_outdated_status(false);
+    assert_int_equal(world.self.status, COORD_ACTIVE);
+    assert_int_equal(world_state(&world), COORD_DONE);
+    world_close(&world);
+}
+
+static void a_later_pause_by_hand_still_stands(void **state)
+{
+    (void)state;
+    believe_outdated_status(true);
+    assert_int_equal(world_sent(&world, TX_UNPAUSE), 0);
+    assert_int_equal(world_state(&world), COORD_IDLE);
+    world_close(&world);
+}
+
 /* --- cancelling a queued request --- */
 
 static void a_queued_reboot_is_called_off(void **state)
@@ -309,6 +348,8 @@ int main(void)
         cmocka_unit_test(one_that_signs_takes_its_turn),
         cmocka_unit_test(no_work_alone_while_an_upgrade_calls_back),
         cmocka_unit_test(a_return_on_a_resting_chain_waits_for_its_node),
+        cmocka_unit_test(an_outdated_status_leaves_no_validator_paused),
+        cmocka_unit_test(a_later_pause_by_hand_still_stands),
         cmocka_unit_test(a_queued_reboot_is_called_off),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
