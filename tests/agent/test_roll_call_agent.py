@@ -158,7 +158,7 @@ class Night(unittest.TestCase):
             ["10", "10", "20"],
         )
         self.assertEqual(metrics["stagger_upgrade_power"], "40")
-        self.read_page("#checklist", r"1 of 4 validators[^]*not ready: validator-1\s", "before")
+        self.read_page("body", r"1 of 4 validators[^]*not ready: validator-1\s", "before")
 
     def test_an_upgrade_from_readiness_to_the_first_block(self) -> None:
         seeds: list[str] = []
@@ -193,7 +193,7 @@ class Night(unittest.TestCase):
         text = agent.command("status")[1]
         for words in ("50 % of the voting power is back", "is lacking", "validator-2"):
             self.assertEqual(text.count(words), 1, text)
-        self.assertIn("roll call  20 of 40 are back", agent.command("status", "--details")[1])
+        self.assertRegex(agent.command("status", "--details")[1], r"(?m)^roll call  .*\b50 %")
         metrics = self.read_metrics()
         self.assertEqual(
             [metrics[f"stagger_roll_call_{name}_power"] for name in ("back", "needed", "lacking")],

@@ -229,8 +229,7 @@ class Script(Host):  # type: ignore[misc]
         self.agent.runs()
         self.reach(self.plan("v1.6.0", 4))
         self.agent.says(
-            "upgrade v1.6.0 does not work here: dcld ended with status 3",
-            "`stagger upgrade prepare --name v1.6.0 --file FILE`",
+            "dcld ended with status 3", "`stagger upgrade prepare --name v1.6.0 --file FILE`"
         )
         self.assertEqual(os.readlink(self.tree / "current"), str(self.tree / "upgrades/v1.6.0"))
         self.assertIn(

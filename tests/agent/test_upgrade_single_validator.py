@@ -290,10 +290,8 @@ class Alone(Upgraded):
         )
         self.wait_on("alone-2", 3)
         status, said = self.agent.command("upgrade", "status")
-        self.assertRegex(
-            said,
-            r"nothing is final before block 61(?s:.*)waits +for blocks until \S+ \(about \d+ min\)",
-        )
+        self.assertIn("nothing is final before block 61", said)
+        self.assertNotRegex(said, r"(?m)^ *waits ", "the blocks have come")
         self.wait_on("alone-2", 61)
         told = onlooker.told("trial")
         for words in (

@@ -268,9 +268,16 @@ class Switch(Scripted):
         self.await_remedy("stagger reboot --to")
         self.assertEqual(self.agent.command("reboot", "--to", "broken")[0], 0)
         self.agent.until(
-            lambda status: status["situation"] in ("version_fails", "behind"), "the version fails"
+            lambda status: (
+                status["situation"] in ("version_fails", "behind")
+                and any(
+                    step.get("command") == "stagger reboot --to VERSION"
+                    for one in status["concerns"]
+                    for step in one["steps"]
+                )
+            ),
+            "the version fails, and a step brings a different one",
         )
-        self.await_remedy("stagger reboot --to")
         self.assertEqual(self.agent.command("reboot", "--to", "good")[0], 0)
         self.assert_upgraded()
         self.assertEqual(
