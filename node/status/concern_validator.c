@@ -139,6 +139,8 @@ static void explain_turn_delay(const struct agent *agent, const struct validator
         last_words_explain_failure(agent, problem);
     else if (*progress)
         problem_quote(problem, QUOTE_DRIVER, progress);
+    else if (status->why.problem == PROBLEM_NODE_SILENT)
+        problem_explain(problem, "its node does not answer");
     else
         problem_explain(problem, "%s", status->sentence);
 }
@@ -180,6 +182,11 @@ static void report_overdue_turn(const struct agent *agent, struct concerns *all)
         if (can_version_be_late(agent))
             problem_advise(
                 &problem, advice_withhold_if(status_is_version_opening(agent), advise_undo(agent)));
+        struct problem down;
+        if (status.why.problem == PROBLEM_NODE_SILENT &&
+            status_explain_node_down(agent, true, &down))
+            for (uint32_t i = 0; i < down.step_count; i++)
+                problem_advise(&problem, down.steps[i]);
         problem_advise(&problem, (struct advice){.command = status.why.remedy});
         problem_advise(&problem, remedy_advise_log(agent->settings));
     }
