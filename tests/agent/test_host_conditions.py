@@ -9,8 +9,8 @@ import fcntl
 import http.server
 import itertools
 import json
-import re
 import os
+import re
 import signal
 import socket
 import subprocess

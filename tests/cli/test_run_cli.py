@@ -98,7 +98,7 @@ class Values(RunCase):
             "[process]\nargs = start 'x": ("agent.conf:4: process.args: ", "quotation mark"),
             "[hooks]\npre_stop = ''x\"": ("agent.conf:4: hooks.pre_stop: ", "quotation mark"),
             "[charter]\nepoch_blocks = 100": ("charter: round_blocks",),
-            "[chain]\nnode = 127.0.0.1:26657": ("agent.conf:4: chain.node: ", "http://127.0.0.1:26657"),
+            "[chain]\nnode = 127.0.0.1:26657": ("agent.conf:4: chain.node: ", "http:// or https://"),
             "[chain]\nkind = bitcoin": ("agent.conf:4: chain.kind: ", "kira or dcl or cosmos"),
         }
         for text, parts in wrong.items():

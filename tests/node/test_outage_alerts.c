@@ -741,7 +741,7 @@ static void a_nodes_words_are_in_no_other_problems_cause(void **state)
     struct concerns *all = concerns_collect(night.agent);
     const struct concern *down = concerns_find_case(all, PROBLEM_NODE_DOWN);
     assert_true(down && concerns_find_case(all, PROBLEM_INACTIVE));
-    assert_non_null(strstr(down->problem.quote, "stranger"));
+    assert_true(down && strstr(down->problem.quote, "stranger"));
     for (uint32_t i = 0; i < all->count; i++)
         assert_true(!strstr(all->list[i].problem.why, "stranger") &&
                     !strchr(all->list[i].problem.why, '`'));

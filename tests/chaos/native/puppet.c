@@ -79,6 +79,12 @@ static void start_child(char *line)
     run_program(line);
 }
 
+static void set_variable(char *pair)
+{
+    const char *name = strsep(&pair, "=");
+    (void)setenv(name, pair ? pair : "", 1);
+}
+
 static void obey(char *line)
 {
     const char *order = strsep(&line, " ");
@@ -91,7 +97,7 @@ static void obey(char *line)
     else if (strcmp(order, "hold") == 0)
         hold_file(line);
     else if (strcmp(order, "export") == 0)
-        (void)putenv(strdup(line));
+        set_variable(line);
     else if (strcmp(order, "run") == 0)
         start_child(line);
     else if (strcmp(order, "become") == 0)
