@@ -71,7 +71,7 @@ class Patch(unittest.TestCase):
             PATIENCE_S,
             0.3,
         )
-        self.assertRegex(world.run(0, "stagger status").stdout, r"rollback\W+(that )?brings back")
+        self.assertIn("stagger rollback", world.run(0, "stagger status").stdout)
         self.assertEqual(world.run(0, "stagger rollback --wait").returncode, 0)
         self.assertEqual(binary.read_bytes(), good)
 
