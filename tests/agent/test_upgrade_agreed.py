@@ -540,10 +540,12 @@ class Refusing(Case):
         self.wait_concern("no turn can come.*hooks.pre_stop")
         self.assertEqual(self.type("pause --reason disk --wait").returncode, 0)
         self.wait_concern("keeps running in its maintenance")
-        self.assertEqual(
-            find_advised_command(self.agent.status()), "stagger reboot --end-maintenance"
-        )
+        self.assertEqual(find_advised_command(self.agent.status()), "", "it would be refused")
         hook.chmod(0o755)
+        self.agent.until(
+            lambda status: find_advised_command(status) == "stagger reboot --end-maintenance",
+            "the restart is advised after the repair",
+        )
         self.assertEqual(self.type("reboot --end-maintenance").returncode, 0)
         self.wait_state("armed")
 
