@@ -138,6 +138,12 @@ const char *answer_write_runs(char text[ANSWER_TEXT_MAX], uint64_t count, uint64
     return text;
 }
 
+const char *answer_write_stop(char text[ANSWER_TEXT_MAX], const struct summary *s)
+{
+    (void)snprintf(text, ANSWER_TEXT_MAX, ", and the chain can stop %s", s->stops ? s->stop : "");
+    return s->stops ? text : "";
+}
+
 const char *answer_write_help(char text[ANSWER_TEXT_MAX], const struct summary *s)
 {
     char needed[WORDS_MAX], least[WORDS_MAX], most[WORDS_MAX];
@@ -359,10 +365,11 @@ static void say_advice(struct answer *answer, const struct summary *s)
 
 static void say_broken_floor(struct answer *answer, const struct summary *s)
 {
-    char runs[ANSWER_TEXT_MAX], least[WORDS_MAX];
-    answer_say(answer, "The floor is broken in %s, with as few as %s live.",
-               answer_write_runs(runs, s->floor_breaks, s->runs),
-               write_amount(least, s->by_power, s->spreads[SPREAD_LIVE].min));
+    char runs[ANSWER_TEXT_MAX], least[WORDS_MAX], stops[ANSWER_TEXT_MAX];
+    answer_say(answer, "The floor is broken in %s, with as %s as %s live%s.",
+               answer_write_runs(runs, s->floor_breaks, s->runs), s->by_power ? "little" : "few",
+               write_amount(least, s->by_power, s->spreads[SPREAD_LIVE].min),
+               answer_write_stop(stops, s));
 }
 
 /* Writes the headline and the findings of one summary, the most important first. */
@@ -373,11 +380,9 @@ static void say_all(struct answer *answer, const struct summary *s)
         answer_say(answer, "These runs have %s violation%s of invariants.",
                    words_number(count, s->violations), words_plural(s->violations));
     answer->breaks_floor = s->floor_breaks > 0;
-    if (answer->breaks_floor && !s->stops)
+    if (answer->breaks_floor)
         say_broken_floor(answer, s);
     answer->leads_with_failure = say_failure(answer, s) || say_bad_hosts(answer, s);
-    if (answer->breaks_floor && s->stops) /* which is worse */
-        say_broken_floor(answer, s);
     say_duration(answer, s);
     if (condition_write(condition, s->basis))
         answer_say(answer, "%s", condition);

@@ -14,6 +14,7 @@ struct answer {                         /* starts as zeros */
     bool breaks_floor;                  /* in any run, which makes the headline red too */
     bool good;                          /* nothing went wrong in any of them */
     bool leads_with_failure;            /* the headline is about what has gone wrong */
+    bool is_for_page;                   /* it has "restarts of 1m" for "reboot=1m" */
     struct sheet findings;              /* sentences, with the probabilities */
     struct sheet figures;               /* the spreads of one summary; empty for a grid */
     struct sheet compared;           /* a row for each strategy or cell of a grid; can be empty */
@@ -30,6 +31,10 @@ void answer_describe_runs(struct answer *answer, const struct summary *summaries
  * `basis` is that of the whole grid. */
 void answer_describe_grid(struct answer *answer, const struct summary *cells, uint32_t count,
                           const struct basis *basis);
+
+/* Describes the cells of `grid` once more, for readers who do not type options. */
+void answer_describe_grid_for_page(struct answer *answer, const struct answer *grid,
+                                   const struct basis *basis);
 
 void answer_print(FILE *out, const struct answer *answer);
 void answer_clear(struct answer *answer);
@@ -53,6 +58,9 @@ const char *answer_write_chance(char text[ANSWER_TEXT_MAX], uint64_t count, uint
 
 /* Writes "16 of 100 runs", or "none of 100 runs". */
 const char *answer_write_runs(char text[ANSWER_TEXT_MAX], uint64_t count, uint64_t runs);
+
+/* Writes ", and the chain can stop for good". Returns "" if it stops in no run. */
+const char *answer_write_stop(char text[ANSWER_TEXT_MAX], const struct summary *summary);
 
 /* Writes the length of a long halt: "over 30m". */
 const char *answer_write_long(char text[ANSWER_TEXT_MAX], const struct summary *summary);

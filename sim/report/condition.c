@@ -49,6 +49,34 @@ static const char *write_value(char text[VALUE_MAX], const char *value)
     return strlen(value) < VALUE_MAX ? value : "as listed below";
 }
 
+const char *condition_write_varied(char text[CONDITION_VARIED_MAX], const char *varied)
+{
+    static const char *const phrases[][3] = {
+        {"no-agent=", "", " working by hand"}, {"agents=", "", " agents"},
+        {"lost=", "", " lost validators"},     {"people=", "operators who take ", ""},
+        {"reboot=", "restarts of ", ""},       {"utc-hour=", "a start at ", " UTC"},
+        {"late=", "late operators ", ""},      {"genesis=", "the validators of ", ""},
+        {"validators=", "", " validators"},    {"fail=", "", " failed restarts"},
+        {"no-vote=", "", " not voting YES"},   {"bad-version=", "a version that fails on ", ""}};
+    char spoken[VALUE_MAX], spread[2 * VALUE_MAX];
+    int key_length = (int)strcspn(varied, "=");
+    const char *value = varied + key_length + 1;
+    if (strncmp(value, "lognormal:", strlen("lognormal:")) == 0) {
+        const char *sigma = strchr(value, ','); /* two values can differ in nothing else */
+        (void)snprintf(spread, sizeof spread, "%s (sigma %s)", write_value(spoken, value),
+                       sigma ? sigma + 1 : "0");
+        value = spread;
+    } else if (strncmp(value, "within:", strlen("within:")) == 0) {
+        value = write_value(spoken, value);
+    }
+    (void)snprintf(text, CONDITION_VARIED_MAX, "%.*s %s", key_length, varied, value);
+    for (size_t i = 0; i < sizeof phrases / sizeof *phrases; i++)
+        if (strncmp(varied, phrases[i][0], strlen(phrases[i][0])) == 0)
+            (void)snprintf(text, CONDITION_VARIED_MAX, "%s%s%s", phrases[i][1], value,
+                           phrases[i][2]);
+    return text;
+}
+
 /* Returns the clause for a value that does not fit between its wording, or NULL. */
 static const char *find_special_clause(const struct assumption *one)
 {

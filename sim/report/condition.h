@@ -31,4 +31,9 @@ void condition_add_vote_risk(struct sheet *sentences, const struct basis *basis,
 /* Adds that on DCL, a return which the simulated agents have made is the operators' work. */
 void condition_add_return_by_hand(struct sheet *sentences);
 
+#define CONDITION_VARIED_MAX 200
+
+/* Writes a value of --vary in words: "restarts of 1m" for "reboot=1m". */
+const char *condition_write_varied(char text[CONDITION_VARIED_MAX], const char *varied);
+
 #endif

@@ -7,7 +7,7 @@
 #include "sim/report/condition.h"
 
 #define HOUR_KEY "utc-hour="
-#define LABEL_MAX (2 * VARIED_MAX + 8)
+#define LABEL_MAX (2 * CONDITION_VARIED_MAX + 8)
 #define COMPARED_MIN 8 /* the fewest runs that give a median a 95 % interval */
 #define EQUALS_MAX 600 /* characters of a list of hours */
 
@@ -109,9 +109,19 @@ static struct extremes find_extremes(const struct summary *cells, uint32_t count
 }
 
 /* Writes a cell's values: "lost=18 and reboot=5m". */
-static const char *write_label(char text[LABEL_MAX], const struct summary *s)
+static const char *write_varied(char text[CONDITION_VARIED_MAX], const struct answer *answer,
+                                const char *varied)
 {
-    (void)snprintf(text, LABEL_MAX, "%s%s%s", s->vary[0], s->vary[1][0] ? " and " : "", s->vary[1]);
+    return answer->is_for_page && *varied ? condition_write_varied(text, varied) : varied;
+}
+
+/* Writes a cell's values: "lost=18 and reboot=5m". */
+static const char *write_label(char text[LABEL_MAX], const struct answer *answer,
+                               const struct summary *s)
+{
+    char first[CONDITION_VARIED_MAX], second[CONDITION_VARIED_MAX];
+    (void)snprintf(text, LABEL_MAX, "%s%s%s", write_varied(first, answer, s->vary[0]),
+                   s->vary[1][0] ? " and " : "", write_varied(second, answer, s->vary[1]));
     return text;
 }
 
@@ -126,7 +136,7 @@ static void compare_counts(struct answer *answer, const char *what, const struct
     if (summary_estimate_chance(least, low->runs).high <
         summary_estimate_chance(most, high->runs).low)
         answer_say(answer, "%s in %s with %s, and in %s with %s.", what, many,
-                   write_label(labels[0], high), few, write_label(labels[1], low));
+                   write_label(labels[0], answer, high), few, write_label(labels[1], answer, low));
     else if (strcmp(few, many) == 0)
         answer_say(answer, "%s in %s with each value.", what, many);
     else
@@ -171,7 +181,8 @@ static void describe_bad_cases(struct answer *answer, const struct extremes *e)
     answer_write_time(least, e->shortest, shortest);
     if (!has_too_few_runs(answer) && has_clearly_shorter_bad_case(e->shortest, e->longest))
         answer_say(answer, "In the %s, the %s is %s with %s, and %s with %s.", which, what, least,
-                   write_label(low, e->shortest), worst, write_label(high, e->longest));
+                   write_label(low, answer, e->shortest), worst,
+                   write_label(high, answer, e->longest));
     else
         answer_say(answer, "In the %s, the %s is %s%s.", which, what,
                    longest < REPORT_NEVER ? "up to " : "", worst);
@@ -183,7 +194,7 @@ static void describe_help(struct answer *answer, const struct extremes *e)
     char help[ANSWER_TEXT_MAX], label[LABEL_MAX];
     const struct summary *cell = summary_is_long_halt_rare(e->best) ? e->worst : e->best;
     if (answer_write_help(help, cell))
-        sheet_add(&answer->findings, "With %s, %s", write_label(label, cell), help);
+        sheet_add(&answer->findings, "With %s, %s", write_label(label, answer, cell), help);
     answer_explain_power(&answer->findings, cell);
 }
 
@@ -201,7 +212,7 @@ static void describe_halts(struct answer *answer, const struct extremes *e)
 /* Says in how many runs the floor is broken, in the cell in which that is most frequent. */
 static void describe_broken_floor(struct answer *answer)
 {
-    char runs[ANSWER_TEXT_MAX], label[LABEL_MAX];
+    char runs[ANSWER_TEXT_MAX], label[LABEL_MAX], stops[ANSWER_TEXT_MAX];
     const struct summary *worst = NULL;
     for (const struct summary *s = answer->summaries; s < answer->summaries + answer->count; s++)
         if (s->floor_breaks > 0 &&
@@ -209,9 +220,9 @@ static void describe_broken_floor(struct answer *answer)
             worst = s;
     answer->breaks_floor = worst != NULL;
     if (worst)
-        answer_say(answer, "The floor is broken in %s with %s.",
+        answer_say(answer, "The floor is broken in %s with %s%s.",
                    answer_write_runs(runs, worst->floor_breaks, worst->runs),
-                   write_label(label, worst));
+                   write_label(label, answer, worst), answer_write_stop(stops, worst));
 }
 
 static void describe_durations(struct answer *answer, const struct extremes *e)
@@ -230,8 +241,9 @@ static void describe_durations(struct answer *answer, const struct extremes *e)
                    has_too_few_runs(answer) ? "" : "; the values make no clear difference to it");
     else
         answer_say(answer, "The median %s is %s with %s, and %s with %s.", what, least,
-                   write_label(low, e->fastest), slowest < REPORT_NEVER ? most : "without an end",
-                   write_label(high, e->slowest));
+                   write_label(low, answer, e->fastest),
+                   slowest < REPORT_NEVER ? most : "without an end",
+                   write_label(high, answer, e->slowest));
 }
 
 /* --- the best hour --- */
@@ -332,22 +344,23 @@ static void name_best_hour(struct answer *answer, int axis)
 /* Answers which hour is best for each value of the other axis. */
 static void name_best_hours(struct answer *answer, int axis)
 {
-    char equals[EQUALS_MAX], list[ANSWER_HEADLINE_MAX / 2] = "";
+    char equals[EQUALS_MAX], varied[CONDITION_VARIED_MAX], list[ANSWER_HEADLINE_MAX / 2] = "";
     const struct summary *end = answer->summaries + answer->count;
     size_t used = 0;
     for (const struct summary *s = answer->summaries; s < end && used < sizeof list; s++) {
         if (!begins_hours(answer, s, axis))
             continue;
         bool is_clear = compare_hours(answer, s, axis, equals) != NULL;
-        used += (size_t)snprintf(list + used, sizeof list - used, "%s%s%s with %s",
-                                 used ? ", and " : "",
-                                 is_clear ? get_hour(find_best_hour(answer, s, axis), axis) : "any",
-                                 is_clear ? " UTC" : "", s->vary[!axis]);
+        used += (size_t)snprintf(
+            list + used, sizeof list - used, "%s%s%s with %s", used ? ", and " : "",
+            is_clear ? get_hour(find_best_hour(answer, s, axis), axis) : "any",
+            is_clear ? " UTC" : "", write_varied(varied, answer, s->vary[!axis]));
     }
     answer_say(answer, "The best hour is %s.", list);
     for (const struct summary *s = answer->summaries; s < end; s++)
         if (begins_hours(answer, s, axis) && compare_hours(answer, s, axis, equals) && *equals)
-            answer_say(answer, "With %s, as good within chance: %s.", s->vary[!axis], equals);
+            answer_say(answer, "With %s, as good within chance: %s.",
+                       write_varied(varied, answer, s->vary[!axis]), equals);
 }
 
 /* Answers which hour is best, if the hour is varied. */
@@ -374,7 +387,7 @@ static void describe_cells(struct answer *answer)
     char label[LABEL_MAX], count[WORDS_MAX], runs[WORDS_MAX];
     for (uint32_t i = 0; i < answer->count; i++) {
         const struct summary *s = &answer->summaries[i];
-        write_label(label, s);
+        write_label(label, answer, s);
         words_number(runs, s->runs);
         for (uint32_t k = 0; k < s->reasons.count; k++)
             sheet_add(&answer->remarks, "With %s, %s of %s runs do not finish, since %s.", label,
@@ -403,12 +416,10 @@ static void tabulate_cells(struct answer *answer)
     }
 }
 
-void answer_describe_grid(struct answer *answer, const struct summary *cells, uint32_t count,
-                          const struct basis *basis)
+static void describe_grid(struct answer *answer, const struct basis *basis)
 {
     char number[WORDS_MAX], runs[ANSWER_TEXT_MAX], condition[CONDITION_MAX];
-    struct extremes e = find_extremes(cells, count);
-    *answer = (struct answer){.summaries = cells, .count = count};
+    struct extremes e = find_extremes(answer->summaries, answer->count);
     tabulate_cells(answer);
     if (e.runs == 0) {
         answer_say(answer, "No run was completed.");
@@ -416,10 +427,10 @@ void answer_describe_grid(struct answer *answer, const struct summary *cells, ui
     }
     if (e.violations)
         answer_say(answer, "Invariants are violated in these runs.");
+    describe_broken_floor(answer);
     /* No hour is a good one if the chain can stop for good at each. */
     if (e.fewest_stops->stops > 0)
         describe_stops(answer, &e);
-    describe_broken_floor(answer);
     describe_best_hours(answer);
     answer->leads_with_failure = e.stops > 0 || e.violations > 0 || answer->breaks_floor;
     if (e.fewest_stops->stops == 0)
@@ -458,4 +469,19 @@ void answer_describe_grid(struct answer *answer, const struct summary *cells, ui
     answer_add_chain_risks(answer, basis);
     answer_explain_words(answer);
     describe_cells(answer);
+}
+
+void answer_describe_grid(struct answer *answer, const struct summary *cells, uint32_t count,
+                          const struct basis *basis)
+{
+    *answer = (struct answer){.summaries = cells, .count = count};
+    describe_grid(answer, basis);
+}
+
+void answer_describe_grid_for_page(struct answer *answer, const struct answer *grid,
+                                   const struct basis *basis)
+{
+    *answer =
+        (struct answer){.summaries = grid->summaries, .count = grid->count, .is_for_page = true};
+    describe_grid(answer, basis);
 }

@@ -39,9 +39,41 @@ static void write_sentences(FILE *out, const char *key, const struct sheet *sent
     sheet_clear(&shown);
 }
 
-/* Writes the JSON members "rows", "verdicts" and "halts_s", with one entry for each result, and
- * "jail", "sentences" and "is_conditional" about the first one. */
-static void write_result_rows(FILE *out, const struct report *r)
+static bool has_gone_wrong(const struct result *row)
+{
+    return row->chain_stopped_for_good || report_breaks_floor(row) || row->violation_count > 0;
+}
+
+/* Returns the colour of what the headline of one run says. Who is jailed or missing has its own
+ * sentence. */
+static const char *choose_run_colour(const struct report *r, bool is_conditional)
+{
+    const struct result *row = &r->rows[0];
+    const struct report_upgrade *u = &row->upgrade;
+    if (r->real)
+        return "";
+    if ((r->failure && *r->failure) || has_gone_wrong(row))
+        return "bad";
+    bool has_returned = u->attempt > 0 || (u->attempt < 0 && u->attempts > 1);
+    if (u->kind[0] && (has_returned || (r->long_s > 0 && u->standstill_s > r->long_s)))
+        return "bad";
+    if (u->kind[0])
+        return u->standstill_s >= 0 && !is_conditional ? "good" : "";
+    if (!r->ran && row->halted_s > 0)
+        return "bad";
+    return !row->undone && row->done + row->failed >= row->agents ? "good" : "";
+}
+
+static const char *choose_answer_colour(const struct answer *answer)
+{
+    if (!answer->is_rare || answer->breaks_floor || answer->summaries[0].violations)
+        return "bad";
+    return answer->good && summary_has_bad_case(&answer->summaries[0]) ? "good" : "";
+}
+
+/* Writes the JSON members "rows", "verdicts", "failed" and "halts_s", with one entry for each
+ * result, and the sentences and the colour of the first one. */
+static void write_result_rows(FILE *out, const struct report *r, bool is_simulated)
 {
     char verdict[REPORT_VERDICT_MAX];
     fputs("\"rows\":[", out);
@@ -59,6 +91,10 @@ static void write_result_rows(FILE *out, const struct report *r)
         public_drop_options(verdict);
         report_json_string(out, verdict);
     }
+    fputs("],\"failed\":[", out);
+    for (uint32_t i = 0; i < r->row_count; i++)
+        fprintf(out, "%s%d", i ? "," : "",
+                has_gone_wrong(&r->rows[i]) || !report_is_finished(&r->rows[i]));
     fputs("],\"halts_s\":[", out);
     for (uint32_t i = 0; i < r->row_count; i++) {
         fputs(i ? "," : "", out);
@@ -71,11 +107,16 @@ static void write_result_rows(FILE *out, const struct report *r)
     sheet_clear(&jail);
     struct sheet sentences = {.count = 0};
     char proviso[PROVISO_MAX];
-    report_describe_run(&r->rows[0], &sentences);
+    if (is_simulated)
+        report_describe_run(&r->rows[0], false, &sentences);
+    else
+        report_describe_played_run(&r->rows[0], &sentences);
     write_sentences(out, "sentences", &sentences);
     sheet_clear(&sentences);
-    fprintf(out, ",\"is_conditional\":%s",
-            *condition_write_proviso(proviso, r->basis) ? "true" : "false");
+    bool is_conditional = *condition_write_proviso(proviso, r->basis) != '\0';
+    fprintf(out, ",\"is_conditional\":%s,\"breaks_floor\":%s,\"colour\":\"%s\"",
+            is_conditional ? "true" : "false", report_breaks_floor(&r->rows[0]) ? "true" : "false",
+            choose_run_colour(r, is_conditional));
     fputc(',', out);
 }
 
@@ -169,6 +210,7 @@ static void write_answer(FILE *out, const struct answer *answer)
     public_drop_options(headline);
     fprintf(out, ",\"rare\":%s", answer->is_rare ? "true" : "false");
     fprintf(out, ",\"breaks_floor\":%s", answer->breaks_floor ? "true" : "false");
+    fprintf(out, ",\"colour\":\"%s\"", choose_answer_colour(answer));
     report_json_member(out, "headline", headline);
     write_sentences(out, "findings", &answer->findings);
     write_sheet_member(out, "figures", &answer->figures);
@@ -203,8 +245,14 @@ static void write_report_json(FILE *out, const struct report *report)
     fputc('{', out);
     if (report->basis)
         write_basis(out, report->basis);
-    if (report->answer)
+    if (report->answer && report->answer->summaries[0].vary[0][0]) {
+        struct answer in_words;
+        answer_describe_grid_for_page(&in_words, report->answer, report->basis);
+        write_answer(out, &in_words);
+        answer_clear(&in_words);
+    } else if (report->answer) {
         write_answer(out, report->answer);
+    }
     fprintf(out, "\"real_names\":%s,", report->real_names ? "true" : "false");
     write_string_member(out, "chain_id", report->chain_id);
     write_string_member(out, "version", STAGGER_VERSION);
@@ -223,7 +271,7 @@ static void write_report_json(FILE *out, const struct report *report)
         write_string_member(out, "charter", r->charter);
         /* as a string, because JavaScript rounds numbers */
         fprintf(out, "\"seed\":\"%" PRIu64 "\",", r->rows[0].seed);
-        write_result_rows(out, r);
+        write_result_rows(out, r, !report->real && !report->ran);
         write_validators(out, r);
         write_history(out, &r->history);
         fputc('}', out);

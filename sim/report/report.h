@@ -278,6 +278,9 @@ const char *report_missing(const struct report_upgrade *upgrade, char text[REPOR
 /* Why nobody got done, in words that go on after "since"; NULL: somebody did, or nobody wanted to. */
 const char *report_obstacle(const struct result *row);
 
+/* Whether too few were live at some time. On a Cosmos chain no block shows that, since it halts at its floor. */
+bool report_breaks_floor(const struct result *row);
+
 /* The verdict in words, without a full stop: "floor held", "broke the floor in 31 blocks",
  * "chain stopped for good: ...", then what else went wrong, each after a semicolon. Returns it. */
 const char *report_verdict(const struct result *row, char text[REPORT_VERDICT_MAX]);
@@ -287,8 +290,12 @@ const char *report_verdict(const struct result *row, char text[REPORT_VERDICT_MA
  * Columns that have nothing but zeros are left out. */
 void report_table(FILE *out, const struct result *rows, uint32_t count);
 
-/* Adds the answer of one simulated run as one sentence, and then what else there is to say. */
-void report_describe_run(const struct result *row, struct sheet *sentences);
+/* Adds the answer of one simulated run as one sentence, and then what else there is to say. A page leaves out
+ * who is missing, since it has a section for them. */
+void report_describe_run(const struct result *row, bool names_missing, struct sheet *sentences);
+
+/* Adds the verdict as one sentence, without who is missing. It is for blocks that were really made. */
+void report_describe_played_run(const struct result *row, struct sheet *sentences);
 
 /* The same table for runs that have been described: a single row has no verdict. */
 void report_figures(FILE *out, const struct result *rows, uint32_t count);

@@ -130,7 +130,7 @@ void tally_add(struct tally *tally, const struct result *row)
     /* an upgrade begins with a halt: what counts there is whether the new version comes up */
     s->halts += s->upgrade ? !report_is_on_new_version(row)
                            : row->chain_stopped_for_good || row->halted_s > 0;
-    s->floor_breaks += row->blocks_below_floor > 0;
+    s->floor_breaks += report_breaks_floor(row);
     s->is_kira = strcmp(row->chain, "kira") == 0;
     s->stop = report_name_stop(row);
     if (row->upgrade.missing[WHY_LOST] > 0 && row->upgrade.came > s->most_left)

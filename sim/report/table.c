@@ -21,6 +21,18 @@ __attribute__((format(printf, 2, 3))) static void append(char text[REPORT_VERDIC
     va_end(arguments);
 }
 
+static const char *get_separator(const char *text)
+{
+    return *text ? "; " : "";
+}
+
+bool report_breaks_floor(const struct result *row)
+{
+    bool has_restarts = !row->upgrade.kind[0] || row->upgrade.rebooted > 0;
+    return row->blocks_below_floor > 0 || (strcmp(row->chain, "cosmos") == 0 && has_restarts &&
+                                           row->halted_s > 0 && row->min_live < row->floor);
+}
+
 static void append_floor(char text[REPORT_VERDICT_MAX], const struct result *row)
 {
     char count[WORDS_MAX];
@@ -33,6 +45,8 @@ static void append_floor(char text[REPORT_VERDICT_MAX], const struct result *row
     if (row->blocks_below_floor > 0) {
         append(text, "%sbroke the floor in %s block%s", text[0] == '\0' ? "" : "; ",
                words_number(count, row->blocks_below_floor), words_plural(row->blocks_below_floor));
+    } else if (report_breaks_floor(row)) {
+        append(text, "%sbroke the floor", get_separator(text));
     } else if (!row->chain_stopped_for_good && row->halted_s == 0) {
         append(text, "floor held"); /* while the chain is halted, no block shows that it is not */
     }
@@ -137,11 +151,12 @@ static void append_reboots(char text[REPORT_VERDICT_MAX], const struct result *r
     if (u->reboots == 0)
         return;
     if (u->rebooted == 0) {
-        append(text, "; until more validators are back, no one can restart in turns");
+        append(text, "%suntil more validators are back, no one can restart in turns",
+               get_separator(text));
         return;
     }
-    append(text, "; then %s of %s restarted in turns", words_number(a, u->rebooted),
-           words_number(b, u->reboots));
+    append(text, "%sthen %s of %s restarted in turns", get_separator(text),
+           words_number(a, u->rebooted), words_number(b, u->reboots));
     if (u->reboots_s >= 0)
         append(text, " within %s", words_duration(length, words_ms(u->reboots_s)));
     if (row->blocks_below_floor > 0)
@@ -149,12 +164,12 @@ static void append_reboots(char text[REPORT_VERDICT_MAX], const struct result *r
                words_plural(row->blocks_below_floor));
 }
 
-static const char *verdict_of_upgrade(const struct result *row, char text[REPORT_VERDICT_MAX])
+static void append_upgrade_outcome(char text[REPORT_VERDICT_MAX], const struct result *row)
 {
-    char length[WORDS_MAX], missing[REPORT_MISSING_MAX];
-    const struct report_upgrade *u = &row->upgrade;
-    words_duration(length, words_ms(u->standstill_s));
-    if (report_explain_fatal_votes(row))
+    char length[WORDS_MAX];
+    if (row->verdict[0])
+        append(text, "%s", row->verdict);
+    else if (report_explain_fatal_votes(row))
         append(text, "the chain stops for good, since %s", row->stopped_why);
     else if (row->chain_stopped_for_good && row->cut_short)
         append(text, "the network was not back when the simulation ended: %s", row->stopped_why);
@@ -162,14 +177,24 @@ static const char *verdict_of_upgrade(const struct result *row, char text[REPORT
         append(text, "the network did not come back: %s", row->stopped_why);
     else
         append(text, "runs on the %s version after %s without a block",
-               report_is_on_new_version(row) ? "new" : "old", length);
+               report_is_on_new_version(row) ? "new" : "old",
+               words_duration(length, words_ms(row->upgrade.standstill_s)));
+}
+
+/* Appends what has followed the halt, and with `names_missing` who has not come back. */
+static void append_aftermath(char text[REPORT_VERDICT_MAX], const struct result *row,
+                             bool names_missing)
+{
+    char length[WORDS_MAX], missing[REPORT_MISSING_MAX];
+    const struct report_upgrade *u = &row->upgrade;
+    if (row->verdict[0])
+        return;
     if (u->refused_s > 0)
-        append(text, "; all accept transactions again %s later",
+        append(text, "%sall accept transactions again %s later", get_separator(text),
                words_duration(length, words_ms(u->refused_s)));
     append_reboots(text, row);
-    if (report_missing(u, missing)[0])
-        append(text, "; missing: %s", missing);
-    return text;
+    if (names_missing && report_missing(u, missing)[0])
+        append(text, "%smissing: %s", get_separator(text), missing);
 }
 
 const char *report_verdict(const struct result *row, char text[REPORT_VERDICT_MAX])
@@ -180,8 +205,11 @@ const char *report_verdict(const struct result *row, char text[REPORT_VERDICT_MA
         append(text, "%s", row->verdict);
         return text;
     }
-    if (row->upgrade.kind[0])
-        return verdict_of_upgrade(row, text);
+    if (row->upgrade.kind[0]) {
+        append_upgrade_outcome(text, row);
+        append_aftermath(text, row, true);
+        return text;
+    }
     append_floor(text, row);
     uint64_t settled = (uint64_t)row->done + row->failed;
     if (row->failed > 0) {
@@ -210,14 +238,11 @@ const char *report_verdict(const struct result *row, char text[REPORT_VERDICT_MA
 
 /* --- the answer of one run --- */
 
-/* Adds the text as a sentence, up to `end`, which can be NULL. */
-static void add_sentence(struct sheet *sentences, const char *text, const char *end,
-                         const char *ending)
+/* Adds the text as a sentence, unless it is empty. */
+static void add_sentence(struct sheet *sentences, const char *text, const char *ending)
 {
-    int length = (int)(end ? (size_t)(end - text) : strlen(text));
-    if (length > 0)
-        sheet_add(sentences, "%c%.*s%s.", toupper((unsigned char)*text), length - 1, text + 1,
-                  ending);
+    if (*text)
+        sheet_add(sentences, "%c%s%s.", toupper((unsigned char)*text), text + 1, ending);
 }
 
 /* Adds the count and the margin in the agents' words, unless no agent has reported. */
@@ -233,18 +258,21 @@ static void describe_readiness(const struct outlook_tally *tally, struct sheet *
                   words_number(number, silent), words_plural(silent));
 }
 
-static void describe_upgrade(const struct result *row, struct sheet *sentences)
+static void describe_upgrade(const struct result *row, bool names_missing, struct sheet *sentences)
 {
-    char verdict[REPORT_VERDICT_MAX], text[REPORT_VERDICT_MAX + 40], proviso[PROVISO_MAX] = "";
+    char outcome[REPORT_VERDICT_MAX] = "", rest[REPORT_VERDICT_MAX] = "", proviso[PROVISO_MAX];
     bool runs = !row->chain_stopped_for_good && !row->verdict[0];
-    const char *subject =
-        report_is_on_new_version(row) ? "the chain " : "the upgrade fails, and the chain ";
     bool by_absent = row->upgrade.missing[WHY_ABSENT_WITHOUT_YES] > 0;
-    snprintf(text, sizeof text, "%s%s", runs ? subject : "", report_verdict(row, verdict));
-    const char *rest = strstr(text, "; ");
-    add_sentence(sentences, text, rest, runs ? condition_write_proviso(proviso, row->basis) : "");
-    if (rest && !by_absent)
-        add_sentence(sentences, rest + 2, NULL, "");
+    if (runs)
+        append(outcome, "the %schain ",
+               report_is_on_new_version(row) ? "" : "upgrade fails, and the ");
+    append_upgrade_outcome(outcome, row);
+    if (!runs && report_breaks_floor(row))
+        append(outcome, "; the floor is broken");
+    add_sentence(sentences, outcome, runs ? condition_write_proviso(proviso, row->basis) : "");
+    if (!by_absent)
+        append_aftermath(rest, row, names_missing);
+    add_sentence(sentences, rest, "");
     describe_readiness(&row->upgrade.tally, sentences);
     if (row->basis && strcmp(row->chain, "kira") == 0)
         condition_add_vote_risk(sentences, row->basis, by_absent);
@@ -254,18 +282,35 @@ static void describe_upgrade(const struct result *row, struct sheet *sentences)
 
 static void describe_broken_floor(const struct result *row, struct sheet *sentences)
 {
-    char blocks[WORDS_MAX];
-    sheet_add(sentences, "The floor is broken in %s block%s.",
-              words_number(blocks, row->blocks_below_floor), words_plural(row->blocks_below_floor));
+    char number[WORDS_MAX];
+    if (row->blocks_below_floor > 0)
+        sheet_add(sentences, "The floor is broken in %s block%s.",
+                  words_number(number, row->blocks_below_floor),
+                  words_plural(row->blocks_below_floor));
+    else
+        sheet_add(sentences, "The floor is broken, with as little as %s live, so the chain halts.",
+                  report_weight(number, row->by_power, row->min_live));
 }
 
-void report_describe_run(const struct result *row, struct sheet *sentences)
+void report_describe_played_run(const struct result *row, struct sheet *sentences)
+{
+    char text[REPORT_VERDICT_MAX] = "";
+    if (row->upgrade.kind[0]) {
+        append_upgrade_outcome(text, row);
+        append_aftermath(text, row, false);
+    } else {
+        report_verdict(row, text);
+    }
+    add_sentence(sentences, text, "");
+}
+
+void report_describe_run(const struct result *row, bool names_missing, struct sheet *sentences)
 {
     char verdict[REPORT_VERDICT_MAX], done[WORDS_MAX], agents[WORDS_MAX], time[WORDS_MAX];
-    if (row->blocks_below_floor > 0 && !row->chain_stopped_for_good) /* which is worse */
+    if (report_breaks_floor(row) && !row->chain_stopped_for_good) /* or that sentence says both */
         describe_broken_floor(row, sentences);
     if (row->upgrade.kind[0]) {
-        describe_upgrade(row, sentences);
+        describe_upgrade(row, names_missing, sentences);
         return;
     }
     report_verdict(row, verdict);
@@ -454,8 +499,7 @@ static void put_table(FILE *out, const struct result *rows, uint32_t count, bool
         words_wrap(out, report_verdict(&rows[i], verdict), at, at);
     }
     fputc('\n', out);
-    fputs("The floor is the least that must stay live; it has held if no block was below it.\n",
-          out);
+    fputs("The floor is the least that must stay live.\n", out);
     fputs(table.shown[COLUMN_MAKESPAN] ? REPORT_TOTAL_TIME "\n" : "", out);
     for (uint32_t i = 0; i < count; i++) {
         put_violations(out, &table, &rows[i]);

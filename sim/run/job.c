@@ -137,7 +137,7 @@ static void print_rows(FILE *out, const struct job *job)
     struct sheet sentences = {.count = 0};
     bool nobody = row->agents > row->failed && row->permits == 0 && row->done == 0 &&
                   !row->undone && !row->upgrade.kind[0] && !row->chain_stopped_for_good;
-    report_describe_run(row, &sentences);
+    report_describe_run(row, true, &sentences);
     for (uint32_t i = 0; i < sentences.count; i++) {
         fputs(i == 1 ? "\n" : "", out);
         words_wrap(out, sentences.cells[i], 0, i ? 2 : 0);

@@ -26,6 +26,9 @@ def simulate(folder, words):
     [
         ("--min-validators 19 --strategy random-delay --runs 3", True),
         ("--min-validators 19 --vary strategy=stagger,random-delay --runs 2", True),
+        ("--chain cosmos --strategy all-at-once --runs 2", True),
+        ("--chain cosmos --vary strategy=stagger,all-at-once --runs 2", True),
+        ("--chain cosmos --strategy stagger --runs 2", False),
         ("--strategy stagger --runs 2", False),
     ],
 )
@@ -34,7 +37,34 @@ def test_many_runs_lead_with_a_broken_floor(tmp_path, words, breaks):
     answer = data["answer"]
     assert (answer["breaks_floor"], answer["good"]) == (breaks, not breaks)
     assert ("floor" in headline) == breaks
-    assert answer["headline"] == headline
+    assert (answer["colour"] == "bad") == breaks
+    assert answer["headline"] == headline.replace("=", " ")
+
+
+@pytest.mark.parametrize(
+    ("words", "breaks"),
+    [
+        ("--strategy all-at-once", True),
+        ("--chain cosmos --strategy all-at-once", True),
+        ("--chain cosmos --strategy stagger", False),
+        ("--chain cosmos --upgrade switch --no-agent 50% --strategy stagger", False),
+    ],
+)
+def test_one_run_leads_with_a_broken_floor(tmp_path, words, breaks):
+    """A Cosmos chain halts at its floor, so none of its blocks is below it. The halt for an upgrade
+    is planned, and breaks no floor."""
+    headline, data = simulate(tmp_path, f"{RESTARTS} {words} --seed 1")
+    run = data["runs"][0]
+    assert ("floor" in headline, run["breaks_floor"]) == (breaks, breaks)
+    assert run["sentences"][0] == headline
+    assert run["colour"] == "bad" or not breaks
+
+
+def test_a_page_has_no_option_in_its_sentences(tmp_path):
+    words = "--min-validators 19 --strategy random-delay --vary reboot=1m,2m --runs 2"
+    headline, data = simulate(tmp_path, f"--validators 20 {words}")
+    assert "reboot=" in headline
+    assert "=" not in data["answer"]["headline"] + "".join(data["answer"]["findings"])
 
 
 def test_the_least_live_counts_the_restarts_after_an_upgrade(tmp_path):

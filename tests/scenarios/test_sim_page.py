@@ -200,8 +200,11 @@ class InBrowser(unittest.TestCase):
     def test_a_broken_floor_is_the_red_headline(self) -> None:
         breaks = "--validators 20 --min-validators 19 --strategy random-delay"
         with Browser() as browser:
-            for more in ("", "--runs 3", "--runs 2 --vary reboot=1m,2m"):
-                said, kind = self.compare(browser, f"{breaks} {more}")
+            cases = [
+                f"{breaks} {more}" for more in ("", "--runs 3", "--runs 2 --vary reboot=1m,2m")
+            ]
+            for words in (*cases, "--chain cosmos --validators 20 --strategy all-at-once"):
+                said, kind = self.compare(browser, words)
                 self.assertEqual((kind, "floor" in said.splitlines()[0]), ("bad", True), said)
 
     def test_an_upgrade_has_the_figures_of_the_terminal(self) -> None:
