@@ -185,7 +185,24 @@ class Page(unittest.TestCase):
         self.browser.evaluate("connect()")  # as after the end of its stream
         self.browser.until("document.querySelector('#verdict').innerText.includes('out of date')")
         self.assertNotIn("signing", self.browser.evaluate("document.body.innerText"))
-        self.assertRegex(self.read("#since")[0], r"for \d+ s")
+        self.assertRegex(self.read("#since")[0], r"for \d+s")
+
+    def test_a_clock_that_is_set_back_keeps_no_verdict_alive(self) -> None:
+        self.show(make_state())
+        headline = self.browser.evaluate(
+            "(real => { Date.now = () => real() - 3600000; draw(); })(Date.now);"
+            "document.querySelector('#verdict').innerText"
+        )
+        self.assertIn("out of date", headline)
+
+    def test_the_fleet_is_fine_only_if_each_agent_says_so(self) -> None:
+        def make_agent(name: str, word: str) -> dict[str, Any]:
+            row = {"url": f"http://{name}", "level": "info", "answers": True}
+            return answer(name) | row | make_verdict(word, "its sentence")
+
+        anna = make_agent("anna", "OK")
+        self.assertIn("fine", self.show({"agents": [anna, make_agent("bert", "OK")]}))
+        self.assertNotIn("fine", self.show({"agents": [anna, make_agent("bert", "NO ALARM")]}))
 
     def test_the_blocks_before_a_fork_are_called_old(self) -> None:
         upgrade = {"name": "v2", "stands": True, "text": "upgrade v2 runs"}
@@ -266,7 +283,7 @@ class Page(unittest.TestCase):
             "line": {"permits": [], "next": [], "waiting": 0},
         }
         state["head"] |= {"pace": 4000, "median_pace": 2000}
-        self.assertIn("9000 more blocks, about 5 h 0 min, before", self.show(state))
+        self.assertIn("9000 more blocks, about 5h 0m, before", self.show(state))
         state |= make_problem("critical", "its node is down", risk="it is jailed in 6h")
         self.assertIn("9000 more blocks before", self.show(state))
 
@@ -290,7 +307,7 @@ class Page(unittest.TestCase):
         head = {"height": 99, "time": (now_s - 100) * 1000}
         self.send({"head": head, "point": [now_s - 100, 7, 5, 7]}, "block 99")
         self.assertNotIn("No blocks", self.read("#dayc")[0])
-        self.send({"point": [now_s, 7, 5, 7, 100]}, "No blocks for 1 min 40 s")
+        self.send({"point": [now_s, 7, 5, 7, 100]}, "No blocks for 1m 40s")
 
     def test_a_dead_agent_is_grey_and_a_selected_command_stays(self) -> None:
         def make_agent(name: str, **more: Any) -> dict[str, Any]:

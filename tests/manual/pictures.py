@@ -31,7 +31,7 @@ LEFT_OUT = "#upgrade, #days, #alls, #pasts, #saids"
 DRAWN = "new Promise(done => requestAnimationFrame(() => requestAnimationFrame(() => done(1))))"
 VARIES = re.compile(
     r"\b(?:Mon|Tue|Wed|Thu|Fri|Sat|Sun) \d+ [A-Z][a-z]{2}\b|(?<!\S)/[\w./-]+|"
-    r"\b\d+ (?:days?|h|min|s)\b"
+    r"\b\d+[dhms]\b"
 )
 BEAT_S = 0.2
 HEIGHT_TOLERANCE = 0.15

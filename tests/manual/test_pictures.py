@@ -4,7 +4,7 @@ import struct
 
 from tests.manual.pictures import GUIDE, WIDTHS, add_text, list_differences, read_text
 
-TEXT = "block 814\nback in about 4 min 38 s, about Tue 4 Jan, 11:36 UTC\n/srv/node/simd is missing"
+TEXT = "block 814\nback in about 4m 38s, about Tue 4 Jan, 11:36 UTC\n/srv/node/simd is missing"
 
 
 def make_picture(text: str, width: int = 900, height: int = 800) -> bytes:
@@ -13,8 +13,7 @@ def make_picture(text: str, width: int = 900, height: int = 800) -> bytes:
 
 def test_times_heights_and_paths_can_differ() -> None:
     other = (
-        "block 9\nback in about 2 h 5 min, about Wed 12 Feb, 01:02 UTC\n"
-        "/tmp/net-x_y/simd is missing"
+        "block 9\nback in about 2h 5m, about Wed 12 Feb, 01:02 UTC\n/tmp/net-x_y/simd is missing"
     )
     assert list_differences(make_picture(TEXT), make_picture(other, height=830)) == []
 

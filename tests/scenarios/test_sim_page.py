@@ -195,6 +195,8 @@ class InBrowser(unittest.TestCase):
             "(one => [one.textContent, one.className])(document.querySelector('h1'))"
         )
         self.assertEqual(re.findall(r"\d+", headline), re.findall(r"\d+", said.split("\n\n")[0]))
+        made = browser.evaluate("data.answer?.headline ?? data.runs[0].sentences[0]")
+        self.assertEqual(headline, made)
         return said, kind
 
     def test_a_broken_floor_is_the_red_headline(self) -> None:
