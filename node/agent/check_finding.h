@@ -32,7 +32,7 @@ __attribute__((format(printf, 4, 5))) void finding_add_with_repair(struct findin
                                                                    enum result result,
                                                                    struct shell_line repair,
                                                                    const char *format, ...);
-/* Does the same for one that the operator mends by hand, and then checks again. */
+/* Does the same for one that the operator fixes by hand, and then checks again. */
 __attribute__((format(printf, 3, 4))) void finding_add_for_recheck(struct finding *finding,
                                                                    enum result result,
                                                                    const char *format, ...);

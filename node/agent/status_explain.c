@@ -178,7 +178,7 @@ static void look_at_silence(const struct agent *agent, json_t *reasons)
     else if (silent_ms > 0)
         agent_add_reason(reasons, reason_format("still", true,
                                                 "no block for %" PRId64
-                                                " s; stopping a node now can keep the "
+                                                "s; stopping a node now can keep the "
                                                 "chain from continuing",
                                                 silent_ms / 1000));
 }

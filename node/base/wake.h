@@ -31,7 +31,7 @@ void wake_set_as_beat(struct wake *wake, int64_t after_ms);
 void wake_set_with_beat(struct wake *wake, int64_t most_ms);
 void wake_stop(struct wake *wake);
 
-/* Returns a number that stands for the wake or the answer that is being handled, or else 0. What
+/* Returns a number that identifies the wake or the answer that is being handled, or else 0. What
  * was read from files under this number is as good as reading them again. */
 uint64_t loop_identify_event(void);
 void loop_begin_event(void);

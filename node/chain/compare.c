@@ -254,7 +254,7 @@ static void judge_lag(struct compare *compare, uint32_t endpoint)
     const struct reply_status *best = &compare->result.witnesses[compare->best].status;
     judge(compare, endpoint, CHAIN_LAGS,
           "at height %" PRId64 " it is %" PRId64 " blocks and %" PRId64
-          " s behind %s%s; it is not used until it has caught up",
+          "s behind %s%s; it is not used until it has caught up",
           own->latest_height, best->latest_height - own->latest_height,
           (best->latest_time_ms - own->latest_time_ms) / 1000, url_of(compare, compare->best),
           own->catching_up ? " and catching up" : "");
@@ -484,7 +484,7 @@ static void statuses_over(struct compare *compare)
     for (uint32_t i = 0; i < compare->result.count; i++) {
         struct chain_witness *w = &compare->result.witnesses[i];
         if (!w->answered && w->verdict == CHAIN_WELL)
-            judge(compare, i, CHAIN_SILENT, "it has not answered within %d s of the others",
+            judge(compare, i, CHAIN_SILENT, "it has not answered within %ds of the others",
                   PATIENCE_MS / 1000);
     }
     chain_ids_check(compare);

@@ -159,7 +159,7 @@ static bool check_hashes(const struct search *search, struct fault *fault)
     if (!header_check_commit(header, &search->previous.commit, fault))
         return fault_set(fault, "a commit does not match last_commit_hash");
     return header_check_next_header(&search->previous.header, header, fault) ||
-           fault_set(fault, "a header does not follow from the one before it");
+           fault_set(fault, "a header does not follow from the previous one");
 }
 
 /* Takes the commit that is `depth` blocks below the latest one. */

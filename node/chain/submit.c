@@ -393,11 +393,11 @@ static void given_up(struct submit *submit)
     if (submit->loose)
         submit_finish(submit, CHAIN_FAILED,
                       "not found in a block within %" PRId64
-                      " s%s%.150s; it can still take effect, up to block %" PRIu64,
+                      "s%s%.150s; it can still take effect, up to block %" PRIu64,
                       s, submit->trouble.text[0] ? ", last: " : "", submit->trouble.text,
                       submit->sent.timeout_height);
     else
-        submit_finish(submit, CHAIN_FAILED, "taken by no node within %" PRId64 " s: %.200s", s,
+        submit_finish(submit, CHAIN_FAILED, "taken by no node within %" PRId64 "s: %.200s", s,
                       submit->trouble.text);
 }
 
@@ -410,7 +410,7 @@ static bool chain_stands(const struct submit *submit)
 static void stands_still(struct submit *submit)
 {
     submit_finish(submit, CHAIN_FAILED,
-                  "no block has come after %" PRId64 " for %" PRId64 " s: the chain has stopped, "
+                  "no block has come after %" PRId64 " for %" PRId64 "s: the chain has stopped, "
                   "maybe for an upgrade; %s, up to block %" PRIu64,
                   submit->head, submit->order.still_ms / 1000,
                   submit->loose ? "it can still happen when the chain continues"

@@ -145,7 +145,7 @@ static void plan_timed_lines(const struct query_plan *plan)
            span);
     printf("  %-19s the chain %s\n", "kind", plan_view_describe_effect(chain_upgrade_kind(plan)));
     printf("  %-19s %s\n", "reboot required", plan->reboot_required ? "yes" : "no");
-    printf("  %-19s %" PRId64 " s%s\n", "enrolment at most", plan->max_enrolment_s,
+    printf("  %-19s %" PRId64 "s%s\n", "enrolment at most", plan->max_enrolment_s,
            plan->max_enrolment_s == 0 ? ": not set, so agents wait 30 minutes" : "");
     field_line("old chain id", plan->old_chain_id);
     field_line("new chain id", plan->new_chain_id);

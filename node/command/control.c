@@ -31,11 +31,11 @@ const char *about_ms(int64_t ms, char text[ABOUT_MAX])
     if (s < 1)
         snprintf(text, ABOUT_MAX, "a moment");
     else if (s < 90)
-        snprintf(text, ABOUT_MAX, "about %" PRId64 " s", s);
+        snprintf(text, ABOUT_MAX, "about %" PRId64 "s", s);
     else if (s < 5400)
-        snprintf(text, ABOUT_MAX, "about %" PRId64 " min", (s + 30) / 60);
+        snprintf(text, ABOUT_MAX, "about %" PRId64 "m", (s + 30) / 60);
     else if (s < 129600)
-        snprintf(text, ABOUT_MAX, "about %" PRId64 " h", (s + 1800) / 3600);
+        snprintf(text, ABOUT_MAX, "about %" PRId64 "h", (s + 1800) / 3600);
     else
         snprintf(text, ABOUT_MAX, "about %" PRId64 " days", (s + 43200) / 86400);
     return text;

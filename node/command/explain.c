@@ -217,7 +217,7 @@ static void print_order(const json_t *order)
         const json_t *v = json_array_get(order, i);
         table_values(table, v, "place permit moniker");
         table_cell(table, "%.8s", in_text(v, "address"));
-        table_cell(table, "%" PRId64 " min", in_number(v, "class_minutes"));
+        table_cell(table, "%" PRId64 "m", in_number(v, "class_minutes"));
         table_values(table, v, "turns joined");
         table_cell(table, "%s", in_bool(v, "me") ? "<--" : "");
     }

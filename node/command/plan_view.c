@@ -170,8 +170,8 @@ static void warn_of_short_enrolment(const struct query_plan *plan, json_t *warni
         plan->max_enrolment_s < least_s)
         add_warning(warnings,
                     "max_enrolment_duration is %" PRId64
-                    " s, but agents give a new version at least %" PRId64
-                    " s to make blocks before they return to the old one",
+                    "s, but agents give a new version at least %" PRId64
+                    "s to make blocks before they return to the old one",
                     plan->max_enrolment_s, least_s);
 }
 

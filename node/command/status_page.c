@@ -381,10 +381,10 @@ static void print_chain(FILE *out, const json_t *status_json)
     if (!json_is_integer(json_object_get(status_json, "head")))
         return;
     if (!still && in_number(status_json, "idle_block_ms") > 0)
-        snprintf(pace, sizeof pace, "a block every %.0f min while idle",
+        snprintf(pace, sizeof pace, "a block every %.0fm while idle",
                  (double)in_number(status_json, "idle_block_ms") / 60000);
     else if (!still)
-        snprintf(pace, sizeof pace, "a block every %.1f s",
+        snprintf(pace, sizeof pace, "a block every %.1fs",
                  (double)in_number(status_json, "block_ms") / 1000);
     status_print_line(out, "chain",
                       "block %" PRId64 " of %s, %s; %" PRId64 " of %" PRId64

@@ -105,7 +105,7 @@ static bool refuse_activate_status(const struct tx_situation *s, struct tx_refus
     if (s->facts->record.status != COORD_INACTIVE)
         return refuse(refusal, true, "the validator is not INACTIVE: there is nothing to activate");
     return until_ms > now_ms &&
-           refuse(refusal, true, "the validator cannot be activated for another %" PRId64 " s",
+           refuse(refusal, true, "the validator cannot be activated for another %" PRId64 "s",
                   (until_ms - now_ms + MS_PER_S - 1) / MS_PER_S);
 }
 

@@ -141,7 +141,7 @@ void container_report_kill(struct runtime *runtime, const struct docker_seen *se
     if (!seen->node.running && (seen->inside ? seen->late : seen->node.exit_code == STATUS_KILLED))
         runtime_note(runtime,
                      "the node has not exited within %" PRId64
-                     " s, and was killed, which can damage its databases: raise docker.grace",
+                     "s, and was killed, which can damage its databases: raise docker.grace",
                      grace_ms / 1000);
 }
 

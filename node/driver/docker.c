@@ -145,9 +145,8 @@ static void stop(struct driver *d)
 {
     bool waits = d->look.seen.inside && !d->next.previous;
     int64_t grace_s = waits ? 1 : (d->inside.grace_ms + 999) / 1000;
-    runtime_progress(d->runtime, -1,
-                     "stopping the container %s%s; it is killed after %" PRId64 " s", d->name,
-                     d->next.previous ? DOCKER_PREVIOUS : "", grace_s);
+    runtime_progress(d->runtime, -1, "stopping the container %s%s; it is killed after %" PRId64 "s",
+                     d->name, d->next.previous ? DOCKER_PREVIOUS : "", grace_s);
     act(d, "POST", NULL, d->inside.grace_ms + STOP_SPARE_MS, "/containers/%s/stop?t=%" PRId64,
         which(d)->id, grace_s);
 }

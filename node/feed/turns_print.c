@@ -108,7 +108,7 @@ static void print_line(const json_t *t, FILE *out)
         table_cell(table, "%s", r < permits ? "yes" : "-");
         name_cells(one, table);
         table_values(table, one, "account");
-        table_cell(table, "%" PRId64 " min", in_number(one, "class"));
+        table_cell(table, "%" PRId64 "m", in_number(one, "class"));
         table_values(table, one, "turns joined");
     }
     table_print(table, out);

@@ -115,7 +115,7 @@ bool trial_wait_for_block(struct trial *trial, int64_t ms, struct fault *fault)
     }
     if (!answered)
         return fault_set(fault,
-                         "the binary is running, but has not loaded the state within %" PRId64 " s",
+                         "the binary is running, but has not loaded the state within %" PRId64 "s",
                          ms / 1000);
     return trial_report_failure(trial->nodes[0].log,
                                 "the binary is running, but has made no block in time", fault);

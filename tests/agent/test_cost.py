@@ -82,6 +82,6 @@ class Proof(Case):
 
     def test_a_signature_in_question_has_them_checked(self) -> None:
         self.forge_blocks()
-        self.host.chain.ask_own_vote = lambda _: True  # the signing state stands still
+        self.host.chain.ask_own_vote = lambda _: True  # the signing state does not change
         self.await_notice(5)
         self.assertNotIn("a different host signs", self.host.log.read_text())

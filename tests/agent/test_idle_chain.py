@@ -140,9 +140,9 @@ class Turn(Resting):
         time.sleep(REST_S / 2)
         said = agent.command("status")[1]
         wait_long(lambda: agent.status()["state"] == "DONE", "the turn ends")
-        self.assertRegex(said, r"(?s)chain\.others.*\nwhen +back in about [56] min")
+        self.assertRegex(said, r"(?s)chain\.others.*\nwhen +back in about [56]m")
         self.assertNotRegex(self.sent.read_text(), "critical|warning")
-        self.assertIn("a block every 10 min while idle", agent.command("status")[1])
+        self.assertIn("a block every 10m while idle", agent.command("status")[1])
 
     def test_a_reset_of_the_signing_state_stops_no_node_that_can_vote(self) -> None:
         agent = self.start_agent()

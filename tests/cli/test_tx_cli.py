@@ -608,7 +608,7 @@ class Online(Case):
         me.status = "INACTIVE"
         self.fails(GUARDED, self.words("unpause", node, "--force"), "stagger tx activate")
         ledger.signing[me.consensus] = (1_790_000_000 + ledger.height * 6 + 93, 4)
-        self.fails(GUARDED, self.words("activate", node, "--force"), "for another 93 s")
+        self.fails(GUARDED, self.words("activate", node, "--force"), "for another 93s")
         me.status = "JAILED"
         self.fails(GUARDED, self.words("unpause", node, "--force"), "governance")
         me.status, me.member = "ACTIVE", False

@@ -167,7 +167,7 @@ class Kira(unittest.TestCase):
             (2, [True, False]),
         )
         _, said, _ = run_stagger("upgrade", "status", "--node", url)
-        self.assertRegex(said, r"^upgrade v2 comes at \S+, in about 2 h\n")
+        self.assertRegex(said, r"^upgrade v2 comes at \S+, in about 2h\n")
         self.assertIn("DANGER: 1 of these is PAUSED", said)
         self.assertRegex(said, "outlook .* will not continue.*validator-1.*cancel-upgrade")
         self.assertIn("old_chain_id is a-slip-1, but this chain is kira-devnet-1", said)

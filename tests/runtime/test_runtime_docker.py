@@ -254,7 +254,7 @@ class Turns(Case):
         self.ok(tool, "stop")
         self.assertEqual(ENGINE.running(), [])
         self.assertEqual(ENGINE.container("node")["State"]["ExitCode"], 137)
-        self.assertIn("within 1 s, and was killed", "\n".join(tool.lines))
+        self.assertIn("within 1s, and was killed", "\n".join(tool.lines))
 
     def test_what_docker_would_start_itself_stays_away(self):
         """The Engine starts `always` containers when it starts, stopped ones too."""

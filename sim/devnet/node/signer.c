@@ -79,7 +79,7 @@ bool devnet_signer_open(struct devnet_signer *signer, const char *state_path,
 }
 
 /* Overwrites the file that $DEVNET_STATE_COPY names, if there is one. A harness that plays this node
- * in another home names that home's state, which must not lag behind a vote either. */
+ * in a different home names that home's state, which must not lag behind a vote either. */
 static bool overwrite_copy(const char *text, struct fault *fault)
 {
     const char *path = getenv("DEVNET_STATE_COPY");
