@@ -174,6 +174,7 @@ class Night(unittest.TestCase):
         self.open_page(self.web)
         self.check_readiness(agent)
 
+        poll(lambda: self.net.height(3) >= height - 1, "the chain nears the height", AHEAD_BLOCKS)
         unready.until(
             lambda status: get_state(status) == "not_executed",
             "a node without the new version says so",
