@@ -148,10 +148,10 @@ const char *demo_crash_tell_refusal(const struct demo *demo, char text[2 * FAULT
     if (demo->crash.refused_at == 0)
         return NULL;
     if (demo_crash_was_refused(demo))
-        (void)snprintf(end, sizeof end, " It took its turn after validator-%u was back.",
+        (void)snprintf(end, sizeof end, " It took its turn after validator %u was back.",
                        demo_crash_get_victim(demo));
     (void)snprintf(text, 2 * FAULT_MAX,
-                   "While validator-%u was down after a crash, validator-%d refused to go down: "
+                   "While validator %u was down after a crash, validator %d refused to go down: "
                    "%s.%s",
                    demo_crash_get_victim(demo), NEXT, demo->crash.refusal, end);
     return text;

@@ -79,7 +79,7 @@ def test_a_validator_refuses_until_the_crashed_one_is_back(tmp_path: Path) -> No
     assert_returns_precede_turns(lines)
     assert sum("stopping its node" in text for _, text in lines) <= 5
     page = (tmp_path / "stagger-demo.html").read_text()
-    assert "validator-0 refused to go down: 4 of 5 validators are live" in page
+    assert "validator 0 refused to go down: 4 of 5 validators are live" in page
 
 
 def test_a_long_restart_is_not_silent(tmp_path: Path) -> None:
