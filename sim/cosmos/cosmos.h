@@ -28,6 +28,7 @@
 #define COSMOS_WHOLE 1000        /* powers are shown as thousandths */
 #define COSMOS_ROUND_MS 4000     /* what a proposer that is down costs, with CometBFT's defaults */
 #define COSMOS_RESTART_SIGMA 0.4 /* of restart times, if only one time is given */
+#define COSMOS_RESTART_FACTOR "1.9" /* exp(1.645 * sigma), within which 9 in 10 restarts lie */
 #define COSMOS_FOREVER_MS (INT64_MAX / 4) /* a restart that loses the host */
 
 struct cosmos_network { /* a synthetic network */

@@ -138,10 +138,15 @@ const char *answer_write_runs(char text[ANSWER_TEXT_MAX], uint64_t count, uint64
     return text;
 }
 
-const char *answer_write_stop(char text[ANSWER_TEXT_MAX], const struct summary *s)
+void answer_say_broken_floor(struct answer *answer, const char *extent)
 {
-    (void)snprintf(text, ANSWER_TEXT_MAX, ", and the chain can stop %s", s->stops ? s->stop : "");
-    return s->stops ? text : "";
+    size_t end = strlen(answer->headline);
+    answer->breaks_floor = true;
+    if (end == 0)
+        answer_say(answer, "The floor is broken in %s.", extent);
+    else
+        (void)snprintf(answer->headline + end - 1, sizeof answer->headline - end + 1,
+                       "; the floor is broken in %s.", extent);
 }
 
 const char *answer_write_help(char text[ANSWER_TEXT_MAX], const struct summary *s)
@@ -365,11 +370,14 @@ static void say_advice(struct answer *answer, const struct summary *s)
 
 static void say_broken_floor(struct answer *answer, const struct summary *s)
 {
-    char runs[ANSWER_TEXT_MAX], least[WORDS_MAX], stops[ANSWER_TEXT_MAX];
-    answer_say(answer, "The floor is broken in %s, with as %s as %s live%s.",
-               answer_write_runs(runs, s->floor_breaks, s->runs), s->by_power ? "little" : "few",
-               write_amount(least, s->by_power, s->spreads[SPREAD_LIVE].min),
-               answer_write_stop(stops, s));
+    char runs[ANSWER_TEXT_MAX], least[WORDS_MAX], extent[2 * ANSWER_TEXT_MAX];
+    if (s->floor_breaks == 0)
+        return;
+    (void)snprintf(extent, sizeof extent, "%s, with as %s as %s live",
+                   answer_write_runs(runs, s->floor_breaks, s->runs),
+                   s->by_power ? "little" : "few",
+                   write_amount(least, s->by_power, s->spreads[SPREAD_LIVE].min));
+    answer_say_broken_floor(answer, extent);
 }
 
 /* Writes the headline and the findings of one summary, the most important first. */
@@ -379,10 +387,14 @@ static void say_all(struct answer *answer, const struct summary *s)
     if (s->violations)
         answer_say(answer, "These runs have %s violation%s of invariants.",
                    words_number(count, s->violations), words_plural(s->violations));
-    answer->breaks_floor = s->floor_breaks > 0;
-    if (answer->breaks_floor)
+    /* On a Cosmos chain, a break of the floor is a halt, whose length says more. */
+    bool is_halt_worse =
+        s->stops > 0 || (!s->upgrade && s->by_power && !summary_is_long_halt_rare(s));
+    if (!is_halt_worse)
         say_broken_floor(answer, s);
     answer->leads_with_failure = say_failure(answer, s) || say_bad_hosts(answer, s);
+    if (is_halt_worse)
+        say_broken_floor(answer, s);
     say_duration(answer, s);
     if (condition_write(condition, s->basis))
         answer_say(answer, "%s", condition);

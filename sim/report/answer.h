@@ -59,8 +59,9 @@ const char *answer_write_chance(char text[ANSWER_TEXT_MAX], uint64_t count, uint
 /* Writes "16 of 100 runs", or "none of 100 runs". */
 const char *answer_write_runs(char text[ANSWER_TEXT_MAX], uint64_t count, uint64_t runs);
 
-/* Writes ", and the chain can stop for good". Returns "" if it stops in no run. */
-const char *answer_write_stop(char text[ANSWER_TEXT_MAX], const struct summary *summary);
+/* Says in the headline that the floor is broken in `extent`, such as "3 of 20 runs". If something
+ * worse is there already, the sentence names both. */
+void answer_say_broken_floor(struct answer *answer, const char *extent);
 
 /* Writes the length of a long halt: "over 30m". */
 const char *answer_write_long(char text[ANSWER_TEXT_MAX], const struct summary *summary);

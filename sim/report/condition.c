@@ -51,13 +51,19 @@ static const char *write_value(char text[VALUE_MAX], const char *value)
 
 const char *condition_write_varied(char text[CONDITION_VARIED_MAX], const char *varied)
 {
-    static const char *const phrases[][3] = {
-        {"no-agent=", "", " working by hand"}, {"agents=", "", " agents"},
-        {"lost=", "", " lost validators"},     {"people=", "operators who take ", ""},
-        {"reboot=", "restarts of ", ""},       {"utc-hour=", "a start at ", " UTC"},
-        {"late=", "late operators ", ""},      {"genesis=", "the validators of ", ""},
-        {"validators=", "", " validators"},    {"fail=", "", " failed restarts"},
-        {"no-vote=", "", " not voting YES"},   {"bad-version=", "a version that fails on ", ""}};
+    static const char *const phrases[][3] = {{"no-agent=", "", " working by hand"},
+                                             {"agents=", "", " agents"},
+                                             {"block-time=", "block time ", ""},
+                                             {"lost=", "", " lost validators"},
+                                             {"people=", "operators who take ", ""},
+                                             {"reboot=", "restarts of ", ""},
+                                             {"utc-hour=", "a start at ", " UTC"},
+                                             {"late=", "late operators ", ""},
+                                             {"genesis=", "the validators of ", ""},
+                                             {"validators=", "", " validators"},
+                                             {"fail=", "", " failed restarts"},
+                                             {"no-vote=", "", " not voting YES"},
+                                             {"bad-version=", "a version that fails on ", ""}};
     char spoken[VALUE_MAX], spread[2 * VALUE_MAX];
     int key_length = (int)strcspn(varied, "=");
     const char *value = varied + key_length + 1;

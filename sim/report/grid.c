@@ -212,17 +212,18 @@ static void describe_halts(struct answer *answer, const struct extremes *e)
 /* Says in how many runs the floor is broken, in the cell in which that is most frequent. */
 static void describe_broken_floor(struct answer *answer)
 {
-    char runs[ANSWER_TEXT_MAX], label[LABEL_MAX], stops[ANSWER_TEXT_MAX];
+    char runs[ANSWER_TEXT_MAX], label[LABEL_MAX], extent[ANSWER_TEXT_MAX + LABEL_MAX + 8];
     const struct summary *worst = NULL;
     for (const struct summary *s = answer->summaries; s < answer->summaries + answer->count; s++)
         if (s->floor_breaks > 0 &&
             (!worst || s->floor_breaks * worst->runs > worst->floor_breaks * s->runs))
             worst = s;
-    answer->breaks_floor = worst != NULL;
-    if (worst)
-        answer_say(answer, "The floor is broken in %s with %s%s.",
+    if (!worst)
+        return;
+    (void)snprintf(extent, sizeof extent, "%s with %s",
                    answer_write_runs(runs, worst->floor_breaks, worst->runs),
-                   write_label(label, answer, worst), answer_write_stop(stops, worst));
+                   write_label(label, answer, worst));
+    answer_say_broken_floor(answer, extent);
 }
 
 static void describe_durations(struct answer *answer, const struct extremes *e)
@@ -427,10 +428,10 @@ static void describe_grid(struct answer *answer, const struct basis *basis)
     }
     if (e.violations)
         answer_say(answer, "Invariants are violated in these runs.");
-    describe_broken_floor(answer);
     /* No hour is a good one if the chain can stop for good at each. */
     if (e.fewest_stops->stops > 0)
         describe_stops(answer, &e);
+    describe_broken_floor(answer);
     describe_best_hours(answer);
     answer->leads_with_failure = e.stops > 0 || e.violations > 0 || answer->breaks_floor;
     if (e.fewest_stops->stops == 0)

@@ -203,8 +203,7 @@ static void complete_people(struct draft *draft)
         set_value(draft, "never");
     else if (is_key(draft, "reboot") && c->chain == CHAIN_OPEN &&
              c->reboot.kind == DURATION_CONSTANT)
-        (void)snprintf(draft->remark, REMARK_MAX, "the median of a spread: lognormal, sigma %.1f",
-                       COSMOS_RESTART_SIGMA);
+        set_remark(draft, "typically; 9 in 10 within a factor of " COSMOS_RESTART_FACTOR);
     else if (is_key(draft, "zones") && !draft->given && c->has_own_zones)
         complete_zones(draft);
     else if (is_key(draft, "utc-hour") && c->utc_minute < 0)

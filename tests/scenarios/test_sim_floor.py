@@ -28,6 +28,7 @@ def simulate(folder, words):
         ("--min-validators 19 --vary strategy=stagger,random-delay --runs 2", True),
         ("--chain cosmos --strategy all-at-once --runs 2", True),
         ("--chain cosmos --vary strategy=stagger,all-at-once --runs 2", True),
+        ("--chain cosmos --strategy all-at-once --long 1m --runs 2", True),
         ("--chain cosmos --strategy stagger --runs 2", False),
         ("--strategy stagger --runs 2", False),
     ],

@@ -256,6 +256,14 @@ def write_spreads(rows: list[Row]) -> list[list[str]]:
     return lines if len(rows) >= 20 else [line[:-1] for line in lines]
 
 
+def count_floor_breaks(rows: list[Row]) -> int:
+    """The restarts of this test are on a Cosmos chain, which halts at its floor."""
+    return sum(
+        not row["upgrade"] and row["min_live"] < row["floor"] and row["halted_s"] > 0
+        for row in rows
+    )
+
+
 def write_comparison(rows: list[Row], everything: list[Row]) -> list[str]:
     """Returns the figures of one strategy or one cell of a grid."""
     s, upgrade = compute_summary(rows), rows[0]["upgrade"]
@@ -266,6 +274,7 @@ def write_comparison(rows: list[Row], everything: list[Row]) -> list[str]:
         low, high = (write_fixed(100 * end) for end in s[f"{name}_interval"])
         cells += [f"{write_fixed(100 * s[f'{name}_probability'])} %", f"{low} to {high} %"]
     cells.append(str(len(rows)))
+    cells += [str(count_floor_breaks(rows))] * (count_floor_breaks(everything) > 0)
     cells += [str(len(rows) - s["finished"])] * any(not row["finished"] for row in everything)
     cells += [
         write_time(compute_spread(rows, key)[i], rows)
@@ -363,6 +372,8 @@ class Summary(unittest.TestCase):
             opening = "The (upgrade fails|new version is not)" if s["halts"] else "The chain typ"
         elif s["long_halt_probability"] >= 0.05:
             opening = "The chain halts for over"
+        elif count_floor_breaks(rows):
+            opening = "The floor is broken"
         elif compute_spread(rows, "makespan_s")[1] == NEVER:
             opening = "The restarts do not finish"
         else:
@@ -404,6 +415,7 @@ class Summary(unittest.TestCase):
         # Every count but 0 is said, and no other one.
         stops = sum(row["chain_stopped_for_good"] and not row["cut_short"] for row in rows)
         counts = {s["halts"], s["long_halts"], runs - s["finished"], stops, s.get("jails", 0)}
+        counts.add(count_floor_breaks(rows))
         counts |= {one["runs"] for one in s.get("jailed_named", [])}
         found = {int(n) for n in re.findall(rf"(\d+) of {runs} runs", said)}
         self.assertLessEqual(found, counts - {0})
@@ -446,13 +458,14 @@ class Summary(unittest.TestCase):
                 for rows in [*groups, everything]
                 for count in (
                     count_halts(rows),
+                    count_floor_breaks(rows),
                     sum(not row["finished"] for row in rows),
                     sum(row["chain_stopped_for_good"] and not row["cut_short"] for row in rows),
                 )
             },
         )
         self.assertLessEqual(
-            set(re.findall(r"(?<![=\w])\d+[hms]\w*", rest)),
+            set(re.findall(r"(?<!block time )(?<!start )\b\d+[hms]\w*", rest)),
             {write_time(compute_spread(rows, key)[i], rows) for rows in groups for i in (1, 3)},
         )
 
@@ -497,6 +510,7 @@ class Summary(unittest.TestCase):
             *map(" ".join, answer["figures"][1:] + answer["compared"][1:]),
         ]
         self.assertIn(command, terminal)
+        terminal = terminal.replace("block-time=", "block time ").replace("start=", "start ")
         for text in texts:
             self.assertIn(squeeze(text), re.sub(r"; [a-z ]* --[^;.]*", "", squeeze(terminal)))
         if shutil.which("node"):
@@ -511,7 +525,7 @@ class Summary(unittest.TestCase):
             self.assertIn(command, page)
             self.assertNotRegex(page.replace(command, ""), "--[a-z]|makespan|lognormal")
             for text in texts:
-                plain = text.replace("`", '"').replace("block-time", "block time").replace("=", " ")
+                plain = text.replace("`", '"')
                 self.assertIn("".join(plain.split()), "".join(page.split()))
         else:
             print("\nskipped: there is no Node.js")
