@@ -22,13 +22,13 @@ const char *demo_describe_phase(const struct demo *demo)
         [DEMO_ASKING] = "every agent is asked to install " DEMO_VERSION_NEW,
         [DEMO_TURNS] = "the validators take turns",
         [DEMO_CRASHING] = "all validators are signing",
-        [DEMO_CRASHED] = "a host is down, and validator 0 is asked to restart",
+        [DEMO_CRASHED] = "a host has crashed, and validator 0 is asked to restart",
         [DEMO_RECOVERING] = "the crashed host boots",
         [DEMO_AGREEING] = "all agree on a height for " DEMO_VERSION_NEW ", without a vote",
         [DEMO_CALLING] = "the chain has halted at the agreed height",
         [DEMO_VOTING] = "the council votes on a new version",
         [DEMO_CROSSING] = "the upgrade is accepted, and its time comes",
-        [DEMO_OVER] = "over",
+        [DEMO_OVER] = "the demo is over",
     };
     return words[demo->phase];
 }
