@@ -464,6 +464,9 @@ static void look_at_charter(struct agent *agent)
     struct fault fault;
     if (!agent->follow.ready || !facts->properties_at.known || min_validators == 0)
         return;
+    if (min_validators == agent->charter.min_validators &&
+        strcmp(agent->self.chain_id, agent->charter.chain_id) == 0)
+        return; /* the charter's settings do not change while the agent runs */
     if (!settings_charter(agent->settings, agent->self.chain_id, min_validators, &charter,
                           &fault)) {
         agent_wait_for(agent, "%s", fault.text);

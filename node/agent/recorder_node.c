@@ -222,9 +222,11 @@ static void end_unwatched_downtime(struct agent *agent)
 static void follow_process(struct agent *agent)
 {
     struct node_record *node = &agent->recorder->node;
-    const struct identity *process = find_process(agent), *known = &node->process;
-    if (!process || (process->pid == known->pid && process->start == known->start &&
-                     strcmp(process->boot, known->boot) == 0))
+    const struct identity *known = &node->process;
+    const struct identity *process = agent->concerns ? &agent->concerns->loaded.process : known;
+    bool is_known = process->pid == known->pid && process->start == known->start &&
+                    strcmp(process->boot, known->boot) == 0;
+    if (is_known || !find_process(agent))
         return;
     if (known->pid != 0) {
         node->silent_ms = agent_now().ms - node->silence_ms;

@@ -18,10 +18,11 @@
 #define PIECES 32
 #define PIECE_BYTES 65536
 #define KNOWN_MAX 64
-#define SMALL_FILES 32   /* a folder with no more is walked each time */
-#define LISTINGS_MAX 8   /* of large folders */
-#define LISTING_MS 60000 /* after which a large folder is walked again */
-#define WATCHED_MS 2     /* between two looks at a listing, for each path beyond SMALL_FILES */
+#define SMALL_FILES 32    /* a folder with no more is walked each time */
+#define LISTINGS_MAX 8    /* of large folders */
+#define LISTING_MS 60000  /* after which a large folder is walked again */
+#define LISTED_FILE_MS 10 /* but no sooner than this for each of its files */
+#define WATCHED_MS 2      /* between two looks at a listing, for each path beyond SMALL_FILES */
 
 /* --- a file --- */
 
@@ -133,7 +134,8 @@ static bool is_listing_current(struct listing *listing)
     int64_t now_ms = zclock_mono();
     int64_t beyond = (int64_t)json_object_size(listing->watched) - SMALL_FILES;
     uint64_t stamp = 0;
-    if (now_ms - listing->walked_ms >= LISTING_MS)
+    int64_t age_ms = now_ms - listing->walked_ms;
+    if (age_ms >= LISTING_MS && age_ms >= (int64_t)listing->file_count * LISTED_FILE_MS)
         return false;
     if (now_ms - listing->looked_ms < beyond * WATCHED_MS)
         return true;

@@ -18,7 +18,8 @@ uint64_t fingerprint_read_file(const char *path);
  *
  * A folder with many files, such as a checkout, is walked only once a minute, and when the binary,
  * one of those files or a folder that has one changes. So the first library in any other subfolder
- * can take a minute to count. Hundreds of files that count are looked at up to seconds apart. */
+ * can take a minute to count, or a minute for each 6,000 files. Hundreds of files that count are
+ * looked at up to seconds apart. */
 uint64_t fingerprint_read_version(const char *binary);
 
 #endif

@@ -69,16 +69,29 @@ bool version_is_patched(const struct cosmovisor *tree, const char *version)
 }
 
 /* The lock file is written at each start of the node. */
-bool version_has_run(const struct cosmovisor *tree, int64_t least_ms)
+static struct timespec read_start_time(const struct cosmovisor *tree)
 {
     char path[COSMOVISOR_PATH_MAX];
     struct stat lock;
     snprintf(path, sizeof path, "%s/stagger.pid", tree->home);
-    if (stat(path, &lock) != 0 || (time(NULL) - lock.st_mtime) * 1000 < least_ms)
+    return stat(path, &lock) == 0 ? lock.st_mtim : (struct timespec){0};
+}
+
+int64_t version_read_start_ms(const struct cosmovisor *tree)
+{
+    const struct timespec start = read_start_time(tree);
+    return (int64_t)start.tv_sec * 1000 + start.tv_nsec / 1000000;
+}
+
+bool version_has_run(const struct cosmovisor *tree)
+{
+    char path[COSMOVISOR_PATH_MAX];
+    const struct timespec start = read_start_time(tree);
+    if (start.tv_sec == 0 || start.tv_sec > time(NULL))
         return false;
     snprintf(path, sizeof path, "%s/cosmovisor/current", tree->home);
     return !tree_has_version_changed_since(&(struct tree_part){path, version_left_out, NULL},
-                                           lock.st_mtim);
+                                           start);
 }
 
 /* Copies a version's folder into the subfolder FILES of the open folder `part`. */
@@ -123,7 +136,7 @@ bool version_needs_trial_copy(const struct cosmovisor *tree, const char *version
     return !version_copy_find(tree, version, copy) &&
            (!find_copy(tree, TRIAL_COPY, version, copy) ||
             differs_from_copy(tree, version, copy)) &&
-           version_has_run(tree, 0);
+           version_has_run(tree);
 }
 
 /* Renames the copy `from` in the open folder `store` to `to`. What was there becomes

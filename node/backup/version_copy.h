@@ -36,9 +36,11 @@ bool version_copy_find(const struct cosmovisor *tree, const char *version,
  * was replaced in place; false without a copy. It compares only names, sizes and times. */
 bool version_is_patched(const struct cosmovisor *tree, const char *version);
 
-/* Returns whether the node was last started at least `least_ms` ago, and no file in
- * cosmovisor/current has changed since. */
-bool version_has_run(const struct cosmovisor *tree, int64_t least_ms);
+/* Returns the Unix time in milliseconds at which the node was last started, or 0. */
+int64_t version_read_start_ms(const struct cosmovisor *tree);
+
+/* Returns whether the node has been started, and no file in cosmovisor/current has changed since. */
+bool version_has_run(const struct cosmovisor *tree);
 
 /* Saves a copy of cosmovisor's current version for a rollback, and replaces the previous copy. A
  * version's first copy is the one from its trial, if that exists. */

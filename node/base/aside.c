@@ -23,7 +23,7 @@ struct worker {
     void (*work)(const void *question, void *answer);
     uid_t user;
     size_t question_size, answer_size;
-    void *question, *draft, *answer;
+    void *question, *answer; /* the answer is NULL until the work has ended once */
     bool is_working;
     bool is_awaited; /* the loop waits for it, and can stall in that wait for any time */
     struct aside_reply latest;
@@ -73,7 +73,6 @@ static void destroy_worker(struct worker *worker)
     *place = worker->next;
     (void)pthread_cond_destroy(&worker->changed);
     free(worker->question);
-    free(worker->draft);
     free(worker->answer);
     free(worker);
 }
@@ -83,10 +82,12 @@ static void find_answer(struct worker *worker)
 {
     const int64_t began_ms = zclock_mono();
     pthread_mutex_unlock(&mutex);
-    memset(worker->draft, 0, worker->answer_size);
-    worker->work(worker->question, worker->draft);
+    void *answer = calloc(1, worker->answer_size);
+    assert(answer);
+    worker->work(worker->question, answer);
     pthread_mutex_lock(&mutex);
-    memcpy(worker->answer, worker->draft, worker->answer_size);
+    free(worker->answer);
+    worker->answer = answer;
     worker->asked_ms = zclock_mono();
     worker->latest =
         (struct aside_reply){.is_known = true, .began_ms = began_ms, .ended_ms = worker->asked_ms};
@@ -124,10 +125,8 @@ static struct worker *create_worker(const struct aside_job *job)
                               .user = geteuid(),
                               .question_size = job->question_size,
                               .answer_size = job->answer_size,
-                              .question = malloc(job->question_size),
-                              .draft = malloc(job->answer_size),
-                              .answer = malloc(job->answer_size)};
-    assert(worker->question && worker->draft && worker->answer);
+                              .question = malloc(job->question_size)};
+    assert(worker->question);
     memcpy(worker->question, job->question, job->question_size);
     (void)pthread_condattr_init(&attributes);
     (void)pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);

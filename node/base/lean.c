@@ -120,12 +120,15 @@ static void cut(struct range range)
 
 void lean_now(void)
 {
+    static size_t cut_count; /* the cuts stay, so only a new library needs more */
     struct ranges ranges = {.page = (uintptr_t)sysconf(_SC_PAGESIZE), .count = 0};
     (void)malloc_trim(0);
     (void)dl_iterate_phdr(object_read, &ranges);
     for (size_t i = 0; i < ranges.count; i++) {
         struct range range = ranges.list[i];
-        cut(range);
+        if (ranges.count != cut_count)
+            cut(range);
         (void)madvise((void *)range.from, range.to - range.from, MADV_DONTNEED);
     }
+    cut_count = ranges.count;
 }

@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <ctype.h>
 #include <czmq.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <pthread.h>
 #include <stdio.h>
@@ -60,6 +61,7 @@ static struct {
     int64_t due_ms;        /* since when a late scan is awaited; 0: none is */
     values value, written; /* of what runs; of its unit */
     values of_container;
+    pid_t node; /* the process that was found last, or 0 */
 } running = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
 /* The text of the config.toml that was read last. `running.lock` guards it. */
@@ -70,7 +72,8 @@ static struct {
 
 /* The options of a home's running node. */
 struct running_options {
-    bool is_seen;
+    pid_t node; /* 0: none is seen */
+    bool locks_databases;
     values value;
 };
 
@@ -167,8 +170,9 @@ static bool read_proc_words(const char *pid, const char *file, struct words *wor
     char path[PATH_MAX];
     size_t count = 0;
     snprintf(path, sizeof path, "/proc/%.20s/%s", pid, file);
-    FILE *STREAMED from = fopen(path, "re");
-    size_t size = from ? fread(words->text, 1, WORDS_ROOM, from) : 0;
+    int OPENED from = open(path, O_RDONLY | O_CLOEXEC);
+    ssize_t got = from >= 0 ? read(from, words->text, WORDS_ROOM) : 0;
+    size_t size = got > 0 ? (size_t)got : 0;
     words->text[size] = '\0';
     for (char *at = words->text; at < words->text + size && count < WORDS_MAX; at += strlen(at) + 1)
         words->list[count++] = at;
@@ -213,6 +217,8 @@ bool node_options_read_open_files(const char *process, const char *home,
             continue;
         files->is_of_home = files->is_of_home || is_within(file, home) || is_within(file, data);
         note_open_file(file, files);
+        if (files->is_of_home && files->locks_databases && *files->wal)
+            break; /* a node has thousands of tables open as well */
     }
     return files->locks_databases;
 }
@@ -286,6 +292,13 @@ static bool is_process_believed(pid_t pid, const char *home, const struct node_o
            (is_user_of_home(user, home) || (files->is_of_home && (user == 0 || user == geteuid())));
 }
 
+/* Writes only a change. Each value has a page of memory, and most stay empty. */
+static void keep_value(char kept[NODE_CONFIG_VALUE_MAX], const char *value)
+{
+    if (strcmp(kept, value) != 0)
+        snprintf(kept, NODE_CONFIG_VALUE_MAX, "%s", value);
+}
+
 /* Records the options of a process if it is this home's node. Of a different user's process, only
  * the command line can be read. This process is never the node, although it has the node's files
  * open during a backup. */
@@ -306,14 +319,15 @@ static void read_process_options(const char *pid, const char *home, struct words
     (void)read_proc_words(pid, "environ", more);
     if (!files.is_of_home && !is_started_with_home(process, program, args, more, home))
         return;
-    found->is_seen = true;
+    found->node = number;
+    found->locks_databases = files.locks_databases && files.is_of_home;
     for (size_t i = 0; i < NAMES; i++) {
         const char *open = "";
         if (i == 0)
             open = files.databases;
         else if (i == 1)
             open = files.wal;
-        snprintf(found->value[i], sizeof found->value[i], "%s", open);
+        keep_value(found->value[i], open);
         if (!*open)
             (void)node_options_find_in_command(program, args->list, more->list, names[i].whole,
                                                found->value[i]);
@@ -326,15 +340,33 @@ static void on_unit_read(const char *program, char *const *args, char *const *en
     for (size_t i = 0; i < NAMES; i++)
         if (!node_options_find_in_command(program, args, environment, names[i].whole,
                                           running.written[i]))
-            running.written[i][0] = '\0';
+            keep_value(running.written[i], "");
 }
 
-static void scan_processes(const void *home, void *found)
+static bool has_several_threads(pid_t pid)
 {
+    char path[64];
+    struct stat about;
+    snprintf(path, sizeof path, "/proc/%d/task", (int)pid);
+    return stat(path, &about) == 0 && about.st_nlink > 3; /* two, and one for each thread */
+}
+
+/* Looks at the process that was found last, and at the host's others only if that is not the node
+ * any more. Without a lock on the databases, one with a single thread can be a script around
+ * the node. */
+static void scan_processes(const void *home, void *answer)
+{
+    struct running_options *found = answer;
     struct words *words = malloc(2 * sizeof *words);
+    char last[16];
     assert(words);
-    DIR *LISTED list = opendir("/proc");
-    for (const char *name; (name = disk_next(list)) != NULL;)
+    pthread_mutex_lock(&running.lock);
+    snprintf(last, sizeof last, "%d", (int)running.node);
+    pthread_mutex_unlock(&running.lock);
+    read_process_options(last, home, &words[0], &words[1], found);
+    bool is_node = found->node != 0 && (found->locks_databases || has_several_threads(found->node));
+    DIR *LISTED list = is_node ? NULL : opendir("/proc");
+    for (const char *name; !found->locks_databases && (name = disk_next(list)) != NULL;)
         if (isdigit((unsigned char)*name))
             read_process_options(name, home, &words[0], &words[1], found);
     free(words);
@@ -359,8 +391,9 @@ static void refresh_options(const char *home)
     if ((reply.is_fresh || (reply.is_known && reply.began_ms >= running.due_ms)) &&
         strcmp(running.home, home) == 0) {
         for (size_t i = 0; i < NAMES; i++)
-            if (found->is_seen || names[i].passes)
-                memcpy(running.value[i], found->value[i], sizeof running.value[i]);
+            if (found->node != 0 || names[i].passes)
+                keep_value(running.value[i], found->value[i]);
+        running.node = found->node;
         running.looked = now;
         running.due_ms = 0;
     }
@@ -402,8 +435,10 @@ static bool update_options(const char *home)
         return false;
     }
     if (strcmp(running.home, real) != 0) {
-        memset(running.value, 0, sizeof running.value);
-        memset(running.written, 0, sizeof running.written);
+        for (size_t i = 0; i < NAMES; i++) {
+            keep_value(running.value[i], "");
+            keep_value(running.written[i], "");
+        }
         running.looked = 0;
         running.due_ms = 0;
         is_due = true;

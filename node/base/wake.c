@@ -26,6 +26,7 @@ struct timer {
 struct wake {
     struct timer *timer;
     int64_t due_ns;
+    bool follows_beat;    /* it is due right after the beat */
     int64_t awake_due_ms; /* by stall_read_awake_ms(); 0: stalls count */
     struct wake *next;
     void (*due)(void *owner);
@@ -63,17 +64,19 @@ static void arm_timer(struct timer *timer)
 }
 
 /* Calls only the earliest wake, since that can destroy any other, and the timer too. */
-static int on_time(zloop_t *loop, zmq_pollitem_t *item, void *argument)
+static bool is_follower_due(const struct timer *timer, int64_t beat_ns)
 {
-    struct timer *timer = argument;
-    uint64_t times;
-    (void)loop;
-    if (read(item->fd, &times, sizeof times) != (ssize_t)sizeof times)
-        return 0; /* it was set again in this very round of the loop */
+    return timer->waiting && timer->waiting->follows_beat && timer->waiting->due_ns == beat_ns;
+}
+
+static void call_earliest_wake(struct timer *timer)
+{
     struct wake *wake = timer->waiting;
     timer->waiting = wake->next;
-    timer->armed_ns = NEVER;
-    arm_timer(timer);
+    if (!is_follower_due(timer, wake->due_ns)) {
+        timer->armed_ns = NEVER;
+        arm_timer(timer);
+    }
     int64_t left_ms = wake->awake_due_ms != 0 ? wake->awake_due_ms - stall_read_awake_ms() : 0;
     loop_begin_event();
     if (left_ms > 0)
@@ -81,6 +84,39 @@ static int on_time(zloop_t *loop, zmq_pollitem_t *item, void *argument)
     else
         wake->due(wake->owner);
     loop_end_event();
+}
+
+static void release_timer(struct timer *timer)
+{
+    struct timer **place = &timers;
+    if (--timer->wake_count > 0)
+        return;
+    while (*place != timer)
+        place = &(*place)->next;
+    *place = timer->next;
+    loop_close(timer->loop, &timer->fd);
+    free(timer);
+}
+
+/* Calls the earliest wake, and those that come with it as the beat. Any other waits for the loop's
+ * next round, so that an answer which has arrived is read before its timeout. */
+static int on_time(zloop_t *loop, zmq_pollitem_t *item, void *argument)
+{
+    struct timer *timer = argument;
+    uint64_t times;
+    (void)loop;
+    if (read(item->fd, &times, sizeof times) != (ssize_t)sizeof times)
+        return 0; /* it was set again in this very round of the loop */
+    const int64_t due_ns = timer->waiting->due_ns;
+    timer->wake_count++; /* a wake can destroy all others, and itself */
+    do
+        call_earliest_wake(timer);
+    while (is_follower_due(timer, due_ns));
+    if (timer->armed_ns == due_ns) { /* that time has been used up */
+        timer->armed_ns = 0;
+        arm_timer(timer);
+    }
+    release_timer(timer);
     return 0;
 }
 
@@ -102,16 +138,6 @@ static struct timer *open_timer(zloop_t *loop)
     *timer = (struct timer){.loop = loop, .fd = fd, .armed_ns = NEVER, .next = timers};
     timers = timer;
     return timer;
-}
-
-static void close_timer(struct timer *timer)
-{
-    struct timer **place = &timers;
-    while (*place != timer)
-        place = &(*place)->next;
-    *place = timer->next;
-    loop_close(timer->loop, &timer->fd);
-    free(timer);
 }
 
 /* --- wakes --- */
@@ -144,8 +170,7 @@ void wake_destroy(struct wake **wake)
     wake_stop(*wake);
     if (timer->beat == *wake)
         timer->beat = NULL;
-    if (--timer->wake_count == 0)
-        close_timer(timer);
+    release_timer(timer);
     free(*wake);
     *wake = NULL;
 }
@@ -170,6 +195,7 @@ static int64_t compute_due_ns(int64_t after_ms)
 static void list_wake(struct wake *wake, int64_t due_ns)
 {
     unlist_wake(wake);
+    wake->follows_beat = false;
     wake->awake_due_ms = 0;
     wake->due_ns = due_ns;
     struct wake **place = &wake->timer->waiting;
@@ -197,6 +223,7 @@ void wake_set_with_beat(struct wake *wake, int64_t most_ms)
     int64_t due_ns = compute_due_ns(most_ms);
     bool can_join = beat && beat->due_ns > read_clock_ns() && beat->due_ns < due_ns;
     list_wake(wake, can_join ? beat->due_ns : due_ns);
+    wake->follows_beat = can_join;
 }
 
 void wake_set_without_stalls(struct wake *wake, int64_t after_ms)

@@ -141,10 +141,14 @@ static void forward_and_trim_log(void *owner)
     if (zclock_mono() < output->watched_until_ms) /* first, so that no write goes unnoticed */
         (void)inotify_add_watch(output->writes, output->path,
                                 IN_MODIFY | IN_ONESHOT | IN_DONT_FOLLOW);
-    int OPENED file = open(output->path, O_RDWR | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
-    bool is_there = file >= 0 && fstat(file, &about) == 0 && S_ISREG(about.st_mode);
-    bool has_backlog = is_there && output->forwards && forward_lines(output, file, about.st_size);
-    if (is_there && about.st_size > LONGEST)
+    bool is_there = lstat(output->path, &about) == 0 && S_ISREG(about.st_mode);
+    bool has_work = is_there && (about.st_size > LONGEST ||
+                                 (output->forwards && about.st_size != output->sent));
+    int OPENED file =
+        has_work ? open(output->path, O_RDWR | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC) : -1;
+    bool is_open = file >= 0 && fstat(file, &about) == 0 && S_ISREG(about.st_mode);
+    bool has_backlog = is_open && output->forwards && forward_lines(output, file, about.st_size);
+    if (is_open && about.st_size > LONGEST)
         trim_log(output, file, about.st_size);
     bool floods = is_there && about.st_size - output->size >= FLOOD_BYTES;
     output->size = is_there ? about.st_size : 0;

@@ -89,14 +89,14 @@ static bool should_bar_be_up(const struct agent *agent, bool is_up)
 
 /* --- the file --- */
 
-static void set_bar(struct agent *agent, bool is_up)
+static void set_bar(struct agent *agent, bool is_up, bool has_file)
 {
     struct boot_bar *bar = agent->node.boot_bar;
     const char *dir = agent_dir(agent);
     struct fault why = {""};
     bar->is_up = is_up;
     bar->file_trouble.text[0] = '\0';
-    if (is_up == boot_bar_has_file(dir))
+    if (is_up == has_file)
         return;
     if (is_up && !file_save(dir, BOOT_BAR_FILE, "", 0, &why))
         (void)fault_set(&bar->file_trouble,
@@ -198,7 +198,8 @@ bool boot_bar_update(struct agent *agent)
     struct boot_bar *bar = agent->node.boot_bar;
     if (!bar || !agent->runtime)
         return true;
-    set_bar(agent, should_bar_be_up(agent, boot_bar_has_file(agent_dir(agent))));
+    const bool has_file = boot_bar_has_file(agent_dir(agent));
+    set_bar(agent, should_bar_be_up(agent, has_file), has_file);
     if (!is_supervised_by(agent, KEEPER_CONTAINER))
         return true;
     keep_policy(agent);
@@ -209,7 +210,7 @@ bool boot_bar_update(struct agent *agent)
 void boot_bar_lift(struct agent *agent)
 {
     if (agent->node.boot_bar)
-        set_bar(agent, false);
+        set_bar(agent, false, boot_bar_has_file(agent_dir(agent)));
 }
 
 bool boot_bar_is_unheeded(const struct agent *agent)

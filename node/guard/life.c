@@ -89,9 +89,11 @@ static uint64_t fingerprint_started_version(const struct agent *agent)
         return fingerprint_read_file(path);
     }
     if (!cosmovisor_find(&tree, agent->settings, NULL) ||
-        !cosmovisor_binary(&tree, NULL, path, NULL) || !version_has_run(&tree, 0))
+        !cosmovisor_binary(&tree, NULL, path, NULL))
         return 0;
-    return fingerprint_read_version(path) + text_hash(version);
+    /* Only a content that is news needs the walk which shows that the node has it. */
+    uint64_t content = fingerprint_read_version(path) + text_hash(version);
+    return content == agent->owner.life.seen.content || version_has_run(&tree) ? content : 0;
 }
 
 /* A start changes no version, and one that keeps failing is in progress most of the time. */

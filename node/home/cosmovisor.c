@@ -11,6 +11,7 @@
 #include <jansson.h>
 #include <limits.h>
 #include <locale.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -54,10 +55,18 @@ static bool passes(char c)
     return isalnum((unsigned char)c) || strchr("-_.~$&+=:@", c);
 }
 
+static locale_t unicode;
+
+static void load_unicode(void)
+{
+    unicode = newlocale(LC_CTYPE_MASK, "C.UTF-8", (locale_t)0);
+}
+
 /* As Go's strings.ToLower(): letter by letter, in all alphabets. False when it is no UTF-8, or does not fit. */
 static bool lower(const char *name, char out[RUNTIME_TARGET_MAX])
 {
-    locale_t unicode = newlocale(LC_CTYPE_MASK, "C.UTF-8", (locale_t)0);
+    static pthread_once_t once = PTHREAD_ONCE_INIT; /* loading it takes a dozen system calls */
+    (void)pthread_once(&once, load_unicode);
     locale_t before = unicode ? uselocale(unicode) : (locale_t)0;
     mbstate_t in = {0}, to = {0};
     size_t size = 1, length = 0;
@@ -69,10 +78,8 @@ static bool lower(const char *name, char out[RUNTIME_TARGET_MAX])
             length += wcrtomb(out + length, (wchar_t)towlower((wint_t)letter), &to);
     }
     out[length] = '\0';
-    if (unicode) {
+    if (unicode)
         (void)uselocale(before);
-        freelocale(unicode);
-    }
     return !*name;
 }
 

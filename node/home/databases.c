@@ -14,6 +14,7 @@
 #include "node/base/lock.h"
 #include "node/base/recent.h"
 #include "node/home/places.h"
+#include "proto/base/text.h"
 
 #define RECENT_MS 1500   /* a caller that asks again gets a late list within this time */
 #define SAME_LOOK_MS 250 /* no node gets from its locks to a signature in this time */
@@ -133,7 +134,7 @@ struct database_holder {
     struct identity process; /* pid 0: none */
     int descriptor;          /* by which it has the lock; -1: that cannot be seen */
     struct stat file;
-    char path[PLACE_MAX + 8];
+    char path[PATH_MAX];
 };
 
 struct holder_search {
@@ -142,9 +143,9 @@ struct holder_search {
     struct database_holder *found;
 };
 
-/* What this thread has last learnt. */
+/* What this thread has last learnt. Each thread of the agent has room for it, so it is small. */
 static _Thread_local struct {
-    char home[PLACE_MAX];
+    uint64_t home; /* the hash of its path */
     struct database_holder holder;
     int64_t unnamed_ms; /* since when the databases might be locked, by no one known; 0: not so */
     int64_t free_ms;    /* when the latest look began, if it has found them free; 0: not so */
@@ -196,9 +197,9 @@ static bool does_still_hold(const struct database_holder *holder)
 static int recall_or_search_holder(const char *home, struct aside_reply *reply)
 {
     struct database_holder *holder = &known.holder;
-    if (strcmp(known.home, home) != 0) {
+    if (known.home != text_hash(home)) {
         memset(&known, 0, sizeof known);
-        snprintf(known.home, sizeof known.home, "%s", home);
+        known.home = text_hash(home);
     }
     if (holder->descriptor < 0 || !does_still_hold(holder)) {
         *reply = aside_ask((struct aside_job){search_holder, home, strlen(home) + 1, holder,
@@ -245,7 +246,7 @@ int databases_look_for_holder(const char *home)
 
 int databases_recall_holder(const char *home)
 {
-    bool is_free = home && aside_is_in_loop() && strcmp(known.home, home) == 0 &&
+    bool is_free = home && aside_is_in_loop() && known.home == text_hash(home) &&
                    is_recent(known.free_ms, SAME_LOOK_MS);
     return is_free ? 0 : databases_look_for_holder(home);
 }

@@ -187,8 +187,10 @@ static bool write_json(const struct cosmovisor *tree, const char *place, const c
  * there a past plan would block those after it. */
 void upgrade_info_advance_batch(const struct cosmovisor *tree, uint64_t stored)
 {
-    json_t *list = load_json(tree->home, DATA "/" UPGRADE_INFO_BATCH_FILE), *next = NULL,
-           *left = json_array(), *at;
+    json_t *list = load_json(tree->home, DATA "/" UPGRADE_INFO_BATCH_FILE);
+    if (!list)
+        return;
+    json_t *next = NULL, *left = json_array(), *at;
     json_int_t first = 0, noted = (json_int_t)upgrade_info_read_plan(tree->home).height;
     struct fault unused; /* it is tried again */
     size_t i;

@@ -58,8 +58,8 @@ struct probe {
 };
 
 /* Starts a look at the node; done() follows. Its votes are fetched only if its latest block is
- * late, or is `halt_block`. */
-void probe_start_look(struct probe *probe, int64_t halt_block);
+ * late, or is `halt_block`. A status that is younger than `status_age_ms` is not asked for again. */
+void probe_start_look(struct probe *probe, int64_t halt_block, int64_t status_age_ms);
 /* Cancels a look in progress, and forgets all that the node has shown. */
 void probe_reset(struct probe *probe);
 

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "node/rollcall/internal.h"
+#include "node/rpc/spare.h"
 
 static void request_next_page(struct probe *probe);
 
@@ -194,12 +195,13 @@ static void on_status_answered(void *owner, const struct rpc_answer *answer)
                                  on_votes_answered, probe);
 }
 
-void probe_start_look(struct probe *probe, int64_t halt_block)
+void probe_start_look(struct probe *probe, int64_t halt_block, int64_t status_age_ms)
 {
+    const struct rpc_needs needs = {.head_age_ms = status_age_ms};
     probe->halt_block = halt_block;
     probe->began_ms = zclock_mono();
-    probe->ticket =
-        rpc_call(probe->rpc, "status", NULL, probe->endpoint, on_status_answered, probe);
+    probe->ticket = rpc_call_with(probe->rpc, "status", NULL, probe->endpoint, needs,
+                                  on_status_answered, probe);
 }
 
 void probe_reset(struct probe *probe)

@@ -166,6 +166,13 @@ static int64_t get_halt_block(const struct rollcall *rollcall)
                                                 : rollcall->hints.halt_block;
 }
 
+/* Returns how old the status of a look can be. In a halt, other parts of an agent ask its node
+ * anyway, and the votes show a new block before the status would. */
+static int64_t choose_status_age_ms(const struct rollcall *rollcall, const struct probe *probe)
+{
+    return probe->endpoint == 0 && rollcall->judgement == JUDGED_HALTED ? HALTED_PAUSE_MS : 0;
+}
+
 /* Starts the looks that are due, and sets the timer for the next one. */
 static void start_due_looks(void *owner)
 {
@@ -176,7 +183,8 @@ static void start_due_looks(void *owner)
         if (probe->ticket != 0 || !is_probe_needed(rollcall, probe))
             continue;
         if (rollcall->due_ms[i] <= now_ms)
-            probe_start_look(probe, get_halt_block(rollcall));
+            probe_start_look(probe, get_halt_block(rollcall),
+                             choose_status_age_ms(rollcall, probe));
         else if (rollcall->due_ms[i] < next_ms)
             next_ms = rollcall->due_ms[i];
     }

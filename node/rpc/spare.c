@@ -78,6 +78,8 @@ static bool covers_call(struct subject subject, const struct call *call)
 static bool serves_call(const struct shared_result *shared, const struct call *call)
 {
     int64_t age_ms = zclock_mono() - shared->sent_ms;
+    if (shared->endpoint == 0)
+        return call->is_head && age_ms < call->needs.head_age_ms;
     if (call->subject.kind == SUBJECT_COMMIT && call->subject.height == 0)
         return shared->is_head && age_ms < call->needs.head_age_ms;
     return covers_call(shared->subject, call) && age_ms < SHARED_MS &&
@@ -109,10 +111,20 @@ void spare_drop_results(struct rpc *rpc, uint32_t endpoint)
 static void keep_result(struct rpc *rpc, struct shared_result shared)
 {
     json_incref(shared.result);
-    json_decref(rpc->shared[SHARED_MAX - 1].result);
-    memmove(rpc->shared + 1, rpc->shared, (SHARED_MAX - 1) * sizeof *rpc->shared);
+    size_t place = 0;
+    while (place < SHARED_MAX - 1 && rpc->shared[place].result)
+        place++;
+    json_decref(rpc->shared[place].result);
+    memmove(rpc->shared + 1, rpc->shared, place * sizeof *rpc->shared);
     rpc->shared[0] = shared;
     spare_drop_results(rpc, RPC_ANY);
+}
+
+static void keep_own_status(struct rpc *rpc, struct shared_result shared)
+{
+    spare_drop_results(rpc, 0);
+    if (rpc->spares_providers && shared.result)
+        keep_result(rpc, shared);
 }
 
 /* --- before a call is sent --- */
@@ -149,11 +161,11 @@ enum spare_way spare_choose_way(const struct rpc *rpc, const struct call *call, 
 {
     const struct endpoint *provider = &rpc->endpoints[endpoint];
     const struct rest *rest = &provider->rest;
+    if (spare_find_result(rpc, call, endpoint))
+        return SPARE_SHARE;
     if (!is_spared(rpc, endpoint) || call->is_urgent)
         return SPARE_SEND;
     int64_t now_us = zclock_usecs();
-    if (spare_find_result(rpc, call, endpoint))
-        return SPARE_SHARE;
     /* A provider that serves no status could never end its rest without the stand-ins, unless the
      * key's watch asks it for commits anyway. */
     bool is_stand_in = call->head > 0 && call->sent_us != 0 && rest->watch_failed_ms == 0 &&
@@ -211,6 +223,8 @@ bool spare_take_answer(struct rpc *rpc, struct call *call, const struct rpc_answ
         .subject = call->subject,
         .is_head = call->subject.kind == SUBJECT_COMMIT && call->subject.height == 0,
         .sent_ms = zclock_mono() - (zclock_usecs() - call->sent_us) / 1000};
+    if (call->endpoint == 0 && call->is_head)
+        keep_own_status(rpc, shared);
     if (!is_spared(rpc, call->endpoint))
         return true;
     rest_record_answer(&provider->rest, describe_call(call), zclock_usecs() / 1000);
@@ -231,6 +245,8 @@ void spare_take_failure(struct rpc *rpc, const struct call *call,
 {
     struct endpoint *provider = &rpc->endpoints[call->endpoint];
     enum rest_failure failure = reply->status == 0 ? REST_NO_REPLY : REST_ERROR;
+    if (call->endpoint == 0)
+        spare_drop_results(rpc, 0);
     if (!is_spared(rpc, call->endpoint) || reply->unreached)
         return;
     if (call->failure == RPC_FAILURE_LIMITED)

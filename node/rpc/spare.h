@@ -28,7 +28,8 @@ struct rpc_needs {
     /* A commit is asked for again if a node lags. Without this it is refused at once, since all
      * queries wait for the comparison of endpoints, and that can do without it. */
     bool awaits_commit;
-    /* A "commit" without a height can be answered with one that was asked for so long ago. */
+    /* A "commit" without a height can be answered with one that was asked for so long ago. So can
+     * the own node's "status", unless a call to it has failed since. */
     int64_t head_age_ms;
 };
 

@@ -49,6 +49,7 @@ struct rollback {
     struct backup_run *run;
     /* between steps */
     bool is_idle, was_on_trial, is_disk_full;
+    int64_t compared_start_ms; /* the node's start whose files need no new copy */
     struct wake *upkeep, *signer_tick;
     struct signer_watch signer;
     struct backup_run *tidy, *look, *version_copy;
@@ -240,6 +241,20 @@ static void renew_reserve(const struct rollback *rollback)
         backup_reserve_room(&backup);
 }
 
+/* Only a start can change the answer from no to yes, so the folder is walked once after each. */
+static bool is_copy_outdated(struct rollback *rollback, const struct cosmovisor *tree,
+                             const char *version)
+{
+    const int64_t start_ms = version_read_start_ms(tree);
+    if (start_ms == rollback->compared_start_ms || zclock_time() - start_ms < PATCH_PROVEN_MS ||
+        !rollback->config->facts->is_in_sync || !runtime_sees_node(rollback->runtime))
+        return false;
+    if (version_is_patched(tree, version) && version_has_run(tree))
+        return true;
+    rollback->compared_start_ms = start_ms;
+    return false;
+}
+
 /* Starts saving a copy of the running version's folder for a rollback, if there is none or the node
  * has run for a minute with changed files and is in sync. If that fails, a rollback finds the
  * previous version by its name. */
@@ -253,10 +268,7 @@ static void refresh_version_copy(struct rollback *rollback)
     bool is_awaited = life_returns_in_place(life) && life->way_back.stage == WAY_BACK_TAKEN;
     if (rollback->version_copy || is_awaited || !runtime_find_tree(rollback->runtime, &tree))
         return;
-    bool is_outdated = rollback->config->facts->is_in_sync &&
-                       runtime_sees_node(rollback->runtime) && version_is_patched(&tree, version) &&
-                       version_has_run(&tree, PATCH_PROVEN_MS);
-    if (is_outdated || !version_copy_find(&tree, version, path))
+    if (is_copy_outdated(rollback, &tree, version) || !version_copy_find(&tree, version, path))
         (void)!backup_run(&rollback->version_copy, &config, BACKUP_COPY_VERSION, NULL, NULL);
     else
         version_copy_remove_for_trial(&tree);

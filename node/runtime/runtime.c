@@ -625,7 +625,7 @@ bool runtime_find_tree(const struct runtime *runtime, struct cosmovisor *tree)
 void runtime_forget_replaced_files(struct runtime *runtime)
 {
     struct cosmovisor tree;
-    if (runtime_find_tree(runtime, &tree) && version_has_run(&tree, 0))
+    if (runtime_find_tree(runtime, &tree) && version_has_run(&tree))
         version_copy_remove_outdated(&tree, runtime_installed(runtime));
 }
 

@@ -54,9 +54,11 @@ static void note_running_version(struct agent *agent)
 {
     struct owner_record *owner = &agent->owner;
     char path[COSMOVISOR_PATH_MAX];
-    if (find_binary(agent, runtime_version(agent->runtime), path))
-        owner->requests.has_changed |= era_rename_version(
-            &owner->versions, disk_fingerprint_file(path), fingerprint_read_version(path));
+    bool has_binary = find_binary(agent, runtime_version(agent->runtime), path);
+    uint64_t file = has_binary ? disk_fingerprint_file(path) : 0;
+    if (has_binary && era_knows_version(&owner->versions, file))
+        owner->requests.has_changed |=
+            era_rename_version(&owner->versions, file, fingerprint_read_version(path));
     owner->requests.has_changed |=
         era_note_version(&owner->versions, fingerprint_running_version(agent), owner->requests.era);
 }

@@ -374,10 +374,10 @@ static struct statement build_own_statement(const struct halt *halt)
     if (halt->is_host_unfit)
         missing |= STATEMENT_UNFIT;
     missing |= (*program->source.checksum ? 0U : STATEMENT_UNVERIFIED) |
-               (program->undecided ? STATEMENT_UNDECIDED : 0U) | explain_own_return(halt);
+               (program->undecided ? STATEMENT_UNDECIDED : 0U);
     statement.words.word = get_own_record(halt).word;
     if (statement.words.word == ROLL_PREPARING || statement.words.word == ROLL_READY)
-        statement.missing = (uint8_t)(missing | get_own_intent(halt));
+        statement.missing = (uint8_t)(missing | explain_own_return(halt) | get_own_intent(halt));
     if (digest && halt->core.memory.attempt == 0)
         memcpy(statement.program, digest, sizeof statement.program);
     bool takes_any_version = halt_get_attempt(halt).form == FORM_RETURNED || *halt->fix;

@@ -187,7 +187,7 @@ const char *plan_read_info(const struct agent *agent, const char *name)
     const struct cosmovisor *tree = &agent->upgrade->program.tree;
     const struct query_plan *next = plan_find_scheduled(agent, METHOD_AT_HEIGHT);
     snprintf(info, sizeof info, "%s", next && strcmp(name, next->name) == 0 ? next->info : "");
-    if (!*info && strcmp(upgrade_info_read_plan(tree->home).name, name) == 0)
+    if (!*info && *name && strcmp(upgrade_info_read_plan(tree->home).name, name) == 0)
         upgrade_info_read_info_field(tree, info, sizeof info);
     return info;
 }

@@ -63,13 +63,6 @@ static uint64_t fingerprint_folder(const struct halt *halt, const char *name)
     return is_file ? fingerprint_read_version(path) : 0;
 }
 
-static bool has_same_names(const struct rehearsal_subject *one,
-                           const struct rehearsal_subject *other)
-{
-    return strcmp(one->plan, other->plan) == 0 && strcmp(one->before, other->before) == 0 &&
-           strcmp(one->after, other->after) == 0;
-}
-
 /* Returns the plan and the versions that a rehearsal would try now. Each report asks many times, so
  * their folders are read once for each event. */
 static struct rehearsal_subject identify_subject(const struct halt *halt)
@@ -88,12 +81,13 @@ static struct rehearsal_subject identify_subject(const struct halt *halt)
         hex_encode(digest, HASH_SIZE, subject.after);
     else if (ready_get_state(program->ready) == READY_OK)
         text_fit(subject.after, sizeof subject.after, "%s", identify_image(halt));
+    if (event != 0 && event == known.event && halt->asks == known.asks &&
+        strcmp(subject.plan, known.subject.plan) == 0 &&
+        strcmp(subject.after, known.subject.after) == 0)
+        return known.subject;
     if (halt->agent->runtime)
         text_fit(subject.before, sizeof subject.before, "%s",
                  runtime_version(halt->agent->runtime));
-    if (event != 0 && event == known.event && halt->asks == known.asks &&
-        has_same_names(&subject, &known.subject))
-        return known.subject;
     subject.before_content = fingerprint_folder(halt, NULL);
     subject.after_content = digest ? fingerprint_folder(halt, halt->kept.name) : 0;
     subject.is_accepted =
@@ -107,7 +101,8 @@ static struct rehearsal_subject identify_subject(const struct halt *halt)
 static bool is_same_subject(const struct rehearsal_subject *one,
                             const struct rehearsal_subject *other)
 {
-    return has_same_names(one, other) && one->is_accepted == other->is_accepted &&
+    return strcmp(one->plan, other->plan) == 0 && strcmp(one->before, other->before) == 0 &&
+           strcmp(one->after, other->after) == 0 && one->is_accepted == other->is_accepted &&
            one->before_content == other->before_content &&
            one->after_content == other->after_content;
 }

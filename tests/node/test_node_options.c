@@ -243,11 +243,54 @@ static void running_node_is_matched_to_its_home(void **state)
     (void)rmdir(disk);
 }
 
-/* Plays a node: keeps the folder `store` open, reports that on standard output, and waits to be
+/* Starts a node of this home with a signer's address and an open file, and waits until it runs. */
+static pid_t start_fake_node(const char *signer, const char *open_path)
+{
+    char flag[300], byte;
+    int ready[2] = {-1, -1};
+    snprintf(flag, sizeof flag, "--home=%s", home);
+    assert_int_equal(pipe(ready), 0);
+    pid_t node = fork();
+    if (node == 0) {
+        (void)dup2(ready[1], STDOUT_FILENO);
+        execl("/proc/self/exe", "/usr/bin/seid", "start", flag, signer, open_path, (char *)NULL);
+        _exit(1);
+    }
+    assert_int_equal(read(ready[0], &byte, 1), 1);
+    assert_true(close(ready[0]) == 0 && close(ready[1]) == 0);
+    return node;
+}
+
+static void end_fake_node(pid_t node)
+{
+    (void)kill(node, SIGKILL);
+    assert_int_equal(waitpid(node, NULL, 0), node);
+}
+
+/* The process with the databases counts, although a later one has the same home. Once it has ended,
+ * the others are searched again. */
+static void known_node_is_replaced_only_when_it_ends(void **state)
+{
+    char lock[300];
+    (void)state;
+    assert_int_equal(close(open_in_new_folder("blockstore.db", "LOCK")), 0);
+    snprintf(lock, sizeof lock, "%s/blockstore.db/LOCK", home);
+    pid_t first = start_fake_node("--priv_validator_laddr=tcp://a", lock);
+    pid_t second = start_fake_node("--priv_validator_laddr=tcp://b", "/");
+    for (int look = 0; look < 2; look++) {
+        assert_node_option("priv_validator_laddr", "tcp://a");
+        node_options_forget();
+    }
+    end_fake_node(first);
+    assert_node_option("priv_validator_laddr", "tcp://b");
+    end_fake_node(second);
+}
+
+/* Plays a node: keeps the path `store` open, reports that on standard output, and waits to be
  * killed. */
 static int run_as_fake_node(const char *store)
 {
-    int fd = open(store, O_RDONLY | O_DIRECTORY);
+    int fd = open(store, O_RDONLY);
     if (fd < 0 || write(STDOUT_FILENO, "r", 1) != 1)
         return 1;
     (void)alarm(60);
@@ -284,6 +327,8 @@ int main(int argc, char **argv)
                                         remove_home),
         cmocka_unit_test_setup_teardown(backup_is_not_taken_for_the_node, create_home, remove_home),
         cmocka_unit_test_setup_teardown(throwaway_node_is_not_taken_for_the_node, create_home,
+                                        remove_home),
+        cmocka_unit_test_setup_teardown(known_node_is_replaced_only_when_it_ends, create_home,
                                         remove_home),
         cmocka_unit_test_setup_teardown(options_come_from_systemd_unit, create_home, remove_home),
         cmocka_unit_test_setup_teardown(running_node_is_matched_to_its_home, create_home,

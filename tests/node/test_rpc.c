@@ -652,6 +652,36 @@ static void test_a_sent_status_is_not_shared(void **state)
     client_close(&client);
 }
 
+static void ask_status_with_age(struct client *client, int64_t age_ms)
+{
+    client->left++;
+    client->done = false;
+    (void)rpc_call_with(client->rpc, "status", NULL, 0, (struct rpc_needs){.head_age_ms = age_ms},
+                        on_answer, client);
+    rpc_wait(client->loop, &client->done);
+    assert_int_equal(client->outcome, RPC_OK);
+}
+
+static void test_the_own_status_is_shared_until_a_call_fails(void **state)
+{
+    const int64_t hour_ms = 3600000;
+    struct client client;
+    (void)state;
+    client_open_usual(&client);
+    rpc_spare_providers(client.rpc);
+    int64_t before = count_statuses(&client);
+    ask(&client, "status", NULL, 0);
+    ask_status_with_age(&client, hour_ms);
+    assert_int_equal(count_statuses(&client), before + 1);
+    ask_status_with_age(&client, 0);
+    assert_int_equal(count_statuses(&client), before + 2);
+    ask(&client, "result_500", NULL, 0);
+    assert_int_equal(client.outcome, RPC_FAILED);
+    ask_status_with_age(&client, hour_ms);
+    assert_int_equal(count_statuses(&client), before + 3);
+    client_close(&client);
+}
+
 static int start_servers(void **state)
 {
     (void)state;
@@ -687,6 +717,7 @@ int main(void)
         cmocka_unit_test(test_cancel),
         cmocka_unit_test(test_a_sent_status_is_not_shared),
         cmocka_unit_test(test_unsent_questions_share_one_status),
+        cmocka_unit_test(test_the_own_status_is_shared_until_a_call_fails),
         cmocka_unit_test(test_calls_from_done),
         cmocka_unit_test(test_destroy),
         cmocka_unit_test(test_slow_name),

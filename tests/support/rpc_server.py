@@ -338,6 +338,12 @@ def tricks(number, server):
 
     return {
         "who": lambda params: number,
+        "status": lambda params: {
+            "node_info": {"id": "a8" * 20, "network": "test-1", "version": "0.38.0", "moniker": "one",
+                          "other": {"tx_index": "on"}},
+            "sync_info": {"latest_block_hash": "AB" * 32, "latest_block_height": "7", "catching_up": False,
+                          "latest_block_time": "2026-01-01T00:00:00Z", "earliest_block_height": "1"},
+            "validator_info": {"address": "CD" * 20, "voting_power": "0", "pub_key": {"type": "other"}}},
         "echo": lambda params: params,
         "head": lambda params: server().heads[-1],
         "counts": lambda params: {"asked": dict(server().asked), "accepted": server().accepted,
