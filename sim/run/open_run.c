@@ -21,6 +21,7 @@ struct open_simulation {
     uint32_t count;
     struct cosmos_plan *plans;
     uint32_t *open_bar; /* [count] the index plus 1 of a validator's unfinished bar; 0: none */
+    int64_t looked_ms;  /* when the nodes were looked at for the previous block */
 };
 
 /* --- the validators' plans --- */
@@ -177,25 +178,42 @@ static void write_trace_block(const struct open_simulation *simulation,
     write_trace_draw(simulation, world);
 }
 
+/* Returns whether the latest block has ended a halt, and this time lies in the wait for it. */
+static bool is_in_halt(const struct open_simulation *simulation, const struct cosmos_world *world,
+                       int64_t time_ms)
+{
+    return world->halt_from < world->halt_to && simulation->looked_ms <= time_ms &&
+           time_ms <= world->halt_to;
+}
+
 /* Records in the trace and the history that validator v has stopped or resumed signing since the
- * previous block, if it has. */
+ * previous block, if it has. No block shows a restart's times in a halt, so its bar gets them from
+ * the plan. */
 static void record_node_change(struct open_simulation *simulation, const struct cosmos_world *world,
                                uint32_t v)
 {
     struct report_bar *bar =
         simulation->open_bar[v] ? &simulation->history->bars[simulation->open_bar[v] - 1] : NULL;
     bool up = world->v[v].signs;
+    const int64_t waited_ms = world->v[v].waited;
+    const int64_t stop_ms = waited_ms < 0 ? -1 : world->begin + waited_ms;
+    const int64_t back_ms = waited_ms < 0 ? -1 : stop_ms + world->v[v].plan->reboot;
+    if (up && !bar && is_in_halt(simulation, world, stop_ms))
+        history_bar(simulation->history, (struct report_bar){v, BAR_DOWN, stop_ms, back_ms});
     if (up == !bar)
         return;
     if (up) {
         trace_host(simulation->trace, world->time, v, up, bar->kind == BAR_FAULT);
-        bar->to_ms = world->time;
+        bar->to_ms =
+            bar->kind == BAR_DOWN && is_in_halt(simulation, world, back_ms) ? back_ms : world->time;
         simulation->open_bar[v] = 0;
         return;
     }
     enum report_bar_kind kind = world->v[v].back ? BAR_DOWN : BAR_FAULT;
     trace_host(simulation->trace, world->time, v, up, kind == BAR_FAULT);
     int64_t from_ms = world->time < world->last ? world->time : world->halt_from;
+    if (is_in_halt(simulation, world, stop_ms))
+        from_ms = stop_ms;
     simulation->open_bar[v] =
         history_bar(simulation->history, (struct report_bar){v, kind, from_ms, INT64_MAX});
 }
@@ -215,6 +233,7 @@ static void on_block_simulated(void *owner, const struct cosmos_world *world)
             simulation->run->missed[v] = world->v[v].missed + !world->v[v].signs;
         record_node_change(simulation, world, v);
     }
+    simulation->looked_ms = world->halt_to;
     if (!simulation->run->history)
         return;
     cosmos_record_halt(world, simulation->history);

@@ -61,6 +61,16 @@ def test_one_run_leads_with_a_broken_floor(tmp_path, words, breaks):
     assert run["colour"] == "bad" or not breaks
 
 
+def test_restarts_in_a_halt_have_their_own_times(tmp_path):
+    """All stop within a minute, and the chain halts when a third has."""
+    words = "--validators 30 --chain cosmos --strategy all-at-once --reboot lognormal:300s,0.4"
+    (run,) = simulate(tmp_path, words)[1]["runs"]
+    ((_, halt_end_ms, _),) = run["halts"]
+    assert sorted(bar[0] for bar in run["bars"]) == list(range(30))
+    assert max(bar[2] for bar in run["bars"]) < halt_end_ms / 2
+    assert sum(bar[3] < halt_end_ms for bar in run["bars"]) >= 15
+
+
 def test_a_page_has_no_option_in_its_sentences(tmp_path):
     words = "--min-validators 19 --strategy random-delay --vary reboot=1m,2m --runs 2"
     headline, data = simulate(tmp_path, f"--validators 20 {words}")
