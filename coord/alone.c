@@ -98,6 +98,17 @@ void alone_begin(struct step *s)
 
 /* --- finishing a turn while no blocks can be read --- */
 
+struct coord_self coord_weigh_self(const struct coord_memory *memory, struct coord_self said,
+                                   struct height height)
+{
+    /* The height of a pause that no block has shown is a guess, and `membership` never has that. */
+    bool is_pause_latest = memory->state >= COORD_PAUSED && memory->state <= COORD_UNPAUSING &&
+                           memory->membership.n == memory->pause.n;
+    if (!is_pause_latest || height.n == 0 || height.n >= memory->pause.n)
+        return said;
+    return (struct coord_self){.known = true, .status = COORD_IS_PAUSED, .funded = true};
+}
+
 /* Moves to PAUSED once a node reports the validator as paused. The pause is assumed to be in the
  * last block before its transaction would have expired. */
 static void confirm_pause_without_blocks(struct step *s)

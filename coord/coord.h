@@ -240,6 +240,12 @@ struct coord_self {
     bool by_upgrade, upgraded;
 };
 
+/* Returns what a node has said of the validator at `height`, unless that is from before the pause of
+ * the turn in progress. A node with restored data answers so, and the pause stands all the same. A
+ * height of 0 is not known. */
+struct coord_self coord_weigh_self(const struct coord_memory *memory, struct coord_self said,
+                                   struct height height);
+
 struct coord_node {
     bool known;
     bool reachable, catching_up, key_matches;

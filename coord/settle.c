@@ -55,7 +55,7 @@ static void finish_turn(struct step *s)
 }
 
 /* Returns whether the turn's own pause still stands. Without blocks, the return was taken from a
- * node's word (alone.c), and one with restored data still knows nothing of the pause. */
+ * node's word, which coord_weigh_self() cannot doubt if its height or the pause's is not known. */
 static bool is_own_pause_standing(const struct step *s)
 {
     const struct coord_memory *m = &s->c->memory;

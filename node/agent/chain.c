@@ -37,6 +37,14 @@ static void tell_self(struct agent *agent, const struct coord_self *own)
     agent_event(agent, &event);
 }
 
+/* Tells the core what a node has answered from its state at this height. */
+static void tell_answer(struct agent *agent, struct coord_self said, int64_t height)
+{
+    const struct coord_self own =
+        coord_weigh_self(&agent->core.memory, said, height_at(height > 0 ? (uint64_t)height : 0));
+    tell_self(agent, &own);
+}
+
 /* Nobody tells. In a turn of ours we know as much: the pause has happened, and perhaps the unpause. */
 static bool is_known_by_turn(const struct agent *agent, struct coord_self *own)
 {
@@ -59,9 +67,10 @@ static void on_record(void *owner, const struct fault *trouble)
     if (!trouble && record) {
         own.status = record->status;
         own.by_trustees = record->by_trustees;
-    } else if (!is_known_by_turn(agent, &own))
-        return;
-    tell_self(agent, &own);
+        tell_answer(agent, own, chain_facts(agent->chain)->records_at.height);
+    } else if (is_known_by_turn(agent, &own)) {
+        tell_self(agent, &own);
+    }
 }
 
 static void on_self(void *owner, const struct fault *trouble)
@@ -78,7 +87,7 @@ static void on_self(void *owner, const struct fault *trouble)
     const struct chain_facts *facts = chain_facts(agent->chain);
     if (facts->patience.who.found && !*agent->self.moniker) /* where no record has told it */
         memcpy(agent->self.moniker, facts->patience.who.moniker, sizeof agent->self.moniker);
-    tell_self(agent, &facts->self);
+    tell_answer(agent, facts->self, facts->self_at.height);
 }
 
 static void look_at_self(struct agent *agent)

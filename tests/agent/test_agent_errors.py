@@ -409,6 +409,35 @@ class Warnings(Case):
             agent.start()
             poll(lambda: self.net.address(0) in self.net.members(self.net.height(1) + 1, 1), "it is back")
 
+    def test_a_node_with_restored_data_does_not_end_the_pause(self):
+        """It still calls the validator active, and no block can be read that would disprove it."""
+        earlier, is_restored, repeated = {}, [], []
+
+        def answer_query(params, answer):
+            if params["path"] != "/kira.staking.Query/Validators" or not params.get("data"):
+                return answer
+            first = earlier.setdefault(params["data"], answer)
+            repeated.extend(is_restored)
+            return first if is_restored else answer
+
+        def refuse(_params, answer):
+            if is_restored:
+                raise RpcError("that height is not available")
+            return answer
+
+        blocks = dict.fromkeys(("block", "block_results", "blockchain", "commit"), refuse)
+        with Proxy(self.net.urls[0], {"abci_query": answer_query, **blocks}) as node:
+            agent = self.agent(settings={"chain.node": node.here, "chain.others": None})
+            agent.start().runs()
+            status, said = agent.command("pause", "--reason", "a test", "--wait", "--timeout", "60s")
+            self.assertEqual(status, 0, said)
+            agent.kill()
+            is_restored.append(True)
+            agent.start().says("no blocks can be read")
+            poll(lambda: len(repeated) >= 3, "the node gives its old answer")
+            agent.talk("unpause")
+            poll(lambda: self.net.address(0) in self.net.members(self.net.height(1) + 1, 1), "it is back")
+
     def test_blocks_that_come_slowly(self):
         """A busy disk, a node on another host: what takes longer than the agent's patience is read to its end all the same."""
         def slowly(_params, answer):  # a sleep would hold up the proxy's other replies too, some of them beyond chain.timeout

@@ -283,6 +283,37 @@ static void a_return_on_a_resting_chain_waits_for_its_node(void **state)
     world_close(&world);
 }
 
+/* Returns the state of a member without blocks, after a node at this height has called it active.
+ * Its pause is at 400, and its latest transaction that is known to have happened at `latest`. */
+static enum coord_state hear_active_at(uint64_t height, uint64_t latest)
+{
+    struct blind b;
+    struct coord_event start = {.kind = EVENT_START, .start.journal = JOURNAL_KEPT};
+    const struct coord_self active = {.known = true, .status = COORD_ACTIVE, .funded = true};
+    create_blind_member(&b, 1, &world.charter);
+    start.start.memory = (struct coord_memory){.state = COORD_SYNCING,
+                                               .expected_ms = WORLD_WORK_MS,
+                                               .pause = height_at(400),
+                                               .membership = height_at(latest)};
+    send_event(&b, start);
+    const struct coord_self own = coord_weigh_self(&b.core.memory, active, height_at(height));
+    send_event(&b, (struct coord_event){.kind = EVENT_SELF, .own = own});
+    view_destroy(&b.view);
+    return b.core.memory.state;
+}
+
+static void an_answer_from_before_the_pause_ends_no_turn(void **state)
+{
+    (void)state;
+    world_open(&world, NULL);
+    assert_int_equal(hear_active_at(399, 400), COORD_SYNCING);
+    assert_int_equal(hear_active_at(401, 400), COORD_SETTLING); /* someone has unpaused it */
+    assert_int_equal(hear_active_at(399, 405), COORD_SETTLING); /* the agent has */
+    assert_int_equal(hear_active_at(399, 100), COORD_SETTLING); /* 400 is only a guess */
+    assert_int_equal(hear_active_at(0, 400), COORD_SETTLING);
+    world_close(&world);
+}
+
 /* Restarts the agent with the journal of a turn that has believed a node's outdated "active". */
 static void believe_outdated_status(bool is_paused_again)
 {
@@ -348,6 +379,7 @@ int main(void)
         cmocka_unit_test(one_that_signs_takes_its_turn),
         cmocka_unit_test(no_work_alone_while_an_upgrade_calls_back),
         cmocka_unit_test(a_return_on_a_resting_chain_waits_for_its_node),
+        cmocka_unit_test(an_answer_from_before_the_pause_ends_no_turn),
         cmocka_unit_test(an_outdated_status_leaves_no_validator_paused),
         cmocka_unit_test(a_later_pause_by_hand_still_stands),
         cmocka_unit_test(a_queued_reboot_is_called_off),
