@@ -2,6 +2,7 @@
 
 python3 -m tests.mutations.catch simulator build/dev/tests/broken_simulator          the same for search, worlds, open, host, group, owner and life
 python3 -m tests.mutations.catch units build/dev/tests/broken_unit_                  every variant of turns, by the unit tests that begin so
+python3 -m tests.mutations.catch agent build/dev/tests/broken_agent_                 the same for the unit tests of the agent
 python3 -m tests.mutations.catch worlds build/dev/tests/broken_worlds HALF_IS_ENOUGH     one of them, with how to repeat it
 python3 -m tests.mutations.catch chaos build/dev/tests/broken_stagger                the real program, by the chaos test; 77 if that cannot run here
 """
@@ -168,21 +169,22 @@ CATCHERS = {
     "life": run_host_model,
     "chaos": run_chaos,
     "units": units,
+    "agent": units,
 }
 
 
 def is_of_turns(variant: variants.Variant) -> bool:
     """Returns whether the variant breaks the rules of turns, that is, names none of the catchers
-    worlds, host, group, owner, life and chaos."""
-    return variant.number > 0 and not {"worlds", "host", "group", "owner", "life", "chaos"} & {
-        line.split()[0] for line in variant.catchers
-    }
+    worlds, host, group, owner, life, chaos and agent."""
+    others = {"worlds", "host", "group", "owner", "life", "chaos", "agent"}
+    return variant.number > 0 and not others & {line.split()[0] for line in variant.catchers}
 
 
 def catchers_of(variant: variants.Variant) -> list[str]:
     """Returns the catchers that the variant names. A variant of turns must also be caught by a unit
     test."""
-    return [*variant.catchers, *([] if not is_of_turns(variant) else ["units"])]
+    lacks_units = is_of_turns(variant) and "units" not in variant.catchers
+    return [*variant.catchers, *(["units"] if lacks_units else [])]
 
 
 def format_command(catcher: str, program: str, options: str) -> str:
@@ -213,9 +215,8 @@ def main(catcher: str, program: str, names: list[str]) -> int:
                     f"repeat: STAGGER_VARIANT={variant.number} "
                     f"{format_command(catcher, program, options)}"
                 )
-            sound |= (
-                {options} if catcher in ("simulator", "units", "host", "group", "chaos") else set()
-            )
+            if catcher in ("simulator", "units", "agent", "host", "group", "chaos"):
+                sound.add(options)
     alarms = [
         f"FALSE ALARM {found}: {options}"
         for options in sorted(sound)
