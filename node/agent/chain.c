@@ -13,6 +13,7 @@
 
 #define PLAN_MS 30000
 #define PLAN_HASTE_MS 5000
+#define PLAN_NEW_MS (3 * PLAN_MS) /* in which every agent that works has read a plan */
 #define SELF_MS 60000
 #define AMPLE_DOWNTIME_MS 14400000
 #define SELF_LATE_MS 10000 /* a limited node may put the question off for a minute */
@@ -312,6 +313,23 @@ void agent_tell_plan(struct agent *agent)
     agent_tell_plan_for_request(agent, agent_is_waiting_turn_forced(agent));
 }
 
+static void note_plan_change(struct agent *agent)
+{
+    const struct query_plan *next = &agent_facts(agent)->next;
+    const char *name = next->present ? next->name : "";
+    struct agent_queries *queries = &agent->queries;
+    if (queries->has_read_plan && strcmp(name, queries->plan_name) != 0)
+        queries->plan_changed_ms = zclock_mono();
+    text_fit(queries->plan_name, sizeof queries->plan_name, "%s", name);
+    queries->has_read_plan = true;
+}
+
+bool agent_is_plan_new(const struct agent *agent)
+{
+    int64_t changed_ms = agent->queries.plan_changed_ms;
+    return changed_ms != 0 && zclock_mono() - changed_ms < PLAN_NEW_MS;
+}
+
 static void on_plan(void *owner, const struct fault *trouble)
 {
     struct agent *agent = owner;
@@ -320,6 +338,7 @@ static void on_plan(void *owner, const struct fault *trouble)
         agent_say(agent, LEVEL_DEBUG, "the plan: %s", trouble->text);
         return;
     }
+    note_plan_change(agent);
     agent_tell_plan(agent);
     upgrade_poll(agent);
     if (agent->core.own.status == COORD_IS_PAUSED) /* the plan may tell why */

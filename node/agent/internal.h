@@ -139,6 +139,8 @@ void agent_node_restarted(struct agent *agent);
 /* Returns true if the node does not answer because of an upgrade, and then says so in `node`. */
 bool agent_judge_upgrade(const struct agent *agent, struct coord_node *node);
 void agent_ask_plan(struct agent *agent);
+/* Returns whether the chain's plan has come so lately that other agents might not have read it. */
+bool agent_is_plan_new(const struct agent *agent);
 /* Passes the latest upgrade plan to the core, if it has changed. */
 void agent_tell_plan(struct agent *agent);
 /* Does the same for a request that the core is about to get. */

@@ -74,6 +74,8 @@ static void add_upgrade(const struct agent *agent, const struct concerns *all, j
     upgrade_add_checksums(agent, &upgrade, summary);
     if (json_is_object(summary))
         add_plans_to_compare(&upgrade, summary, answer);
+    if (json_is_object(summary) && agent_is_plan_new(agent))
+        json_set(summary, "new", json_true());
     json_set(answer, "upgrade", summary);
     json_set(answer, "proposed", proposals_summarize(agent_facts(agent)));
     json_set(answer, CHECKLIST_KEY, checklist);

@@ -170,9 +170,9 @@ static bool lacks_plan(const struct node *node, const struct plan *plan)
         is_same_upgrade(plan, &node->plans[PLAN_LATER]) || !is_ahead_of(plan, node))
         return false;
     /* An agent reads the chain's plans itself, and tells only of the first. One that is a moment
-     * behind still has the plan as a proposal. */
+     * behind has the plan as a proposal, or has not looked since it was scheduled. */
     if (!plan->is_announced)
-        return !json_object_get(node->row, "upgrade") &&
+        return !json_object_get(node->row, "upgrade") && !in_bool(plan->json, "new") &&
                !is_same(in_text(plan->json, "kind"), "rolling") && /* it might have had its turn */
                !is_same(in_text(node->row, "proposed"), plan->name);
     bool tells_later_plan = *node->platform != '\0'; /* an agent of 0.7.0 tells neither */

@@ -146,6 +146,7 @@ static json_t *copy_upgrade(const json_t *from)
     copy_sentence(upgrade, from, "text");
     copy_if_positive(upgrade, from, "height");
     copy_if_true(upgrade, from, "cancelled");
+    copy_if_true(upgrade, from, "new");
     return upgrade;
 }
 

@@ -196,6 +196,10 @@ struct agent_queries {
     int64_t node_started_ms;  /* of that start; 0: before the agent's */
     int64_t node_asked_ms;    /* of a query that is not answered yet; 0: none */
     int64_t plan_asked_ms;
+    bool has_read_plan;
+    char plan_name[sizeof(struct query_plan){0}
+                       .name]; /* of the scheduled one at the latest answer */
+    int64_t plan_changed_ms;   /* when an answer last had a different plan from the one before it */
 };
 
 /* --- the node --- */

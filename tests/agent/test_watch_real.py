@@ -84,6 +84,7 @@ class Upgrade(unittest.TestCase):
         real = json.loads(fetch(f"{self.urls[1]}/concerns")[1])
         self.assertLessEqual(set(mock_agents.answer_with_verdict("")), set(real))
         self.assertLessEqual(set(mock_agents.upgrade("", 0, True)), set(real["upgrade"]))
+        self.assertTrue(real["upgrade"]["new"])
 
         world.bring(1, "v9.0.0")
         self.rows_with(

@@ -62,10 +62,15 @@ class Upgrades(Case):
             ("called off", announced(cancelled=True), node("b")),
             ("only proposed", voted | {"kind": "proposed"}, node("b")),
             ("a moment behind", voted, node("b", proposed={"name": "v2"})),
+            ("it has not looked yet", voted | {"new": True}, node("b")),
             ("a different name", announced(), node("b", announced("v2.0.0"))),
         ):
             with self.subTest(case):
                 self.assertEqual(self.compare(node("a", has), other), (0, [[], []]))
+
+    def test_only_a_new_plan_of_the_chain_is_excused(self):
+        for has in (upgrade("v2", 3600, True, 700), announced(new=True)):
+            self.assertEqual(self.compare(node("a", has), node("b"))[1], [[], ["upgrade-lacking"]])
 
     def test_binaries_are_compared_during_the_vote_if_they_are_for_one_proposal(self):
         first = node("a", announced(kind="proposed"))
