@@ -112,7 +112,8 @@ static struct piece parse_work(const json_t *object)
 static json_t *build_blocks_json(const struct block_count *blocks)
 {
     const struct block_gap *gap = &blocks->gap;
-    return json_pack("{s:o, s:I, s:b, s:I, s:I, s:I, s:{s:o, s:o, s:I, s:I}}", "height",
+    return json_pack("{s:I, s:o, s:I, s:b, s:I, s:I, s:I, s:{s:o, s:o, s:I, s:I}}",
+                     "missed_in_work", (json_int_t)blocks->missed_in_work, "height",
                      json_number(blocks->height), "time_ms", (json_int_t)blocks->time_ms,
                      "is_member", blocks->is_member, "watched_ms", (json_int_t)blocks->watched_ms,
                      "missed", (json_int_t)blocks->missed, "missed_since_ms",
@@ -130,6 +131,7 @@ static struct block_count parse_blocks(const json_t *object)
                                 .watched_ms = in_number(object, "watched_ms"),
                                 .missed = in_number(object, "missed"),
                                 .missed_since_ms = in_number(object, "missed_since_ms"),
+                                .missed_in_work = in_number(object, "missed_in_work"),
                                 .gap = {.next = (uint64_t)in_number(gap, "next"),
                                         .end = (uint64_t)in_number(gap, "end"),
                                         .since_ms = in_number(gap, "since_ms"),
@@ -175,6 +177,7 @@ static void save_open_things(struct agent *agent, bool is_stopped)
         json_pack("{s:i, s:b, s:s, s:o, s:o, s:o}", "version", EVENTS_VERSION, "is_stopped",
                   is_stopped, "boot", boot, "blocks", build_blocks_json(&recorder->blocks), "node",
                   build_node_json(&recorder->node), "problems", json_incref(recorder->problems));
+    json_set(object, "unread_works", json_incref(recorder->unread_works));
     for (int place = 0; place < WORK_PLACE_COUNT; place++)
         if (recorder->works[place].result)
             json_set(object, work_keys[place], build_work_json(&recorder->works[place]));
@@ -215,7 +218,9 @@ void recorder_open(struct agent *agent)
     json_auto_t *file = json_load(agent_dir(agent), EVENTS_OPEN_FILE);
     const json_t *saved = in_number(file, "version") == EVENTS_VERSION ? file : NULL;
     json_t *problems = json_object_get(saved, "problems");
+    json_t *unread = json_object_get(saved, "unread_works");
     assert(recorder);
+    recorder->unread_works = json_is_array(unread) ? json_incref(unread) : json_array();
     recorder->recent = json_array();
     recorder->problems = json_is_object(problems) ? json_incref(problems) : json_object();
     recorder->blocks = parse_blocks(json_object_get(saved, "blocks"));
@@ -240,6 +245,7 @@ void recorder_close(struct agent *agent)
     save_open_things(agent, true);
     for (int place = 0; place < WORK_PLACE_COUNT; place++)
         json_decref(recorder->works[place].result);
+    json_decref(recorder->unread_works);
     json_decref(recorder->problems);
     json_decref(recorder->recent);
     free(recorder);

@@ -13,14 +13,47 @@
 #define MISSES_QUIET_MS 600000  /* and the shortest, unless some work begins */
 #define GAP_BLOCKS_MAX 20000
 #define GAP_FAILURES_MAX 3
+#define UNREAD_MS                                                                                  \
+    15000 /* without a counted block, after which blocks might have been made unseen */
+#define UNREAD_WORKS_MAX 16
+
+void recorder_note_unread_work(struct agent *agent, const json_t *result)
+{
+    struct recorder *recorder = agent->recorder;
+    const int64_t now_ms = agent_now().ms;
+    if (now_ms - recorder->blocks.time_ms < UNREAD_MS)
+        return;
+    if (json_array_size(recorder->unread_works) >= UNREAD_WORKS_MAX)
+        json_array_remove(recorder->unread_works, 0);
+    json_array_append_new(recorder->unread_works,
+                          json_pack("{s:I, s:I, s:I}", "work",
+                                    (json_int_t)in_number(result, "work"), "since_ms",
+                                    (json_int_t)events_read_time_ms(result, "began"), "until_ms",
+                                    (json_int_t)now_ms));
+}
+
+/* Returns the id of the ended work during which a block of this time was made, or 0. */
+static int64_t find_unread_work(const struct recorder *recorder, int64_t time_ms)
+{
+    for (size_t i = 0; i < json_array_size(recorder->unread_works); i++) {
+        const json_t *work = json_array_get(recorder->unread_works, i);
+        if (time_ms >= in_number(work, "since_ms") && time_ms < in_number(work, "until_ms"))
+            return in_number(work, "work");
+    }
+    return 0;
+}
 
 static void count_miss(struct agent *agent, int64_t time_ms)
 {
     struct recorder *recorder = agent->recorder;
     json_t *work = recorder_find_costly_work(recorder);
+    const int64_t ended_work = find_unread_work(recorder, time_ms);
     if (time_ms > recorder->blocks.last_miss_ms)
         recorder->blocks.last_miss_ms = time_ms;
-    if (work)
+    if (ended_work != recorder->blocks.missed_in_work)
+        recorder_write_misses(agent, true);
+    recorder->blocks.missed_in_work = ended_work;
+    if (work && ended_work == 0)
         recorder_add_number(work, "missed", 1);
     else if (recorder->blocks.missed++ == 0)
         recorder->blocks.missed_since_ms = time_ms;
@@ -32,9 +65,11 @@ void recorder_write_misses(struct agent *agent, bool is_forced)
     int64_t due_ms = blocks->is_missed ? MISSES_EVENT_MS : MISSES_QUIET_MS;
     if (blocks->missed == 0 || (!is_forced && blocks->time_ms - blocks->missed_since_ms < due_ms))
         return;
-    recorder_write_event(agent, "missed",
-                         json_pack("{s:I, s:o}", "missed", (json_int_t)blocks->missed, "since",
-                                   events_build_time_json(blocks->missed_since_ms)));
+    recorder_write_event(
+        agent, "missed",
+        json_pack("{s:I, s:o, s:o*}", "missed", (json_int_t)blocks->missed, "since",
+                  events_build_time_json(blocks->missed_since_ms), "ended_work",
+                  blocks->missed_in_work ? json_integer(blocks->missed_in_work) : NULL));
     blocks->missed = 0;
 }
 

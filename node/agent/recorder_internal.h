@@ -44,7 +44,8 @@ struct block_count {
     int64_t watched_ms; /* until when the agent has seen all blocks */
     int64_t missed;     /* outside any work, and not in an event yet */
     int64_t missed_since_ms;
-    int64_t last_miss_ms; /* of the latest missed block that this agent has counted */
+    int64_t missed_in_work; /* the id of the ended work that has cost those; 0: none has */
+    int64_t last_miss_ms;   /* of the latest missed block that this agent has counted */
     struct block_gap gap;
 };
 
@@ -72,6 +73,8 @@ struct recorder {
     uint64_t last_serial; /* of the latest command whose request is recorded */
     struct block_count blocks;
     struct node_record node;
+    /* The latest works that have ended before their blocks were read: work, since_ms, until_ms. */
+    json_t *unread_works;
     json_t *problems; /* those that are open, by code and subject */
     json_t *recent;   /* the latest events */
     uint64_t event_count;
@@ -127,6 +130,8 @@ void recorder_write_misses(struct agent *agent, bool is_forced);
 void recorder_read_gap(struct agent *agent);
 /* Records the rest of the gap as not seen. */
 void recorder_give_up_gap(struct agent *agent);
+/* Keeps the blocks of this ending work from the next one, if they have not been read yet. */
+void recorder_note_unread_work(struct agent *agent, const json_t *result);
 /* Returns whether blocks of the time before this agent's start are still being read. */
 bool recorder_is_reading_gap(const struct recorder *recorder);
 /* Returns whether all blocks are counted, and the latest one was not missed. */

@@ -86,6 +86,10 @@ static const char *judge_outcome(const struct agent *agent, const struct piece *
         return has_upgrade_failed(agent, work) ? "failed" : "done";
     if (is_of_kind(work, "maintenance"))
         return work->has_touched_node ? "done" : "cancelled";
+    /* A maintenance can end the repetitions of a failing start, and with them its error. */
+    if (is_of_kind(work, "restart") && work->failure_gist != 0 &&
+        agent->recorder->node.down_ms != 0 && agent->core.memory.errand == ERRAND_MAINTENANCE)
+        return "failed";
     if (outcome)
         return outcome;
     if (work->request_id != 0 && find_request(agent, work))
@@ -115,6 +119,8 @@ static void end_current_work(struct agent *agent)
         return;
     const char *outcome = judge_outcome(agent, work);
     recorder_give_up_gap(agent);
+    if (work->has_touched_node)
+        recorder_note_unread_work(agent, work->result);
     recorder_look_at_version(agent);
     recorder_add_downtime(agent->recorder, work->result);
     json_t *version = recorder_build_version_json(agent->recorder);

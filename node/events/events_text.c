@@ -254,8 +254,11 @@ static void describe_node(const json_t *event, struct events_text *out)
 static void describe_missed(const json_t *event, struct events_text *out)
 {
     int64_t missed = in_number(event, "missed");
-    append(out, "%" PRId64 " missed %s outside planned work, since %.19sZ", missed,
-           missed == 1 ? "block" : "blocks", in_text(event, "since"));
+    append(out, "%" PRId64 " missed %s %s, since %.19sZ", missed, missed == 1 ? "block" : "blocks",
+           in_number(event, "ended_work")
+               ? "in work that had ended before the agent could read them"
+               : "outside planned work",
+           in_text(event, "since"));
 }
 
 static void describe_unseen(const json_t *event, struct events_text *out)

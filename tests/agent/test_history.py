@@ -142,6 +142,37 @@ class Turns(Case):
         self.assertEqual(totals["restarts"], 4)
         self.assertIn("a new disk", self.run_as_anna("explain", status=3))
 
+    def test_a_maintenance_does_not_get_the_blocks_of_the_failed_restart_before_it(self):
+        """The node is the only source, so the agent reads the blocks of both at the end."""
+        self.agent.stop()
+        self.agent.write(chain__others=None)
+        self.agent.start().until(lambda status: status.get("signing"), "it signs")
+        self.net.next_blocks(5, node=1)
+        program = self.home / "cosmovisor/genesis/bin/node"
+        real = program.rename(program.with_name("real"))
+        program.write_text(f'#!/bin/sh\n[ "$1" != start ] && exec {real} "$@"\nexit 1\n')
+        program.chmod(0o755)
+        self.count_missed_blocks()
+        self.run_as_anna("reboot", "--now")
+        time.sleep(LONG_DEATH_S)
+        self.run_as_anna("pause", "--force", "--reason", "a repair", "--wait")
+        restart = self.await_event(type="result", kind="restart")
+        self.assertEqual(restart["outcome"], "failed")
+        during_restart = self.count_missed_blocks()
+        self.kill_agent()
+        real.rename(program)
+        self.net.next_blocks(10, node=1)
+        self.agent.until(lambda status: status.get("state") == "OFFLINE", "it knows the turn")
+        self.run_as_anna("unpause", "--wait")
+        work = self.await_event(type="result", kind="maintenance")
+        self.net.next_blocks(3, node=1)
+        during_work = self.count_missed_blocks()
+        self.agent.stop()
+        late = sum(one["missed"] for one in self.list_events(ended_work=restart["work"]))
+        self.assertGreater(late, 10)
+        self.assertAlmostEqual(restart["missed"] + late, during_restart, delta=4)
+        self.assertAlmostEqual(work["missed"], during_work, delta=4)
+
     def test_the_downtime_does_not_last_until_a_dead_agent_returns(self):
         self.place_version("upgrades/v2", "1.5.3")
         self.run_as_anna("reboot", "--now", "--to", "v2")
