@@ -11,6 +11,7 @@ import json
 import os
 import pty
 import re
+import shlex
 import shutil
 import subprocess
 import tempfile
@@ -1143,6 +1144,41 @@ class Kept(OneUnit):
         assert not list_notes("--user", "kira", "--process-log", "/var/log/node.log")
         self.put("etc/group", "systemd-journal:x:999:dcl,kira\n")
         assert not list_notes("--user", "kira")
+
+        # The journal opens the logs of a regular user's own processes to that user.
+        self.put("etc/group", "systemd-journal:x:999:dcl\n")
+        assert list_notes("--user", "kira")
+        self.unit(
+            "node.service", "[Service]\nUser=kira\nExecStart=/bin/sekaid start --home /srv/node\n"
+        )
+        assert not list_notes("--user", "kira")
+
+    def test_the_agent_chooses_only_the_time_from_which_the_journal_is_read(self):
+        """The reader runs as root, so whatever it gets must stay the value of one option."""
+        self.setup_host()
+        unit = (self.root / "etc/systemd/system/stagger-journal@.service").read_text()
+        start = next(line for line in unit.splitlines() if line.startswith("ExecStart=-"))
+        words = shlex.split(start.removeprefix("ExecStart=-").replace("$$", "$"))
+        self.put("tools/journalctl", '#!/bin/sh\nprintf "%s\\n" "$@"\n', 0o755)
+
+        def list_options(sent):
+            tools = self.root / "tools"
+            return subprocess.run(
+                words,
+                input=sent,
+                env={"PATH": str(tools)},
+                cwd=tools,
+                capture_output=True,
+                text=True,
+                check=False,
+            ).stdout.splitlines()
+
+        name, since, *rest = list_options("@100\n")
+        assert (name, since) == ("--unit=node.service", "--since=@100")
+        assert "--no-pager" in rest
+        for odd in ("@1 --unit=other", '" --unit=other "', "$(echo x) `echo x`; echo x", "*", ""):
+            assert list_options(f"{odd}\n--unit=other\n") == [name, f"--since={odd}", *rest]
+        assert not list_options("")
 
     def test_a_file_beside_it_counts(self):
         """A file in conf.d overrides the configuration, and setup points that out."""

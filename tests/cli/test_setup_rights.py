@@ -359,6 +359,26 @@ class Links(Node):
         self.check_setup("--hours", "1-2")
         self.assertEqual((self.root / CONF).stat().st_uid, NODE)
 
+    def test_the_unit_that_the_users_configuration_names(self):
+        """Root opens no other unit's journal to that user, whether or not it finds the node."""
+        units = self.root / "etc/systemd/system"
+        self.unit("node.service", PLAIN_UNIT)
+        self.unit("mail.service", "[Service]\nExecStart=/usr/bin/maild\n")
+        self.setup_host()
+        text = self.text().replace("node.service", "mail.service")
+
+        def read_reader_after(*words):
+            self.put(CONF, text, 0o600)
+            self.give(CONF)
+            self.run_setup(*words)
+            return "".join(file.read_text() for file in units.glob("stagger-journal@.service"))
+
+        self.assertIn("' node.service", read_reader_after())
+        (units / "node.service").unlink()
+        self.assertNotIn("mail", read_reader_after())
+        shutil.rmtree(self.root / HOME)
+        self.assertNotIn("mail", read_reader_after("--node", "http://127.0.0.1:1"))
+
     def test_an_image_in_a_closed_folder(self):
         self.unit("node.service", COSMOVISOR)
         closed = Path("closed").absolute()
