@@ -16,23 +16,21 @@
 #define PROOF_BLOCKS 3
 #define RINGS_MS 20000 /* with newer evidence, an alarm that rings has not been judged again yet */
 
-/* Returns whether the node has just shown a new block, and is being asked for its signatures. Two
- * late answers in a row take longer than the look after a stall. */
+/* Returns whether the node's latest answer had a block that was recent at `at_ms`, and its next
+ * answer is on its way. The time that answers take is no time without blocks. */
+static bool awaits_answer_after_block(const struct agent *agent, int64_t at_ms)
+{
+    const struct alarm_sight *sight = &agent->alarm.sight;
+    return sight->ticket != 0 && sight->answers && at_ms - sight->block.made_ms < HALTED_MS;
+}
+
+/* Returns whether that answer is about the signatures of a block that is still recent. Two late
+ * answers in a row take longer than the look after a stall. */
 static bool awaits_signatures(const struct agent *agent)
 {
     const struct alarm_sight *sight = &agent->alarm.sight;
-    return sight->ticket != 0 && sight->answers && !alarm_watches_sentry(agent) &&
-           sight->block.height > sight->checked_height &&
-           zclock_mono() - sight->block.made_ms < HALTED_MS;
-}
-
-/* Returns whether the node's latest answer had a recent block, and its next answer is on its way.
- * The time that answers take is no time without blocks. */
-static bool awaits_later_block(const struct agent *agent)
-{
-    const struct alarm_sight *sight = &agent->alarm.sight;
-    return sight->ticket != 0 && sight->answers &&
-           sight->status_asked_ms - sight->block.made_ms < HALTED_MS;
+    return awaits_answer_after_block(agent, zclock_mono()) && !alarm_watches_sentry(agent) &&
+           sight->block.height > sight->checked_height;
 }
 
 /* Returns whether the chain makes no blocks, or the node has missed an upgrade and so signs
@@ -44,7 +42,8 @@ static bool has_chain_stopped(const struct agent *agent, const struct coord_node
     bool asked = agent->turn.asked_ms > agent->follow.block_seen_ms;
     int64_t least_ms = asked || !node->reachable ? HALTED_MS : UNATTENDED_HALT_MS;
     bool followed = zclock_mono() - agent->follow.ready_ms >= HALTED_MS;
-    bool is_disproved = unseen_is_node_voting(agent) || awaits_later_block(agent) ||
+    bool is_disproved = unseen_is_node_voting(agent) ||
+                        awaits_answer_after_block(agent, agent->alarm.sight.status_asked_ms) ||
                         alarm_measure_evidence_ms(agent) < HALTED_MS;
     return agent_is_ready(agent) && !agent_node_or_chain_is_upgrading(agent) &&
            (*agent->node.missed ||
