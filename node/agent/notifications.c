@@ -62,9 +62,10 @@ void agent_notifications_poll(struct agent *agent)
     concerns_add_page_for_halt(agent, all);
     open_alerts_update(agent->open_alerts, agent_dir(agent), agent->self.moniker,
                        agent->self.chain_id, all);
+    /* Those names outlast a restart, after which a node that is down cannot tell them again. */
+    const struct alert_origin *origin = &agent->open_alerts->origin;
     if (agent->messages)
-        message_queue_report_changes(agent->messages, agent->self.moniker, agent->self.chain_id,
-                                     all);
+        message_queue_report_changes(agent->messages, origin->moniker, origin->chain_id, all);
     free(all);
 }
 

@@ -75,10 +75,10 @@ static void check_endpoints(const struct agent *agent, struct concerns *all)
     bool has_moved = verdict == CHAIN_FOREIGN && agent->self.known &&
                      strcmp(own->status.chain_id, agent->self.chain_id) != 0 &&
                      concern_has_node_error(all);
-    bool outdated =
-        is_endpoint_absent(verdict) &&
-        (agent->feed || concern_has_error(all, MESSAGE_NODE) || planned_explains_absence(agent) ||
-         status_is_node_starting(agent) || agent_is_away(agent));
+    bool outdated = is_endpoint_absent(verdict) &&
+                    (agent->feed || concern_has_error(all, MESSAGE_NODE) ||
+                     planned_explains_absence(agent) || status_is_node_starting(agent) ||
+                     agent_is_away(agent) || agent_node_or_chain_is_upgrading(agent));
     uint32_t endpoint;
     for (uint32_t i = 0; (line = chain_warning(agent->chain, i, &endpoint)); i++) {
         const char *url = rpc_endpoint_url(agent->rpc, endpoint);

@@ -777,6 +777,44 @@ static void the_answer_of_a_different_node_is_a_quotation(void **state)
     assert_int_equal(problem.step_count, 1);
 }
 
+/* Returns whether the agent warns of its own node, which has not answered since its start. */
+static bool is_silent_own_node_a_source_trouble(void)
+{
+    struct agent *agent = night.agent;
+    struct feed *feed = agent->feed;
+    struct concerns *all = concerns_create();
+    ((struct chain_witness *)chain_comparison(agent->chain)->witnesses)->verdict = CHAIN_SILENT;
+    agent->feed = NULL;
+    concerns_check_care(agent, all);
+    agent->feed = feed;
+    bool is_listed = all->count > 0 && all->list[0].problem.code == PROBLEM_OWN_SOURCE_TROUBLE;
+    free(all);
+    return is_listed;
+}
+
+static void a_node_that_is_down_for_an_upgrade_is_no_troubled_source(void **state)
+{
+    (void)state;
+    assert_true(is_silent_own_node_a_source_trouble());
+    night.agent->node.awaits_upgrade = true;
+    assert_false(is_silent_own_node_a_source_trouble());
+    night.agent->node.awaits_upgrade = false;
+    night.agent->follow.halted = true;
+    assert_false(is_silent_own_node_a_source_trouble());
+}
+
+static void an_agent_that_has_not_heard_its_node_names_it_in_alerts(void **state)
+{
+    (void)state;
+    pass_time(TICK_MS);
+    set_symptom(EXITED, true);
+    restart_agent();
+    *night.agent->self.moniker = '\0';
+    pass_time(2 * MINUTE_MS);
+    assert_true(night.sent_count > 0);
+    assert_string_equal(night.sent[0].moniker, "v0");
+}
+
 static void a_held_turn_has_its_repair_as_a_step(void **state)
 {
     (void)state;
@@ -850,6 +888,8 @@ int main(void)
         TEST(a_penalty_stays_critical_while_the_agent_asks_the_chain_again),
         TEST(a_nodes_words_are_in_no_other_problems_cause),
         TEST(the_answer_of_a_different_node_is_a_quotation),
+        TEST(a_node_that_is_down_for_an_upgrade_is_no_troubled_source),
+        TEST(an_agent_that_has_not_heard_its_node_names_it_in_alerts),
         TEST(a_held_turn_has_its_repair_as_a_step),
         TEST(failed_attempts_of_a_return_are_one_outage),
         TEST(an_outage_of_the_last_release_is_not_repeated_and_gets_its_end),
