@@ -175,7 +175,7 @@ static json_t *advise_after_pause(const struct agent *agent, const struct agent_
                            runtime_pid(agent->runtime) > 0;
     return request->question == ASK_PAUSE && agent_is_in_maintenance(agent) && is_by_hand &&
                    is_agents_child
-               ? json_string(advise_stop_by_hand(agent).sentence)
+               ? json_string(advise_stop_by_hand(agent).text)
                : NULL;
 }
 

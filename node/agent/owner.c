@@ -11,6 +11,7 @@
 #include "node/guard/boot_bar.h"
 #include "node/guard/guard.h"
 #include "node/guard/last_words.h"
+#include "node/notify/open_alerts.h"
 #include "node/notify/queue.h"
 #include "node/runtime/start_obstacle.h"
 #include "node/upgrade/steps.h"
@@ -219,12 +220,14 @@ void agent_say_outdated(struct agent *agent, const struct request *request)
     struct problem problem = problem_make_about(
         PROBLEM_REQUEST_OUTDATED, *request->version ? request->version : "the previous version");
     problem_advise(&problem,
-                   advice_say("request it again with `stagger reboot --to` if it fits the "
-                              "upgraded chain"));
+                   advice_mention(*request->version
+                                      ? SHELL_LINE("stagger", "reboot", "--to", request->version)
+                                      : SHELL_LINE("stagger", "reboot", "--to", "VERSION"),
+                                  "if it fits the upgraded chain, request it again"));
     agent_say(agent, LEVEL_UNUSUAL, "%s", problem_describe(problem).text);
     if (agent->messages && request->owner == REQUEST_OF_OPERATOR)
-        message_queue_report_event(agent->messages, agent->self.moniker, agent->self.chain_id,
-                                   &problem);
+        message_queue_report_event(agent->messages, agent->open_alerts->origin.moniker,
+                                   agent->open_alerts->origin.chain_id, &problem);
 }
 
 /* Ends the queued installs of an earlier era. Their turn is cancelled, or else only restarts the

@@ -57,7 +57,7 @@ static void say(struct agent *agent, const struct coord_say *what)
         agent_say(agent, what->level, "restoring the previous version and its data");
     else if (what->line == SAY_MAINTENANCE)
         agent_say(agent, what->level, "block %" PRId64 ": %s", what->number[0],
-                  advise_stop_by_hand(agent).sentence);
+                  advise_stop_by_hand(agent).text);
     else if (what->line == SAY_SYNCING) /* the node might never have stopped, or still be down */
         agent_say(agent, what->level, "waiting until the node is in sync with the chain");
     else if (what->line == SAY_FORCED && agent->core.memory.errand == ERRAND_REBOOT)

@@ -72,7 +72,7 @@ static json_t *judge_out(const struct agent *agent, const struct agent_waiter *w
         return reached(
             "out",
             !settings_watches_only(agent->settings) && !agent->group && !agent->turn.kept.stops_node
-                ? advise_stop_by_hand(agent).sentence
+                ? advise_stop_by_hand(agent).text
             : m->step == STEP_NONE
                 ? "the node is stopped; `stagger unpause` starts it"
                 : "its turn: stop the node now; `stagger unpause` when it is running again");

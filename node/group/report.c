@@ -63,10 +63,11 @@ static struct agent_reason describe_clock(const struct agent_group *group, uint3
                              WAITS ", whose clock is not known: its answers have no Date header; "
                                    "let the proxy in front of it pass that on",
                              name);
-    return reason_format(code, true,
-                         WAITS ", whose clock differs from this agent's: they must agree within "
-                               "%s; check `timedatectl` on both hosts",
-                         name, skew);
+    return reason_advise(
+        reason_format(code, true,
+                      WAITS ", whose clock differs from this agent's: they must agree within %s",
+                      name, skew),
+        advice_mention(SHELL_LINE("timedatectl"), "check that on both hosts"));
 }
 
 static struct agent_reason describe_unlisted(const struct agent_group *group)
@@ -81,19 +82,24 @@ static struct agent_reason describe_unlisted(const struct agent_group *group)
                          "its RPC listen on that address (laddr in config.toml)");
 }
 
+static struct shell_line make_patch_command(const struct agent *agent)
+{
+    return SHELL_LINE("stagger", "reboot", "--to", runtime_target(agent->runtime));
+}
+
 /* Describes a member to which the requested version might have done harm, and the two ways on. */
 static struct agent_reason describe_suspicion(const struct agent *agent,
                                               const struct group_answer *answer,
                                               const char *ailment)
 {
-    char target[SHELL_TEXT_MAX];
-    return reason_format(codes[answer->reason], true,
-                         WAITS ", which %.100s: if the same version is the cause, run `stagger "
-                               "cancel`; if not, %s repeat `stagger reboot --to %s`",
-                         get_member_name(agent->group, answer->member), ailment,
-                         answer->reason == GROUP_WAIT_SUSPECT ? "repair that node, or"
-                                                              : "waiting does not help:",
-                         shell_quote_word(runtime_target(agent->runtime), target));
+    struct agent_reason why = reason_format(codes[answer->reason], true, WAITS ", which %.100s",
+                                            get_member_name(agent->group, answer->member), ailment);
+    why = reason_advise(why, advice_mention(SHELL_LINE("stagger", "cancel"),
+                                            "if the same version is the cause, cancel"));
+    return reason_advise(why, advice_mention(make_patch_command(agent), "if not, %s repeat this",
+                                             answer->reason == GROUP_WAIT_SUSPECT
+                                                 ? "repair that node, or"
+                                                 : "waiting does not help, so"));
 }
 
 static struct agent_reason describe_small_group(uint32_t keep)
@@ -103,21 +109,21 @@ static struct agent_reason describe_small_group(uint32_t keep)
                              "this node can never be stopped: group.keep is %" PRIu32 ", and fewer "
                              "members can take its place; lower that, or add to group.members",
                              keep);
-    return reason_format(
-        codes[GROUP_TOO_SMALL], true,
-        "this node can never be stopped in a turn, as no member can take its "
-        "place: add one to group.members, or remove [group] on this host. "
-        "`stagger reboot --now` restarts it anyway, and cuts off what depends on it");
+    return reason_advise(
+        reason_format(codes[GROUP_TOO_SMALL], true,
+                      "this node can never be stopped in a turn, as no member can take its place: "
+                      "add one to group.members, or remove [group] on this host"),
+        advice_mention(SHELL_LINE("stagger", "reboot", "--now"),
+                       "or restart it anyway, which cuts off what depends on it"));
 }
 
 static struct agent_reason describe_own_ailment(const struct agent *agent)
 {
-    char target[SHELL_TEXT_MAX];
-    return reason_format(
-        codes[GROUP_WAIT_HEALTH], true,
-        "this node has become unhealthy since the request: `stagger reboot` only restarts it, and "
-        "`stagger reboot --to %s` installs the version now",
-        shell_quote_word(runtime_target(agent->runtime), target));
+    struct agent_reason why = reason_format(codes[GROUP_WAIT_HEALTH], true,
+                                            "this node has become unhealthy since the request");
+    why = reason_advise(why, advice_mention(SHELL_LINE("stagger", "reboot"), "only restart it"));
+    return reason_advise(why,
+                         advice_mention(make_patch_command(agent), "or install the version now"));
 }
 
 /* Describes an obstacle that is a member which is down or behind. */

@@ -283,10 +283,11 @@ struct agent_reason permit_check_duration(const struct agent *agent, int64_t exp
                                  ? ", or wait until missed blocks are forgotten"
                                  : "");
     if (expected_ms > OPEN_TURN_MS)
-        return reason_format(
-            "too-long", true,
-            "the work takes %s, and others expect a node back within %s: split "
-            "the work, or choose a quiet moment for `stagger pause --force --reason TEXT`",
-            wanted, format_rounded_duration(OPEN_TURN_MS, half));
+        return reason_advise(
+            reason_format("too-long", true,
+                          "the work takes %s, and others expect a node back within %s", wanted,
+                          format_rounded_duration(OPEN_TURN_MS, half)),
+            advice_mention(SHELL_LINE("stagger", "pause", "--force", "--reason", "TEXT"),
+                           "split the work, or choose a quiet moment for this"));
     return check_upgrade_window(agent, expected_ms);
 }

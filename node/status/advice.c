@@ -102,21 +102,22 @@ static const char *write_stop_command(const struct agent *agent, char line[SHELL
     return shell_write_line(&stop, line);
 }
 
-struct advice advise_stop_by_hand(const struct agent *agent)
+struct advice_text advise_stop_by_hand(const struct agent *agent)
 {
     int pid = agent->runtime && runtime_traits(agent->runtime)->is_parent
                   ? runtime_pid(agent->runtime)
                   : 0;
+    struct advice_text said = {
+        "you can stop the node now; run `stagger unpause` when it is running again"};
     char line[SHELL_TEXT_MAX];
     if (pid == 0)
-        return advice_say(
-            "you can stop the node now; run `stagger unpause` when it is running again");
-    if (agent->core.node.reachable)
-        return advice_say("you can stop the node now, by `%s`; `stagger unpause` starts it again",
-                          write_stop_command(agent, line));
+        return said;
     /* In a maintenance, the agent stops only a node that answers. */
-    return advice_say("you can stop the node now, by `kill %d`; `stagger unpause` starts it again",
-                      pid);
+    text_fit(said.text, sizeof said.text,
+             "you can stop the node now, by `%s`; `stagger unpause` starts it again",
+             agent->core.node.reachable ? write_stop_command(agent, line)
+                                        : text_fit(line, sizeof line, "kill %d", pid));
+    return said;
 }
 
 bool status_is_version_working(const struct agent *agent)

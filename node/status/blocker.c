@@ -97,7 +97,7 @@ static struct agent_reason explain_pause_by_upgrade(const struct agent *agent, b
         installed ? "is in sync" : "runs that version: ",
         installed ? "" : advice_describe(step).text);
     if (!installed)
-        why.remedy = step.command;
+        why.steps[0] = step;
     return why;
 }
 
@@ -147,11 +147,9 @@ static struct shell_line find_core_remedy(enum coord_reason reason)
 static struct agent_reason make_reason_from_problem(const char *code, bool lasts,
                                                     struct problem problem)
 {
-    struct agent_reason why = {.code = code,
-                               .lasts = lasts,
-                               .problem = problem.code,
-                               .remedy = problem_get_remedy(&problem)};
+    struct agent_reason why = {.code = code, .lasts = lasts, .problem = problem.code};
     char headline[PROBLEM_HEADLINE_MAX];
+    memcpy(why.steps, problem.steps, problem.step_count * sizeof *why.steps);
     text_fit(why.sentence, sizeof why.sentence, "%s", problem_describe(problem).text);
     problem_write_headline(problem.code, problem.subject, false, headline);
     text_fit(why.cause, sizeof why.cause, "%s%s%s", headline, *headline && *problem.why ? ": " : "",
@@ -179,7 +177,7 @@ static struct agent_reason explain_reason(const struct agent *agent, enum coord_
         (reason == REASON_WINDOW && explain_close_height(agent, why.sentence, FAULT_MAX)))
         return why;
     snprintf(why.sentence, sizeof why.sentence, "%s", coord_reason_sentence(reason));
-    why.remedy = find_core_remedy(reason);
+    why.steps[0].command = find_core_remedy(reason);
     why.problem = reason == REASON_FROZEN ? PROBLEM_TURNS_FROZEN : PROBLEM_NONE;
     return why;
 }
@@ -228,10 +226,11 @@ struct agent_reason status_explain_no_permit(const struct draw *d, enum view_rea
     const char *code = view_reason_code(reason);
     bool lasts = lasting_draw_reasons >> reason & 1;
     if (reason == VIEW_BEYOND_BUDGET && d->permits == 0)
-        return reason_format(code, lasts,
-                             "this validator cannot be spared now: it is number %u of %u in the "
-                             "queue, and `stagger turns` shows what limits the draw",
-                             rank + 1, d->candidates);
+        return reason_advise(
+            reason_format(code, lasts,
+                          "this validator cannot be spared now: it is number %u of %u in the queue",
+                          rank + 1, d->candidates),
+            advice_mention(SHELL_LINE("stagger", "turns"), "see what limits the draw"));
     if (reason == VIEW_BEYOND_BUDGET)
         return reason_format(code, lasts,
                              "others are ahead: it is number %u of %u in the queue, and %u can go "
@@ -431,7 +430,7 @@ static struct agent_reason find_blocker_besides_group(const struct agent *agent,
             reason_format("signs-elsewhere", true,
                           "the node could not be started again: find out who signs with its key, "
                           "and then run `stagger unpause`");
-        why.remedy = SHELL_LINE("stagger", "unpause");
+        why.steps[0].command = SHELL_LINE("stagger", "unpause");
         text_fit(why.cause, sizeof why.cause,
                  "the node could not be started again before you know who signs with its key");
         return why;

@@ -30,12 +30,16 @@ static void report_arming_trouble(const struct agent *agent, const struct agreed
     problem.stage = is_urgent;
     if (!is_lost)
         problem_explain(&problem, "it is at height %" PRIu64, record->plan.height);
-    problem_explain(&problem, "%s", summary->trouble);
-    if (is_lost)
-        problem_advise(&problem,
-                       advice_mention(SHELL_LINE("stagger", "upgrade", "cancel"),
-                                      "repeat `stagger upgrade prepare` with --height, or "
-                                      "drop the plan"));
+    problem_explain(&problem, "%s", summary->cause);
+    for (uint32_t i = 0; i < PROBLEM_STEPS_MAX; i++)
+        problem_advise(&problem, summary->steps[i]);
+    if (is_lost) {
+        problem_advise(&problem, advice_mention(SHELL_LINE("stagger", "upgrade", "prepare",
+                                                           "--name", "NAME", "--height", "HEIGHT"),
+                                                "prepare it again"));
+        problem_advise(&problem, advice_mention(SHELL_LINE("stagger", "upgrade", "cancel"),
+                                                "or drop the plan"));
+    }
     concern_add(agent, all, is_urgent ? MESSAGE_CRITICAL : MESSAGE_ERROR, problem);
 }
 
@@ -71,9 +75,10 @@ bool advise_after_missed_height(const struct agent *agent, struct problem *probl
                        advice_mention(cancel, "if the network has not upgraded, drop the plan"));
     } else {
         problem_advise(problem, advice_offer(cancel, "drop the plan"));
-        problem_advise(problem,
-                       advice_say("then install the new version with `stagger reboot --to`, and if "
-                                  "its app hash differs, load a snapshot from after the upgrade"));
+        problem_advise(problem, advice_mention(SHELL_LINE("stagger", "reboot", "--to", "VERSION"),
+                                               "then install the new version"));
+        problem_advise(problem, advice_say("if its app hash differs, load a snapshot from after "
+                                           "the upgrade"));
     }
     return true;
 }
@@ -135,7 +140,7 @@ static enum outlook judge_turn(const struct agent *agent, int64_t left_ms, struc
     snprintf(why->sentence, sizeof why->sentence, "%s",
              is_blocked ? reason_get_cause(&status.why) : estimate.from);
     if (is_blocked)
-        why->remedy = status.why.remedy;
+        memcpy(why->steps, status.why.steps, sizeof why->steps);
     if (is_reason(&status.why, REASON_HOURS))
         return measure_closed_hours_ms(agent) < left_ms ? TURN_IN_TIME : TURN_TOO_LATE;
     bool needs_operator =
@@ -204,7 +209,8 @@ static void check_arming_turn(const struct agent *agent, const struct agreed_sum
                     height == agreed_find_wanted_height(record) ? "does not halt" : "still halts",
                     height, blocks, concern_format_duration(left_ms > 0 ? left_ms : 0, left),
                     *summary->refusal ? summary->refusal : why.sentence);
-    problem_advise(&problem, (struct advice){.command = why.remedy});
+    why.steps[PROBLEM_STEPS_MAX - 1] = ADVICE_NONE; /* the last place is for the next one */
+    reason_pass_steps(&why, &problem);
     problem_advise(&problem, advise_restart_by_force(agent));
     concern_add(agent, all, is_urgent ? MESSAGE_CRITICAL : MESSAGE_WARNING, problem)->due_ms =
         agent_now().ms + left_ms;

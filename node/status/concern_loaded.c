@@ -79,8 +79,9 @@ static struct problem explain_unloaded_halt(const struct agent *agent, const cha
         problem_advise(&problem,
                        advice_say("take that out of its settings, or it cannot start again"));
         problem_advise(&problem,
-                       advice_say("if the network has upgraded there, then install the new "
-                                  "version with `stagger reboot --to`"));
+                       advice_mention(SHELL_LINE("stagger", "reboot", "--to", "VERSION"),
+                                      "if the network has upgraded there, then install the new "
+                                      "version"));
         return problem;
     }
     if (left_ms != NEVER_MS)

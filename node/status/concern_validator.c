@@ -131,7 +131,7 @@ static void explain_turn_delay(const struct agent *agent, const struct validator
     const char *progress = agent->node.step != STEP_NONE ? agent->node.text : "";
     if (guard_is_signer_away(agent))
         problem_explain(problem, "its remote signer is away");
-    else if (status->why.code && !status->why.problem) /* another problem's text has a quotation */
+    else if (status->why.code && !status->why.problem) /* else the node's words come first */
         problem_explain(problem, "%s", reason_get_cause(&status->why));
     else if (*agent->node.trouble)
         last_words_explain(problem, agent->node.trouble, last_words_get(agent));
@@ -139,8 +139,8 @@ static void explain_turn_delay(const struct agent *agent, const struct validator
         last_words_explain_failure(agent, problem);
     else if (*progress)
         problem_quote(problem, QUOTE_DRIVER, progress);
-    else if (status->why.problem == PROBLEM_NODE_SILENT)
-        problem_explain(problem, "its node does not answer");
+    else if (status->why.code)
+        problem_explain(problem, "%s", reason_get_cause(&status->why));
     else
         problem_explain(problem, "%s", status->sentence);
 }
@@ -182,12 +182,7 @@ static void report_overdue_turn(const struct agent *agent, struct concerns *all)
         if (can_version_be_late(agent))
             problem_advise(
                 &problem, advice_withhold_if(status_is_version_opening(agent), advise_undo(agent)));
-        struct problem down;
-        if (status.why.problem == PROBLEM_NODE_SILENT &&
-            status_explain_node_down(agent, true, &down))
-            for (uint32_t i = 0; i < down.step_count; i++)
-                problem_advise(&problem, down.steps[i]);
-        problem_advise(&problem, (struct advice){.command = status.why.remedy});
+        reason_pass_steps(&status.why, &problem);
         problem_advise(&problem, remedy_advise_log(agent->settings));
     }
     concern_add(agent, all, MESSAGE_CRITICAL, problem)->since_ms = agent_now().ms - away_ms;
@@ -317,7 +312,7 @@ static struct problem explain_out_of_set(const struct agent *agent)
         problem = status_explain_outside_set(agent);
     } else if (status.why.code) {
         problem_explain(&problem, "%s", reason_get_cause(&status.why));
-        problem_advise(&problem, (struct advice){.command = status.why.remedy});
+        reason_pass_steps(&status.why, &problem);
     } else {
         problem_advise(&problem, advice_offer(SHELL_LINE("stagger", "explain"), "see why"));
     }

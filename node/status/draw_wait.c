@@ -214,7 +214,7 @@ static const char *describe_cause(const struct agent *agent, char text[FAULT_MAX
     if (boundaries_latest(agent->follow.boundaries, &latest))
         return describe_obstacle(&agent->turn.draw_wait, latest.at, text);
     const struct agent_permit permit = permit_decide(agent, agent->core.memory.expected_ms);
-    return text_fit(text, FAULT_MAX, "%s", permit.why.sentence);
+    return text_fit(text, FAULT_MAX, "%s", reason_get_cause(&permit.why));
 }
 
 static bool are_others_down(const struct agent *agent)

@@ -62,7 +62,7 @@ struct agent_reason follower_explain_wait(const struct agent *agent)
     if (against == REASON_ALERT)
         (void)!alerts_explain_block(agent->alerts, why.sentence, sizeof why.sentence);
     if (against == REASON_HOLD)
-        why.remedy = SHELL_LINE("stagger", "unhold");
+        why.steps[0].command = SHELL_LINE("stagger", "unhold");
     return why;
 }
 

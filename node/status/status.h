@@ -147,7 +147,7 @@ struct advice advise_on_absence(const struct agent *agent);
 /* Advises how to restart a node that runs and does not work. */
 struct advice advise_restart(const struct agent *agent);
 /* Says how a maintenance continues in which the operator stops the node. */
-struct advice advise_stop_by_hand(const struct agent *agent);
+struct advice_text advise_stop_by_hand(const struct agent *agent);
 /* Advises how to roll back the change that is in progress or on trial. */
 struct advice advise_undo(const struct agent *agent);
 /* Advises a rollback if there is a change to undo, and otherwise a restart. */

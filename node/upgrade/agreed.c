@@ -68,19 +68,34 @@ static bool has_crashed_unattended(const struct agent *agent, const struct agree
 }
 
 /* Says why the agent cannot tell whether the node has halted, and what to type in either case. */
-static void explain_unseen_halt(const struct agent *agent, struct fault *why)
+static struct agent_reason explain_unseen_halt(const struct agent *agent)
 {
-    const char *doubt =
-        agreed_has_exited_silently(agent)
-            ? "the node has exited, and its log_level hides whether it has halted at that "
-              "height: if it has reported no error"
-            : "the node does not answer, and might have halted at that height unseen, since "
-              "process.log is not set; if its log says \"halt per configuration\" or "
-              "\"halting node\"";
-    (void)fault_set(why,
-                    "%s, `stagger upgrade go` installs the new version; otherwise "
-                    "`stagger reboot` starts the old one",
-                    doubt);
+    bool has_exited = agreed_has_exited_silently(agent);
+    struct agent_reason why =
+        reason_format(AGREED_TROUBLE, true, "%s",
+                      has_exited ? "the node has exited, and its log_level hides whether it has "
+                                   "halted at that height"
+                                 : "the node does not answer, and might have halted at that "
+                                   "height unseen, since process.log is not set");
+    why = reason_advise(
+        why, advice_mention(SHELL_LINE("stagger", "upgrade", "go"), "%s, install the new version",
+                            has_exited ? "if it has reported no error"
+                                       : "if its log says \"halt per configuration\" or "
+                                         "\"halting node\""));
+    return reason_advise(
+        why, advice_mention(SHELL_LINE("stagger", "reboot"), "otherwise start the old one"));
+}
+
+static struct agent_reason explain_overruled_height(const struct agreed_record *record)
+{
+    return reason_advise(
+        reason_format(AGREED_TROUBLE, true,
+                      "the node was restarted with halt-height = %" PRIu64
+                      " in app.toml, and reports %" PRIu64,
+                      record->written, record->loaded),
+        advice_mention(SHELL_LINE("stagger", "reboot"),
+                       "remove the flag or variable that overrules that file, or correct "
+                       "process.home, and then restart it"));
 }
 
 /* Advances the stage by what has happened to the node and its version. */
@@ -163,7 +178,7 @@ static bool write_wanted_height(struct agent *agent, struct fault *fault)
                   found, wanted, name_shorten(next.plan.name).text);
     agreed_note_edit(&next, wanted, agreed_node_get_pid(agent));
     if (!agreed_commit(agent, &next) && wanted > 0)
-        return fault_set(fault, "%s", agreed->trouble.text);
+        return fault_set(fault, "%s", agreed->trouble.sentence);
     agreed->edited_ms = zclock_mono();
     agreed->turn_ms = 0;
     return !needs_edit || halt_settings_write_file(home, wanted, fault);
@@ -175,24 +190,22 @@ static void keep_setting(struct agent *agent)
 {
     struct agreed *agreed = agent->upgrade->agreed;
     const struct agreed_record *record = &agreed->record;
-    struct fault trouble = {""}, failure = {""};
-    bool is_safe = record->stage != AGREED_PLANNED || agreed_check_host(agent, record, &trouble);
+    struct agent_reason trouble = {.code = NULL};
+    struct fault failure = {""};
+    if (record->stage == AGREED_PLANNED)
+        trouble = agreed_find_host_trouble(agent, record);
+    bool is_safe = !trouble.code;
     bool is_held = is_safe && are_restarts_harmless(agent);
     bool may_write = record->stage != AGREED_PLANNED || record->written > 0 || is_held;
     agreed->is_file_set = may_write && write_wanted_height(agent, &failure);
-    if (!*trouble.text && *failure.text)
-        trouble = failure;
-    else if (!*trouble.text && record->is_overruled)
-        (void)fault_set(&trouble,
-                        "the node was restarted with halt-height = %" PRIu64 " in app.toml, and "
-                        "reports %" PRIu64
-                        ": remove the flag or variable that overrules that file, "
-                        "or correct process.home; then `stagger reboot`",
-                        record->written, record->loaded);
-    else if (!*trouble.text && agreed_might_have_halted(agent))
-        explain_unseen_halt(agent, &trouble);
-    if (*trouble.text && strcmp(trouble.text, agreed->trouble.text) != 0)
-        agent_say_of_upgrade(agent, LEVEL_UNUSUAL, record->plan.name, "%s", trouble.text);
+    if (is_safe && *failure.text)
+        trouble = reason_format(AGREED_TROUBLE, true, "%s", failure.text);
+    else if (is_safe && record->is_overruled)
+        trouble = explain_overruled_height(record);
+    else if (is_safe && agreed_might_have_halted(agent))
+        trouble = explain_unseen_halt(agent);
+    if (trouble.code && strcmp(trouble.sentence, agreed->trouble.sentence) != 0)
+        agent_say_of_upgrade(agent, LEVEL_UNUSUAL, record->plan.name, "%s", trouble.sentence);
     if (!agreed->is_unsaved)
         agreed->trouble = trouble;
 }
@@ -242,7 +255,7 @@ static void keep_turn(struct agent *agent, bool ours)
     } else if (m->errand != ERRAND_NONE || m->later_ms > 0) {
         agreed->refusal.text[0] = '\0';
         agreed->turn_ms = next.has_asked ? zclock_mono() + choose_turn_pause_ms(agent) : 0;
-    } else if (ours && agreed->is_file_set && !*agreed->trouble.text &&
+    } else if (ours && agreed->is_file_set && !*agreed->trouble.sentence &&
                agent_get_own_node(agent)->answers && agreed->watch.heard_ms >= agreed->edited_ms &&
                zclock_mono() >= agreed->turn_ms) {
         struct fault refusal = {""};
@@ -302,7 +315,8 @@ static void finish_if_over(struct agent *agent)
                   "Restart=%s in its unit",
                   name_shorten(record->plan.name).text,
                   keeper_get_facts(boot_bar_get_keeper(agent))->policy);
-    agreed->trouble.text[0] = agreed->refusal.text[0] = '\0';
+    agreed->trouble = (struct agent_reason){.code = NULL};
+    agreed->refusal.text[0] = '\0';
     (void)agreed_commit(agent, &(struct agreed_record){.stage = AGREED_NONE});
 }
 
@@ -393,7 +407,7 @@ void agreed_take_start_answer(struct agent *agent, enum start_answer answer, str
                         "again with that version",
                         next.plan.height, name_shorten(next.plan.name).text);
     else if (answer == START_NOT_AT_HALT_HEIGHT && agreed_might_pass_height(agent))
-        explain_unseen_halt(agent, why);
+        (void)fault_set(why, "%s", explain_unseen_halt(agent).sentence);
     if (!is_starting || !start_is_allowed(answer) || next.stage == AGREED_NONE)
         return;
     agreed_node_forget(agent);

@@ -62,8 +62,10 @@ void agreed_note_turn_refusal(struct agent *agent, const char *text);
 
 struct agreed_summary {
     const struct agreed_record *record;
-    const char *trouble;    /* what keeps the agent from doing its part; "" if nothing does */
-    const char *refusal;    /* why the turn was refused; "" if it was not */
+    const char *trouble;        /* what keeps the agent from doing its part; "" if nothing does */
+    const char *cause;          /* the same without its advice, */
+    const struct advice *steps; /* which is PROBLEM_STEPS_MAX of these */
+    const char *refusal;        /* why the turn was refused; "" if it was not */
     uint64_t restart_by;    /* the node has to be restarted before this height; 0: it need not */
     uint64_t head;          /* of the chain, as far as it is known */
     bool can_name_it;       /* `stagger reboot --to NAME` would install the plan's version */

@@ -80,7 +80,7 @@ bool agreed_commit(struct agent *agent, const struct agreed_record *next)
     agent_mark_crash_point(agent);
     agreed->is_unsaved = !agreed_record_save(agent_dir(agent), next, &fault);
     if (agreed->is_unsaved)
-        agreed->trouble = fault;
+        agreed->trouble = reason_format(AGREED_TROUBLE, true, "%s", fault.text);
     agent_mark_crash_point(agent);
     return !agreed->is_unsaved;
 }

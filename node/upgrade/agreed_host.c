@@ -33,31 +33,30 @@ bool agreed_is_halt_unlogged(const struct agent *agent)
 
 /* Says who would restart the node after its halt, and how to prevent that. */
 static bool refuse_restarts(const struct agent *agent, const struct agreed_record *record,
-                            struct fault *fault)
+                            struct fault *fault, struct advice *step)
 {
     const struct keeper_facts *keeper = keeper_get_facts(boot_bar_get_keeper(agent));
     const struct runtime_driver *driver = runtime_driver(agent->settings);
     const char *doubt = record->sdk == SDK_EXITS ? "" : " (this one does not tell its SDK)";
-    char unit[SHELL_TEXT_MAX];
     if (*keeper->trouble.text)
         return fault_set(fault, "%s%s, and its restarts cannot be switched off: %.200s", ONE_MORE,
                          doubt, keeper->trouble.text);
-    if (driver->keeper == KEEPER_UNIT && *keeper->policy)
-        return fault_set(
-            fault,
-            "%s%s, and its unit has Restart=%s: set Restart=on-abnormal under [Service] "
-            "with `sudo systemctl edit %s` until the upgrade is over; the agent "
-            "restarts it in that time",
-            ONE_MORE, doubt, keeper->policy,
-            shell_quote_word(settings_text(agent->settings, SETTING_SYSTEMD_UNIT), unit));
+    if (driver->keeper == KEEPER_UNIT && *keeper->policy) {
+        *step = advice_mention(SHELL_LINE("sudo", "systemctl", "edit",
+                                          settings_text(agent->settings, SETTING_SYSTEMD_UNIT)),
+                               "set Restart=on-abnormal under [Service] until the upgrade is over; "
+                               "the agent restarts it in that time");
+        return fault_set(fault, "%s%s, and its unit has Restart=%s", ONE_MORE, doubt,
+                         keeper->policy);
+    }
     return fault_set(fault,
                      "%s%s, and the agent cannot see what restarts it: switch that off until the "
                      "upgrade is over, and pass --stays-down",
                      ONE_MORE, doubt);
 }
 
-bool agreed_check_host(const struct agent *agent, const struct agreed_record *record,
-                       struct fault *fault)
+static bool check_host(const struct agent *agent, const struct agreed_record *record,
+                       struct fault *fault, struct advice *step)
 {
     const struct keeper_facts *keeper = keeper_get_facts(boot_bar_get_keeper(agent));
     const char *home = place_home(agent->settings);
@@ -87,5 +86,16 @@ bool agreed_check_host(const struct agent *agent, const struct agreed_record *re
         return agent->upgrade->agreed->watch.heard_ms == 0 ||
                fault_set(fault, "the node does not answer, so it is not known what it does at its "
                                 "halt height: start it");
-    return refuse_restarts(agent, record, fault);
+    return refuse_restarts(agent, record, fault, step);
+}
+
+struct agent_reason agreed_find_host_trouble(const struct agent *agent,
+                                             const struct agreed_record *record)
+{
+    struct fault fault;
+    struct advice step = ADVICE_NONE;
+    if (check_host(agent, record, &fault, &step))
+        return (struct agent_reason){.code = NULL};
+    const struct agent_reason why = reason_format(AGREED_TROUBLE, true, "%s", fault.text);
+    return advice_exists(&step) ? reason_advise(why, step) : why;
 }

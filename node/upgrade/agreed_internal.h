@@ -4,9 +4,12 @@
 #define STAGGER_NODE_UPGRADE_AGREED_INTERNAL_H
 
 #include "node/driver/node_log.h"
+#include "node/state/reason.h"
 #include "node/upgrade/agreed.h"
 
 /* All times are of zclock_mono(). */
+#define AGREED_TROUBLE "agreed" /* the code of each reason in `trouble` */
+
 struct agreed_watch {
     uint64_t ticket;             /* of the query in progress */
     int64_t asked_ms, heard_ms;  /* when the latest query began, and the latest that has ended */
@@ -25,9 +28,9 @@ struct agreed_watch {
 struct agreed {
     struct agreed_record record;
     bool is_unsaved;
-    struct fault damage;  /* of the record, when the agent started */
-    struct fault trouble; /* what keeps the agent from doing its part */
-    struct fault refusal; /* of the turn */
+    struct fault damage;         /* of the record, when the agent started */
+    struct agent_reason trouble; /* what keeps the agent from doing its part */
+    struct fault refusal;        /* of the turn */
     struct agreed_watch watch;
     int64_t wanted_ms; /* when the operator began to ask for a plan that is not taken yet */
     int64_t edited_ms; /* when app.toml was last changed */
@@ -81,9 +84,9 @@ bool agreed_fears_restarts(const struct agreed_record *record, const struct keep
 bool agreed_is_unit_unattended(const struct agent *agent);
 /* Returns whether the node might exit at its halt height without a word. */
 bool agreed_is_halt_unlogged(const struct agent *agent);
-/* Checks what arming needs of this host, as far as it is known. The fault says what to change. */
-MUST_CHECK bool agreed_check_host(const struct agent *agent, const struct agreed_record *record,
-                                  struct fault *fault);
+/* Returns what this host lacks for arming, as far as that is known. Its code is NULL if nothing. */
+struct agent_reason agreed_find_host_trouble(const struct agent *agent,
+                                             const struct agreed_record *record);
 
 /* --- agreed_commit.c --- */
 

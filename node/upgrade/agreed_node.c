@@ -167,7 +167,7 @@ void agreed_node_look(struct agent *agent)
     int64_t now_ms = zclock_mono();
     bool is_settled = record->stage == AGREED_PLANNED && agreed_is_armed(record) &&
                       !agreed_owes_restart(record, agreed_node_get_pid(agent)) &&
-                      !*agreed->trouble.text;
+                      !*agreed->trouble.sentence;
     int64_t pause_ms = is_settled ? ASK_MS : ASK_SOON_MS;
     bool is_outdated = watch->asked_ms < agreed->edited_ms || watch->asked_ms < agreed->wanted_ms;
     if (watch->ticket == 0 && agent->node.step == STEP_NONE &&

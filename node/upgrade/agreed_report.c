@@ -23,7 +23,7 @@ static enum report_arming classify_arming(const struct agent *agent)
     const struct agreed_record *record = &agreed->record;
     if (record->stage != AGREED_PLANNED)
         return stages[record->stage];
-    if (*agreed->trouble.text)
+    if (*agreed->trouble.sentence)
         return ARMING_BLOCKED;
     if (!agreed_is_armed(record))
         return ARMING_WAITS;
@@ -36,9 +36,9 @@ static void describe_arming(const struct agent *agent, char text[PHRASE_MAX])
     const struct agreed *agreed = agent->upgrade->agreed;
     const struct agreed_record *record = &agreed->record;
     bool is_armed = agreed_is_armed(record);
-    if (*agreed->trouble.text)
+    if (*agreed->trouble.sentence)
         snprintf(text, PHRASE_MAX, "%s: %s", is_armed ? "armed, but not safe" : "not armed",
-                 agreed->trouble.text);
+                 agreed->trouble.sentence);
     else if (is_armed && record->loaded != record->plan.height)
         snprintf(text, PHRASE_MAX,
                  "still armed for height %" PRIu64 ", until the node has restarted in its turn",
@@ -107,7 +107,9 @@ struct agreed_summary agreed_summarize(const struct agent *agent)
     const struct agreed *agreed = agent->upgrade->agreed;
     return (struct agreed_summary){
         .record = &agreed->record,
-        .trouble = *agreed->damage.text ? agreed->damage.text : agreed->trouble.text,
+        .trouble = *agreed->damage.text ? agreed->damage.text : agreed->trouble.sentence,
+        .cause = *agreed->damage.text ? agreed->damage.text : reason_get_cause(&agreed->trouble),
+        .steps = agreed->trouble.steps,
         .refusal = agreed->refusal.text,
         .restart_by = agent->node.agreed.restart_by,
         .head = node_height_estimate_head(agent),

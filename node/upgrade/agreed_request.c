@@ -135,7 +135,6 @@ json_t *agreed_take_plan(struct agent *agent, const char *name, uint64_t height,
 {
     struct agreed *agreed = agent->upgrade->agreed;
     struct height_plan plan = {.height = height};
-    struct fault fault;
     snprintf(plan.name, sizeof plan.name, "%s", name);
     if (!look_at_host(agent))
         return json_refusal(COMMAND_NO_NETWORK, "asking",
@@ -149,8 +148,9 @@ json_t *agreed_take_plan(struct agent *agent, const char *name, uint64_t height,
         next.written = next.loaded = height;
         next.stage = AGREED_HALTED;
     }
-    if ((takes_over || next.stage == AGREED_PLANNED) && !agreed_check_host(agent, &next, &fault))
-        return json_refusal(COMMAND_REFUSED, "cannot-arm", "%s", fault.text);
+    const struct agent_reason trouble = agreed_find_host_trouble(agent, &next);
+    if ((takes_over || next.stage == AGREED_PLANNED) && trouble.code)
+        return json_refusal(COMMAND_REFUSED, "cannot-arm", "%s", trouble.sentence);
     json_t *refusal =
         !is_known || next.stage == AGREED_MISSED ? refuse_if_passed(agent, &plan) : NULL;
     if (!refusal && !is_known)

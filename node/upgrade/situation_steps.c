@@ -230,7 +230,7 @@ static const char *list_stake(const struct wording *w, char text[UNEXPORTED_TEXT
 static struct advice advise_accepting_loss(void)
 {
     return advice_mention(SHELL_LINE("stagger", "upgrade", "go", "--accept-loss"),
-                          "or accept the loss, by `stagger upgrade give-up` or by this");
+                          "or accept the loss");
 }
 
 static void advise_fix_or_loss(const struct wording *w, struct problem *problem)

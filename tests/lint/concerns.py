@@ -1,7 +1,7 @@
 """Every problem of node/problem/rows.h has a scene in tests/runbook, in which an operator types
 what `stagger status` shows, or a different test that names its code. The codes in UNPLAYED have
 neither, and that list only gets shorter. The words for which a scene waits have to be in a text of
-the program.
+the program. No cause and no sentence of a step has a command in it.
 
 usage: python3 -m tests.lint.concerns ROOT
 """
@@ -14,6 +14,7 @@ from collections.abc import Iterator
 from tests.lint import csource
 
 ROWS = "node/problem/rows.h"
+SENTENCE_TAKERS = "problem_explain|problem_make_because|advice_(?:say|offer|mention|add_condition)"
 UNPLAYED = "tests/lint/unplayed_problems.txt"
 
 
@@ -63,6 +64,14 @@ def extract_string_literals(text: str) -> str:
     )
 
 
+def find_commands_in_sentences(text: str) -> Iterator[str]:
+    """Yields the calls in a C file that put a command into a problem's cause or a step's sentence."""
+    code = re.sub(r'"\s*"', "", csource.without_comments(text))
+    for call in re.finditer(rf'\b({SENTENCE_TAKERS})\((?:"(?:\\.|[^"\\\n])*"|[^";])*;', code):
+        if re.search(r"`(%s|[a-z]{2})", call[0]):
+            yield call[1]
+
+
 def check_words(words: list[tuple[str, str]], said: str) -> Iterator[str]:
     """Yields a complaint for each awaited pattern that matches none of the program's texts in
     `said`."""
@@ -107,6 +116,12 @@ def main() -> None:
         if path.startswith(("coord/", "node/", "sim/devnet/")) and path.endswith((".c", ".h"))
     )
     complaints = [*check(codes, played, tests, unplayed), *check_words(words, said)]
+    complaints += [
+        f"{path}: {call}() has a command in its sentence; make that the command of a step"
+        for path in files
+        if path.startswith("node/") and path.endswith(".c")
+        for call in find_commands_in_sentences(csource.read(root, path))
+    ]
     print(
         *complaints,
         f"{len(codes)} problems, {len(played)} of them in scenes, {len(complaints)} complaints",

@@ -401,6 +401,16 @@ static void update_node_comparison(void)
         witness_record_height(&night.agent->witnesses.others, night.chain.height);
 }
 
+/* Whatever a test lets happen, a command belongs to a step. */
+static void assert_causes_lack_commands(void)
+{
+    struct concerns *all = concerns_collect(night.agent);
+    for (const struct concern *one = all->list; one < all->list + all->count; one++)
+        if (strstr(one->problem.why, "`stagger "))
+            fail_msg("%s: %s", problem_get_row(one->problem.code)->code, one->problem.why);
+    free(all);
+}
+
 /* Brings the agent up to date with the simulated world, runs its periodic checks, and answers its
  * messages. */
 static void run_agent_tick(void)
@@ -420,6 +430,7 @@ static void run_agent_tick(void)
     situation_watch_halt(agent);
     status_track_node_downtime(agent);
     agent_notifications_poll(agent);
+    assert_causes_lack_commands();
     answer_messages();
 }
 

@@ -66,8 +66,7 @@ static void make_all_announce_ready(void)
 static void plan_near_upgrade_without_binary(void)
 {
     make_all_announce_ready();
-    set_binary_readiness(READY_ABSENT,
-                         "no program is there for it: `stagger upgrade prepare --file PATH`");
+    set_binary_readiness(READY_ABSENT, "no program is there for it");
     night_set_upgrade(LADDER_PREPARING, 50 * MINUTE_MS);
 }
 
@@ -75,8 +74,7 @@ static void halt_without_binary(void)
 {
     set_all_announcements(ROLL_HALTED);
     stop_chain_for_all();
-    set_binary_readiness(READY_ABSENT,
-                         "no program is there for it: `stagger upgrade prepare --file PATH`");
+    set_binary_readiness(READY_ABSENT, "no program is there for it");
     night_set_upgrade(LADDER_HALTED, 0);
 }
 

@@ -239,7 +239,7 @@ static void a_silent_exit_is_recorded_as_soon_as_it_is_shown(void **state)
     world.health = RUNTIME_STARTING;
     world.has_exited = true;
     poll_after(100);
-    assert_non_null(strstr(agent->upgrade->agreed->trouble.text, "log_level hides"));
+    assert_non_null(strstr(agent->upgrade->agreed->trouble.sentence, "log_level hides"));
     assert_true(record->has_exited);
     world.health = RUNTIME_UP;
     answer_with(HEIGHT - 4);

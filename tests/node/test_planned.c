@@ -12,6 +12,7 @@
 #include "node/base/file.h"
 #include "node/status/alarm.h"
 #include "node/status/planned.h"
+#include "node/status/status.h"
 #include "tests/node/incidents.h"
 
 #define TICK_MS 3000
@@ -200,6 +201,26 @@ static void a_patch_that_ends_a_maintenance_has_its_own_time(void **state)
     assert_int_equal(find_worst_concern().problem.code, PROBLEM_TURN_OVERDUE);
 }
 
+static void an_overdue_turn_has_the_steps_of_the_problem_that_holds_it_up(void **state)
+{
+    (void)state;
+    struct problem hidden;
+    begin_maintenance_of_ten_minutes();
+    end_maintenance_with_slow_start();
+    night.process_runs = false;
+    pass_time(20 * MINUTE_MS);
+    night.agent->node.agreed.is_start_unsafe = true;
+    assert_true(status_explain_node_down(night.agent, true, &hidden));
+    assert_int_equal(hidden.code, PROBLEM_NODE_MAYBE_HALTED);
+    struct concerns *all = concerns_create();
+    concerns_check_validator(night.agent, all);
+    const struct concern *overdue = concerns_find_case(all, PROBLEM_TURN_OVERDUE);
+    assert_int_equal(overdue->problem.code, PROBLEM_TURN_OVERDUE);
+    assert_non_null(strstr(overdue->problem.why, problem_get_row(hidden.code)->headline));
+    assert_true(problem_has_command(&overdue->problem, &hidden.steps[1].command));
+    free(all);
+}
+
 static void a_repeated_pause_gains_no_time(void **state)
 {
     (void)state;
@@ -289,6 +310,7 @@ int main(void)
         TEST(a_start_beyond_the_expected_time_pages),
         TEST(only_an_exit_after_the_start_is_a_failure),
         TEST(a_patch_that_ends_a_maintenance_has_its_own_time),
+        TEST(an_overdue_turn_has_the_steps_of_the_problem_that_holds_it_up),
         TEST(a_repeated_pause_gains_no_time),
         TEST(a_sentry_has_until_the_alarm_to_start_after_a_failed_trial),
         TEST(an_undone_upgrade_leaves_no_incident_open),

@@ -37,6 +37,19 @@ static void codes_are_distinct_words(void **state)
     }
 }
 
+static void only_a_step_brings_a_command(void **state)
+{
+    (void)state;
+    FOR_EACH_CODE(code)
+    {
+        struct problem problem = problem_make_about(code, "v2");
+        assert_null(strchr(problem_describe(problem).text, '`'));
+        assert_null(strchr(problem_describe(problem_make(code)).text, '`'));
+        problem_advise(&problem, advice_offer(SHELL_LINE("stagger", "check"), "check it"));
+        assert_non_null(strstr(problem_describe(problem).text, "`stagger check`"));
+    }
+}
+
 static void rows_of_one_case_agree_about_it(void **state)
 {
     (void)state;
@@ -318,6 +331,7 @@ int main(int count, char **words)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(codes_are_distinct_words),
+        cmocka_unit_test(only_a_step_brings_a_command),
         cmocka_unit_test(rows_of_one_case_agree_about_it),
         cmocka_unit_test(a_stored_exclamation_mark_is_a_stage),
         cmocka_unit_test(the_manual_lists_each_code),
