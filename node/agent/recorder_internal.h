@@ -56,7 +56,8 @@ struct node_record {
     int64_t silence_ms; /* how long its latest silence has lasted */
     /* Until when the previous agent knew it to be down; 0: this one has seen that itself. */
     int64_t unwatched_ms;
-    /* When an earlier agent began a stop whose end it has not seen; 0 if the node outlived it. */
+    /* The time at which a previous agent began a stop whose end it has not seen;
+     * 0 if the node outlived it. */
     int64_t unwatched_stop_ms;
     int64_t stop_ms; /* when this agent began the stop that is in progress; 0: there is none */
     int64_t opened_ms, answered_ms; /* this agent's start, and the first answer after that */

@@ -10,6 +10,7 @@
 #include "proto/base/text.h"
 
 #define SHORT_SHA256 12 /* digits */
+#define DAY_CHARS 10    /* of "2027-01-31" */
 
 /* A list of these ends with a NULL code. */
 struct wording {
@@ -38,6 +39,13 @@ static void append_if_any(struct events_text *out, const char *lead, const char 
 {
     if (*text)
         append(out, "%s%s", lead, text);
+}
+
+/* Appends `lead` and an event's time as the first column of the history has it. */
+static void append_moment(struct events_text *out, const char *lead, const char *time)
+{
+    if (strlen(time) > DAY_CHARS)
+        append(out, "%s%.*s %.8s", lead, DAY_CHARS, time, time + DAY_CHARS + 1);
 }
 
 /* --- parts --- */
@@ -254,17 +262,18 @@ static void describe_node(const json_t *event, struct events_text *out)
 static void describe_missed(const json_t *event, struct events_text *out)
 {
     int64_t missed = in_number(event, "missed");
-    append(out, "%" PRId64 " missed %s %s, since %.19sZ", missed, missed == 1 ? "block" : "blocks",
+    append(out, "%" PRId64 " missed %s %s", missed, missed == 1 ? "block" : "blocks",
            in_number(event, "ended_work")
                ? "in work that had ended before the agent could read them"
-               : "outside planned work",
-           in_text(event, "since"));
+               : "outside planned work");
+    append_moment(out, ", since ", in_text(event, "since"));
 }
 
 static void describe_unseen(const json_t *event, struct events_text *out)
 {
-    append(out, "the agent has seen no blocks from %.19sZ to %.19sZ", in_text(event, "since"),
-           in_text(event, "until"));
+    append(out, "the agent has seen no blocks");
+    append_moment(out, " from ", in_text(event, "since"));
+    append_moment(out, " to ", in_text(event, "until"));
 }
 
 struct events_text events_describe(const json_t *event)

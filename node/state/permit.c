@@ -172,7 +172,7 @@ static bool describe_shortage(const struct agent *agent, const struct draw *draw
     bool is_chains_rule = agent_facts(agent)->properties.min_validators == least;
     bool is_at_minimum = draw->live_count <= least;
     int64_t needed = draw->floor + draw->reserve;
-    const char *rule = draw->reserve > 0 ? "its floor, and a reserve for sudden failures"
+    const char *rule = draw->reserve > 0 ? "its floor plus a reserve for sudden failures"
                                          : "its floor, which keeps over two thirds live";
     if (draw->live_count == 0 || (!is_at_minimum && draw->live > needed))
         return false;
@@ -190,6 +190,7 @@ static bool describe_shortage(const struct agent *agent, const struct draw *draw
         text_fit(why->shortage, sizeof why->shortage,
                  "%u of %u validators are live, and the network needs %" PRId64, draw->live_count,
                  draw->reference_count, needed);
+    why->limit = rule;
     text_fit(why->sentence, sizeof why->sentence, "%s: that limit is %s", why->shortage, rule);
     return true;
 }

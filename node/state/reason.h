@@ -11,6 +11,7 @@ struct agent_reason {
     char sentence[FAULT_MAX];
     char cause[FAULT_MAX]; /* the same without advice and quotation, if it has either; or "" */
     char shortage[80];     /* how many are live and needed, if that is the obstacle; or "" */
+    const char *limit;     /* the rule that needs so many, if there is a shortage */
     struct advice steps[PROBLEM_STEPS_MAX]; /* what the sentence advises; the rest is empty */
     enum problem_code problem;              /* that says the same; PROBLEM_NONE: there is none */
 };

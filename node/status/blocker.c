@@ -326,7 +326,7 @@ static struct agent_reason explain_step_delay(const struct agent *agent)
                              node->early_blocks);
     if (since_ms < settings_ms(agent->settings, SETTING_HOOKS_TIMEOUT))
         return nothing;
-    return reason_format("step", true, "%s the node has taken %" PRId64 " min so far: %.250s",
+    return reason_format("step", true, "%s the node has taken %" PRId64 "m so far: %.250s",
                          steps[step], since_ms / 60000,
                          *node->text ? node->text : "its log may show why");
 }

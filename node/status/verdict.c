@@ -73,31 +73,41 @@ static bool is_halted_for_upgrade(const struct agent *agent)
     return has_halted;
 }
 
+static bool is_waiting_for_turn(const struct agent *agent)
+{
+    return !agent->turn.started || coord_between_turns(agent->core.memory.state);
+}
+
+static bool is_work_the_news(const struct agent *agent, const struct validator_status *status)
+{
+    return (name_work(agent, status) || !is_waiting_for_turn(agent)) && !status->still &&
+           !is_halted_for_upgrade(agent);
+}
+
 /* Writes the sentence for a node that does its job or its planned work. Returns false if it does
  * neither. */
 static bool describe_good_state(const struct agent *agent, const struct validator_status *status,
                                 char text[MESSAGE_TEXT_MAX])
 {
     const char *work = name_work(agent, status);
-    bool waits = !agent->turn.started || coord_between_turns(agent->core.memory.state);
-    bool is_work_the_news = (work || !waits) && !status->still && !is_halted_for_upgrade(agent);
+    bool tells_work = is_work_the_news(agent, status);
     const char *job = agent_is_follower(agent) ? "this node keeps up with the chain"
                                                : "this validator is signing blocks";
-    if (is_work_the_news && is_turn_refused(agent, status))
+    if (tells_work && is_turn_refused(agent, status))
         text_fit(text, MESSAGE_TEXT_MAX, "the node stays up: %s",
                  *status->why.shortage ? status->why.shortage
                                        : "this validator cannot be spared now");
-    else if (is_work_the_news && work)
+    else if (tells_work && work)
         text_fit(text, MESSAGE_TEXT_MAX, "a %s is %s", work,
-                 waits ? "waiting for its turn" : "in progress");
-    else if (is_work_the_news)
+                 is_waiting_for_turn(agent) ? "waiting for its turn" : "in progress");
+    else if (tells_work)
         text_fit(text, MESSAGE_TEXT_MAX, "the node is on its way back");
     else if (status->is_working)
         text_fit(text, MESSAGE_TEXT_MAX, "%s%s", job,
                  guard_has_previous_version(agent) && agent->core.memory.step != STEP_REINIT
                      ? "; its new version is on trial"
                      : "");
-    return is_work_the_news || status->is_working;
+    return tells_work || status->is_working;
 }
 
 static void describe_problems(const struct concerns *all, char text[MESSAGE_TEXT_MAX])
@@ -113,6 +123,15 @@ static void describe_problems(const struct concerns *all, char text[MESSAGE_TEXT
              problem_write_headline(worst->code, worst->subject, true, headline), others);
 }
 
+/* Returns why the turn is refused. It leaves out the figures if the verdict's sentence has them. */
+static json_t *make_refusal_json(const struct agent_reason *why, bool has_figures)
+{
+    return has_figures && why->limit
+               ? json_sprintf("without this validator, the network would have less than %s",
+                              why->limit)
+               : json_text(why->sentence);
+}
+
 json_t *verdict_build_json(const struct agent *agent, const struct concerns *all)
 {
     static const char *const words[] = {[MESSAGE_INFO] = "NO ALARM",
@@ -123,11 +142,12 @@ json_t *verdict_build_json(const struct agent *agent, const struct concerns *all
     const struct concern *first = find_leading_concern(all);
     const char *word = words[first ? first->level : MESSAGE_INFO];
     char sentence[MESSAGE_TEXT_MAX];
-    bool is_refused = is_turn_refused(agent, &status);
+    bool is_refused = is_turn_refused(agent, &status), has_figures = false;
     if (first && first->level > MESSAGE_INFO) {
         describe_problems(all, sentence);
     } else if (describe_good_state(agent, &status, sentence)) {
         word = "OK";
+        has_figures = is_work_the_news(agent, &status);
         first = NULL;
     } else if (first) {
         describe_problems(all, sentence);
@@ -137,5 +157,5 @@ json_t *verdict_build_json(const struct agent *agent, const struct concerns *all
     return json_pack("{s:s, s:o, s:s?, s:s?, s:b, s:o?}", "word", word, "sentence",
                      json_text(sentence), "problem", first ? concern_get_row(first)->code : NULL,
                      "work", name_work(agent, &status), "refused", is_refused, "refusal",
-                     is_refused ? json_text(status.why.sentence) : NULL);
+                     is_refused ? make_refusal_json(&status.why, has_figures) : NULL);
 }

@@ -55,7 +55,8 @@ static void read_verdict(struct demo *demo)
     crash->status.pid = 0;
     const char *refusal = json_string_value(json_object_get(crash->verdict, "refusal"));
     if (refusal && crash->refused_at == 0) {
-        (void)snprintf(crash->refusal, sizeof crash->refusal, "%s", refusal);
+        (void)snprintf(crash->refusal, sizeof crash->refusal, "%s; %s",
+                       json_string_value(json_object_get(crash->verdict, "sentence")), refusal);
         crash->refused_at = judge_head(demo->judge);
     }
     json_decref(status);
@@ -151,8 +152,8 @@ const char *demo_crash_tell_refusal(const struct demo *demo, char text[2 * FAULT
         (void)snprintf(end, sizeof end, " It took its turn after validator %u was back.",
                        demo_crash_get_victim(demo));
     (void)snprintf(text, 2 * FAULT_MAX,
-                   "While validator %u was down after a crash, validator %d refused to go down: "
-                   "%s.%s",
+                   "While validator %u was down after a crash, validator %d refused to go down. "
+                   "Its agent said: \"%s\".%s",
                    demo_crash_get_victim(demo), NEXT, demo->crash.refusal, end);
     return text;
 }

@@ -142,7 +142,8 @@ class Headline(unittest.TestCase):
         self.net.node("start", 2)
         poll(lambda: self.net.height(1) > height + 8, "the chain continues", WAIT_S)
         self.start("pause", "--reason", "a test", "--config", self.conf)
-        self.assertTrue(self.compare_views(fleet, "refused", refused=True)["refusal"])
+        verdict = self.compare_views(fleet, "refused", refused=True)
+        self.assertEqual(f"{verdict['sentence']} {verdict['refusal']}".count("3 of 4"), 1, verdict)
         self.assertTrue(self.signs())
         self.assertEqual(self.browser.complaints, [])
 

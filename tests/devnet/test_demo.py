@@ -132,7 +132,7 @@ class Live(Case):
         browser.open(url + "?late")
         text = await_text("location.search && document.querySelector('#events td')?.innerText", "late")
         self.assertNotIn("refuses", browser.evaluate("document.title"))
-        for part in (refused["refusal"].rstrip("."), "has crashed"):
+        for part in (refused["verdict"]["sentence"], refused["verdict"]["refusal"], "has crashed"):
             self.assertIn(part, text)
 
         self.child.communicate(timeout=SECONDS_MAX)

@@ -66,7 +66,7 @@ def test_a_validator_refuses_until_the_crashed_one_is_back(tmp_path: Path) -> No
     lines = run_demo(tmp_path, "--crash")
     story = (
         "validator 4: has crashed",
-        "its agent says: 4 of 5 validators are live, and the network needs 4: that limit is ",
+        "its agent says: the node stays up: 4 of 5 validators are live, and the network needs 4; ",
         "the crashed host boots",
         "validator 4: is starting again",
         "validator 4: is back",
@@ -79,7 +79,8 @@ def test_a_validator_refuses_until_the_crashed_one_is_back(tmp_path: Path) -> No
     assert_returns_precede_turns(lines)
     assert sum("stopping its node" in text for _, text in lines) <= 5
     page = (tmp_path / "stagger-demo.html").read_text()
-    assert "validator 0 refused to go down: 4 of 5 validators are live" in page
+    assert "validator 0 refused to go down" in page
+    assert page.count("4 of 5 validators are live") == 1
 
 
 def test_a_long_restart_is_not_silent(tmp_path: Path) -> None:
