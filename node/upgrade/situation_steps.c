@@ -412,7 +412,8 @@ static bool might_skip_be_unseen(const struct wording *w)
                                                               &agent->upgrade->at_height.plan);
     bool has_others = agent->chain && chain_comparison(agent->chain)->count > 1;
     return is_voted && !has_others &&
-           (advice == ADVISE_FIX_BINARY || advice == ADVISE_BRING_BINARY);
+           (advice == ADVISE_FIX_BINARY || advice == ADVISE_BRING_BINARY ||
+            advice == ADVISE_FIND_CAUSE);
 }
 
 /* Returns whether the node was stopped on purpose, as for a maintenance. The switch starts only a
