@@ -151,6 +151,14 @@ bool status_explain_own_halt(const struct agent *agent, uint64_t shown, struct p
     return true;
 }
 
+/* Returns whether the previous version is being restored, and has not failed yet. The last exit is
+ * then that of a different binary, so it says nothing about the one that is installed. */
+static bool is_exited_version_replaced(const struct agent *agent)
+{
+    const struct coord_memory *m = &agent->core.memory;
+    return m->step == STEP_RESTORE && m->attempts == 0 && !guard_is_plain_restart(agent);
+}
+
 /* Explains that the node is down because of `trouble`, and how to start it. */
 static struct problem explain_exited_node(const struct agent *agent, const char *trouble,
                                           const struct node_words *words)
@@ -161,6 +169,11 @@ static struct problem explain_exited_node(const struct agent *agent, const char 
     if (agent->node.halted) /* the setting has just been removed */
         return problem_make_because(PROBLEM_NODE_HALTED, trouble);
     last_words_explain(&problem, trouble, words);
+    if (is_exited_version_replaced(agent)) {
+        problem_explain(&problem, "the agent is bringing back the previous version");
+        problem_advise(&problem, remedy_advise_log(agent->settings));
+        return problem;
+    }
     problem_advise(&problem, situation_advise_on_exit(agent, words->cause));
     problem_advise(&problem, advise_start(agent));
     advise_on_unknown_error(agent, words, &problem);

@@ -573,6 +573,8 @@ exit 2
 """)
     agent.command("reboot", "--to", "v0.4.14")
     world.wait_for("turn-failed", says='`stagger explain`.*panic: no such table"$', limit_s=60)
+    steps = [step for one in world.status()["concerns"] for step in one.get("steps", [])]
+    assert "sha256sum" not in str(steps), f"the restored binary is doubted: {steps}"
 
 
 @scene("turn-failed", informs=True, limit_s=150, in_real_time=True)
