@@ -26,6 +26,7 @@
 static json_t *roll_call;
 static bool awaits_own_prevote;
 static char sentence[REPORT_TEXT_MAX];
+static enum problem_code code;
 
 STAND_IN(json_t *, rollcall_get, const struct rollcall *rollcall)
 {
@@ -92,6 +93,7 @@ static enum situation diagnose(void)
     report_collect(night.agent, &report);
     enum situation situation = report.diagnosis.situation;
     memcpy(sentence, report.text, sizeof sentence);
+    code = report.problem.code;
     report_release(&report);
     return situation;
 }
@@ -211,9 +213,11 @@ static void a_lack_of_votes_outlasts_the_peers_for_five_minutes(void **state)
     (void)watch_with_lost_answers(1, 30000, 1000);
     lose_peers();
     assert_int_equal(diagnose(), SITUATION_TOO_FEW);
+    assert_int_equal(code, PROBLEM_TOO_FEW_BACK);
     assert_says("check its peers");
     assert_int_equal(watch_with_lost_answers(0, 310000, 1000), DIAGNOSIS_CRITICAL);
     assert_int_equal(diagnose(), SITUATION_CANNOT_VOTE);
+    assert_int_equal(code, PROBLEM_CANNOT_VOTE);
 }
 
 static void a_node_without_peers_lacks_blocks_unless_others_prove_a_halt(void **state)

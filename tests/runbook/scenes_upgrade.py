@@ -454,9 +454,7 @@ def paused_at_upgrade(world: World) -> None:
     propose_upgrade(world, GOOD, "--instate", "--skip-handler", votes=(1, 2, 3))
 
 
-@scene(
-    "upgrade-fails", "cannot-vote", "too-few-back", says="once more than two thirds do", limit_s=900
-)
+@scene("halt-unexplained", says="`stagger upgrade give-up`", limit_s=900)
 def makes_no_blocks(world: World) -> None:
     """The new version starts everywhere, and signs nothing. Two other operators have given up."""
     world.devnet("kira", 4, *VOTES)
