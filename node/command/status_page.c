@@ -471,7 +471,9 @@ static void print_runtime(FILE *out, const json_t *status_json)
                           percent, retry);
         print_field_if_set(out, "", r, "text");
     }
-    if (strcmp(in_text(r, "health"), "down") != 0 && strcmp(in_text(r, "health"), "starting") != 0)
+    if (strcmp(in_text(r, "health"), "down") != 0 &&
+        strcmp(in_text(r, "health"), "starting") != 0 &&
+        !status_has_problem(status_json, PROBLEM_RPC_SILENT)) /* that problem quotes it */
         print_field_if_set(out, "rpc", node, "text");
     if (json_is_integer(json_object_get(node, "peers")) && !is_node_down(status_json))
         status_print_line(out, "peers", "%" PRId64, in_number(node, "peers"));

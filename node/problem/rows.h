@@ -147,7 +147,7 @@ ROW(NETWORK_NOT_KNOWN, "network-not-known", OUTLOOK, "it is not known whether th
 ROW(NETWORK_NOT_KNOWN_YET, "network-not-known-yet", OUTLOOK, "it is not known yet whether the network gets through upgrade %s")
 ROW(NETWORK_WILL_NOT, "network-will-not", OUTLOOK, "the network will not continue after upgrade %s")
 ROW(NETWORK_NEEDS_VALIDATOR, "network-needs-validator", OUTLOOK, "upgrade %s needs this validator back in the set")
-ROW(NO_FALLBACK, "no-fallback", EACH(MESSAGE_CARE, "fallback of ", ""), "upgrade %s has no fallback if it fails", OF_UPGRADE, ONCE)
+ROW(NO_FALLBACK, "no-fallback", EACH(MESSAGE_CARE, "fallback of ", ""), "upgrade %s has no fallback if it fails", OF_UPGRADE, ONCE, .tells_rows = ROWS_OF_FALLBACK)
 ROW(LOSS_AHEAD, "loss-ahead", EACH(MESSAGE_CARE, "loss in ", ""), "upgrade %s can lose state", OF_UPGRADE, ONCE)
 
 /* --- an upgrade's halt (coord/DIAGNOSIS.md) --- */

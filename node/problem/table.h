@@ -61,6 +61,7 @@ enum problem_rows {
     ROWS_OF_ARMING,
     ROWS_OF_VOTE,
     ROWS_OF_NETWORK,
+    ROWS_OF_FALLBACK,
     ROWS_OF_PROGRESS,
 };
 

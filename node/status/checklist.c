@@ -49,7 +49,8 @@ static void name_problems(const struct concerns *all, json_t *checklist)
     } names[] = {{"binary", ROWS_OF_HOST},       {"host", ROWS_OF_HOST},
                  {"confirmation", ROWS_OF_HOST}, {"rehearsal", ROWS_OF_HOST},
                  {"arming", ROWS_OF_ARMING},     {"vote", ROWS_OF_VOTE},
-                 {"network", ROWS_OF_NETWORK},   {"progress", ROWS_OF_PROGRESS}};
+                 {"network", ROWS_OF_NETWORK},   {"fallback", ROWS_OF_FALLBACK},
+                 {"progress", ROWS_OF_PROGRESS}};
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
         json_t *row = (json_t *)checklist_find_row(checklist, names[i].name);
         const struct concern *teller = find_teller(all, names[i].told_as);

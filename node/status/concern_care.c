@@ -65,6 +65,14 @@ static void explain_silent_source(const struct chain_witness *witness, struct pr
     problem_advise(problem, advice_say("%s", chain_advise_on_silence(witness)));
 }
 
+static bool has_problem(const struct concerns *all, enum problem_code code)
+{
+    for (uint32_t i = 0; i < all->count; i++)
+        if (all->list[i].problem.code == code)
+            return true;
+    return false;
+}
+
 /* Reports the warnings from the periodic comparison of endpoints. Whether the own node answers
  * and is in sync is left to the feed, which knows better. */
 static void check_endpoints(const struct agent *agent, struct concerns *all)
@@ -88,6 +96,9 @@ static void check_endpoints(const struct agent *agent, struct concerns *all)
             continue; /* it may be of the chain that the upgrade begins */
         if (has_moved && strcmp(witness->status.chain_id, own->status.chain_id) == 0)
             continue; /* the node's concern says what to do, which is not to remove it */
+        if (endpoint == 0 && verdict == CHAIN_CONTRADICTED &&
+            has_problem(all, PROBLEM_NODE_ON_FORK))
+            continue; /* that problem knows which of the two is wrong */
         if ((endpoint == 0 && outdated) || lags_as_usual(chain_comparison(agent->chain), endpoint))
             continue;
         if (endpoint > 0 && is_endpoint_absent(witness->verdict) &&
@@ -150,9 +161,8 @@ static bool is_reported_as_full(const struct agent *agent, const struct concerns
     struct stat about;
     if (agent->guard.cause.line.kind == FAILURE_DISK_FULL && concern_has_node_error(all))
         return true;
-    for (uint32_t i = 0; i < all->count; i++)
-        if (all->list[i].problem.code == PROBLEM_NODE_DISK_FULL)
-            return true;
+    if (has_problem(all, PROBLEM_NODE_DISK_FULL))
+        return true;
     for (uint32_t i = 0; i < all->count; i++)
         if (problem_is_of_case(all->list[i].case_of, PROBLEM_AGENT_DISK_FULL))
             return stat(agent_dir(agent), &about) == 0 && about.st_dev == space->device;

@@ -141,6 +141,8 @@ static void explain_turn_delay(const struct agent *agent, const struct validator
         problem_quote(problem, QUOTE_DRIVER, progress);
     else if (status->why.code)
         problem_explain(problem, "%s", reason_get_cause(&status->why));
+    else if (agent->core.memory.step == STEP_REINIT)
+        problem_explain(problem, "the installation has not ended");
     else
         problem_explain(problem, "%s", status->sentence);
 }
@@ -481,13 +483,17 @@ static void report_retried_step(const struct agent *agent, struct concerns *all)
     bool can_return = !back && (m->state == COORD_OFFLINE || m->trial);
     const struct shell_line undo = SHELL_LINE("stagger", "rollback");
     struct problem problem = {.code = PROBLEM_STEP_FAILED, .stage = overrun};
-    char of[32] = "";
+    char of[32] = "", wait[INPUT_DURATION_MAX];
     if (can_return)
         snprintf(of, sizeof of, " of %" PRIu32, agent->turn.policy.attempts_max);
     problem_explain(&problem, "try %" PRIu32 "%s of %s has failed", m->attempts, of,
                     back && !guard_is_plain_restart(agent) ? "the return to its previous version"
                                                            : "its turn");
     last_words_explain_failure(agent, &problem);
+    int64_t wait_ms = agent->core.again.ms - agent_clock(agent).ms;
+    if (agent->core.again.ms != INSTANT_NEVER.ms && wait_ms >= 1000)
+        problem_explain(&problem, "the next try comes in %s",
+                        concern_format_duration(wait_ms, wait));
     if (back)
         advise_on_return(agent, &problem);
     else if (can_return)

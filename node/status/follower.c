@@ -13,17 +13,22 @@ bool follower_is_in_sync(const struct agent *agent)
            !guard_is_far_behind(agent);
 }
 
-static const char *describe_offline_state(const struct agent *agent)
+static const char *describe_offline_state(const struct agent *agent,
+                                          struct validator_status *status)
 {
     const struct coord_memory *m = &agent->core.memory;
     if (m->step == STEP_STOP && agent->node.lapsed_ms)
         return "the node keeps running until it can be stopped";
-    if (!runtime_driver(agent->settings)->starts)
+    if (!runtime_driver(agent->settings)->starts) {
+        status->plain = "in a maintenance";
         return "you can stop the node now; `stagger unpause` ends the maintenance";
+    }
     if (m->step == STEP_STOP)
         return "the node is being stopped";
     if (m->errand != ERRAND_MAINTENANCE)
         return "the node is being worked on";
+    status->plain = *agent->turn.until_boot ? "the node is stopped until this host has rebooted"
+                                            : "the node is stopped for work by hand";
     return *agent->turn.until_boot
                ? "the node is stopped until this host has rebooted, or `stagger unpause`"
                : "the node is stopped for work by hand; `stagger unpause` starts it";
@@ -33,7 +38,7 @@ const char *follower_describe_state(const struct agent *agent, struct validator_
 {
     enum coord_state state = agent->core.memory.state;
     if (state == COORD_OFFLINE)
-        return describe_offline_state(agent);
+        return describe_offline_state(agent, status);
     if (!coord_between_turns(state))
         return "waiting for the node to catch up with the chain";
     if (status->wanted)

@@ -291,7 +291,9 @@ static bool does_tell_reason(const struct agent *agent, const struct problem *pr
     case PROBLEM_TURN_HELD:
         return strcmp(why->code, "cannot-start") == 0;
     case PROBLEM_TURN_HELD_BY_DRAW:
-        return !settings_watches_only(agent->settings);
+        return !settings_watches_only(agent->settings) || strcmp(why->code, "no-draw") == 0;
+    case PROBLEM_STEP_FAILED:
+        return strcmp(why->code, "step") == 0 && agent->core.again.ms != INSTANT_NEVER.ms;
     case PROBLEM_ARMING_LATE:
     case PROBLEM_ARMING_IN_DOUBT:
         return why->lasts;

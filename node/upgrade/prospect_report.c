@@ -423,7 +423,10 @@ static struct advice add_causes(const struct prospect *prospect, struct problem 
             continue;
         problem_add_validators(problem, cause->label, prospect->called[cause->part],
                                prospect->tally.count[cause->part]);
-        first = *first ? first : get_advice(prospect, cause);
+        /* The step for this host has the command, if it needs the same. */
+        bool is_told = cause->part == OUTLOOK_UNCONFIRMED && prospect->own == OUTLOOK_UNCONFIRMED;
+        if (!*first)
+            first = is_told ? "; each has to confirm it too" : get_advice(prospect, cause);
     }
     return advice_say("call their operators%s", first);
 }
