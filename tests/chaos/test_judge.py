@@ -720,6 +720,17 @@ def test_longer_time_excuses_only_a_maintenance_that_is_on_time(history, repeate
     assert (list_kinds(history, "work-hides-nothing") == []) == is_fair
 
 
+@pytest.mark.parametrize("by", [Actor.STAGGER, Actor.OPERATOR, Actor.OLD_UNIT])
+def test_a_start_by_someone_else_breaks_no_maintenance(history, by):
+    type_command(history, 300, "pause --reason work")
+    stop_node(history, 400)
+    history.events.append((400, Event.NODE_STOPPED_FOR_MAINTENANCE))
+    start_node(history, 700, OLD, by=by)
+    assert list_kinds(history, "held-down") == (
+        ["started the node during a maintenance"] if by == Actor.STAGGER else []
+    )
+
+
 def test_node_that_the_old_unit_runs_is_not_called_stopped(history):
     stop_node(history, 600)
     held_down = {"errand": "maintenance", "state": "OFFLINE", "headline": "the node is stopped"}

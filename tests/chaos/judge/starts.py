@@ -83,7 +83,7 @@ def check_held_down(history: History) -> Violations:
             if command.status == 0
         ][-1]
         start = next((run for run in history.runs if run.at > stopped_at), None)
-        if not start or start.by == Actor.OPERATOR:
+        if not start or start.by in (Actor.OPERATOR, Actor.OLD_UNIT):
             continue
         ended = history.find_commands(
             pause.at, start.at, "unpause", "cancel", "forget", "tx unpause", "reboot --cancel"
