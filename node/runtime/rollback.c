@@ -8,7 +8,9 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "node/base/disk.h"
 #include "node/base/durable.h"
+#include "node/base/recent.h"
 #include "node/base/record_file.h"
 #include "node/base/marked.h"
 #include "node/base/wake.h"
@@ -31,6 +33,7 @@
 #define SIGNER_MS 500
 /* for a patch that came without a turn, before it replaces the copy */
 #define PATCH_PROVEN_MS 60000
+#define COMPARED_MS 3600000 /* after which a version is compared with its copy again in any case */
 
 struct rollback {
     struct runtime *runtime;
@@ -49,7 +52,8 @@ struct rollback {
     struct backup_run *run;
     /* between steps */
     bool is_idle, was_on_trial, is_disk_full;
-    int64_t compared_start_ms; /* the node's start whose files need no new copy */
+    uint64_t compared; /* the node's start and the copy that were last found to need no new one, */
+    int64_t compared_ms; /* and when */
     struct wake *upkeep, *signer_tick;
     struct signer_watch signer;
     struct backup_run *tidy, *look, *version_copy;
@@ -241,17 +245,32 @@ static void renew_reserve(const struct rollback *rollback)
         backup_reserve_room(&backup);
 }
 
-/* Only a start can change the answer from no to yes, so the folder is walked once after each. */
+/* Returns a number that changes when the version's copy or its binary does, or 0 without a copy. */
+static uint64_t stamp_copy(const struct cosmovisor *tree, const char *version)
+{
+    char copy[COSMOVISOR_PATH_MAX], binary[2 * COSMOVISOR_PATH_MAX];
+    if (!version_copy_find(tree, version, copy))
+        return 0;
+    text_fit(binary, sizeof binary, "%s/bin/%s", copy, tree->name);
+    return disk_stamp_path(copy) + disk_stamp_path(binary);
+}
+
+/* Only a start or a change of the copy can turn the answer from no to yes, so the folders are
+ * walked once after each. The hourly walk finds damage deep in the copy. */
 static bool is_copy_outdated(struct rollback *rollback, const struct cosmovisor *tree,
                              const char *version)
 {
     const int64_t start_ms = version_read_start_ms(tree);
-    if (start_ms == rollback->compared_start_ms || zclock_time() - start_ms < PATCH_PROVEN_MS ||
-        !rollback->config->facts->is_in_sync || !runtime_sees_node(rollback->runtime))
+    if (zclock_time() - start_ms < PATCH_PROVEN_MS || !rollback->config->facts->is_in_sync)
+        return false;
+    const uint64_t compared = (uint64_t)start_ms + stamp_copy(tree, version);
+    if ((compared == rollback->compared && is_recent(rollback->compared_ms, COMPARED_MS)) ||
+        !runtime_sees_node(rollback->runtime))
         return false;
     if (version_is_patched(tree, version) && version_has_run(tree))
         return true;
-    rollback->compared_start_ms = start_ms;
+    rollback->compared = compared;
+    rollback->compared_ms = zclock_mono();
     return false;
 }
 
