@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "node/agent/desk.h"
 #include "node/agent/internal.h"
 #include "node/control/control.h"
 #include "node/state/pace.h"
@@ -233,6 +234,12 @@ static void on_commit(void *owner, const struct feed_commit *commit)
     guard_take_commit(owner, commit);
 }
 
+/* Returns whether a command has been read, and its decision is still to come. */
+static bool is_command_undecided(const struct agent_desk *desk)
+{
+    return desk && (desk->check_open || desk->urgent.client);
+}
+
 /* Returns whether the agent only watches: no request, trial or upgrade can rest on the blocks. */
 static bool is_at_rest(const struct agent *agent)
 {
@@ -241,7 +248,7 @@ static bool is_at_rest(const struct agent *agent)
            coord_between_turns(core->memory.state) && !agent->turn.hasty && !core->memory.trial &&
            agent->owner.life.stage == LIFE_PROVEN && !core->plan.pending &&
            core->plan.height.n == 0 && agent->node.agreed.height == 0 &&
-           !agent_node_or_chain_is_upgrading(agent);
+           !agent_node_or_chain_is_upgrading(agent) && !is_command_undecided(agent->desk);
 }
 
 static bool can_defer_proof(void *owner, const struct commit *commit)
@@ -402,6 +409,12 @@ static void suspend(struct agent *agent)
         return;
     agent_suspend(agent);
     agent->follow.stage = AGENT_READING;
+}
+
+void agent_prove_blocks_for_command(struct agent *agent)
+{
+    if (agent_is_ready(agent) && !agent->follow.blind && !feed_prove(agent->feed))
+        suspend(agent);
 }
 
 static void on_done(void *owner, const struct fault *fault)

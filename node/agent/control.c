@@ -131,10 +131,19 @@ static void take_command(struct agent *agent, struct control_client *client,
 
 /* --- all requests --- */
 
+/* Returns whether the answer neither permits nor changes anything. */
+static bool does_only_report(enum agent_question question)
+{
+    return question == ASK_STATUS || question == ASK_WAIT || question == ASK_TURNS ||
+           question == ASK_EXPLAIN || question == ASK_CHECK;
+}
+
 /* NULL: the client waits, or the operator's command answers it. */
 static json_t *answer(struct agent *agent, struct control_client *client,
                       const struct agent_request *request)
 {
+    if (!does_only_report(request->question))
+        agent_prove_blocks_for_command(agent);
     switch (request->question) {
     case ASK_STATUS:
         if (is_next_binary(agent,

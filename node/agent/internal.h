@@ -78,6 +78,9 @@ void agent_forget_files(struct agent *agent);
 /* Checks the signatures that were put off, unless the agent is still at rest. Returns false if the
  * blocks are false; they are read again then. */
 bool agent_prove_blocks(struct agent *agent);
+/* Checks them at rest too. If the blocks are false, the agent ceases to be ready at once, so the
+ * command is judged without them. Do not call it from a callback of the feed. */
+void agent_prove_blocks_for_command(struct agent *agent);
 /* Sets how often the node is asked for its latest block, by what the turn waits for. */
 void agent_pace_feed(struct agent *agent);
 /* Notes that the block has just come, and compares this host's clock with it. A new block shows

@@ -63,7 +63,6 @@ static void arm_timer(struct timer *timer)
     assert(failed == 0);
 }
 
-/* Calls only the earliest wake, since that can destroy any other, and the timer too. */
 static bool is_follower_due(const struct timer *timer, int64_t beat_ns)
 {
     return timer->waiting && timer->waiting->follows_beat && timer->waiting->due_ns == beat_ns;

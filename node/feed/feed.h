@@ -66,8 +66,9 @@
  * While each look at the usual pace finds a new block, the look asks for that block, and for the status only every ten
  * seconds. Any answer but a new and recent block is followed by a call for the status.
  *
- * Proof. An owner that decides nothing can put off the check of its own node's commits, for a minute at most and while
- * at most a hundredth of the power has moved. It calls feed_prove() before it decides: one commit proves all below it.
+ * Proof. An owner that decides nothing can put off the check of its own node's commits, for a minute of blocks, while
+ * at most a hundredth of the power has moved and no key of another kind has joined. It calls feed_prove() before it
+ * decides: one commit proves all below it.
  *
  * So EVENT_BLOCK of coord/coord.h is to be given for every block() of the feed, whoever showed it first: it says what
  * the chain has decided. That one's own node is behind is EVENT_NODE, from feed_own() and feed_head(), and that is

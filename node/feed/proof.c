@@ -20,6 +20,7 @@ bool feed_has_set_signed(const struct feed *feed, const struct set *set,
                                         (int64_t)height, set->members, set->count, fault);
 }
 
+/* A set with a key of another kind is never near, since no signature is checked from then on. */
 static bool is_near_proven_set(struct feed *feed, const struct set *set)
 {
     const struct set *proven = feed->proof.proven;
@@ -36,7 +37,7 @@ static bool is_near_proven_set(struct feed *feed, const struct set *set)
         drift += feed->powers[proven->index[i]];
         feed->powers[proven->index[i]] = 0;
     }
-    return drift <= total / DRIFT_PARTS;
+    return set->keyed == proven->keyed && drift <= total / DRIFT_PARTS;
 }
 
 static void drop_owed_commit(struct proof *proof)

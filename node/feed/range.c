@@ -196,6 +196,8 @@ static void take_round(struct feed *feed)
 {
     bool is_first = !feed->live;
     feed_replay(feed);
+    if (feed->phase == FEED_STOPPED) /* by feed_prove(), for a decision about one of these blocks */
+        return;
     reset_seal(feed);
     feed->lost = false;
     feed->live = true;

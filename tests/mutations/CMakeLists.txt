@@ -67,6 +67,7 @@ if(TARGET test_situation) # that test, with the broken files in place of the lib
     target_link_libraries(broken_agent_situation PRIVATE broken_node broken_core stagger_node PkgConfig::CMOCKA)
     target_link_options(broken_agent_situation PRIVATE $<TARGET_PROPERTY:test_situation,LINK_OPTIONS>)
     add_dependencies(broken_agent_situation test_situation)
+    stagger_fast_executable(broken_agent_proof ../node/test_proof.c "broken_node;broken_core;stagger_node;PkgConfig::CMOCKA")
     stagger_script(test_broken_agent run 120)
 endif()
 

@@ -55,6 +55,11 @@ void agent_show_head(struct agent *a)
     (void)a;
 }
 
+void agent_prove_blocks_for_command(struct agent *a)
+{
+    (void)a;
+}
+
 /* And tells of plans by itself. */
 void agent_ask_plan(struct agent *a)
 {
