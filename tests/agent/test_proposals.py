@@ -5,6 +5,7 @@ accepted and its list of binaries changes.
 """
 
 import json
+import re
 import time
 import unittest
 from datetime import datetime
@@ -111,8 +112,8 @@ class Proposals(unittest.TestCase):
         self.agent.start()
         poll(lambda: len(self.told()) > 2, "the next proposal's message comes")
         self.assertEqual(
-            [line.split()[1:4] for line in self.told()],
-            [["info", "proposal", number] for number in "213"],
+            [(line.split()[1], re.findall(r"proposal (\d+)", line)[0]) for line in self.told()],
+            [("info", number) for number in "213"],
         )
         self.assertEqual(self.server.asked, [])
 
