@@ -127,7 +127,7 @@ class FailedReturn(Case):
         self.assertEqual(self.binary.read_bytes(), self.good.read_bytes())
 
     def test_a_binary_that_is_brought_for_it_stays(self):
-        self.agent.says("`stagger reboot --to genesis --file FILE` replaces")
+        self.agent.says("`stagger reboot --to genesis --file FILE`")
         self.type(f"stagger reboot --to genesis --file {self.good}")
         self.assert_repair_runs()
 
