@@ -150,8 +150,10 @@ bool status_is_outside_at_start(const struct agent *agent)
     const struct chain_facts *facts = agent_facts(agent);
     bool told = facts->set_at.known && facts->status_at.known &&
                 (agent->self.known || status_has_node_reported_key(agent));
+    /* A first start takes over the node's key only when all its queries are answered. */
+    const uint8_t *address = agent->self.known ? agent->self.account : facts->status.address;
     return settings_watches_only(agent->settings) && told && !agent_is_follower(agent) &&
-           agent->follow.stage == AGENT_CONNECTING && !chain_record_of(facts, agent->self.account);
+           agent->follow.stage == AGENT_CONNECTING && !chain_record_of(facts, address);
 }
 
 struct problem status_explain_outside_set(const struct agent *agent)

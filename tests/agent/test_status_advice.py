@@ -465,9 +465,18 @@ class Jailed(unittest.TestCase):
                 raise RpcError("the node is starting")
             return usual(params)
 
-        node.hooks["status"] = status
+        conf, log, verdicts = folder / "agent.conf", folder / "log", []
+
+        def query(params: dict, usual: Callable[[dict], dict]) -> dict:
+            """Looks at the agent while it has the node's key, and waits for further answers."""
+            if len(begun) >= 3 and "reading blocks" not in log.read_text():
+                words = [STAGGER, "status", "--json", "--config", conf]
+                done = subprocess.run(words, capture_output=True, text=True, env=CLEAN, check=False)
+                verdicts.append(done.stdout)
+            return usual(params)
+
+        node.hooks |= {"status": status, "abci_query": query}
         with node.server as server:
-            conf, log = folder / "agent.conf", folder / "log"
             conf.write_text(
                 f"[chain]\nkind = cosmos\nnode = {server.url}\n[agent]\ndir = {folder / 'agent'}\n"
                 "[gossip]\noff = yes\n"
@@ -487,6 +496,8 @@ class Jailed(unittest.TestCase):
                 agent.terminate()
                 agent.wait()
             self.assertNotIn("signs for no validator", log.read_text())
+            self.assertIn('"concerns"', "".join(verdicts))
+            self.assertNotIn('"out-of-set"', "".join(verdicts))
 
     def test_too_little_stake(self) -> None:
         said = self.shown("UNBONDED", "others have more stake")
