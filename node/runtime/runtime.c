@@ -490,11 +490,12 @@ const char *runtime_name(const struct runtime *runtime)
 }
 
 /* Releases the home's lock, and returns whether it is free. Each try writes to the home, so it is
- * repeated only now and then while the node runs, and nothing can be started. */
+ * repeated only now and then while nothing can be started: the node runs, or the driver does not
+ * supervise it. */
 static bool yield_home(struct runtime *runtime)
 {
     if (runtime->hold.lock.folder < 0 && is_recent(runtime->home_free_ms, HOME_LOOK_MS) &&
-        runtime_health(runtime) == RUNTIME_UP)
+        (!runtime->driver->supervise || runtime_health(runtime) == RUNTIME_UP))
         return true;
     runtime->home_free_ms = host_lock_yield(&runtime->hold) ? zclock_mono() : 0;
     return runtime->home_free_ms != 0;
