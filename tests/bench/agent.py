@@ -184,7 +184,8 @@ class Stage:
         files = [f"{folder}/history", f"{folder}/trace"]
         spare = int(options.seconds * 3 / options.block_s) + 100
         subprocess.run([os.environ["MAKE_HISTORY"], "--history", files[0], "--trace", files[1], "--no-epochs", "--late", "0",
-                        "--validators", str(options.validators), "--blocks", str(options.blocks + spare)], check=True)
+                        "--validators", str(options.validators), "--blocks", str(options.blocks + spare),
+                        *getattr(options, "history", ())], check=True)
         with open(files[1], encoding="utf-8") as trace:
             self.world = json.loads(next(trace))
         for validator, name in zip(self.world["validators"], names):

@@ -4,13 +4,14 @@
         python3 -m tests.bench.cost [--released FILE] [--seconds 60] [SCENE...]
 
 Both programs play each scene at the same time, each on a chain of its own. It needs strace, and the
-right to trace. An agent reads all processes of its host once a minute, so run it in
-`unshare -pf --mount-proc` for figures that do not depend on those. It exits with 1 if a goal is missed.
+right to trace. While an agent sees no node, it reads all processes of its host once a minute. Run it
+in `unshare -pf --mount-proc` for figures that do not depend on those. It exits with 1 if a goal is missed.
 """
 
 from __future__ import annotations
 
 import argparse
+import json
 import os
 import subprocess
 import sys
@@ -29,8 +30,8 @@ from tests.runbook.world import World
 from tests.support.agent_case import CLEAN, Agent
 from tests.support.gateway import Gateway
 from tests.support.gossip_net import free_ports
-from tests.support.large_chain import Shape
-from tests.support.large_host import LargeHost, count_calls
+from tests.support.large_chain import Json, Shape
+from tests.support.large_host import LargeHost, count_calls, write_file
 from tests.support.net import STAGGER, need_stagger, poll
 from tests.support.releases import LAST_RELEASE, build_release
 
@@ -38,6 +39,7 @@ States = dict[str, Figures]
 SETTLE_S = 15
 AWAY_S = 25  # until a node that is down no longer counts as restarting
 VERSION_FILES = 2000
+PAST_BLOCKS = 300
 CORE, PROVIDER = "% of a core", "calls to a provider a minute"
 HALVED = (
     CORE,
@@ -147,13 +149,34 @@ def play_large_cosmos(validators: int, program: str, seconds: float) -> States:
         return {"at rest": rest, "node down": down}
 
 
+def add_home(folder: str, stage: Stage, config: Path) -> None:
+    """Gives the agent its node's home, as `setup` does, with a signing state that follows the
+    blocks. Without one, each of the validator's signatures is in question, and is verified."""
+    home, show_status = Path(folder, "home"), stage.server.routes["status"]
+
+    def sign_and_show_status(params: Json) -> object:
+        status = show_status(params)
+        state = {"height": str(stage.tape.latest + 1), "round": 0, "step": 3}
+        write_file(home / "data/priv_validator_state.json", json.dumps(state))
+        return status
+
+    stage.server.routes["status"] = sign_and_show_status
+    write_file(home / "config/priv_validator_key.json", json.dumps(stage.tape.signer))
+    write_file(config, f"{config.read_text()}[process]\nhome = {home}\n")
+
+
 def play_large_kira(validators: int, program: str, seconds: float) -> States:
-    """Blocks take 6 s. The agent gossips, and does not run its node."""
-    options = argparse.Namespace(validators=validators, blocks=300, block_s=6, seconds=seconds)
+    """Blocks take 6 s, and no validator pauses. The agent gossips, and does not run its node."""
+    start_s = int(time.time()) - PAST_BLOCKS * 6
+    history = ("--busy", "0", "--block-ms", "6000", "--start-s", str(start_s))
+    options = argparse.Namespace(
+        validators=validators, blocks=PAST_BLOCKS, block_s=6, seconds=seconds, history=history
+    )
     with tempfile.TemporaryDirectory() as folder, open(f"{folder}/log", "wb") as log:
         stage = Stage(folder, options)
         with stage.server as server:
             config, port = configure(folder, stage, page=True)
+            add_home(folder, stage, config)
             status = [program, "status", "--json", "--config", config]
             agent = subprocess.Popen([program, "run", "--config", config], stderr=log)
             try:

@@ -12,8 +12,6 @@
         }                                                                                          \
     } while (0)
 
-#define START_S 1795000000
-
 /* --- random numbers: splitmix64 --- */
 
 static uint64_t random64(struct made *made)
@@ -209,7 +207,7 @@ static void make_header(struct made *made)
     *h = (struct header){
         .version_block = 11,
         .height = (int64_t)made->height,
-        .time = {START_S + ms / 1000, (int32_t)(ms % 1000 * 1000000)},
+        .time = {made->config.start_s + ms / 1000, (int32_t)(ms % 1000 * 1000000)},
         .last_block_id = {.hash.none = true, .parts_hash.none = true},
         .app_hash_size = HASH_SIZE,
     };

@@ -32,6 +32,7 @@ struct made_config {
     uint64_t fork; /* 0, or from this height on another story, signed with keys that are nobody's */
     bool unequal;  /* powers differ */
     uint32_t block_ms;
+    int64_t start_s; /* the Unix time of the first block */
     struct charter charter;
 };
 

@@ -2,7 +2,7 @@
  *
  *     make_history --history FILE --trace FILE [--chain kira|dcl] [--seed N] [--blocks N] [--first N] [--validators N]
  *                  [--late N] [--busy N] [--fork HEIGHT] [--reference BLOCKS] [--unequal] [--no-epochs]
- *                  [--block-ms N]
+ *                  [--block-ms N] [--start-s UNIX_TIME]
  *
  * The trace has the lines world (with the charter and every validator), block, and epoch: the draws as
  * tests/coord/oracle.h makes them, so that what `stagger turns` prints can be compared line by line.
@@ -233,6 +233,9 @@ static void take(struct options *options, int option, const char *value)
     case 'm':
         config->block_ms = (uint32_t)number(value);
         break;
+    case 'T':
+        config->start_s = (int64_t)number(value);
+        break;
     case 'u':
         config->unequal = true;
         break;
@@ -247,21 +250,14 @@ static void take(struct options *options, int option, const char *value)
 int main(int argc, char **argv)
 {
     static const struct option rows[] = {
-        {"history", required_argument, NULL, 'h'},
-        {"trace", required_argument, NULL, 't'},
-        {"chain", required_argument, NULL, 'c'},
-        {"seed", required_argument, NULL, 's'},
-        {"blocks", required_argument, NULL, 'b'},
-        {"first", required_argument, NULL, 'i'},
-        {"validators", required_argument, NULL, 'v'},
-        {"late", required_argument, NULL, 'l'},
-        {"busy", required_argument, NULL, 'y'},
-        {"fork", required_argument, NULL, 'f'},
-        {"reference", required_argument, NULL, 'r'},
-        {"unequal", no_argument, NULL, 'u'},
-        {"no-epochs", no_argument, NULL, 'n'},
-        {"block-ms", required_argument, NULL, 'm'},
-        {NULL, 0, NULL, 0},
+        {"history", required_argument, NULL, 'h'},    {"trace", required_argument, NULL, 't'},
+        {"chain", required_argument, NULL, 'c'},      {"seed", required_argument, NULL, 's'},
+        {"blocks", required_argument, NULL, 'b'},     {"first", required_argument, NULL, 'i'},
+        {"validators", required_argument, NULL, 'v'}, {"late", required_argument, NULL, 'l'},
+        {"busy", required_argument, NULL, 'y'},       {"fork", required_argument, NULL, 'f'},
+        {"reference", required_argument, NULL, 'r'},  {"unequal", no_argument, NULL, 'u'},
+        {"no-epochs", no_argument, NULL, 'n'},        {"block-ms", required_argument, NULL, 'm'},
+        {"start-s", required_argument, NULL, 'T'},    {NULL, 0, NULL, 0},
     };
     struct options options = {.config = {.seed = 1,
                                          .blocks = 200,
@@ -269,7 +265,8 @@ int main(int argc, char **argv)
                                          .validators = 9,
                                          .late = 2,
                                          .busy = 6,
-                                         .block_ms = 5300}};
+                                         .block_ms = 5300,
+                                         .start_s = 1795000000}};
     options.config.charter = charter_default("made-1", 2, 6000);
     options.config.charter.round_blocks = 60;
     options.config.charter.reference_blocks = 120;
