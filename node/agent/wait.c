@@ -332,14 +332,18 @@ void agent_control_changed(struct agent *agent)
 }
 
 /* Returns why a further command cannot wait, or NULL. Those that only watch leave places for those
- * that have brought a request, and both leave some for `status` and `unpause`. */
+ * that have brought a request, those leave some for an `unpause` that waits, and all leave
+ * some for the commands that are answered at once. */
 static json_t *refuse_if_crowded(const struct agent *agent, const struct agent_waiter *waiter)
 {
     int others = -1;
     for (int i = 0; i < CONTROL_CLIENTS_MAX; i++)
         others += agent->desk->waiters[i].client != NULL;
     bool has_request = waiter->commanded || waiter->releases_since.ms != 0;
-    if (others < (has_request ? CONTROL_CLIENTS_MAX * 3 / 4 : CONTROL_CLIENTS_MAX / 2))
+    bool unpauses =
+        waiter->releases_since.ms != 0 || (waiter->commanded && waiter->own == COMMAND_UNPAUSE);
+    int places = has_request ? CONTROL_CLIENTS_MAX * 3 / 4 : CONTROL_CLIENTS_MAX / 2;
+    if (others < places + (unpauses ? CONTROL_CLIENTS_MAX / 8 : 0))
         return NULL;
     if (!has_request)
         return json_refusal(COMMAND_USAGE, "too-many",

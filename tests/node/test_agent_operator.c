@@ -415,6 +415,28 @@ static void waiting_commands_leave_places_for_others(void **state)
         probe_close(&probes[i]);
 }
 
+/* Copies of one waiter stand for the requests, since the agent takes only one of each kind. */
+static void waiting_requests_leave_a_place_for_unpause(void **state)
+{
+    struct agent_waiter *waiters = desk_agent->desk->waiters;
+    const int count = CONTROL_CLIENTS_MAX * 3 / 4;
+    (void)state;
+    json_decref(desk_ask("{\"command\":\"pause\",\"reason\":\"disk\"}\n"));
+    desk_until(COORD_OFFLINE);
+    struct probe other = desk_probe(), unpause = desk_probe();
+    probe_say(&other, "{\"command\":\"wait\",\"for\":\"back\"}\n");
+    desk_expect_waiting(&other);
+    for (int i = 1; i < count; i++)
+        waiters[i] = waiters[0];
+    probe_say(&unpause, "{\"command\":\"unpause\",\"wait\":true}\n");
+    json_decref(probe_hear(&unpause));
+    const bool waits = waiters[count].client != NULL;
+    memset(&waiters[1], 0, (size_t)(count - 1) * sizeof *waiters);
+    assert_true(waits);
+    probe_close(&other);
+    probe_close(&unpause);
+}
+
 /* --- watching --- */
 
 static void watching(void **state)
@@ -490,6 +512,7 @@ int main(void)
         TEST(the_agent_stops),
         TEST(who_waits_and_goes),
         TEST(waiting_commands_leave_places_for_others),
+        TEST(waiting_requests_leave_a_place_for_unpause),
         TEST(watching),
         TEST(a_ring_that_has_turned),
     };
