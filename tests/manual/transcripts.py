@@ -50,7 +50,7 @@ SHOWN = "manual"  # who says a command's output in the story's log
 # after which status no longer shows what has happened when the agent took the node over
 SETTLED_S = 16 * 60
 PATIENCE_S = 1800
-CLOCK_YEAR, SHOWN_YEAR = "2050-", "2027-"  # the virtual clock's year would puzzle a reader
+SHOWN_YEARS = {"2049-": "2026-", "2050-": "2027-"}  # the virtual clock's would puzzle a reader
 SKIP = 77
 
 
@@ -142,7 +142,10 @@ def read_stories(page: str) -> list[Story]:
 
 def fill_in(page: str, outputs: list[str]) -> str:
     """Returns the page with these outputs below its commands."""
-    left = (output.replace(CLOCK_YEAR, SHOWN_YEAR) for output in outputs)
+    left = (
+        re.sub("|".join(SHOWN_YEARS), lambda year: SHOWN_YEARS[year[0]], output)
+        for output in outputs
+    )
 
     def rewrite(part: re.Match[str]) -> str:
         lines = [
