@@ -101,6 +101,20 @@ class Versions(Halting):
         self.agent.kill()
         self.agent.start()
 
+    def wait_for_failed_return(self) -> str:
+        """Returns the command that brings a fixed build. The error is not known, so a step only
+        names that, and the command to type shows the log."""
+        concern = self.wait_for(
+            lambda status: [one for one in status["concerns"] if one["code"] == "old-version-fails"]
+        )[0]
+        command = f"stagger reboot --to before-{BAD} --file FILE"
+        self.assertEqual(concern["remedy_words"][0], "tail")
+        self.assertIn(command, [step.get("command") for step in concern["steps"]])
+        return command
+
+    def bring_old_version(self, command: str, software: str) -> None:
+        self.type(self.agent, command.replace("FILE", str(self.write_binary(self.agent, software))))
+
     def test_a_fixed_build_exports_for_a_fork(self) -> None:
         self.halt_with_crashing_export("--name", GOOD, *FORK)
         self.assertEqual(self.wait_for_verdict(1), ("fork", "pass", GOOD))
@@ -119,11 +133,7 @@ class Versions(Halting):
         self.start_agents()
         self.schedule("--name", BAD, *FORK, ahead_s=AHEAD_S)
         for software in (f"{OLD}-no-start", rescue.FIRST):
-            remedy = self.wait_for_concern("the old version does not work here")["remedy_words"]
-            self.assertEqual(remedy[1:6], ["reboot", "--to", f"before-{BAD}", "--file", "FILE"])
-            self.type(
-                self.agent, f"{' '.join(remedy[1:5])} {self.write_binary(self.agent, software)}"
-            )
+            self.bring_old_version(self.wait_for_failed_return(), software)
         self.wait_for_upgrade(attempt=1, state="ENROLLED")
         self.assertEqual(self.agent.command("reboot", "--to", "genesis")[0], 3)
         self.assertEqual(self.wait_for_verdict(1), ("fork", "fail", rescue.FIRST))
@@ -136,13 +146,11 @@ class Versions(Halting):
         program.write_text(f"{head}\n{refusal}\n{rest}")
         self.start_agents()
         self.schedule("--name", BAD, *FORK, ahead_s=AHEAD_S)
-        remedy = self.wait_for_concern("the old version does not work here")["remedy_words"]
+        command = self.wait_for_failed_return()
         vote = {"height": str(self.agent.status()["upgrade"]["first"]), "round": 0, "step": 2}
         (self.home / STATE).write_text(json.dumps(vote))
         began = time.monotonic()
-        self.type(
-            self.agent, f"{' '.join(remedy[1:5])} {self.write_binary(self.agent, rescue.FIRST)}"
-        )
+        self.bring_old_version(command, rescue.FIRST)
         self.wait_for_upgrade(attempt=2, state="ENROLLED")
         self.assertLess(time.monotonic() - began, ENROLMENT_MIN_S)
         self.assertEqual(self.wait_for_verdict(1), ("fork", "fail", rescue.FIRST))
