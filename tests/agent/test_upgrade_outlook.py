@@ -226,7 +226,13 @@ class Releases(Network):
         self.assertRegex(self.type(self.agent, "upgrade status"), "network +not known yet")
         self.wait_for_outlook("stops", "release")
         concern = self.wait_for_concern("will not continue")
-        self.assertRegex(concern["text"], rf"{GOOD}: this validator, validator-1; .*-rc1")
+        self.assertEqual(
+            {group["role"]: sorted(group["list"]) for group in concern["names"]},
+            {
+                f"release {GOOD}": ["this validator", "validator-1"],
+                f"release {GOOD}-rc1": ["validator-2"],
+            },
+        )
         self.assertIn("cancel-upgrade", concern["text"])
         self.assertNotIn("host not ready", self.messages.read_text())
         remedy = self.wait_for_concern("this host has prepared", odd)["remedy"]
