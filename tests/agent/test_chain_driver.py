@@ -438,7 +438,7 @@ def compare_lag():
         slow.lag, slow.catching_up = lag, catching_up
         verdicts, line, urls = compare([slow, fast])
         assert verdicts == [LAGS, WELL] and line["best"] == 1, line
-        assert urls[0] in line["witnesses"][0]["text"] and f"{lag} blocks and {6 * lag} s behind" in line["witnesses"][0]["text"]
+        assert urls[0] in line["witnesses"][0]["text"] and f"{lag} blocks and {6 * lag}s behind" in line["witnesses"][0]["text"]
         line = ask([slow, fast], ["status"])
         assert line["facts"]["status"]["endpoint"] == 1 and urls[0] != line["warnings"][0][:1]
 

@@ -180,7 +180,7 @@ def check_kill(host: CosmovisorHost) -> None:
     poll(lambda: not Path(f"/proc/{pid}").exists(), "the node is killed", PATIENCE_S, 0.2)
     assert time.monotonic() - began > STOP_TIMEOUT_S - 2
     host.await_turn_end()
-    assert f"{STOP_TIMEOUT_S} s, and was killed" in host.read_log()
+    assert f"{STOP_TIMEOUT_S}s, and was killed" in host.read_log()
 
 
 def check_voted_upgrade(host: CosmovisorHost) -> None:
