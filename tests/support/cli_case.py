@@ -46,6 +46,7 @@ class Case(unittest.TestCase):
 
     def setUp(self):
         self.folder = tempfile.TemporaryDirectory(prefix="stagger-cli-")
+        self.addCleanup(self.folder.cleanup)  # last, when no process of the test writes there
         self.home = os.getcwd()
         os.chdir(self.folder.name)
         self.write("key", KEY + "\n")
@@ -55,7 +56,6 @@ class Case(unittest.TestCase):
         for node in self.nodes:
             node.server.stop()
         os.chdir(self.home)
-        self.folder.cleanup()
 
     @staticmethod
     def write(path, text, mode=0o600):
