@@ -9,9 +9,11 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "proto/base/input.h"
 #include "sim/demo/internal.h"
 #include "sim/report/words.h"
 
+#define LOG_BYTES_MAX ((size_t)16 << 20)
 #define TRIAL 60       /* blocks that prove an attempt, coord/UPGRADE.md */
 #define VOTE_S 8       /* for which a vote is open, at least */
 #define VOTE_BLOCKS 16 /* likewise */
@@ -114,19 +116,19 @@ static struct demo_chain *find_node_chain(struct demo *demo, uint32_t validator)
                : NULL;
 }
 
-/* Returns whether this validator's node has the current plan's version, and its last words are a
- * panic. */
+/* Returns whether this validator's node has logged the fault of the current plan's version. The old
+ * version ends with a panic too, at the halt. */
 static bool has_new_version_panicked(const struct demo *demo, uint32_t validator)
 {
-    char path[DEVNET_PATH_MAX], target[DEVNET_PATH_MAX] = "", line[DEVNET_LINE_MAX];
-    demo_file(demo, "net/node", validator, "cosmovisor/current", path);
-    if (readlink(path, target, sizeof target - 1) < 0)
-        return false;
-    const char *slash = strrchr(target, '/');
-    if (!slash || strcmp(slash + 1, demo_plans[demo->upgrade].version) != 0)
-        return false;
-    devnet_log_tail(demo_file(demo, "agent", validator, "node.log", path), line);
-    return strstr(line, ": panic: ") != NULL;
+    const char *words = devnet_find_start_panic(demo_plans[demo->upgrade].version);
+    char path[DEVNET_PATH_MAX], error[INPUT_ERROR_MAX], *log = NULL;
+    size_t size;
+    bool has_panicked = words &&
+                        input_text(demo_file(demo, "agent", validator, "node.log", path),
+                                   LOG_BYTES_MAX, true, &log, &size, error) &&
+                        strstr(log, words) != NULL;
+    free(log);
+    return has_panicked;
 }
 
 static uint32_t count_failed_nodes(const struct demo *demo)

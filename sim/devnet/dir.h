@@ -181,6 +181,8 @@ int devnet_node_main(const struct devnet_node *node);
 bool devnet_is_build_of(const char *software, const char *version);
 /* Returns the message with which the export of such a build panics, or NULL if it works. */
 const char *devnet_find_export_panic(const char *software);
+/* Returns the message with which such a build panics at its start, or NULL if it starts. */
+const char *devnet_find_start_panic(const char *software);
 
 /* Prints what `export` does: the state behind this height; 0: behind the last block that was executed on the home's data. */
 int devnet_node_export(const struct devnet_dir *dir, const char *home, int64_t height);

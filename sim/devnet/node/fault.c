@@ -48,3 +48,9 @@ const char *devnet_find_export_panic(const char *software)
     const struct node_fault fault = node_fault_of(software);
     return fault.kind == FAULT_NO_EXPORT ? fault.words : NULL;
 }
+
+const char *devnet_find_start_panic(const char *software)
+{
+    const struct node_fault fault = node_fault_of(software);
+    return fault.kind == FAULT_NO_START ? fault.words : NULL;
+}
