@@ -72,7 +72,7 @@ class Notify(unittest.TestCase):
         for name in ("webhook", "slack", "discord", "matrix", "telegram", "pagerduty"):
             (line,) = self.told(name, 1, "that it is away")
             self.assertRegex(line, "paused by hand for longer .* planned 1s")
-            self.assertIn(REASON.replace("`", "'") if name == "discord" else REASON, line)
+            self.assertIn(REASON.replace("`", "'"), line)
         self.waits(0)
         self.agent.stop()
         self.agent.start()
