@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "node/agent/internal.h"
+#include "node/base/recent.h"
 #include "node/chain/proposals.h"
 #include "node/guard/evidence.h"
 #include "node/state/pace.h"
@@ -326,8 +327,7 @@ static void note_plan_change(struct agent *agent)
 
 bool agent_is_plan_new(const struct agent *agent)
 {
-    int64_t changed_ms = agent->queries.plan_changed_ms;
-    return changed_ms != 0 && zclock_mono() - changed_ms < PLAN_NEW_MS;
+    return is_recent(agent->queries.plan_changed_ms, PLAN_NEW_MS);
 }
 
 static void on_plan(void *owner, const struct fault *trouble)
