@@ -44,8 +44,8 @@ static bool has_gone_wrong(const struct result *row)
     return row->chain_stopped_for_good || report_breaks_floor(row) || row->violation_count > 0;
 }
 
-/* Returns the colour of what the headline of one run says. Who is jailed or missing has its own
- * sentence. */
+/* Returns the colour of what the headline of one run says. A jailed or missing validator has
+ * its own sentence. */
 static const char *choose_run_colour(const struct report *r, bool is_conditional)
 {
     const struct result *row = &r->rows[0];

@@ -139,7 +139,7 @@ class Proof(Case):
         self.forge_blocks()
         host.chain.ask_own_vote = lambda _: False  # a new signature of the key would be checked
         add_block()
-        add_block()  # it shows the commit of the one before
+        add_block()  # it shows the previous block's commit
         host.run("reboot", "--now", "--to", "1.0.1", "--dry-run")
         self.await_notice(2)
 

@@ -415,7 +415,7 @@ static void waiting_commands_leave_places_for_others(void **state)
         probe_close(&probes[i]);
 }
 
-/* Copies of one waiter stand for the requests, since the agent takes only one of each kind. */
+/* Copies of one waiter simulate the requests, since the agent takes only one of each kind. */
 static void waiting_requests_leave_a_place_for_unpause(void **state)
 {
     struct agent_waiter *waiters = desk_agent->desk->waiters;

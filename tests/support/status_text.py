@@ -5,7 +5,7 @@ from collections import Counter
 
 CAUSE_WORDS = 8  # fewer can be the same by chance
 NO_WORDS = r"`[^`]*`|since \S+ UTC|http://\S+|[:;,\"()]"
-QUOTATION = r' {11}[a-z ]+ ".*"'  # each problem keeps its own, also if another has the same
+QUOTATION = r' {11}[a-z ]+ ".*"'  # each problem keeps its own, even if another has the same
 LISTS = ("down ",)  # these rows say the same of several validators
 
 
