@@ -500,6 +500,7 @@ void node_options_forget(void)
     pthread_mutex_lock(&running.lock);
     running.looked = 0;
     running.due_ms = 0;
+    running.node = 0; /* which might be a supervisor that was found before its node ran */
     pthread_mutex_unlock(&running.lock);
 }
 

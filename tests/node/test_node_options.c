@@ -286,12 +286,36 @@ static void known_node_is_replaced_only_when_it_ends(void **state)
     end_fake_node(second);
 }
 
-/* Plays a node: keeps the path `store` open, reports that on standard output, and waits to be
- * killed. */
+/* A supervisor such as cosmovisor has several threads and the node's home, but not its databases. */
+static void node_replaces_its_supervisor(void **state)
+{
+    char lock[300];
+    (void)state;
+    assert_int_equal(close(open_in_new_folder("blockstore.db", "LOCK")), 0);
+    snprintf(lock, sizeof lock, "%s/blockstore.db/LOCK", home);
+    pid_t supervisor = start_fake_node("--priv_validator_laddr=tcp://a", "/");
+    assert_node_option("priv_validator_laddr", "tcp://a");
+    pid_t node = start_fake_node("--priv_validator_laddr=tcp://b", lock);
+    node_options_forget();
+    assert_node_option("priv_validator_laddr", "tcp://b");
+    end_fake_node(node);
+    end_fake_node(supervisor);
+}
+
+static void *await_signal(void *unused)
+{
+    (void)pause();
+    return unused;
+}
+
+/* Plays a node with two threads: keeps the path `store` open, reports that on standard output, and
+ * waits to be killed. */
 static int run_as_fake_node(const char *store)
 {
+    pthread_t second;
     int fd = open(store, O_RDONLY);
-    if (fd < 0 || write(STDOUT_FILENO, "r", 1) != 1)
+    if (fd < 0 || pthread_create(&second, NULL, await_signal, NULL) != 0 ||
+        write(STDOUT_FILENO, "r", 1) != 1)
         return 1;
     (void)alarm(60);
     return pause();
@@ -330,6 +354,7 @@ int main(int argc, char **argv)
                                         remove_home),
         cmocka_unit_test_setup_teardown(known_node_is_replaced_only_when_it_ends, create_home,
                                         remove_home),
+        cmocka_unit_test_setup_teardown(node_replaces_its_supervisor, create_home, remove_home),
         cmocka_unit_test_setup_teardown(options_come_from_systemd_unit, create_home, remove_home),
         cmocka_unit_test_setup_teardown(running_node_is_matched_to_its_home, create_home,
                                         remove_home),
