@@ -179,7 +179,6 @@ void talk_destroy(struct world *w)
 static void allow(struct world *w)
 {
     struct talk *t = w->talk;
-    uint8_t(*addresses)[ADDRESS_SIZE] = array_new(w->count, sizeof *addresses);
     uint64_t head = model_height(w->chain).n + 1; /* before the first block there is a set */
     uint32_t count = 0;
     bool changed = false;
@@ -189,14 +188,16 @@ static void allow(struct world *w)
             *until = UINT64_MAX;
         else if (*until == UINT64_MAX)
             *until = head - 1 + w->charter.reference_blocks;
-        bool allowed = head <= *until;
-        changed |= allowed != t->allowed[v];
-        t->allowed[v] = allowed;
-        if (allowed)
-            memcpy(addresses[count++], w->genesis->records[v].address, ADDRESS_SIZE);
+        changed |= (head <= *until) != t->allowed[v];
+        t->allowed[v] = head <= *until;
     }
-    if (changed)
-        mesh_allow(t->mesh, (const uint8_t(*)[ADDRESS_SIZE])addresses, count);
+    if (!changed)
+        return;
+    uint8_t(*addresses)[ADDRESS_SIZE] = array_new(w->count, sizeof *addresses);
+    for (uint32_t v = 0; v < w->count; v++)
+        if (t->allowed[v])
+            memcpy(addresses[count++], w->genesis->records[v].address, ADDRESS_SIZE);
+    mesh_allow(t->mesh, (const uint8_t(*)[ADDRESS_SIZE])addresses, count);
     free(addresses);
 }
 

@@ -59,11 +59,12 @@ enum host_version { VERSION_GOOD, VERSION_EXITS, VERSION_HANGS, VERSION_MUTE };
 
 struct host { /* what every block looks at comes first */
     bool up, synced, lost, hung;
-    bool fault;                     /* it is down by accident, not by choice */
-    bool chosen;                    /* it went down by choice */
-    bool rebooted;                  /* was down by choice and came up again */
-    bool returned;                  /* seen signing after that */
-    bool up_before;                 /* at the latest commit, if it has changed since */
+    bool fault;     /* it is down by accident, not by choice */
+    bool chosen;    /* it went down by choice */
+    bool rebooted;  /* was down by choice and came up again */
+    bool returned;  /* seen signing after that */
+    bool up_before; /* at the latest commit, if it has changed since */
+    enum host_version version;
     uint32_t cut, deaf, mute, slow; /* how many faults say so at the moment */
     uint32_t generation;            /* one more each time it goes down */
     int64_t changed_ms;             /* when it last went up or down */
@@ -73,9 +74,8 @@ struct host { /* what every block looks at comes first */
     uint64_t synced_height;         /* head when it got in step */
     int64_t busy_ms;                /* until when its reinitialisation takes */
     int64_t slow_ms, skew_ms, catch_up_ms;
-    int64_t latency_ms; /* one way, to anybody */
-    int64_t reboot_ms;  /* how long its reboot takes */
-    enum host_version version;
+    int64_t latency_ms;               /* one way, to anybody */
+    int64_t reboot_ms;                /* how long its reboot takes */
     bool forgotten;                   /* that it was installed: the journal is lost */
     struct verdict_evidence evidence; /* about its version, */
     uint64_t counted_height;          /* up to this block */
