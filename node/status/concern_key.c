@@ -54,10 +54,12 @@ static struct advice advise_on_release(const struct agent *agent, enum key_relea
     switch (release) {
     case KEY_HAS_TWIN:
         return advice_say("to sign here, first stop that node for good");
-    case KEY_NOT_QUIET:
+    case KEY_NOT_QUIET: {
+        uint32_t blocks = KEY_QUIET_BLOCKS - guard_get_key_sight(agent).quiet;
         return advice_say("to sign here, stop the other node for good, and wait for %" PRIu32
-                          " more blocks without its signature",
-                          KEY_QUIET_BLOCKS - guard_get_key_sight(agent).quiet);
+                          " more block%s without its signature",
+                          blocks, blocks == 1 ? "" : "s");
+    }
     case KEY_NEEDS_FORCE:
         return advice_mention(SHELL_LINE("stagger", "unpause", "--force"),
                               "only if the other node is stopped for good, copy its "
