@@ -148,11 +148,11 @@ void feed_start_round(struct feed *feed, uint32_t leader)
         ask_seal(feed);
 }
 
-/* Every height up to the top has been checked. Whether that is enough. */
+/* Every height up to the top has been checked. Whether that is enough. A kept view is sealed even if
+ * no block is new, since its latest blocks can have been kept before their proof. */
 static bool is_sealed(struct feed *feed)
 {
-    bool kept_only = feed->config.kept && feed->top.n == view_head(feed->view).n;
-    if (feed->phase == FEED_RANGE && (kept_only || !needs_seal(feed)))
+    if (feed->phase == FEED_RANGE && !needs_seal(feed))
         return true;
     feed->phase = FEED_SEAL;
     if (feed->seal.state == SEAL_NONE)

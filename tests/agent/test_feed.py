@@ -421,6 +421,24 @@ class Journals(FeedTest):
         self.assertEqual(feed.fault, "")
         self.assert_heights(feed, 151, 152)
 
+    def test_a_kept_head_needs_its_signatures(self):
+        """An agent at rest keeps blocks before their proof, and can be killed then."""
+        history, trace, folder = self.read_to(150)
+        forged = [(150, "commit", "signed_header.commit.round", 0)]
+        feed = Feed(trace[0], [Node(history, forged, top=150)], *self.WORDS, "--journal", folder)
+        self.assertEqual([line["end"] for line in feed.of("done")], ["failed"])
+
+    def test_a_kept_head_is_believed_if_no_node_has_its_commit(self):
+        history, trace, folder = self.read_to(150)
+        node = Node(history, top=150, refuse=("commit",))
+
+        def heard(line):
+            if line["type"] == "done":
+                node.latest = 152
+
+        feed = Feed(trace[0], [node], *self.WORDS, "--journal", folder, "--until", "152", heard=heard)
+        self.assert_heights(feed, 151, 152)
+
     def test_another_chain_is_never_gone_on_with(self):
         _, trace, folder = self.read_to(150)
         for arguments in (("--seed", "1", "--fork", "149"), ("--seed", "3")):
