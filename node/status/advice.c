@@ -61,6 +61,13 @@ struct advice advise_on_absence(const struct agent *agent)
                : remedy_advise_log(agent->settings);
 }
 
+static struct advice advise_wait_for_restore(const struct agent *agent)
+{
+    return guard_is_plain_restart(agent)
+               ? advice_say("wait, since it is being started again")
+               : advice_say("wait, since the previous version is being restored");
+}
+
 struct advice advise_restart(const struct agent *agent)
 {
     const struct advice earlier = advise_earlier_version(agent);
@@ -73,6 +80,8 @@ struct advice advise_restart(const struct agent *agent)
         return advice_mention(SHELL_LINE("stagger", "unpause"),
                               "once no other host signs with its key, allow it to sign before you "
                               "restart it");
+    if (agent->core.memory.step == STEP_RESTORE && agent->core.memory.attempts == 0)
+        return advise_wait_for_restore(agent);
     if (!advice_is_safe(agent, &reboot))
         return runtime_driver(agent->settings)->starts
                    ? advice_say("wait for the agent to finish its work on it")
@@ -189,10 +198,8 @@ static bool is_just_started(const struct agent *agent)
 
 struct advice advise_on_no_signature(const struct agent *agent)
 {
-    if (agent->core.memory.step == STEP_RESTORE && guard_is_plain_restart(agent))
-        return advice_say("wait, since it is being started again");
     if (agent->core.memory.step == STEP_RESTORE)
-        return advice_say("wait, since the previous version is being restored");
+        return advise_wait_for_restore(agent);
     if (is_just_started(agent))
         return advice_say("it was started a moment ago; wait for its first signature");
     const struct verdict_evidence *evidence = &agent->guard.trial.evidence;

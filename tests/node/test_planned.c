@@ -221,6 +221,18 @@ static void an_overdue_turn_has_the_steps_of_the_problem_that_holds_it_up(void *
     free(all);
 }
 
+static void no_restart_is_advised_until_a_restore_has_failed(void **state)
+{
+    (void)state;
+    pass_time(TICK_MS);
+    night.agent->core.memory.step = STEP_RESTORE;
+    struct advice advice = advise_restart(night.agent);
+    assert_false(shell_has_command(&advice.command));
+    night.agent->core.memory.attempts = 1;
+    advice = advise_restart(night.agent);
+    assert_true(shell_has_command(&advice.command));
+}
+
 static void a_repeated_pause_gains_no_time(void **state)
 {
     (void)state;
@@ -311,6 +323,7 @@ int main(void)
         TEST(only_an_exit_after_the_start_is_a_failure),
         TEST(a_patch_that_ends_a_maintenance_has_its_own_time),
         TEST(an_overdue_turn_has_the_steps_of_the_problem_that_holds_it_up),
+        TEST(no_restart_is_advised_until_a_restore_has_failed),
         TEST(a_repeated_pause_gains_no_time),
         TEST(a_sentry_has_until_the_alarm_to_start_after_a_failed_trial),
         TEST(an_undone_upgrade_leaves_no_incident_open),
