@@ -114,7 +114,7 @@ static void by_force_and_fatal(void **state)
         desk_world.silent[v] = true;
     desk_blocks(6);
     desk_expect_refusal("{\"command\":\"pause\",\"reason\":\"fire\",\"force\":true}\n", 2,
-                        "last-member", "without new blocks");
+                        "last-member", "would stop the chain");
     assert_int_equal(world_sent(&desk_world, TX_PAUSE), 0);
 }
 
