@@ -220,9 +220,19 @@ void wake_set_with_beat(struct wake *wake, int64_t most_ms)
 {
     const struct wake *beat = wake->timer->beat;
     int64_t due_ns = compute_due_ns(most_ms);
-    bool can_join = beat && beat->due_ns > read_clock_ns() && beat->due_ns < due_ns;
+    bool can_join = beat && beat->due_ns > read_clock_ns() && beat->due_ns <= due_ns;
     list_wake(wake, can_join ? beat->due_ns : due_ns);
     wake->follows_beat = can_join;
+}
+
+void wake_advance_beat(struct wake *wake, int64_t ms)
+{
+    struct wake *beat = wake->timer->beat;
+    if (!wake->follows_beat || !beat || beat->due_ns != wake->due_ns)
+        return;
+    list_wake(beat, beat->due_ns - ms * NS_PER_MS);
+    list_wake(wake, beat->due_ns);
+    wake->follows_beat = true;
 }
 
 void wake_set_without_stalls(struct wake *wake, int64_t after_ms)
@@ -236,6 +246,7 @@ void wake_set_without_stalls(struct wake *wake, int64_t after_ms)
 void wake_stop(struct wake *wake)
 {
     unlist_wake(wake);
+    wake->follows_beat = false;
     arm_timer(wake->timer);
 }
 

@@ -29,6 +29,9 @@ void wake_set_as_beat(struct wake *wake, int64_t after_ms);
 /* Calls due() right after that beat, so that the process wakes only once; but after `most_ms` at
  * the latest. */
 void wake_set_with_beat(struct wake *wake, int64_t most_ms);
+/* Moves the next beat this much earlier, together with this wake. It does nothing unless the wake
+ * is set to come with that beat. */
+void wake_advance_beat(struct wake *wake, int64_t ms);
 void wake_stop(struct wake *wake);
 
 /* Returns a number that identifies the wake or the answer that is being handled, or else 0. What

@@ -196,6 +196,11 @@ void feed_look(struct feed *feed)
     settle(feed);
 }
 
+void feed_shift_looks(struct feed *feed)
+{
+    wake_advance_beat(feed->poll_wake, feed->config.poll_ms / 4);
+}
+
 bool feed_prove(struct feed *feed)
 {
     bool has_ended = feed->phase == FEED_STOPPED;

@@ -274,6 +274,11 @@ void feed_pace(struct feed *feed, int64_t poll_ms);
 /* Looks now. Before the range has been read and without `follow` both do nothing. */
 void feed_look(struct feed *feed);
 
+/* Moves the looks that come with the loop's beat a quarter of their interval earlier. Call it when
+ * one has met the arrival of a block: if blocks take as long as the beat, all later looks would do
+ * that too, and see none or two in turn, at twice the calls. */
+void feed_shift_looks(struct feed *feed);
+
 /* Checks the signatures that can_defer_proof() has put off. If they are false, it returns false and
  * the feed ends with FEED_GAP, since the view has to be read again. */
 bool feed_prove(struct feed *feed);

@@ -460,6 +460,8 @@ void feed_take_head_block(struct feed *feed, struct reply_block *block)
 {
     if (!block || !is_new_and_recent(feed, &block->header)) {
         feed->lacks_head_block = !block;
+        if (block)
+            feed_shift_looks(feed);
         feed_ask_status(feed, feed->own, 0);
         return;
     }

@@ -460,6 +460,7 @@ void guard_take_commit(struct agent *agent, const struct feed_commit *shown)
     /* The file was read after that answer. If the node has gone on since, it would seem that
      * someone else has raised the file (H1). */
     if (reading.file.height > reading.height + 1) {
+        feed_shift_looks(agent->feed);
         wake_set(key->wake, 0);
         return;
     }

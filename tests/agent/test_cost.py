@@ -13,6 +13,7 @@ from tests.support.rpc_server import RpcError
 FORGED = "has a wrong signature"
 PROOF_S = 60
 UPKEEP_S = 60
+JITTER_S = 0.1
 SHAPE = Shape(validators=5, block_s=1, past=40)
 
 
@@ -33,6 +34,23 @@ class Calls(Case):
         asked = self.host.node.asked
         self.assertLess(max(asked["status"], asked["commit"]), asked["block"] * 0.6, asked)
         self.assertGreaterEqual(self.host.read_status()["head"], self.host.chain.head - 2)
+
+    def test_so_they_do_if_blocks_come_just_as_the_agent_looks(self) -> None:
+        chain, routes, looks = self.host.chain, self.host.node.routes, list[float]()
+        show_block, find_due_time = routes["block"], chain.find_due_time
+
+        def note_look(params: Json) -> object:
+            looks.append(time.time())
+            return show_block(params)
+
+        routes["block"] = note_look
+        poll(lambda: looks, "the agent looks", 5, 0.1)
+        delay_s = (looks[0] - find_due_time(chain.head)) % SHAPE.block_s
+        vars(chain)["find_due_time"] = lambda height: (
+            find_due_time(height) + delay_s + JITTER_S * (-1) ** height
+        )
+        time.sleep(10)
+        self.test_most_blocks_take_one_call()
 
     def test_a_node_that_refuses_blocks_is_followed(self) -> None:
         def refuse(_: Json) -> Json:

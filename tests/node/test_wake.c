@@ -65,6 +65,24 @@ static void followers_come_right_after_the_beat(void **state)
     assert_string_equal(play_beat(set_next_beat), "0123");
 }
 
+/* The beat would come after the wake that ends the loop. */
+static void advance_next_beat(void)
+{
+    act_in_beat = NULL;
+    wake_stop(wakes[SECOND]);
+    wake_set_as_beat(wakes[BEAT], HOUR_MS);
+    wake_set_with_beat(wakes[FIRST], 2 * HOUR_MS);
+    wake_advance_beat(wakes[FIRST], HOUR_MS);
+    wake_advance_beat(wakes[SECOND], -HOUR_MS); /* it no longer follows, so nothing moves */
+    wake_set(wakes[LAST], 1);
+}
+
+static void a_follower_can_advance_the_beat(void **state)
+{
+    (void)state;
+    assert_string_equal(play_beat(advance_next_beat), "0013");
+}
+
 static void stop_followers(void)
 {
     wake_stop(wakes[FIRST]);
@@ -94,6 +112,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(followers_come_right_after_the_beat),
+        cmocka_unit_test(a_follower_can_advance_the_beat),
         cmocka_unit_test(a_stopped_follower_does_not_hold_up_a_later_wake),
         cmocka_unit_test(the_beat_can_destroy_all_wakes)};
     return cmocka_run_group_tests(tests, NULL, NULL);
