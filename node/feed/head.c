@@ -460,7 +460,7 @@ void feed_take_head_block(struct feed *feed, struct reply_block *block)
 {
     if (!block || !is_new_and_recent(feed, &block->header)) {
         feed->lacks_head_block = !block;
-        if (block)
+        if (block && block->header.height <= (int64_t)feed->endpoints[feed->own].latest)
             feed_shift_looks(feed);
         feed_ask_status(feed, feed->own, 0);
         return;
