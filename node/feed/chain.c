@@ -168,14 +168,16 @@ static bool few_signatures(const struct feed *feed)
 }
 
 /* Where a round goes on from a block that is believed: a set that replaces another counts when that one has signed the
- * header which promises it, and the newest of one's own node counts on its word, but not what is below. */
+ * header which promises it, and the newest of one's own node counts on its word, but not what is below. The block after
+ * a kept head proves the kept blocks, since the owner gets those even if the rest of the range fails. */
 static bool must_be_signed(const struct feed *feed, const struct slot *slot)
 {
     const struct slot *before = &feed->slots[(slot->height - 1) % FEED_WINDOW];
-    bool goes_on = feed->live || (feed->config.kept && slot->height > feed->first.n + 1);
+    bool goes_on = feed->live || feed->config.kept;
+    bool follows_kept = feed->config.kept && slot->height == feed->first.n + 1;
     bool changed = !hash_equal(&before->header.validators_hash, &slot->header.validators_hash);
     bool newest = slot->height == feed->top.n && feed->leader == feed->own && feed->live;
-    return goes_on && (changed || newest);
+    return follows_kept || (goes_on && (changed || newest));
 }
 
 /* The last commit of block h by V(h-1), signature by signature. */
@@ -380,10 +382,9 @@ static bool go_without(struct feed *feed)
     const struct set *older = feed->older;
     struct fault fault;
     struct fault line;
-    fault_set(&line,
-              "commit of block %llu: not available (%s); signatures are verified up to the "
-              "previous block",
-              (unsigned long long)feed->top.n, feed->seal.why);
+    fault_set(&line, "commit of block %llu: not available (%s); signatures are verified %s",
+              (unsigned long long)feed->top.n, feed->seal.why,
+              older ? "up to the previous block" : "when the next block comes");
     if (!feed->unsealed)
         feed_note(feed, line.text);
     feed->unsealed = true;

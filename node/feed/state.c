@@ -104,11 +104,12 @@ void feed_stand_back(struct feed *feed, const char *why, bool all)
 }
 
 /* Handles a failure: a feed that follows the chain retries later, and any other stops with the
- * fault. */
+ * fault. One that has read only its kept head begins again, since nothing has proven that yet. */
 void feed_trouble(struct feed *feed, const struct fault *fault)
 {
+    bool is_kept_unproven = feed->config.kept && !feed->live && feed->next <= feed->first.n + 1;
     if (feed->config.follow)
-        feed_stand_back(feed, fault->text, false);
+        feed_stand_back(feed, fault->text, is_kept_unproven);
     else
         feed_stop(feed, FEED_FAILED, fault);
 }

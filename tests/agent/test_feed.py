@@ -428,6 +428,22 @@ class Journals(FeedTest):
         feed = Feed(trace[0], [Node(history, forged, top=150)], *self.WORDS, "--journal", folder)
         self.assertEqual([line["end"] for line in feed.of("done")], ["failed"])
 
+    def test_a_kept_head_needs_its_signatures_if_later_blocks_fail(self):
+        for failing in (151, 153):
+            with self.subTest(failing=failing):
+                history, trace, folder = self.read_to(150)
+                node = Node(history, [(151, "block", "block.last_commit.round", 0)], top=155)
+                failures = [RpcError("busy")] * 3
+
+                def block(params, answer=node.block, failing=failing, failures=failures):
+                    if int(params["height"]) == failing and failures:
+                        raise failures.pop()
+                    return answer(params)
+
+                node.block = block
+                feed = Feed(trace[0], [node], *self.WORDS, "--journal", folder, "--until", "155")
+                self.assertEqual([line["end"] for line in feed.of("done")], ["failed"])
+
     def test_a_kept_head_is_believed_if_no_node_has_its_commit(self):
         history, trace, folder = self.read_to(150)
         node = Node(history, top=150, refuse=("commit",))
