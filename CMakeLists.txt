@@ -7,7 +7,7 @@
 #                                       stagger_sim
 #
 # Every folder lists its own files; nothing is globbed.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 include(node/package/version.cmake)
 project(stagger VERSION "${version}" LANGUAGES C)
 
@@ -44,7 +44,12 @@ foreach(config IN ITEMS "" _DEBUG _RELEASE _RELWITHDEBINFO _MINSIZEREL)
     string(REGEX REPLACE "(^| )[-/]D *NDEBUG(=[^ ]*)?" "" CMAKE_C_FLAGS${config} "${CMAKE_C_FLAGS${config}}")
 endforeach()
 
-set(CMAKE_C_STANDARD 11)
+# The packages are the exception: they contain Debian 12's libraries, and those of its compiler (node/package/RELEASE.md#the-compiler).
+if(CMAKE_C_COMPILER_ID STREQUAL "GNU" AND CMAKE_C_COMPILER_VERSION VERSION_LESS 16 AND NOT STAGGER_PORTABLE)
+    message(FATAL_ERROR "stagger needs GCC 16 or later, and ${CMAKE_C_COMPILER} is ${CMAKE_C_COMPILER_VERSION}. "
+        "Remove ${PROJECT_BINARY_DIR}, and name a newer one in the variable CC.")
+endif()
+set(CMAKE_C_STANDARD 23)
 set(CMAKE_C_STANDARD_REQUIRED ON)
 set(CMAKE_C_EXTENSIONS OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
@@ -140,7 +145,7 @@ elseif(STAGGER_MPI)
 endif()
 
 add_subdirectory(coord)
-# The core is plain C11, and all the rest is for Linux. The value is empty, so that it agrees with
+# The core is plain C, and all the rest is for Linux. The value is empty, so that it agrees with
 # a file that has the definition too.
 add_compile_definitions(_GNU_SOURCE=)
 add_subdirectory(proto)

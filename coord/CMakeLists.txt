@@ -57,7 +57,7 @@ add_library(stagger_coord STATIC
 )
 add_library(stagger::coord ALIAS stagger_coord)
 set_target_properties(stagger_coord PROPERTIES
-    C_STANDARD 11 C_STANDARD_REQUIRED ON C_EXTENSIONS OFF EXPORT_NAME coord)
+    C_STANDARD 23 C_STANDARD_REQUIRED ON C_EXTENSIONS OFF EXPORT_NAME coord)
 target_compile_options(stagger_coord PRIVATE -UNDEBUG)
 target_link_libraries(stagger_coord PRIVATE crypto)
 if(CMAKE_INTERPROCEDURAL_OPTIMIZATION AND CMAKE_C_COMPILER_ID STREQUAL "GNU")

@@ -10,14 +10,7 @@
 # path of the executable. Data beside the repository lies in $STAGGER_SHARED, by default in
 # ../shared from the tree; a test that finds none there skips what needs it.
 pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka>=1.1)
-find_package(Python3 3.9 REQUIRED COMPONENTS Interpreter)
-
-# Debian installs pytest and zmq for its own Python, which need not be the one that CMake finds first.
-set(test_python /usr/bin/python3)
-execute_process(COMMAND "${test_python}" -B -c "import pytest" RESULT_VARIABLE lacks_pytest OUTPUT_QUIET ERROR_QUIET)
-if(NOT lacks_pytest EQUAL 0)
-    set(test_python "${Python3_EXECUTABLE}")
-endif()
+include(python.cmake)
 
 # All programs of the tests are built into BUILD/tests, and all tests run there.
 set(tests_source "${CMAKE_CURRENT_SOURCE_DIR}")
@@ -79,6 +72,7 @@ function(stagger_test_properties name label timeout)
         LABELS ${label}
         TIMEOUT ${timeout}
         ENVIRONMENT "STAGGER=$<TARGET_FILE:stagger>;STAGGER_SOURCE_DIR=${PROJECT_SOURCE_DIR};PYTHONPATH=${PROJECT_SOURCE_DIR}"
+        ENVIRONMENT_MODIFICATION "PATH=path_list_prepend:${python_folder}/bin"
     )
     if(name IN_LIST slow_tests)
         set_property(TEST ${name} APPEND PROPERTY LABELS slow)

@@ -127,8 +127,8 @@ def pytest_sessionfinish(session):
 
 @contextlib.contextmanager
 def run_subtest(_case, *words, **parameters):
-    """Stands for TestCase.subTest, which pytest 7 ignores: names the subtest that fails, and
-    continues after one that is skipped."""
+    """Stands for TestCase.subTest: stops at the first subtest that fails and names it, and reports
+    one that is skipped in the words that tools/skips.py reads."""
     try:
         yield
     except unittest.SkipTest as why:

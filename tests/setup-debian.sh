@@ -1,7 +1,7 @@
 #!/bin/sh
 # Installs what building and testing need on Debian 12 or 13, and does nothing when all of it is there.
 #
-#     sh tests/setup-debian.sh            compiler, CMake, libraries, what the tests run on
+#     sh tests/setup-debian.sh            Ninja, libraries, what the tests run on
 #     sh tests/setup-debian.sh --build    only what the program is built with
 #     sh tests/setup-debian.sh --package  also what the packages are made with, for both architectures
 #     sh tests/setup-debian.sh --apart    only what makes a Debian 12 of its own for that
@@ -9,21 +9,22 @@
 #     sh tests/setup-debian.sh --all      also what the lints, every preset and sweeps over MPI use
 #     sh tests/setup-debian.sh --real     also what every preset uses, and what the tests with real programs run in: containers, networks, a browser
 #
+# GCC 16, CMake 4.4 and Python 3.15 are newer than Debian's, so they must be there already; CMake says if one is too old.
 # Debian's Go and Rust are too old for the real programs, so --real only says if either is missing (tests/real/README.md).
 # As root, or through sudo. Elsewhere than on Debian it only says what is needed.
 set -eu
 
-building="gcc libc6-dev cmake ninja-build pkg-config python3 libssl-dev libyajl-dev libyaml-dev protobuf-c-compiler libprotobuf-c-dev
+building="gcc libc6-dev ninja-build pkg-config python3 libssl-dev libyajl-dev libyaml-dev protobuf-c-compiler libprotobuf-c-dev
 libsecp256k1-dev libcurl4-openssl-dev libjansson-dev libjq-dev libczmq-dev zlib1g-dev libsodium-dev libarchive-dev libmicrohttpd-dev
 libsystemd-dev libunistring-dev"
-packages="$building libcmocka-dev python3-pytest python3-zmq git spin dbus-daemon dpkg-dev file bubblewrap"
+packages="$building libcmocka-dev git spin dbus-daemon dpkg-dev file bubblewrap"
 making="autoconf automake ca-certificates g++ gperf libtool make meson python3-jinja2"
 foreign="g++-aarch64-linux-gnu qemu-user-static"
-lints="$making ccache clang-format clang-tidy iproute2 iptables python3-venv lintian"
+lints="$making ccache clang-format clang-tidy iproute2 iptables lintian"
 presets="$making $foreign clang libclang-rt-dev gcovr"
 extras="$lints $presets libopenmpi-dev openmpi-bin"
 real="$presets ansible-core arch-test busybox-static chromium docker.io docker-compose faketime gpg gpg-agent iproute2 iptables libinih-dev mmdebstrap
-prometheus prometheus-alertmanager python3-pycparser strace"
+prometheus prometheus-alertmanager strace"
 
 case "${1-}" in
 "") ;;
@@ -38,7 +39,7 @@ case "${1-}" in
     12.*) docker compose version >/dev/null 2>&1 || echo "Debian 12 has no Compose 2, so the test of its hook will be skipped. See tests/real/README.md" >&2 ;;
     13.*) packages="$packages docker-cli" ;; # docker.io only recommends the command `docker` there
     esac
-    command -v go >/dev/null || echo "There is no go, so the tests with real nodes will be skipped. Install Go 1.25.9 or later: https://go.dev/dl" >&2
+    command -v go >/dev/null || echo "There is no go, so the tests with real nodes will be skipped. Install Go 1.27 or later: https://go.dev/dl" >&2
     command -v cargo >/dev/null || echo "There is no cargo, so the test with tmkms will be skipped. Install Rust: https://rustup.rs" >&2
     ;;
 *)

@@ -34,11 +34,24 @@ jobs:
       CCACHE_MAXSIZE: 1G
     steps:
       # tests/run.sh uses ccache only if it is there at the start.
-      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates ccache git iproute2 zstd
+      - run: apt-get update && apt-get install -y --no-install-recommends bzip2 ca-certificates ccache git iproute2 zstd
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0 # `long` builds the latest release from its commit
       - run: git config --global --add safe.directory "$PWD"
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-root-path: /opt/conda
+          environment-name: tools
+          create-args: gcc_impl_linux-64=16 cmake=4.4 python=3.15 pip
+          init-shell: none
+      # Only these programs go on the path, and the compiler takes Debian's headers and libraries.
+      - run: |
+          tools=/opt/conda/envs/tools/bin
+          ln -s "$tools/cmake" "$tools/cpack" "$tools/ctest" "$tools/python3" /usr/local/bin
+          for name in gcc-ar gcc-nm gcc-ranlib gcov; do ln -s "$tools/x86_64-conda-linux-gnu-$name" "/usr/local/bin/$name"; done
+          printf '#!/bin/sh\nexec %s --sysroot=/ "$@"\n' "$tools/x86_64-conda-linux-gnu-gcc" | tee /usr/local/bin/cc >/usr/local/bin/gcc
+          chmod +x /usr/local/bin/cc /usr/local/bin/gcc
       - uses: actions/cache@v4
         with:
           path: ${{ env.CCACHE_DIR }}
@@ -47,7 +60,7 @@ jobs:
       - if: matrix.suite == 'real'
         uses: actions/setup-go@v5
         with:
-          go-version: stable
+          go-version: "1.27"
           cache: false
       - if: matrix.suite == 'commit'
         run: .ci/run
@@ -65,6 +78,9 @@ jobs:
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0
+      - uses: actions/setup-python@v5
+        with:
+          python-version-file: .python-version
       - run: printf '%s' "$SIGNING_KEY" | gpg --batch --import
         env:
           SIGNING_KEY: ${{ secrets.SIGNING_KEY }}

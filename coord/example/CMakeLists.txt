@@ -1,7 +1,7 @@
 # A program of another project that asks whose turn it is. Either stagger is installed, or its source is named:
 #
 #     cmake -B build -DSTAGGER_GIT=https://example.org/stagger.git && cmake --build build && build/draw
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(draw LANGUAGES C)
 if(STAGGER_GIT)
     include(FetchContent)

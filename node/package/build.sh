@@ -13,6 +13,17 @@ lock=node/package/libraries.lock
 unset CFLAGS CPPFLAGS LDFLAGS CC CMAKE_TOOLCHAIN_FILE SOURCE_DATE_EPOCH
 export LC_ALL=C.UTF-8 TZ=UTC
 umask 022
+cache=${XDG_CACHE_HOME:-$HOME/.cache}/stagger
+cmake_version=$(sed -n 's/^cmake //p' "$lock")
+cmake_folder=$cache/cmake-$cmake_version
+cmake_programs=$cmake_folder/cmake/data/bin
+
+# Installs the lock's CMake, since its version can show in the packages' bytes, and Debian 12's own is too old.
+install_cmake() {
+    [ ! -d "$cmake_folder" ] || return 0
+    python3 -m pip install --quiet --root-user-action=ignore --upgrade --only-binary :all: --target "$cmake_folder.part" "cmake==$cmake_version"
+    mv "$cmake_folder.part" "$cmake_folder"
+}
 
 has_tools() {
     sed -n 's/^tool //p' "$lock" | while read -r name version; do
@@ -29,7 +40,6 @@ as_root() {
 }
 
 apart() {
-    cache=${XDG_CACHE_HOME:-$HOME/.cache}/stagger
     root=$cache/debian-12
     mkdir -p "$cache"
     if [ ! -e "$root/made" ]; then
@@ -40,10 +50,13 @@ apart() {
     fi
     # The tree has its usual path, since CMake keeps it.
     as_root bwrap --bind "$root" / --dev /dev --proc /proc --perms 1777 --tmpfs /tmp --ro-bind /etc/resolv.conf /etc/resolv.conf --ro-bind /etc/hosts /etc/hosts \
-        --bind "$PWD" "$PWD" --bind "$cache" "$cache" --setenv HOME /root --setenv XDG_CACHE_HOME "${cache%/stagger}" --chdir "$PWD" "$@"
+        --bind "$PWD" "$PWD" --bind "$cache" "$cache" --setenv HOME /root --setenv XDG_CACHE_HOME "${cache%/stagger}" \
+        --setenv PATH "$cmake_programs:/usr/sbin:/usr/bin" --chdir "$PWD" "$@"
 }
 
 [ $# -gt 0 ] || set -- amd64
+install_cmake
+PATH=$cmake_programs:$PATH
 if [ -z "${STAGGER_APART-}" ] && grep -qs '^VERSION_ID="12"' /etc/os-release && sh tests/setup-debian.sh --package && has_tools; then
     run=
 else

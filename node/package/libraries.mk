@@ -53,7 +53,7 @@ newest:
 	for kind in binary headers source tool; do \
 	    $(FETCH) newest $$([ $$kind = source ] && echo source || echo binary) $$(sed -n "s/^$$kind *\([^ ]*\).*/\1/p" $(LOCK)) | sed "s/^/$$kind /" >> $(LOCK).new; \
 	done
-	sed -n '/^licence /p' $(LOCK) >> $(LOCK).new
+	sed -n '/^cmake /p;/^licence /p' $(LOCK) >> $(LOCK).new
 	mv $(LOCK).new $(LOCK)
 
 # Archives, headers and pkg-config's files, all in one folder. What a static library needs of others is known to whoever links.
@@ -97,7 +97,7 @@ CMAKE := cmake -G Ninja -DCMAKE_SYSTEM_NAME=Linux -DCMAKE_SYSTEM_PROCESSOR=$(CPU
     -DCMAKE_FIND_ROOT_PATH_MODE_PROGRAM=NEVER -DCMAKE_FIND_ROOT_PATH_MODE_INCLUDE=ONLY -DCMAKE_FIND_ROOT_PATH_MODE_LIBRARY=ONLY \
     -DCMAKE_C_COMPILER=$(HOST)-gcc -DCMAKE_CXX_COMPILER=$(HOST)-g++ -DCMAKE_C_COMPILER_LAUNCHER=$(LAUNCHER) \
     -DCMAKE_CXX_COMPILER_LAUNCHER=$(LAUNCHER) -DCMAKE_C_FLAGS="$(FLAGS)" -DCMAKE_CXX_FLAGS="$(FLAGS)" -DCMAKE_BUILD_TYPE=None \
-    -DCMAKE_INSTALL_PREFIX=/usr -DCMAKE_INSTALL_LIBDIR=lib -DBUILD_SHARED_LIBS=OFF
+    -DCMAKE_INSTALL_PREFIX=/usr -DCMAKE_INSTALL_LIBDIR=lib -DBUILD_SHARED_LIBS=OFF -DCMAKE_POLICY_VERSION_MINIMUM=3.5
 # Both architectures get what a Linux of today has; CMake could only try it on its own.
 LINUX := SOCK_CLOEXEC O_CLOEXEC EVENTFD_CLOEXEC SO_BINDTODEVICE SO_KEEPALIVE SO_PRIORITY TCP_KEEPALIVE TCP_KEEPCNT TCP_KEEPIDLE \
     TCP_KEEPINTVL PTHREAD_SETNAME_2 PTHREAD_SET_AFFINITY

@@ -2,7 +2,7 @@
 #
 #     cmake --install build/release [--prefix DIR]        settings lie in /etc for /usr and /usr/local, otherwise in DIR/etc
 #     cmake --workflow --preset package                   makes build/stagger_VERSION_ARCH.deb and .tar.gz
-find_package(Python3 3.9 REQUIRED COMPONENTS Interpreter)
+find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter) # Debian 12's, in which build.sh makes the packages
 set(here "${PROJECT_SOURCE_DIR}/node/package")
 
 # --- manual pages and completions, made from --help ---

@@ -1,4 +1,4 @@
-"""Hostile peers against gossip, from a ZeroMQ client that is not ours (python3-zmq).
+"""Hostile peers against gossip, from a ZeroMQ client that is not ours (pyzmq).
 
     GOSSIP_NODE=build/dev/tests/gossip_node python3 -m tests.agent.gossip_hostile [--attempts 100000] [TEST...]
 
@@ -15,10 +15,6 @@ import unittest
 from tests.support.gossip_attack import (ASKS, BYE, DIGEST, EMPTY_DIGEST, ENDED, FRAME_MAX, GREETING, HELLO, LIST,
                                          PROOF, RECORDS, VERSION, WAIT_S, WANT, Attacker, Crowd, Relay, Server, frame, zmq)
 from tests.support.gossip_net import Forger, GOSSIP_NODE, Network, free_ports
-
-DEBIAN_PYTHON = "/usr/bin/python3"
-if zmq is None and sys.executable != DEBIAN_PYTHON and os.path.exists(DEBIAN_PYTHON):  # python3-zmq is of this one
-    os.execv(DEBIAN_PYTHON, [DEBIAN_PYTHON, "-B", *sys.argv])
 
 HOSTILE = 2  # the first hostile member, unless a test has other numbers; above the members are nobody's keys
 NOBODY = 2000
@@ -554,7 +550,7 @@ class Connections(Case):
 def main():
     global ATTEMPTS
     if zmq is None or not GOSSIP_NODE or not zmq.has("curve"):
-        print("skipped: needs python3-zmq with CURVE, and GOSSIP_NODE")
+        print("skipped: needs pyzmq with CURVE, and GOSSIP_NODE")
         sys.exit(77)
     if "--attempts" in sys.argv:
         at = sys.argv.index("--attempts")

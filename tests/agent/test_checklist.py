@@ -1,7 +1,7 @@
 """Takes an agent through the states of an upgrade on each kind of chain. In each, `upgrade status`,
 `status`, the live page and the fleet have to agree, and the rows' commands are typed as printed.
 
-    python3 -m tests.support.on_clock /usr/bin/python3 -m pytest tests/agent/test_checklist.py
+    python3 -m tests.support.on_clock python3 -m pytest tests/agent/test_checklist.py
 """
 
 from __future__ import annotations

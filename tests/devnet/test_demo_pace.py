@@ -1,7 +1,7 @@
 """Tests that each demo begins soon and keeps telling what happens. It needs the virtual clock, on
 which a busy machine delays nothing.
 
-python3 -m tests.support.on_clock /usr/bin/python3 -m pytest tests/devnet/test_demo_pace.py
+python3 -m tests.support.on_clock python3 -m pytest tests/devnet/test_demo_pace.py
 """
 
 import contextlib

@@ -4,7 +4,7 @@ that alters one character of one reply.
 
     STAGGER=build/dev/stagger FEED_TOOL=build/dev/tests/feed_tool python3 -m tests.devnet.verify [--seed S] [--cases N]
 
-$LIGHT is the built verifier; otherwise `go` builds it, into a temporary folder. Without Go 1.24 or newer, or without the
+$LIGHT is the built verifier; otherwise `go` builds it, into a temporary folder. Without Go 1.27 or newer, or without the
 modules, this is skipped (77) behind the checks of the project's own.
 """
 import argparse
@@ -23,7 +23,7 @@ from tests.support.net import LONG, SOURCE, STAGGER, Devnet, fetch, need_stagger
 from tests.support.wire import Account, coins_to_self, disable, enable, pause, unpause
 
 BLOCKS = 110
-GO_LEAST = (1, 24)
+GO_LEAST = (1, 27)
 BUILD_S = 600
 
 

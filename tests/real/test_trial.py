@@ -145,7 +145,7 @@ class Signer(threading.Thread):
         while not self.over.wait(0.02):
             try:
                 state = json.loads(self.path.read_text())
-            except (OSError, ValueError):
+            except OSError, ValueError:
                 continue  # the data are being replaced
             found = (int(state["height"]), int(state["round"]), int(state["step"]))
             if found < self.latest:

@@ -45,7 +45,7 @@ class Gateway(ThreadingHTTPServer):
             return reply.status, reply.read()
         except TimeoutError:
             return 504, b""
-        except (OSError, http.client.HTTPException):
+        except OSError, http.client.HTTPException:
             return self.status_without_node, b""
         finally:
             connection.close()

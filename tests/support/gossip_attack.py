@@ -1,4 +1,4 @@
-"""Hostile ends of gossip's connections, made with a ZeroMQ client that is not ours (python3-zmq) and with bare sockets.
+"""Hostile ends of gossip's connections, made with a ZeroMQ client that is not ours (pyzmq) and with bare sockets.
 
     attacker = Attacker(forger.curve(2), forger.curve(0)[1], port)     # (secret, public), the victim's public key
     attacker.send(forger.hello(2))

@@ -10,7 +10,11 @@ from tests.support.net import skip
 
 LAST_RELEASE = "abc33c5"
 # As the preset `package` has them.
-PACKAGE_OPTIONS = ("-DSTAGGER_PORTABLE=ON", "-DCMAKE_INSTALL_PREFIX=/usr")
+PACKAGE_OPTIONS = (
+    "-DSTAGGER_PORTABLE=ON",
+    "-DCMAKE_C_COMPILER=/usr/bin/gcc",
+    "-DCMAKE_INSTALL_PREFIX=/usr",
+)
 
 
 def has_commit(commit: str) -> bool:
@@ -29,7 +33,11 @@ def run_quietly(folder: Path, *words: str) -> None:
     """Runs a step of a build. A compiler cache sees paths relative to the folder, so other clones
     can share its results. The step has a low priority, since the nodes of other tests would miss
     blocks."""
-    environment = os.environ | {"CCACHE_BASEDIR": str(folder), "CCACHE_NOHASHDIR": "1"}
+    environment = os.environ | {
+        "CCACHE_BASEDIR": str(folder),
+        "CCACHE_NOHASHDIR": "1",
+        "CMAKE_POLICY_VERSION_MINIMUM": "3.5",  # for the libraries that its package compiles
+    }
     done = subprocess.run(
         ["nice", *words],
         cwd=folder,

@@ -1,5 +1,5 @@
 # Run by cpack over the installed files, before it packs them: what the archive has beside them.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 set(root "${CPACK_TEMPORARY_INSTALL_DIRECTORY}")
 set(here "${CMAKE_CURRENT_LIST_DIR}")
 file(COPY "${here}/install.sh" "${here}/Dockerfile" "${here}/compose.yaml" DESTINATION "${root}")

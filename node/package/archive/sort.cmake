@@ -1,6 +1,6 @@
 # Run by cpack when it has packed the archive: in the order of the names, and with modes that depend on nobody's umask, it is the same
 # wherever it was made. $SOURCE_DATE_EPOCH is the date of each file (each.cmake).
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 foreach(archive IN LISTS CPACK_PACKAGE_FILES)
     set(folder "${archive}.unpacked")
     file(REMOVE_RECURSE "${folder}")

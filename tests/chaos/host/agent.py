@@ -137,7 +137,7 @@ class Agent:
             answer: dict[str, Any] = json.loads(
                 await asyncio.wait_for(reader.readline(), patience_s)
             )
-        except (OSError, ValueError):
+        except OSError, ValueError:
             return None
         finally:
             writer.close()

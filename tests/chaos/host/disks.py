@@ -58,7 +58,7 @@ def read_mark(folder: Path | str) -> tuple[str, Mark] | None:
             os.stat(f"{folder}/{name_table(place, number)}").st_size == len(TABLE)
             for number in range(mark.tables)
         )
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return None
     return (place, mark) if complete else None
 
@@ -195,7 +195,7 @@ class Disks:
         try:
             state = json.loads(self.state_file.read_text())
             return int(state["height"]), int(state["round"]), int(state["step"])
-        except (OSError, ValueError, KeyError):
+        except OSError, ValueError, KeyError:
             return MISSING_STATE
 
     def find_data_disk(self) -> Path:

@@ -289,7 +289,7 @@ class DockerDriver(Driver):
         try:
             while True:
                 await self.serve_request(reader, writer)
-        except (asyncio.IncompleteReadError, ConnectionError):
+        except asyncio.IncompleteReadError, ConnectionError:
             writer.close()
             self.connections.discard(asyncio.current_task())
 

@@ -132,7 +132,7 @@ class Bus:
             self.clients[client] = asyncio.current_task()
             while True:
                 await self.serve_message(reader, client)
-        except (asyncio.IncompleteReadError, ConnectionError):
+        except asyncio.IncompleteReadError, ConnectionError:
             self.clients.pop(client, None)
             client.close()
 

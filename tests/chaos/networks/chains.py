@@ -50,7 +50,7 @@ def read_genesis(path: Path) -> Genesis | None:
             int(genesis["initial_height"]),
             hashlib.sha256(json.dumps(genesis, sort_keys=True).encode()).hexdigest(),
         )
-    except (OSError, ValueError, KeyError):
+    except OSError, ValueError, KeyError:
         return None
 
 

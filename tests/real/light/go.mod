@@ -1,6 +1,6 @@
 module stagger/light
 
-go 1.24
+go 1.27
 
 require (
 	github.com/cometbft/cometbft v0.37.18
