@@ -23,7 +23,7 @@ foreign="g++-aarch64-linux-gnu qemu-user-static"
 lints="$making ccache clang-format clang-tidy iproute2 iptables lintian"
 presets="$making $foreign clang libclang-rt-dev gcovr"
 extras="$lints $presets libopenmpi-dev openmpi-bin"
-real="$presets ansible-core arch-test busybox-static chromium docker.io docker-compose faketime gpg gpg-agent iproute2 iptables libinih-dev mmdebstrap
+real="$presets ansible-core arch-test busybox-static chromium cmake docker.io docker-compose faketime gpg gpg-agent iproute2 iptables libinih-dev mmdebstrap
 prometheus prometheus-alertmanager strace"
 
 case "${1-}" in

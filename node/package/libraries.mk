@@ -174,7 +174,8 @@ endian = 'little'
 endef
 WITHOUT := acl audit blkid gcrypt kmod lz4 man openssl pam seccomp selinux tests xz zlib zstd
 
-# Only sd-bus and sd_notify() are used.
+# Only sd-bus and sd_notify() are used. Its scripts need the Python for which Debian has installed jinja2.
+$(WORK)/systemd.made: private export PATH := /usr/bin:$(PATH)
 $(WORK)/systemd.made: $(WORK)/%.made: $(WORK)/packaged | $(WORK)/source/%
 	$(file >$(WORK)/machine,$(MACHINE))
 	rm -rf $(WORK)/$*

@@ -3,6 +3,7 @@
 import fcntl
 import os
 import subprocess
+from functools import partial
 from pathlib import Path
 
 from tests import SOURCE
@@ -10,11 +11,9 @@ from tests.support.net import skip
 
 LAST_RELEASE = "abc33c5"
 # As the preset `package` has them.
-PACKAGE_OPTIONS = (
-    "-DSTAGGER_PORTABLE=ON",
-    "-DCMAKE_C_COMPILER=/usr/bin/gcc",
-    "-DCMAKE_INSTALL_PREFIX=/usr",
-)
+PACKAGE_OPTIONS = ("-DSTAGGER_PORTABLE=ON", "-DCMAKE_INSTALL_PREFIX=/usr")
+# The released package was made with Debian's compiler, CMake and Python.
+WITH_DEBIAN_TOOLS = ("env", "PATH=/usr/sbin:/usr/bin")
 
 
 def has_commit(commit: str) -> bool:
@@ -33,11 +32,7 @@ def run_quietly(folder: Path, *words: str) -> None:
     """Runs a step of a build. A compiler cache sees paths relative to the folder, so other clones
     can share its results. The step has a low priority, since the nodes of other tests would miss
     blocks."""
-    environment = os.environ | {
-        "CCACHE_BASEDIR": str(folder),
-        "CCACHE_NOHASHDIR": "1",
-        "CMAKE_POLICY_VERSION_MINIMUM": "3.5",  # for the libraries that its package compiles
-    }
+    environment = os.environ | {"CCACHE_BASEDIR": str(folder), "CCACHE_NOHASHDIR": "1"}
     done = subprocess.run(
         ["nice", *words],
         cwd=folder,
@@ -69,12 +64,11 @@ def build_commit(folder: Path, commit: str, is_packaged: bool) -> None:
         "-DSTAGGER_TESTS=OFF",
         *(PACKAGE_OPTIONS if is_packaged else ()),
     )
-    run_quietly(folder, "cmake", "-S", "source", "-B", "build", "-G", "Ninja", *options)
-    run_quietly(
-        folder, "cmake", "--build", "build", "--target", "all" if is_packaged else "stagger"
-    )
+    run = partial(run_quietly, folder, *(WITH_DEBIAN_TOOLS if is_packaged else ()))
+    run("cmake", "-S", "source", "-B", "build", "-G", "Ninja", *options)
+    run("cmake", "--build", "build", "--target", "all" if is_packaged else "stagger")
     if is_packaged:
-        run_quietly(folder, "cpack", "--config", "build/CPackConfig.cmake", "-B", str(folder))
+        run("cpack", "--config", "build/CPackConfig.cmake", "-B", str(folder))
 
 
 def build_release(build: Path, commit: str, is_packaged: bool = False) -> Path:
