@@ -13,9 +13,9 @@ block()
     string(SHA256 hash "${hash} ${interpreter} ${Python3_VERSION}")
     if(NOT EXISTS "${python_folder}/${hash}")
         message(STATUS "Installing ${requirements} into ${python_folder}")
-        execute_process(COMMAND "${interpreter}" -m venv --clear --without-pip "${python_folder}" COMMAND_ERROR_IS_FATAL ANY)
-        execute_process(COMMAND "${interpreter}" -m pip --python "${test_python}" install --quiet --disable-pip-version-check
-            --root-user-action=ignore -r "${requirements}" COMMAND_ERROR_IS_FATAL ANY)
+        execute_process(COMMAND "${interpreter}" -m venv --clear "${python_folder}" COMMAND_ERROR_IS_FATAL ANY)
+        execute_process(COMMAND "${test_python}" -m pip install --quiet --disable-pip-version-check
+            -r "${requirements}" COMMAND_ERROR_IS_FATAL ANY)
         file(TOUCH "${python_folder}/${hash}")
     endif()
 endblock()

@@ -47,7 +47,7 @@ if [ -z "${CMAKE_C_COMPILER_LAUNCHER-}" ] && command -v ccache >/dev/null; then
 fi
 sh tests/setup-debian.sh ${options:+"$options"}
 if [ "${1-}" = more ]; then # beside the other builds and the units, since it links and packs on one core
-    cmake --workflow --preset package &
+    cmake --workflow --preset package --fresh &
     packaging=$!
     trap wait EXIT
 fi

@@ -32,6 +32,7 @@ jobs:
     env:
       CCACHE_DIR: /var/cache/ccache
       CCACHE_MAXSIZE: 1G
+      CCACHE_COMPILERCHECK: "%compiler% --version" # since `cc` is written anew in each run
     steps:
       # tests/run.sh uses ccache only if it is there at the start.
       - run: apt-get update && apt-get install -y --no-install-recommends bzip2 ca-certificates ccache git iproute2 zstd

@@ -73,5 +73,5 @@ for architecture; do
         exit 2
         ;;
     esac
-    $run cmake --workflow --preset "$preset"
+    $run cmake --workflow --preset "$preset" --fresh
 done

@@ -4,7 +4,7 @@
 #
 # In a clone it is git's, with "-changed" where files differ from it. `git archive` puts it into commit.txt. A tree that has
 # neither is "unknown"; the git of a folder around the tree is not asked.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 file(STRINGS "${CMAKE_CURRENT_LIST_DIR}/commit.txt" archived LIMIT_COUNT 1)
 set(commit "")
 if(archived MATCHES "^([0-9a-f]+)$")

@@ -1,6 +1,6 @@
 # Installs what belongs to the service: unit, configuration, leave to control the node's unit. These name the command and
 # the settings, so they are written when the prefix is known. A configuration that is there already stays.
-cmake_policy(VERSION 3.25)
+cmake_policy(VERSION 4.4)
 cmake_path(ABSOLUTE_PATH CMAKE_INSTALL_PREFIX NORMALIZE OUTPUT_VARIABLE prefix)
 string(REGEX REPLACE "(.)/$" "\\1" prefix "${prefix}")
 set(etc "${prefix}/etc")

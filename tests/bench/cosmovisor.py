@@ -34,6 +34,7 @@ from pathlib import Path
 from tests.bench.packaged import add_agent_option, bind_agent, choose_agent
 from tests.fleet.fleet import Fleet, Host
 from tests.support.net import need_stagger, poll
+from tests.support.system_calls import open_pidfd
 from tests.real.peers import peer
 from tests.fleet.place import Place, own_world
 
@@ -95,7 +96,7 @@ def began(home):
 def time_of(home, pid, switch):
     """ms from the end of this process to the beginning of the next binary there."""
     os.sync()
-    count, watch = len(began(home)), os.pidfd_open(pid)
+    count, watch = len(began(home)), open_pidfd(pid)
     switch()
     select.select([watch], [], [])
     end = time.time_ns()

@@ -21,6 +21,7 @@ import urllib.request
 from collections.abc import Callable
 from concurrent.futures import ProcessPoolExecutor
 from functools import partial
+from multiprocessing import get_context
 from pathlib import Path
 
 from tests.bench.agent import Stage, configure, curl_loop
@@ -253,7 +254,7 @@ def main() -> int:
     programs = [os.path.abspath(program) for program in (STAGGER, released)]
     is_good = True
     for scene in options.scenes or SCENES:
-        with ProcessPoolExecutor(len(programs)) as pool:
+        with ProcessPoolExecutor(len(programs), get_context("fork")) as pool:
             results = list(pool.map(SCENES[scene], programs, [options.seconds] * len(programs)))
         is_good &= report_scene(scene, *results)
     return int(not is_good)

@@ -18,6 +18,7 @@ import time
 from collections.abc import Callable
 from concurrent.futures import ProcessPoolExecutor
 from functools import partial
+from multiprocessing import get_context
 from pathlib import Path
 
 from tests.runbook.world import World
@@ -113,7 +114,7 @@ def main() -> int:
     offsets = [BEAT_S * number / options.tries for number in range(options.tries)]
     is_good = True
     for name in options.reactions or REACTIONS:
-        with ProcessPoolExecutor(2 * options.tries) as pool:
+        with ProcessPoolExecutor(2 * options.tries, get_context("fork")) as pool:
             tries = [pool.map(partial(REACTIONS[name], one), offsets) for one in programs]
             times = [list(one) for one in tries]
         ours, released = map(statistics.mean, times)

@@ -113,7 +113,7 @@ class Run:
     settings_writer: str  # the version that has rewritten app.toml; "": none has
     marks: Marks
     signing_state: SigningState
-    next_to: "Run | None"  # another node with the key that was running
+    next_to: Run | None  # another node with the key that was running
     backup_writers: set[str]  # whose data the backups held
     asked_to_stop_at: float = FOREVER
     ended_at: float = FOREVER

@@ -129,7 +129,7 @@ class Runner:
             b"".join(file.read_bytes() for file in devnet_sources)
         ).hexdigest()
 
-    def replace_program(self, program: Path) -> "Runner":
+    def replace_program(self, program: Path) -> Runner:
         """Returns a runner for a different program, which keeps no files."""
         other = copy.copy(self)
         other.files, other.keep = self.files | {STAGGER: program}, None

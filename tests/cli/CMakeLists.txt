@@ -19,7 +19,7 @@ endif()
 
 stagger_pytest(test_genesis_cli command 600 test_genesis_cli.py)
 # Debian's jq 1.6-2.1+deb12u3 loses strings while it reads its own library. Only whole stacks tell who has lost what.
-set_property(TEST test_genesis_cli PROPERTY ENVIRONMENT_MODIFICATION "ASAN_OPTIONS=string_append::fast_unwind_on_malloc=0"
+set_property(TEST test_genesis_cli APPEND PROPERTY ENVIRONMENT_MODIFICATION "ASAN_OPTIONS=string_append::fast_unwind_on_malloc=0"
     "LSAN_OPTIONS=set:suppressions=${PROJECT_SOURCE_DIR}/tests/data/leaks.txt:print_suppressions=0")
 
 # --- `stagger turns` and `stagger watch`: made-up networks, served truthfully and not ---
@@ -57,7 +57,7 @@ stagger_pytest(test_untrusted_plan devnet 300 test_untrusted.py ONLY Plans ON_CL
 stagger_pytest(test_root_rights run 600 test_root_rights.py)
 stagger_pytest(test_root_rights_evidence command 300 test_root_rights_evidence.py)
 # LeakSanitizer cannot look into a process that has changed its user.
-set_property(TEST test_root_rights_evidence PROPERTY ENVIRONMENT_MODIFICATION "ASAN_OPTIONS=string_append::detect_leaks=0")
+set_property(TEST test_root_rights_evidence APPEND PROPERTY ENVIRONMENT_MODIFICATION "ASAN_OPTIONS=string_append::detect_leaks=0")
 stagger_pytest(test_setup command 600 test_setup.py EXCEPT FirstTurn)
 stagger_pytest(test_setup_takeover command 300 test_setup_takeover.py)
 stagger_pytest(test_setup_start command 120 test_setup_start.py)
@@ -80,5 +80,5 @@ stagger_pytest(released_situations long 1800 test_released.py ONLY Situations PR
 stagger_pytest(released_goes_on long 900 test_released.py ONLY GoingOn Consumer PROPERTIES ${devnet_ports})
 stagger_pytest(test_check run 900 test_check.py)
 stagger_pytest(test_check_files command 300 test_check_files.py)
-set_property(TEST test_check_files PROPERTY ENVIRONMENT_MODIFICATION "ASAN_OPTIONS=string_append::detect_leaks=0")
+set_property(TEST test_check_files APPEND PROPERTY ENVIRONMENT_MODIFICATION "ASAN_OPTIONS=string_append::detect_leaks=0")
 stagger_pytest(test_check_remedies long 900 test_check_remedies.py ON_CLOCK)

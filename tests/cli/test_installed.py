@@ -51,9 +51,7 @@ class Installation(unittest.TestCase):
         (self.here / "key").write_text(KEY)
         (self.here / "key").chmod(0o600)
 
-    def run_as(
-        self, user: int | None, words: str, **env: str
-    ) -> "subprocess.CompletedProcess[str]":
+    def run_as(self, user: int | None, words: str, **env: str) -> subprocess.CompletedProcess[str]:
         return subprocess.run(
             [self.prefix / "bin/stagger", *words.split()],
             cwd=self.here,

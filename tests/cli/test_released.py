@@ -47,7 +47,7 @@ def unpack_demo(release, folder):
     """Unpacks a release's stored demo into `folder`, rewrites its paths for that place, and returns
     its path."""
     with tarfile.open(release.parent / "stored.tar.gz") as stored:
-        stored.extractall(folder)
+        stored.extractall(folder, filter="fully_trusted")  # It has absolute links.
     demo = Path(folder) / "demo"
     for path in [
         *demo.glob("agent/*/agent.conf"),
@@ -259,7 +259,8 @@ class Situations(Case):
             top = release.parents[1]
             with self.subTest(release=release.parent.name):
                 data = self.copy_without_key_mark(release.parent)
-                words = ["python3", "-B", top / "opens.py", STAGGER, data]
+                # Debian's Python, since from 3.14 on tarfile refuses the samples' absolute links.
+                words = ["/usr/bin/python3", "-B", top / "opens.py", STAGGER, data]
                 done = run_command(top / "compare/ns", *words)
                 self.assertEqual(done.returncode, 0, done.stdout)
 

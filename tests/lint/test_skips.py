@@ -29,7 +29,7 @@ set_tests_properties(whole mute PROPERTIES SKIP_RETURN_CODE 77)
 LINES = [
     "cmocka  a big file",
     "mute  it gives no reason",
-    "one_case  XFAIL test_cases.py::test_is_known_to_fail - reason: [NOTRUN]",
+    "one_case  XFAIL at setup of test_cases.py::test_is_known_to_fail - [NOTRUN]",
     "one_case  there is no /dev/odd [1]",
     "whole  there is no dockerd",
 ]

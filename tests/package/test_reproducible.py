@@ -22,7 +22,9 @@ def build_and_hash_packages(folder, *words, **environment):
     home.mkdir()
     if words:
         subprocess.run(["chown", "-R", f"{USER}:{USER}", folder, home], check=True)
-    plain = {name: value for name, value in os.environ.items() if name in ("PATH", "MIRROR")}
+    plain = {
+        name: value for name, value in os.environ.items() if name in ("PATH", "MIRROR", "PIP_CERT")
+    }
 
     def run_in_clone(*command):
         done = subprocess.run(
@@ -37,8 +39,9 @@ def build_and_hash_packages(folder, *words, **environment):
         assert done.returncode == 0, done.stdout[-3000:]
 
     later = ["faketime", "-f", "+37d"] if words and shutil.which("faketime") else []
-    # the libraries, since dpkg-source fails with a clock that is set forward
-    run_in_clone("cmake", "--preset", "package")
+    if later:  # Downloads and dpkg-source can fail with such a clock, so they are cached first.
+        run_in_clone("sh", "node/package/build.sh")
+        shutil.rmtree(tree / "build")
     run_in_clone(*later, "sh", "node/package/build.sh")
     return {
         path.name: hashlib.sha256(path.read_bytes()).hexdigest()

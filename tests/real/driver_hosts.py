@@ -105,7 +105,7 @@ class Supervisors:
 
 
 @contextlib.contextmanager
-def start_supervisors(kinds: list[type["DriverHost"]]) -> Iterator[Supervisors]:
+def start_supervisors(kinds: list[type[DriverHost]]) -> Iterator[Supervisors]:
     """Starts the Engine and creates a Debian for systemd, if these hosts need them. From then on
     this process has a network of its own."""
     for name in ("simd-0.50", "simd-next"):

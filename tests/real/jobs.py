@@ -1,6 +1,7 @@
 """Networks side by side: each job in a process of its own, since a network ends with the process that made it."""
 import os
 from concurrent.futures import ProcessPoolExecutor
+from multiprocessing import get_context
 
 from tests.support.net import dies_with_me
 
@@ -15,6 +16,6 @@ def run(job, words):
 
 def results(at_once, job, lists):
     """job(*words) for each list of words; the results in their order."""
-    with ProcessPoolExecutor(at_once, initializer=dies_with_me) as pool:
+    with ProcessPoolExecutor(at_once, get_context("fork"), dies_with_me) as pool:
         running = [pool.submit(run, job, words) for words in lists]
         return [one.result() for one in running]

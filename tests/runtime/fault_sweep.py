@@ -744,7 +744,7 @@ def main():
     ):
         sys.exit(SKIP)
     total, failed = collections.Counter(), 0
-    with multiprocessing.Pool(wishes.jobs) as pool:
+    with multiprocessing.get_context("fork").Pool(wishes.jobs) as pool:
         for label, counts, failures in pool.imap_unordered(sweep, list_tasks(wishes)):
             print(
                 f"{label:36}",

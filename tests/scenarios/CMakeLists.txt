@@ -8,7 +8,7 @@ stagger_script(test_upgrades_all sweep 7200)
 stagger_script(test_golden command 300)
 stagger_pytest(test_cli command 600 test_cli.py)
 # It limits the memory of a refusal, to which AddressSanitizer would add all that was freed.
-set_property(TEST test_cli PROPERTY ENVIRONMENT_MODIFICATION "ASAN_OPTIONS=string_append::quarantine_size_mb=1")
+set_property(TEST test_cli APPEND PROPERTY ENVIRONMENT_MODIFICATION "ASAN_OPTIONS=string_append::quarantine_size_mb=1")
 stagger_pytest(test_sim_replay command 120 test_sim_replay.py)
 stagger_pytest(test_sim_page command 120 test_sim_page.py)
 stagger_pytest(test_sim_floor command 300 test_sim_floor.py)

@@ -158,7 +158,7 @@ GOOD: dict[str, Answer] = {
 
 class Handler(http.server.BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
-    services: "Services"
+    services: Services
 
     def log_message(self, format: str, *args: object) -> None:
         pass

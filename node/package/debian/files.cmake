@@ -1,5 +1,5 @@
 # Run by cpack over the installed files, before it packs them: what only Debian wants.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 set(root "${CPACK_TEMPORARY_INSTALL_DIRECTORY}")
 set(doc "${root}/usr/share/doc/stagger")
 

@@ -90,7 +90,7 @@ class HaltNodes(NetworkNodes):
 
 
 class HaltHost(NetworkHost):
-    cluster: "HaltCluster"
+    cluster: HaltCluster
     nodes: HaltNodes
     # What a scene has done to this host: each situation with a check whether it is still true.
     conditions: dict[str, Callable[[], object]]

@@ -24,7 +24,7 @@ STRANGERS_OPTIONS = {
 }
 
 
-async def keep_running(host: "Host", words: list[str]) -> None:
+async def keep_running(host: Host, words: list[str]) -> None:
     output = Output(lambda _: None)
     while True:
         if host.is_up:
@@ -32,7 +32,7 @@ async def keep_running(host: "Host", words: list[str]) -> None:
         await asyncio.sleep(RESTART_S)
 
 
-def start_sidecar(host: "Host", folder: Path) -> None:
+def start_sidecar(host: Host, folder: Path) -> None:
     """It keeps a database of its own, as an oracle or an indexer does, and exits if it cannot lock
     that."""
 
@@ -52,7 +52,7 @@ def start_sidecar(host: "Host", folder: Path) -> None:
     )
 
 
-def start_stranger(host: "Host", options: list[str]) -> None:
+def start_stranger(host: Host, options: list[str]) -> None:
     """Another user runs a program with the node's name and command line. It opens nothing in the
     home."""
 
@@ -69,7 +69,7 @@ def start_stranger(host: "Host", options: list[str]) -> None:
     )
 
 
-def start_bystanders(host: "Host") -> None:
+def start_bystanders(host: Host) -> None:
     if host.drawn["sidecar"] in SIDECAR_FOLDERS:
         start_sidecar(host, HOME / SIDECAR_FOLDERS[host.drawn["sidecar"]])
     if host.drawn["stranger"] in STRANGERS_OPTIONS and can_be_other_user():

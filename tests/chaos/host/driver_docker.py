@@ -38,7 +38,7 @@ def format_time(at: float) -> str:
 
 
 class Container:
-    def __init__(self, engine: "DockerDriver", name: str, config: dict[str, Any]) -> None:
+    def __init__(self, engine: DockerDriver, name: str, config: dict[str, Any]) -> None:
         self.engine, self.name = engine, name
         engine.created += 1
         self.id = make_id(f"container {engine.created}")

@@ -111,13 +111,13 @@ class Nodes:
             self.recorder.note(Event.START_FAILED)
         return fails
 
-    def list_running(self) -> list["Node"]:
+    def list_running(self) -> list[Node]:
         return [
             node for node in self.all if node.run.ended_at > now() and is_alive(node.puppet.pid)
         ]
 
     async def play(
-        self, puppet: Puppet, version: Version, behave: Callable[["Node"], Awaitable[None]]
+        self, puppet: Puppet, version: Version, behave: Callable[[Node], Awaitable[None]]
     ) -> int | None:
         command = (
             "help" if "--help" in puppet.arguments or not puppet.arguments else puppet.arguments[0]
@@ -139,7 +139,7 @@ class Nodes:
         self.recorder.log("node", f"{version.name} is gone")
         return None
 
-    def create_node(self, puppet: Puppet, run: Run) -> "Node":
+    def create_node(self, puppet: Puppet, run: Run) -> Node:
         return Node(self, puppet, run)
 
     def record_start(self, puppet: Puppet, version: Version) -> Run:
@@ -202,7 +202,7 @@ class Node:
         self.is_serving = False
         self.busy_since = 0.0
 
-    async def live(self, behave: Callable[["Node"], Awaitable[None]]) -> None:
+    async def live(self, behave: Callable[[Node], Awaitable[None]]) -> None:
         try:
             if self.nodes.take_start_failure(self.run.by):
                 raise Panic("failed to listen on 127.0.0.1:26657: bind: address already in use")

@@ -11,6 +11,8 @@ from collections.abc import Callable, Coroutine, Sequence
 from pathlib import Path
 from typing import Any
 
+from tests.support.system_calls import spawn_detached
+
 from .clock import add_terminal, settle
 from .sandbox import bind
 
@@ -114,22 +116,9 @@ class Processes:
         """Starts a process in a group of its own. Linux schedules each session separately, so a
         process in another one would neither get the processor that the clock yields, nor keep the
         test's priority."""
-        group: dict[str, Any] = {"setsid": True} if own_session else {"setpgroup": 0}
-        actions = [
-            (os.POSIX_SPAWN_OPEN, 0, "/dev/null", os.O_RDONLY, 0),
-            (os.POSIX_SPAWN_DUP2, output, 1),
-            (os.POSIX_SPAWN_DUP2, output, 2),
-        ]
         before = os.umask(umask)
         try:
-            pid = os.posix_spawn(
-                words[0],
-                tuple(words),
-                ENVIRONMENT | (environment or {}),
-                file_actions=actions,
-                setsigdef=(signal.SIGPIPE, signal.SIGINT, signal.SIGHUP),
-                **group,
-            )
+            pid = spawn_detached(words, output, ENVIRONMENT | (environment or {}), own_session)
         finally:
             os.umask(before)
         settle()

@@ -24,7 +24,7 @@ PROGRAMS = (Path("/opt/chaos"), Path("/usr/local/bin"))
 
 
 class Root:
-    present: "Root | None" = None  # the one that the harness is in
+    present: Root | None = None  # the one that the harness is in
 
     def __init__(self, path: Path) -> None:
         self.path = path

@@ -42,7 +42,7 @@ class HostRecorder(Recorder):
 
 
 class NetworkHost(Host):
-    def __init__(self, cluster: "Cluster", number: int, drawn: dict[str, str], root: Root) -> None:
+    def __init__(self, cluster: Cluster, number: int, drawn: dict[str, str], root: Root) -> None:
         self.cluster, self.number, self.root = cluster, number, root
         super().__init__(
             drawn, cluster.clock, cluster.processes, HostRecorder(number, cluster.history)

@@ -8,6 +8,8 @@ import socket
 from dataclasses import dataclass
 from pathlib import Path
 
+from tests.support.system_calls import open_pidfd
+
 from ..machine.processes import list_processes
 from ..machine.roots import Root
 from ..machine.sandbox import libc
@@ -32,7 +34,7 @@ class Peer:
     is_cut_off: bool = False
     written: str = ""
 
-    def can_reach(self, other: "Peer") -> bool:
+    def can_reach(self, other: Peer) -> bool:
         is_allowed = all(
             not one.sentries or two.number in one.sentries
             for one, two in ((self, other), (other, self))
@@ -85,7 +87,7 @@ class Links:
 
 def reset_connections(pid: int, host: int, is_on_host: bool) -> None:
     """Shuts down the connections that this process has made across the host's link."""
-    with contextlib.suppress(OSError), open(os.pidfd_open(pid), "rb", buffering=0) as process:
+    with contextlib.suppress(OSError), open(open_pidfd(pid), "rb", buffering=0) as process:
         for name in os.listdir(f"/proc/{pid}/fd"):
             if (
                 not os.readlink(f"/proc/{pid}/fd/{name}").startswith("socket:")

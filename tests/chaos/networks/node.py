@@ -175,7 +175,7 @@ class NetworkNodes(Nodes):
         puppet.tell("become " + "\t".join(words))
         return None
 
-    def create_node(self, puppet: Puppet, run: Run) -> "NetworkNode":
+    def create_node(self, puppet: Puppet, run: Run) -> NetworkNode:
         return NetworkNode(self, puppet, run)
 
 

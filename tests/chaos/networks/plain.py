@@ -25,7 +25,7 @@ NOTICE_S = 90  # after which the operator has seen that the others make blocks w
 
 
 class PlainNode:
-    def __init__(self, cluster: "Cluster", number: int, home: Path) -> None:
+    def __init__(self, cluster: Cluster, number: int, home: Path) -> None:
         self.cluster, self.home = cluster, home
         self.peer = cluster.links.add_peer(number, home)
         self.output = Output(self.read_line)
