@@ -38,7 +38,7 @@ const char *extension_take_request(struct agent *agent, const struct agent_reque
                                    char warning[FAULT_MAX])
 {
     const struct work *work = &agent->alarm.work;
-    int64_t wanted_ms = agent_expected_ms(agent, request);
+    int64_t wanted_ms = planned_subtract_wait_ms(agent, agent_expected_ms(agent, request));
     char time[INPUT_DURATION_MAX];
     struct fault why = {""};
     if (request->question != ASK_PAUSE || request->expected_ms == EXPECTED_UNSAID ||

@@ -346,6 +346,11 @@ bool group_delays_stop(const struct agent *agent)
     return agent->group && agent->group->stop.waits;
 }
 
+bool group_sees_node_closed(const struct agent *agent)
+{
+    return agent->group && agent->group->rule.members[GROUP_OWN].health == GROUP_CLOSED;
+}
+
 /* Returns whether the node was stopped without a turn in its group. A stop that is repeated finds
  * the node down, which shows nothing of its health. */
 static bool is_stop_exempt(const struct group_stop *stop)

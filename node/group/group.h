@@ -65,6 +65,10 @@ bool group_end_stop(struct agent *agent);
 /* Returns whether the turn has begun, and the node keeps running until its slot. */
 bool group_delays_stop(const struct agent *agent);
 
+/* Returns whether the latest look at the own node has found its port closed. The group lets such a
+ * node go at once, which can be before any other part of the agent has missed it. */
+bool group_sees_node_closed(const struct agent *agent);
+
 /* Returns for how much longer than its work a validator might be paused, as it waits for its
  * slot. */
 int64_t group_get_paused_wait_ms(const struct agent *agent);

@@ -2,6 +2,7 @@
 #include "node/status/planned.h"
 
 #include "node/feed/turns.h"
+#include "node/group/group.h"
 #include "node/guard/guard.h"
 #include "node/guard/health.h"
 #include "node/status/alarm.h"
@@ -54,6 +55,12 @@ static int64_t compute_around_ms(const struct agent *agent)
     return AROUND_BLOCKS * pace_ms + AROUND_MS;
 }
 
+int64_t planned_subtract_wait_ms(const struct agent *agent, int64_t announced_ms)
+{
+    int64_t wait_ms = group_get_paused_wait_ms(agent);
+    return announced_ms > wait_ms ? announced_ms - wait_ms : announced_ms;
+}
+
 int64_t planned_measure_work_ms(const struct agent *agent)
 {
     return zclock_mono() - agent->alarm.work.began_ms;
@@ -68,8 +75,8 @@ int64_t planned_get_expected_ms(const struct agent *agent, const struct coord_me
 {
     const struct work *work = &agent->alarm.work;
     bool is_extended = work->is_extended && work->task != WORK_NONE;
-    return is_extended && work->expected_ms > memory->expected_ms ? work->expected_ms
-                                                                  : memory->expected_ms;
+    int64_t extended_ms = work->expected_ms + group_get_paused_wait_ms(agent);
+    return is_extended && extended_ms > memory->expected_ms ? extended_ms : memory->expected_ms;
 }
 
 bool planned_is_on_time(const struct agent *agent)
@@ -121,14 +128,14 @@ static struct work_facts gather_facts(const struct agent *agent, const struct co
 {
     const struct agent_alarm *alarm = &agent->alarm;
     int64_t began_ms = alarm->work.began_ms, evidence_ms = alarm_measure_evidence_ms(agent);
-    bool is_up = health_is_running(health_judge_node(agent));
+    bool is_up = health_is_running(health_judge_node(agent)) && !group_sees_node_closed(agent);
     bool has_evidence = evidence_ms < zclock_mono() - began_ms;
     struct instant since;
     return (struct work_facts){
         .now_ms = zclock_mono(),
         .task = classify_task(memory),
         .expected_ms = memory->expected_ms > 0
-                           ? memory->expected_ms
+                           ? planned_subtract_wait_ms(agent, memory->expected_ms)
                            : settings_ms(agent->settings, SETTING_AGENT_EXPECTED),
         .around_ms = compute_around_ms(agent),
         .does_node_work =
@@ -136,7 +143,8 @@ static struct work_facts gather_facts(const struct agent *agent, const struct co
         .is_in_sync = is_up && !memory->failed && !agent->guard.progress.catches_up &&
                       !status_signs_nothing(agent, 0, &since),
         .has_outage = concerns_have_outage(agent),
-        .is_stop_ahead = memory->step == STEP_STOP && is_up && has_evidence,
+        .is_stop_ahead =
+            memory->step == STEP_STOP && is_up && (has_evidence || group_delays_stop(agent)),
         .has_returned = is_up && has_evidence && evidence_ms < status_measure_start_ms(agent) &&
                         !alarm->is_silent,
         .is_restarting = owner_is_restarting(&agent->owner),

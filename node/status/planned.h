@@ -25,6 +25,10 @@ void planned_follow_turn(struct agent *agent);
  * after the key has signed elsewhere. The remembered concerns have to be current. */
 void planned_take_command(struct agent *agent, bool releases_key);
 
+/* Returns the work's own part of the downtime that a turn announces. The rest is the wait for a
+ * slot in the group, which is over before the stop. */
+int64_t planned_subtract_wait_ms(const struct agent *agent, int64_t announced_ms);
+
 /* Gives a maintenance this longer expected time. Returns false if it is overdue. */
 bool planned_extend_maintenance(struct agent *agent, int64_t expected_ms);
 
