@@ -440,6 +440,11 @@ int sem_clockwait(sem_t *restrict semaphore, clockid_t which, const struct times
     return wait_on_clock(call_semaphore, semaphore, measure_time_left(which, until), NULL);
 }
 
+int sem_timedwait(sem_t *restrict semaphore, const struct timespec *restrict until)
+{
+    return sem_clockwait(semaphore, CLOCK_REALTIME, until);
+}
+
 struct condition_arguments {
     pthread_cond_t *condition;
     pthread_mutex_t *mutex;
