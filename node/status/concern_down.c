@@ -101,17 +101,26 @@ bool status_is_node_worked_on(const struct agent *agent)
     return m->errand != ERRAND_NONE || (m->step != STEP_NONE && m->attempts == 0);
 }
 
+/* Returns whether the node runs, and has not had the time of a restart since its start. To advise a
+ * further restart then can keep a node that starts slowly from ever coming up. */
+static bool is_start_unfinished(const struct agent *agent)
+{
+    int64_t start_ms = status_measure_start_ms(agent);
+    return can_runtime_see_node(agent) &&
+           agent->guard.progress.shown_ms < agent->alarm.node_started_ms &&
+           start_ms < settings_ms(agent->settings, SETTING_AGENT_EXPECTED);
+}
+
 /* Explains a node that runs, but neither answers nor signs. */
-static struct problem explain_hanging_node(const struct agent *agent)
+static struct problem explain_hanging_node(const struct agent *agent, bool needs_time)
 {
     struct problem problem =
         problem_make(agent_is_follower(agent) ? PROBLEM_NODE_SILENT : PROBLEM_NODE_HANGS);
     if (agent_is_follower(agent))
         problem_explain(&problem, "it is running");
-    problem_advise(
-        &problem,
-        advice_withhold_if(agent->alarm.is_loading,
-                           advice_add_condition("if it hangs, ", advise_undo_or_restart(agent))));
+    problem_advise(&problem, advice_withhold_if(
+                                 needs_time, advice_add_condition("if it hangs, ",
+                                                                  advise_undo_or_restart(agent))));
     problem_advise(&problem, advice_add_condition("it may still be loading its data, so ",
                                                   remedy_advise_log(agent->settings)));
     return problem;
@@ -311,7 +320,9 @@ bool status_explain_node_down(const struct agent *agent, bool lasts, struct prob
         *problem = explain_voting_node(agent);
     else if (agent->alarm.is_loading ||
              (can_runtime_see_node(agent) && !out && !is_unanswered_for_long(agent)))
-        *problem = explain_hanging_node(agent);
+        *problem = explain_hanging_node(agent, agent->alarm.is_loading);
+    else if (is_start_unfinished(agent))
+        *problem = explain_hanging_node(agent, true);
     else
         *problem = explain_unreachable_node(agent, out);
     return true;
