@@ -1,6 +1,5 @@
 """Tests the commands next to a running agent of the last release, which refuses unknown keys."""
 
-import json
 from pathlib import Path
 from unittest import mock
 
@@ -16,7 +15,7 @@ class OlderAgent(test_history.Case):
         with mock.patch("tests.support.agent_case.STAGGER", str(older)):
             self.start_validator("cosmos")
         self.place_version("upgrades/v2", "1.5.3")
-        self.assertIn("--reason", self.run_as_anna("hold", "--reason", "a freeze"))
+        self.run_as_anna("hold", "--reason", "a freeze")
         self.place_version("upgrades/v3", "1.5.4")
         self.run_as_anna("upgrade", "prepare", "--name", "v3", "--height", "90000")
         self.run_as_anna("upgrade", "cancel")
@@ -25,4 +24,5 @@ class OlderAgent(test_history.Case):
         self.run_as_anna("rollback", "--now", "--reason", "too slow", "--wait")
         self.run_as_anna("pause", "--force", "--reason", "a new disk", "--wait")
         self.assertEqual(self.agent.status()["runtime"]["installed"], "genesis")
-        self.assertIn("said", json.loads(self.run_as_anna("explain", "--json")))
+        self.assertIn("a new disk", self.run_as_anna("explain", "--json"))
+        self.assertIn("a freeze", self.run_as_anna("history", "--json"))

@@ -27,7 +27,7 @@ RELEASES = sorted(
         "*/offers.txt"
     )
 )
-LAST = [release for release in RELEASES if release.parent.name == LAST_RELEASE]
+LAST = [release for release in RELEASES if LAST_RELEASE.startswith(release.parent.name)]
 MADE_IN = "/srv/demo"  # the folder in which the stored demo was created
 FIRST_PORT, COSMOS_PORT = 26600, 26700
 

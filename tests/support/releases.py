@@ -9,11 +9,7 @@ from pathlib import Path
 from tests import SOURCE
 from tests.support.net import skip
 
-LAST_RELEASE = "abc33c5"
-# As the preset `package` has them.
-PACKAGE_OPTIONS = ("-DSTAGGER_PORTABLE=ON", "-DCMAKE_INSTALL_PREFIX=/usr")
-# The released package was made with Debian's compiler, CMake and Python.
-WITH_DEBIAN_TOOLS = ("env", "PATH=/usr/sbin:/usr/bin")
+LAST_RELEASE = "2825d243"  # 0.8.0
 
 
 def has_commit(commit: str) -> bool:
@@ -59,12 +55,9 @@ def unpack_commit(folder: Path, commit: str) -> None:
 def build_commit(folder: Path, commit: str, is_packaged: bool) -> None:
     print(f"building {commit} in {folder}", flush=True)
     unpack_commit(folder, commit)
-    options = (
-        "-DSTAGGER_MPI=OFF",
-        "-DSTAGGER_TESTS=OFF",
-        *(PACKAGE_OPTIONS if is_packaged else ()),
-    )
-    run = partial(run_quietly, folder, *(WITH_DEBIAN_TOOLS if is_packaged else ()))
+    # The commit's own preset names the compiler and the options with which it was released.
+    options = ["--preset=package"] if is_packaged else ["-DSTAGGER_MPI=OFF", "-DSTAGGER_TESTS=OFF"]
+    run = partial(run_quietly, folder)
     run("cmake", "-S", "source", "-B", "build", "-G", "Ninja", *options)
     run("cmake", "--build", "build", "--target", "all" if is_packaged else "stagger")
     if is_packaged:
