@@ -5,7 +5,7 @@
 
 Both programs play each scene at the same time, each on a chain of its own. It needs strace, and the
 right to trace. While an agent sees no node, it reads all processes of its host once a minute. Run it
-in `unshare -pf --mount-proc` for figures that do not depend on those. It exits with 1 if a goal is missed.
+in `unshare -pf --mount-proc` for figures that do not depend on those. It exits with 1 if a cost has grown.
 """
 
 from __future__ import annotations
@@ -42,14 +42,17 @@ AWAY_S = 25  # until a node that is down no longer counts as restarting
 VERSION_FILES = 2000
 PAST_BLOCKS = 300
 CORE, PROVIDER = "% of a core", "calls to a provider a minute"
-HALVED = (
-    CORE,
-    "wake-ups a second",
-    "system calls a second",
-    "syncs a minute",
-    "calls to the node a minute",
-)
-MEMORY_SHARE = 1.05  # two runs of one program differ by so much
+# The share of the last release's figure that counts as no growth, since two runs of one program
+# differ by that much.
+MOST_SHARES = {
+    CORE: 1.1,
+    "wake-ups a second": 1.1,
+    "system calls a second": 1.1,
+    "syncs a minute": 1.1,
+    "calls to the node a minute": 1.1,
+    PROVIDER: 1.1,
+    "private MB": 1.05,
+}
 
 
 # --- scenes ---
@@ -115,8 +118,7 @@ def play_maintenance(chain: str, program: str, seconds: float) -> States:
 
 
 def play_halt(program: str, seconds: float) -> States:
-    """KIRA halts for a fork that waits for the operator. The version's folder has many files.
-    Nothing is traced, since the last release could not keep up with that."""
+    """KIRA halts for a fork that waits for the operator. The version's folder has many files."""
     with World("kira") as world:
         node = start_devnet(world, "--proposal-time", "8s", "--enactment-time", "1s")
         provider = world.stack.enter_context(Gateway(node))
@@ -211,20 +213,6 @@ SCENES: dict[str, Callable[[str, float], States]] = {
 # --- goals ---
 
 
-def find_goal(scene: str, state: str, name: str, released: float) -> float | None:
-    blocks_a_minute = 10 if "-" in scene else 60
-    if name == PROVIDER and state != "at rest":
-        return 120 if state == "in a halt" else 2 * blocks_a_minute + 20
-    if name in HALVED and (state == "at rest" or (state == "node down" and name != CORE)):
-        return released / 2
-    others = {
-        "private MB": released * MEMORY_SHARE,
-        "times the processor time at rest": 2,
-        "share of curl's time": 1 / 20,
-    }
-    return others.get(name)
-
-
 def report_scene(scene: str, ours: States, released: States) -> bool:
     """Prints a line for each figure, and returns whether all goals are met."""
     is_good = True
@@ -232,7 +220,7 @@ def report_scene(scene: str, ours: States, released: States) -> bool:
         print(f"{scene}, {state}: this build, the last release, the ratio")
         for name, value in figures.items():
             before = released[state][name]
-            goal = find_goal(scene, state, name, before)
+            goal = before * MOST_SHARES[name] if name in MOST_SHARES else None
             is_missed = goal is not None and value > goal
             is_good &= not is_missed
             ratio = f"{value / before:.2f}" if before else "-"

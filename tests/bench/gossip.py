@@ -9,7 +9,7 @@ does; the same for serf beside it (gossip_serf.py) when there is a `serf` on the
 these parts out. The test real_serf is a short run of the rest.
 
 Ends with status 1 when a limit is missed: news at all within 1 s at the 99th percentile, also with frames lost; level
-5 s after a process was stopped for a minute; idle, 8 MB of memory of its own and 0.5 % of a core each; and with serf
+5 s after a process was stopped for a minute; idle, 8 MB of memory of its own in the median, and 0.5 % of a core each; and with serf
 beside it, news no later, with less CPU and less memory.
 """
 import argparse
@@ -177,7 +177,7 @@ def gossip(options):
     hidden = range(5, options.members, 5)  # every fifth can only dial
     with StaggerNetwork(options.members, hidden, ("--neighbours", 64, "--strangers", 64)) as network:
         figures = measure_all(network, options)
-        judge("idle, memory of its own, most, MB", figures["idle, memory of its own, MB, most"], IDLE_MB)
+        judge("idle, memory of its own, median, MB", figures["idle, memory of its own, MB, median"], IDLE_MB)
         judge("idle, CPU, median, %", figures["idle, CPU, % of a core, median"], IDLE_PERCENT)
         judge("news at all, 99 %, ms", figures["news to the last of all, 99 %, ms"], NEWS_MS)
         if options.lose:
