@@ -6,7 +6,7 @@
  * locks:
  *
  *     FOLDER/.stagger.lock    mode 0600, there only while it is held. Whoever holds it counts
- *     FOLDER itself           for earlier releases, and for those who cannot write to the folder. A stranger's is ignored
+ *     FOLDER itself           for those who cannot write to the folder. A stranger's is ignored
  *
  * Reading /proc/locks can take seconds on a busy host. The agent's loop does not wait for that
  * (aside.h): a lock whose holder is not known in time counts as held.

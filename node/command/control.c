@@ -217,32 +217,17 @@ static enum control_heard await_agent(const struct control_talk *talk, struct co
     return heard;
 }
 
-void control_add_sudo_user(const json_t *status, json_t *request)
+void control_add_sudo_user(json_t *request)
 {
     const char *user = getenv("SUDO_USER");
     char shown[CONTROL_USER_MAX];
-    if (user && *user && json_object_get(status, "events_version"))
+    if (user && *user)
         json_set(request, "sudo_user", json_text(text_shown(user, shown, sizeof shown)));
-}
-
-/* Adds who has called sudo to a request. The agent of 0.7.0 records no events, and would refuse
- * the keys that only they need. */
-static void fit_request(const struct control_talk *talk, const json_t *status, json_t *request)
-{
-    if (!control_is_question(request) || in_bool(request, "preliminary"))
-        control_add_sudo_user(status, request);
-    if (json_object_get(status, "events_version"))
-        return;
-    (void)json_object_del(request, "sudo_user");
-    (void)json_object_del(request, "preliminary");
-    if (strcmp(in_text(request, "command"), "pause") != 0 &&
-        json_object_del(request, "reason") == 0 && !in_bool(request, "dry_run"))
-        stderr_say(talk->command, "note: the running agent is older, and does not keep --reason");
 }
 
 /* Asks who is there first, so that no command is obeyed by the wrong agent, or days later by one that hangs now. */
 static enum command_status meet(const struct control_talk *talk, struct control_wait *wait,
-                                json_t *request, char who[WHO_MAX])
+                                const json_t *request, char who[WHO_MAX])
 {
     const bool is_question = control_is_question(request);
     json_t *status;
@@ -255,7 +240,6 @@ static enum command_status meet(const struct control_talk *talk, struct control_
     }
     bool good = is_ours(talk, wait->path, status);
     *who = '\0';
-    fit_request(talk, status, request);
     if (good && *in_text(status, "address") && !*in_text(status, "moniker"))
         snprintf(who, WHO_MAX, "%.8s on %s", in_text(status, "address"),
                  in_text(status, "chain_id"));
@@ -397,6 +381,8 @@ enum command_status control_talk(const struct control_talk *talk, json_t *reques
                                 .command = talk->command,
                                 .limit_ms = choose_patience_ms(talk, request)};
     enum command_status status = COMMAND_USAGE;
+    if (!control_is_question(request) || in_bool(request, "preliminary"))
+        control_add_sudo_user(request);
     if (control_path(talk->settings, path, &fault))
         status = send_until_read(talk, &wait, request);
     else

@@ -62,7 +62,7 @@ const char *about_ms(int64_t ms, char text[ABOUT_MAX]); /* "about 4 min" */
 /* "in about 4 min: ..." of an "estimate", unless it is null. */
 void print_estimate(FILE *out, const char *label, const json_t *object);
 
-/* Adds who has called sudo to a request, if the agent with this status records that. */
-void control_add_sudo_user(const json_t *status, json_t *request);
+/* Adds who has called sudo to a request, for the agent's history. */
+void control_add_sudo_user(json_t *request);
 
 #endif

@@ -127,7 +127,8 @@ static json_t *find_story(const struct command_call *call, const json_t *answer)
     return story;
 }
 
-/* An agent of 0.7.0 records no events, and knows only its latest failure. */
+/* Prints the story and the present state. If no events can be read, the agent's latest failure
+ * stands in for the story. */
 static void print_story(void *owner, const json_t *answer)
 {
     const struct command_call *call = owner;

@@ -16,13 +16,13 @@
 
 #include "node/settings/settings.h"
 
-#define NO_AGENT_OLDEST "0.7.0" /* the first release whose agents a command talks to */
+#define NO_AGENT_OLDEST "0.8.0" /* the first release whose agents a command talks to */
 
 /* Returns whether an agent's status, or its answer to /concerns, is of a release before
- * NO_AGENT_OLDEST. That release has added the key `situation` to both, where it can be null. */
+ * NO_AGENT_OLDEST. That release has added the key `verdict` to both. */
 static inline bool no_agent_is_too_old(const json_t *answer)
 {
-    return !json_object_get(answer, "situation");
+    return !json_object_get(answer, "verdict");
 }
 
 /* Says that the agent of these settings is too old, and how to update it. */

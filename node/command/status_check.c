@@ -73,9 +73,8 @@ static enum check_level print_check_line(FILE *out, const json_t *status, const 
         fputs(i > 0 ? "; " : "", out);
         print_check_text(out, in_text(concern, "text"));
     }
-    const char *headline = in_text(status, "headline");
     if (worst == CHECK_OK)
-        print_check_text(out, *headline ? headline : in_text(status, "state_sentence"));
+        print_check_text(out, in_text(status, "headline"));
     print_performance_data(out, status);
     return worst;
 }
@@ -84,9 +83,8 @@ static enum check_level print_check_line(FILE *out, const json_t *status, const 
  * validator. Scripts wait for OK before they send one. */
 static void warn_of_start(json_t *list, const json_t *status)
 {
-    const json_t *validator = json_object_get(status, "validator");
     char text[LINE_MAX_BYTES];
-    if (!validator || json_is_true(validator) || *in_text(status, "state") ||
+    if (in_bool(status, "validator") || *in_text(status, "state") ||
         get_concern_level(json_array_get(list, 0)) != CHECK_OK)
         return;
     text_fit(text, sizeof text, "its agent is not ready: %s", in_text(status, "state_sentence"));

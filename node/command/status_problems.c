@@ -1,7 +1,6 @@
 /* Prints the verdict, the problems and the notes of a status (status_problems.h). */
 #include "node/command/status_problems.h"
 
-#include <ctype.h>
 #include <inttypes.h>
 #include <stdarg.h>
 #include <string.h>
@@ -124,12 +123,6 @@ static void print_steps(struct status_printer *printer, const json_t *concern, b
 
 static void print_fields(struct status_printer *printer, const json_t *concern, bool leads)
 {
-    if (!*in_text(concern, "code")) {
-        status_print_line(printer->out, leads ? "why" : "", "%s", in_text(concern, "text"));
-        if (leads && status_take_command(printer, in_text(concern, "remedy")))
-            status_print_line(printer->out, "to type", "%s", in_text(concern, "remedy"));
-        return;
-    }
     print_cause(printer, concern);
     print_steps(printer, concern, leads);
     status_print_line(printer->out, "risk", "%s", in_text(concern, "risk"));
@@ -147,20 +140,11 @@ static const json_t *find_leading_concern(const json_t *status_json)
     return is_named || is_problem(first) ? first : NULL;
 }
 
-/* An agent of 0.7.0 makes no verdict, so its worst level and its headline stand in for that. */
 static void print_verdict(FILE *out, const json_t *status_json)
 {
     const json_t *verdict = json_object_get(status_json, "verdict");
-    const json_t *worst = find_leading_concern(status_json);
-    char word[16];
-    text_fit(word, sizeof word, "%s",
-             verdict ? in_text(verdict, "word")
-             : worst ? in_text(worst, "level")
-                     : "no alarm");
-    for (char *letter = word; *letter; letter++)
-        *letter = (char)toupper((unsigned char)*letter);
-    status_print_line(out, "verdict", "%s: %s", word,
-                      verdict ? in_text(verdict, "sentence") : in_text(status_json, "headline"));
+    status_print_line(out, "verdict", "%s: %s", in_text(verdict, "word"),
+                      in_text(verdict, "sentence"));
 }
 
 void status_print_problems(struct status_printer *printer)
@@ -180,10 +164,9 @@ void status_print_problems(struct status_printer *printer)
         status_print_line(printer->out, "manual", "\"%s\" in OPERATOR.md",
                           in_text(first, "manual"));
     for (size_t i = 1; is_problem(concern = json_array_get(get_concerns(status), i)); i++) {
-        const char *headline = in_text(concern, "headline");
-        status_print_line(printer->out, in_text(concern, "level"), "since %s%s%s",
+        status_print_line(printer->out, in_text(concern, "level"), "since %s: %s",
                           status_format_moment(status, in_text(concern, "since"), since),
-                          *headline ? ": " : "", headline);
+                          in_text(concern, "headline"));
         print_fields(printer, concern, false);
     }
 }
@@ -196,10 +179,8 @@ void status_print_notes(struct status_printer *printer)
     {
         if (is_problem(concern) || concern == find_leading_concern(printer->status))
             continue;
-        status_print_line(printer->out, "note", "%s",
-                          in_text(concern, *in_text(concern, "code") ? "headline" : "text"));
-        if (*in_text(concern, "code"))
-            print_fields(printer, concern, false);
+        status_print_line(printer->out, "note", "%s", in_text(concern, "headline"));
+        print_fields(printer, concern, false);
     }
 }
 

@@ -5,8 +5,7 @@
  *     to do      start it
  *     to type    systemctl restart simd
  *
- * Each line is one field of the agent's JSON. A problem without fields, as from an agent of 0.7.0,
- * is printed as its whole text. */
+ * Each line is one field of the agent's JSON. */
 #ifndef STAGGER_NODE_COMMAND_STATUS_PROBLEMS_H
 #define STAGGER_NODE_COMMAND_STATUS_PROBLEMS_H
 

@@ -152,7 +152,7 @@ static void set_unready_upgrade(json_t *row, const struct plan *plan, bool is_la
 /* --- upgrades --- */
 
 /* Returns whether the node has yet to reach the upgrade. One that is beyond it has finished it,
- * while the other node is late. An agent of 0.7.0 does not tell its node's height. */
+ * while the other node is late. The time decides if one of the heights is not known. */
 static bool is_ahead_of(const struct plan *plan, const struct node *node)
 {
     int64_t head = in_number(node->row, "head");
@@ -169,14 +169,13 @@ static bool lacks_plan(const struct node *node, const struct plan *plan)
     if (!plan->json || is_same_upgrade(plan, next) ||
         is_same_upgrade(plan, &node->plans[PLAN_LATER]) || !is_ahead_of(plan, node))
         return false;
+    if (plan->is_announced)
+        return true;
     /* An agent reads the chain's plans itself, and tells only of the first. One that is a moment
      * behind has the plan as a proposal, or has not looked since it was scheduled. */
-    if (!plan->is_announced)
-        return !json_object_get(node->row, "upgrade") && !in_bool(plan->json, "new") &&
-               !is_same(in_text(plan->json, "kind"), "rolling") && /* it might have had its turn */
-               !is_same(in_text(node->row, "proposed"), plan->name);
-    bool tells_later_plan = *node->platform != '\0'; /* an agent of 0.7.0 tells neither */
-    return tells_later_plan || !next->json || next->is_announced || next->height > plan->height;
+    return !json_object_get(node->row, "upgrade") && !in_bool(plan->json, "new") &&
+           !is_same(in_text(plan->json, "kind"), "rolling") && /* it might have had its turn */
+           !is_same(in_text(node->row, "proposed"), plan->name);
 }
 
 /* Returns the node's own announced upgrade, or NULL. */

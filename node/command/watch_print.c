@@ -44,7 +44,7 @@ static enum message_level get_agents_level(const json_t *row)
                                    : get_level(row);
 }
 
-/* Returns the agent's verdict, or NULL if it is of 0.7.0 or does not answer now. */
+/* Returns the agent's verdict, or NULL if it does not answer now. */
 static const json_t *get_verdict(const json_t *row)
 {
     return json_object_get(row, "verdict");
@@ -83,14 +83,13 @@ static const json_t *find_problem(const json_t *row)
 }
 
 /* Writes the verdict's sentence, and after it the fields of its problem apart from the command to
- * type, or why a turn is refused. An agent of 0.7.0 has only a text. */
+ * type, or why a turn is refused. An agent that does not answer has only a headline. */
 static const char *describe_state(const json_t *row, char line[LINE_BYTES])
 {
     const json_t *problem = find_problem(row), *verdict = get_verdict(row);
     const char *more = problem ? in_text(problem, "summary") : in_text(verdict, "refusal");
     if (!verdict)
-        return text_fit(line, LINE_BYTES, "%s",
-                        problem ? in_text(problem, "text") : in_text(row, "headline"));
+        return text_fit(line, LINE_BYTES, "%s", in_text(row, "headline"));
     return text_fit(line, LINE_BYTES, "%s%s%s", in_text(verdict, "sentence"), *more ? ": " : "",
                     more);
 }

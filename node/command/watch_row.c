@@ -212,8 +212,7 @@ json_t *watch_row_read_concerns(const json_t *answer)
     copy_if_positive(row, answer, "head");
     copy_name(row, answer, "signs");
     copy_sentence(row, answer, "headline");
-    if (json_is_object(json_object_get(answer, "verdict")))
-        json_set(row, "verdict", copy_verdict(json_object_get(answer, "verdict")));
+    json_set(row, "verdict", copy_verdict(json_object_get(answer, "verdict")));
     set_worst_concern(row, json_array_get(concerns, 0), json_array_size(concerns));
     if (rollcall_is_counted(json_object_get(answer, ROLLCALL_KEY)))
         json_set(row, ROLLCALL_KEY, rollcall_copy_sums(json_object_get(answer, ROLLCALL_KEY)));

@@ -82,7 +82,7 @@ class Upgrade(unittest.TestCase):
         )
         self.assertGreater(datetime.fromisoformat(first["time"]).timestamp(), time.time() + 1000)
         real = json.loads(fetch(f"{self.urls[1]}/concerns")[1])
-        self.assertLessEqual(set(mock_agents.answer_with_verdict("")), set(real))
+        self.assertLessEqual(set(mock_agents.answer("")), set(real))
         self.assertLessEqual(set(mock_agents.upgrade("", 0, True)), set(real["upgrade"]))
         self.assertTrue(real["upgrade"]["new"])
 

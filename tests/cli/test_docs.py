@@ -281,7 +281,7 @@ class MockAgent(socketserver.ThreadingUnixStreamServer):
                     {key: value for key, value in request.items() if value not in (False, None)}
                 )
                 self.wfile.write(
-                    b'{"ok":true,"status":0,"text":"so it is","said":[],"state":"IDLE","situation":null}\n'
+                    b'{"ok":true,"status":0,"text":"so it is","said":[],"state":"IDLE","verdict":{}}\n'
                 )
 
         super().__init__(path, Yes)

@@ -20,7 +20,7 @@ RUNNING = {
     "errand": "none",
     "validator": False,
     "concerns": [],
-    "situation": None,
+    "verdict": {},
 }
 
 
@@ -33,7 +33,7 @@ def make_starting_status(waiting_for: str, validator: bool | None = False) -> Ob
         "state_sentence": "starting",
         "validator": validator,
         "concerns": [],
-        "situation": None,
+        "verdict": {},
     }
 
 
@@ -55,12 +55,12 @@ class MockCase(Case):
 
 
 class Age(MockCase):
-    def test_an_agent_before_0_7_0_is_refused_and_gets_no_request(self) -> None:
+    def test_an_agent_before_0_8_0_is_refused_and_gets_no_request(self) -> None:
         heard = set()
 
         def answer(request: Object) -> Object:
             heard.add(request["command"])
-            return {key: value for key, value in RUNNING.items() if key != "situation"}
+            return {key: value for key, value in RUNNING.items() if key != "verdict"}
 
         config = self.start_agent(answer)
         for words in (
@@ -75,7 +75,7 @@ class Age(MockCase):
         ):
             done = self.run_command(f"{words} {config}")
             self.assertNotEqual(done.status, 0, done)
-            self.assertIn("0.7.0", done.out + done.err, done)
+            self.assertIn("0.8.0", done.out + done.err, done)
         self.assertEqual(heard, {"status"})
 
 

@@ -12,7 +12,7 @@ from typing import Any
 from tests import SOURCE
 from tests.manual.pictures import create_server
 from tests.support.browser import Browser, find_chromium
-from tests.support.mock_agents import answer, concern
+from tests.support.mock_agents import answer
 from tests.support.net import skip
 
 WIDTHS = (390, 1280)
@@ -243,13 +243,6 @@ class Page(unittest.TestCase):
             self.assertEqual(self.read("q"), [HOSTILE, HOSTILE, "bert"])
             self.assertEqual(self.read("code"), [BRING, "stagger backup list"])
             self.assertEqual(self.read(".type code"), [BRING])
-
-    def test_the_row_of_an_agent_of_0_7_0_has_its_text_whole(self) -> None:
-        old = answer("anna", concern("critical", f"its node is down: {HOSTILE}"))
-        old.pop("verdict", None)
-        self.show({"agents": [old | {"url": "http://anna", "level": "critical"}]})
-        self.assertEqual(self.read("#fleet .verdict"), [f"its node is down: {HOSTILE}"])
-        self.assertEqual(self.read("code"), [])
 
     def test_a_halt_is_named_and_has_one_answer_to_who_is_back(self) -> None:
         call = {"state": "counted", "last_block": 60, "back": 6, "lacking": 1, "total": 10}

@@ -112,7 +112,7 @@ def as_user(user, work):
             ].count(theirs):
                 with contextlib.suppress(OSError), kept.accept()[0] as asking:
                     asking.recv(4096)
-                    asking.sendall(b'{"ok":true,"situation":null,"text":"marker"}\n')
+                    asking.sendall(b'{"ok":true,"verdict":{},"text":"marker"}\n')
         finally:
             os._exit(0)
     theirs.close()
@@ -306,7 +306,7 @@ class OtherUsers(Home):
         self.assertEqual(list(self.home.rglob(".stagger.lock")), [])
 
     def test_the_locks_of_those_who_can_write_count(self):
-        """An earlier release locks only the folder."""
+        """A process that cannot make the lock file locks only the folder."""
         os.chown(self.home, 0, AGENT)
         self.home.chmod(0o775)
         for user in 0, AGENT:

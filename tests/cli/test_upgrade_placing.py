@@ -56,7 +56,7 @@ def serve_agent(host, answer):
             is_question = (
                 request["command"] == "status" or request.get("dry_run") or request.get("check")
             )
-            if reply := {"ok": True, "situation": None} if is_question else answer():
+            if reply := {"ok": True, "verdict": {}} if is_question else answer():
                 self.wfile.write(json.dumps(reply).encode() + b"\n")
 
     (host.place / "agent").mkdir(0o700)

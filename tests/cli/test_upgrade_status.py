@@ -34,7 +34,7 @@ class Status(unittest.TestCase):
                     with line, line.makefile("rw") as words:
                         words.readline()
                         words.write(
-                            json.dumps({"ok": True, "situation": None, "upgrade": upgrade, **more})
+                            json.dumps({"ok": True, "verdict": {}, "upgrade": upgrade, **more})
                             + "\n"
                         )
 
@@ -143,7 +143,8 @@ class Check(unittest.TestCase):
     def test_counts_and_power_are_not_mixed(self) -> None:
         status = {
             "ok": True,
-            "situation": None,
+            "verdict": {},
+            "validator": True,
             "concerns": [],
             "headline": "well",
             "head": 8,

@@ -261,20 +261,20 @@ class Rows(Case):
         self.assertEqual(lines[1], "         stagger upgrade go")
         self.assertEqual(
             lines[3],
-            f"NO ALARM well on test-2: in the set and signing [{urls[0]}; version v1.5.2; "
+            f"OK       well on test-2: this validator is signing blocks [{urls[0]}; version v1.5.2; "
             "no upgrade known]",
         )
 
-    def test_agents_before_0_7_0_are_critical_and_to_be_updated(self):
-        old = {key: value for key, value in answer("old").items() if key != "situation"}
+    def test_agents_before_0_8_0_are_critical_and_to_be_updated(self):
+        old = {key: value for key, value in answer("old").items() if key != "verdict"}
         for row in self.rows(self.mocks.add(old), self.mocks.add(None)):
             self.assertEqual((row["level"], row["answers"]), ("critical", False))
-            self.assertIn("0.7.0", row["headline"])
+            self.assertIn("0.8.0", row["headline"])
 
     def test_wrong_answers(self):
         odd = {
             "concerns": [7],
-            "situation": 7,
+            "verdict": 7,
             "moniker": ["x"],
             "version": "\033[2J" * 5000,
             "upgrade": {"time": "soon", "height": -1, "ready": "yes"},

@@ -5,7 +5,7 @@ import json
 
 from tests.cli import test_watch_agents
 from tests.cli.test_watch_agents import PATIENT, Screen
-from tests.support.mock_agents import answer, answer_with_verdict, concern, upgrade
+from tests.support.mock_agents import answer, concern, upgrade
 
 ONE, OTHER = "1a" * 32, "2b" * 32
 
@@ -15,7 +15,7 @@ def announced(name="v2", height=700, **more):
 
 
 def node(moniker, coming=None, **more):
-    return answer_with_verdict(moniker, coming=coming) | more
+    return answer(moniker, coming=coming) | more
 
 
 class Case(test_watch_agents.Case):
@@ -47,10 +47,6 @@ class Upgrades(Case):
             self.assertIn("stagger upgrade prepare --name v2 --height 700 --file FILE", text)
             self.assertIn(row["verdict"]["sentence"], text)
 
-    def test_agents_of_0_7_0_are_compared_too(self):
-        found = self.compare(answer("a", coming=announced(sha256=None)), answer("b"))
-        self.assertEqual(found, (1, [[], ["upgrade-lacking"]]))
-
     def test_a_node_does_not_lack_what_is_not_ahead_of_it(self):
         voted = upgrade("v2", 3600, True, 700)
         halted = announced(stands=True, time=None)
@@ -58,7 +54,7 @@ class Upgrades(Case):
             ("another chain", announced(), node("b", chain_id="test-2")),
             ("it is past it", halted, node("b", head=701)),
             ("it has the first block of a voted one", voted, node("b", head=700)),
-            ("its height is not known", halted, answer("b")),
+            ("its height is not known", halted, node("b", head=None)),
             ("called off", announced(cancelled=True), node("b")),
             ("only proposed", voted | {"kind": "proposed"}, node("b")),
             ("a moment behind", voted, node("b", proposed={"name": "v2"})),
@@ -155,7 +151,7 @@ class Verdicts(Case):
             {key: value for key, value in told["verdict"].items() if value is not None},
         )
 
-    def test_the_text_of_an_agent_of_0_7_0_is_whole(self):
+    def test_a_long_problem_is_whole(self):
         said = "it is down: " + "a `long; line`. Details: " * 40 + "the end"
         for text in self.show_both_ways(answer("a", concern("critical", said)), "the end"):
             self.assertIn(said, text)

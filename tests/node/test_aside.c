@@ -141,7 +141,7 @@ static void a_list_without_the_holder_counts_only_while_it_is_recent(void **stat
     close(node);
 }
 
-/* An earlier release locks only the folder itself. */
+/* A process that cannot make the lock file locks only the folder itself. */
 static void a_folder_is_not_taken_from_a_holder_that_is_not_known_yet(void **state)
 {
     struct folder_lock lock = FOLDER_LOCK_NONE;

@@ -310,23 +310,6 @@ static void an_error_is_never_sent_as_something_that_can_wait(void **state)
     json_decref(message.problem);
 }
 
-static void a_problem_without_fields_is_printed_whole(void **state)
-{
-    (void)state;
-    const char *whole = "its node is down: a; b. Details: `c` shows d; e";
-    json_t *status =
-        json_pack("{s:s, s:[{s:s, s:s}, {s:s, s:s}]}", "headline", "its node is down", "concerns",
-                  "level", "critical", "text", whole, "level", "info", "text", "a note: f; g");
-    char *text = NULL;
-    size_t size = 0;
-    FILE *out = open_memstream(&text, &size);
-    status_page(out, status);
-    assert_int_equal(fclose(out), 0);
-    assert_true(strstr(text, "CRITICAL") && strstr(text, whole) && strstr(text, "a note: f; g"));
-    free(text);
-    json_decref(status);
-}
-
 int main(int count, char **words)
 {
     const struct CMUnitTest tests[] = {
@@ -340,7 +323,6 @@ int main(int count, char **words)
         cmocka_unit_test(a_conditional_command_is_never_the_one_to_type),
         cmocka_unit_test(a_repeated_command_takes_no_sentence_with_it),
         cmocka_unit_test(an_error_is_never_sent_as_something_that_can_wait),
-        cmocka_unit_test(a_problem_without_fields_is_printed_whole),
     };
     if (count < 2 || strcmp(words[1], "--update") != 0)
         return cmocka_run_group_tests(tests, NULL, NULL);

@@ -481,27 +481,6 @@ static void node_that_is_down_is_not_called_signing(void **state)
     desk_end(state);
 }
 
-static void verdict_has_the_level_of_the_first_problem(void **state)
-{
-    static const char *const levels[][3] = {{"warning", "verdict    WARNING: ", "\nwarning "},
-                                            {"error", "verdict    ERROR: ", "\nerror "},
-                                            {"critical", "verdict    CRITICAL: ", "\ncritical "}};
-    assert_int_equal(desk_begin(state), 0);
-    json_t *status = agent_status(desk_agent);
-    json_object_del(status, "verdict"); /* as from an agent of 0.7.0 */
-    for (size_t i = 0; i < sizeof levels / sizeof *levels; i++) {
-        json_object_set_new(status, "concerns",
-                            json_pack("[{s:s, s:s}, {s:s, s:s}]", "level", levels[i][0], "text",
-                                      "it fails", "level", levels[i][0], "text", "and more"));
-        char *page = print_to_text(status_page, status);
-        assert_true(text_starts_with(page, levels[i][1]));
-        assert_non_null(strstr(page, levels[i][2]));
-        free(page);
-    }
-    json_decref(status);
-    desk_end(state);
-}
-
 /* An agent without an account cannot know how its validator has voted. */
 static void pending_plan_claims_no_vote_without_an_account(void **state)
 {
@@ -550,7 +529,6 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(waiting_step_blames_only_a_real_upgrade),
         cmocka_unit_test(node_that_is_down_is_not_called_signing),
-        cmocka_unit_test(verdict_has_the_level_of_the_first_problem),
         cmocka_unit_test(pending_plan_claims_no_vote_without_an_account),
         cmocka_unit_test(long_line_is_cut_only_without_room),
         cmocka_unit_test(quoted_line_loses_only_the_programs_folders),

@@ -57,16 +57,16 @@ static void publish_statement(struct test_network *h, uint32_t node, enum roll_w
     assert_int_not_equal(world_say(&h->w, node), 0);
 }
 
-/* Creates a connected network of agents. Every `released`-th one follows no plan and ignores the
- * new frames, as released versions do; 0 means none. */
-static struct test_network *create_network(uint32_t count, uint32_t released, uint64_t seed)
+/* Creates a connected network of agents. Every `planless`-th one follows no plan, and so ignores
+ * the frames with final records; 0 means none. */
+static struct test_network *create_network(uint32_t count, uint32_t planless, uint64_t seed)
 {
     struct test_network *h = calloc(1, sizeof *h);
     assert_non_null(h);
     world_begin(&h->w, count, HIDDEN, 0, seed);
     for (uint32_t i = 0; i < count; i++) {
         memcpy(h->who[i], h->w.members[i].address, ADDRESS_SIZE);
-        if (!released || i % released)
+        if (!planless || i % planless)
             gossip_follow(h->w.nodes[i].gossip, plan);
     }
     world_run(&h->w, 10000);
@@ -81,12 +81,12 @@ static void destroy_network(struct test_network *h)
 
 /* Runs the network until every agent that follows the plan counts the `wanted` power. Returns
  * the milliseconds that it took. */
-static int64_t run_until_all_count(struct test_network *h, uint32_t released, enum roll_ask what,
+static int64_t run_until_all_count(struct test_network *h, uint32_t planless, enum roll_ask what,
                                    uint32_t attempt, int64_t wanted)
 {
     int64_t begun_ms = h->w.now_ms;
     for (uint32_t i = 0; i < h->w.count; i++)
-        while ((!released || i % released) && power_known_to_node(h, i, what, attempt) < wanted) {
+        while ((!planless || i % planless) && power_known_to_node(h, i, what, attempt) < wanted) {
             assert_true(h->w.now_ms - begun_ms < 60000);
             world_run(&h->w, 100);
         }
@@ -95,13 +95,13 @@ static int64_t run_until_all_count(struct test_network *h, uint32_t released, en
 
 /* All report STALLED, and agent 1 leaves because of it. Then blocks come and the others withdraw
  * their claim, which must still become final for everyone. */
-static void leave_and_recover(uint32_t count, uint32_t released, uint32_t loss_percent)
+static void leave_and_recover(uint32_t count, uint32_t planless, uint32_t loss_percent)
 {
-    struct test_network *h = create_network(count, released, 7);
+    struct test_network *h = create_network(count, planless, 7);
     h->w.loss_percent = loss_percent;
     for (uint32_t i = 0; i < count; i++)
         publish_statement(h, i, ROLL_STALLED, 0, 0);
-    run_until_all_count(h, released, ROLL_STOPPED, 0, count);
+    run_until_all_count(h, planless, ROLL_STOPPED, 0, count);
     assert_int_equal(power_known_to_node(h, 1, ROLL_AGAINST, 0), 0);
     gossip_keep(h->w.nodes[1].gossip, 0);
     assert_int_equal(power_known_to_node(h, 1, ROLL_AGAINST, 0), count);
@@ -109,11 +109,11 @@ static void leave_and_recover(uint32_t count, uint32_t released, uint32_t loss_p
     for (uint32_t i = 0; i < count; i++)
         if (i != 1)
             publish_statement(h, i, ROLL_ENROLLED, 0, 0);
-    int64_t took_ms = run_until_all_count(h, released, ROLL_AGAINST, 0, count);
+    int64_t took_ms = run_until_all_count(h, planless, ROLL_AGAINST, 0, count);
     print_message("%u agents, %u %% lost: final for all after %d ms\n", count, loss_percent,
                   (int)took_ms);
     assert_true(took_ms < 15000);
-    assert_int_equal(power_known_to_node(h, 2 % count, ROLL_LEFT, 0), released == 2 ? 0 : 1);
+    assert_int_equal(power_known_to_node(h, 2 % count, ROLL_LEFT, 0), planless == 2 ? 0 : 1);
     for (uint32_t i = 0; i < count; i++)
         assert_int_equal(gossip_stats(h->w.nodes[i].gossip).frames_bad, 0);
     destroy_network(h);
@@ -126,8 +126,8 @@ static void test_everybody(void **state)
     leave_and_recover(MANY / ONE_IN(4), 0, 20);
 }
 
-/* They also do if every second agent is of a release without statements. */
-static void test_half_of_them_released(void **state)
+/* They also do if every second agent has not seen the plan. */
+static void test_half_of_them_planless(void **state)
 {
     (void)state;
     leave_and_recover(100, 2, 20);
@@ -308,7 +308,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_everybody),
-        cmocka_unit_test(test_half_of_them_released),
+        cmocka_unit_test(test_half_of_them_planless),
         cmocka_unit_test(test_what_is_taken_back),
         cmocka_unit_test(test_new_keys),
         cmocka_unit_test(test_journal),

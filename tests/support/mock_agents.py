@@ -13,7 +13,6 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import json
-import re
 import resource
 import threading
 import time
@@ -31,7 +30,13 @@ def format_time(in_s: float = 0) -> str:
 
 
 def concern(level: str, text: str, kind: str = "node", remedy: str = "") -> Json:
+    """Returns a problem whose headline is the text up to its first colon."""
+    headline, _, summary = text.partition(": ")
     told: Json = {
+        "code": "a-code",
+        "headline": headline,
+        "summary": summary,
+        "steps": [{"command": remedy}] if remedy else [],
         "kind": kind,
         "whose": "validator",
         "level": level,
@@ -55,10 +60,19 @@ def upgrade(name: str, in_s: float, ready: bool, height: int | None = None) -> J
 
 
 def answer(moniker: str, *concerns: Json, coming: Json | None = None) -> Json:
-    """Returns an answer to /concerns of an agent of 0.7.0."""
-    text = concerns[0]["text"] if concerns else "in the set and signing"
+    """Returns an agent's answer to /concerns."""
+    worst = concerns[0] if concerns else {}
+    headline = worst.get("headline", "this validator is signing blocks")
     return {
-        "headline": re.split("[:;.] ", text)[0],  # an agent takes the first clause
+        "verdict": {
+            "word": worst.get("level", "ok").upper(),
+            "sentence": headline,
+            "problem": worst.get("code"),
+            "work": None,
+            "refused": False,
+            "refusal": None,
+        },
+        "headline": headline,
         "concerns": list(concerns),
         "past": [],
         "time": format_time(),
@@ -67,26 +81,10 @@ def answer(moniker: str, *concerns: Json, coming: Json | None = None) -> Json:
         "signs": "1" * 100,
         "situation": None,
         "version": "v1.5.2",
-        "upgrade": coming,
-    }
-
-
-def answer_with_verdict(moniker: str, *concerns: Json, coming: Json | None = None) -> Json:
-    """Returns an answer to /concerns of a present agent. Its concerns need their fields."""
-    worst = concerns[0] if concerns else {}
-    verdict = {
-        "word": worst.get("level", "ok").upper(),
-        "sentence": worst.get("headline", "this validator is signing blocks"),
-        "problem": worst.get("code"),
-        "work": None,
-        "refused": False,
-        "refusal": None,
-    }
-    return answer(moniker, *concerns, coming=coming) | {
-        "verdict": verdict,
         "version_is_name": False,
         "platform": "linux/amd64",
         "head": 100,
+        "upgrade": coming,
     }
 
 
@@ -110,7 +108,7 @@ def answer_in_failed_upgrade() -> Json:
     row = {"name": "progress", "state": "stuck", "level": "task", "command": BRING}
     rows = [row | {"reason": f"{headline}: {summary}", "problem": alert["code"]}]
     coming = upgrade("v2", 0, False, 60) | {"stands": True}
-    return answer_with_verdict("anna", alert, coming=coming) | {
+    return answer("anna", alert, coming=coming) | {
         "checklist": {"name": "v2", "phase": "running", "rows": rows}
     }
 

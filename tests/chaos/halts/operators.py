@@ -34,9 +34,9 @@ def find_advice(status: dict[str, Any] | None) -> str:
     validators that it names."""
     concerns = (status or {}).get("concerns", [])
     of_upgrade = [one for one in concerns if one.get("whose") == "upgrade"]
-    concern: dict[str, Any] = (of_upgrade or concerns or [{"text": ""}])[0]
-    if "steps" not in concern:  # there is none, or the agent is of 0.7.0
-        return str(concern["text"])
+    if not concerns:
+        return ""
+    concern: dict[str, Any] = (of_upgrade or concerns)[0]
     parts = [concern["headline"], concern.get("why"), concern.get("quote", {}).get("text")]
     for step in concern["steps"]:
         parts += [step.get("text"), "command" in step and f"`{step['command']}`"]
