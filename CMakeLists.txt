@@ -9,6 +9,9 @@
 # Every folder lists its own files; nothing is globbed.
 cmake_minimum_required(VERSION 4.4)
 include(node/package/version.cmake)
+if(STAGGER_PORTABLE AND CMAKE_SOURCE_DIR STREQUAL CMAKE_CURRENT_SOURCE_DIR)
+    include(node/package/compiler.cmake)
+endif()
 project(stagger VERSION "${version}" LANGUAGES C)
 
 # Within the build of another project (FetchContent, add_subdirectory) it is the core alone, as stagger::coord. No option, cached
@@ -44,7 +47,7 @@ foreach(config IN ITEMS "" _DEBUG _RELEASE _RELWITHDEBINFO _MINSIZEREL)
     string(REGEX REPLACE "(^| )[-/]D *NDEBUG(=[^ ]*)?" "" CMAKE_C_FLAGS${config} "${CMAKE_C_FLAGS${config}}")
 endforeach()
 
-# The packages are the exception: they contain Debian 12's libraries, and those of its compiler (node/package/RELEASE.md#the-compiler).
+# The packages' compiler is the lock's, which for arm64 is older (node/package/RELEASE.md#the-compiler).
 if(CMAKE_C_COMPILER_ID STREQUAL "GNU" AND CMAKE_C_COMPILER_VERSION VERSION_LESS 16 AND NOT STAGGER_PORTABLE)
     message(FATAL_ERROR "stagger needs GCC 16 or later, and ${CMAKE_C_COMPILER} is ${CMAKE_C_COMPILER_VERSION}. "
         "Remove ${PROJECT_BINARY_DIR}, and name a newer one in the variable CC.")
@@ -75,8 +78,8 @@ if(STAGGER_COVERAGE)
     add_link_options(--coverage -fprofile-update=atomic)
 endif()
 if(STAGGER_FUZZ)
-    if(NOT CMAKE_C_COMPILER_ID STREQUAL "Clang")
-        message(FATAL_ERROR "STAGGER_FUZZ needs clang: cmake --preset fuzz, or -DCMAKE_C_COMPILER=clang")
+    if(NOT CMAKE_C_COMPILER_ID STREQUAL "Clang" OR CMAKE_C_COMPILER_VERSION VERSION_LESS 22)
+        message(FATAL_ERROR "STAGGER_FUZZ needs clang 22 or later: cmake --preset fuzz --fresh, or -DCMAKE_C_COMPILER=clang-22")
     endif()
     add_compile_options(-fsanitize=fuzzer-no-link)
 endif()

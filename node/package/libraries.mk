@@ -53,7 +53,7 @@ newest:
 	for kind in binary headers source tool; do \
 	    $(FETCH) newest $$([ $$kind = source ] && echo source || echo binary) $$(sed -n "s/^$$kind *\([^ ]*\).*/\1/p" $(LOCK)) | sed "s/^/$$kind /" >> $(LOCK).new; \
 	done
-	sed -n '/^cmake /p;/^licence /p' $(LOCK) >> $(LOCK).new
+	sed -En '/^(cmake|py-rattler|compiler|licence) /p' $(LOCK) >> $(LOCK).new
 	mv $(LOCK).new $(LOCK)
 
 # Archives, headers and pkg-config's files, all in one folder. What a static library needs of others is known to whoever links.
