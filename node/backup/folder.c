@@ -327,7 +327,7 @@ void backup_remove_parts(const struct backup *backup, const char *path, bool has
 {
     const struct mark_owner owner = backup_owner(backup, path);
     int OPENED folder = disk_folder(path, NULL);
-    char(*names)[BACKUP_NAME_MAX];
+    char (*names)[BACKUP_NAME_MAX];
     size_t count;
     (void)!backup_names_find(backup, path, is_unfinished_copy, &names, &count, NULL);
     while (count-- > 0) {
@@ -341,7 +341,7 @@ void backup_remove_parts(const struct backup *backup, const char *path, bool has
 
 bool backup_remove_early_copies(const struct backup *backup, struct fault *fault)
 {
-    char(*names)[BACKUP_NAME_MAX] = NULL;
+    char (*names)[BACKUP_NAME_MAX] = NULL;
     size_t count = 0;
     bool good =
         access(backup->folder, F_OK) != 0 ||

@@ -51,7 +51,7 @@ static bool is_copy_of_data(const char *name)
 
 static void add_backups(struct room *room, const struct backup *backup, const char *folder)
 {
-    char(*names)[BACKUP_NAME_MAX] = NULL, path[PATH_MAX];
+    char (*names)[BACKUP_NAME_MAX] = NULL, path[PATH_MAX];
     size_t count = 0;
     (void)!backup_names_find(backup, folder, is_copy_of_data, &names, &count, NULL);
     for (size_t i = 0; i < count; i++)

@@ -17,10 +17,10 @@ bool ready_read_download_setting(const struct settings *settings, bool *download
 
 const char *ready_state_name(enum ready_state state)
 {
-    static const char *const names[] = {
-        [READY_NOTHING] = "unknown", [READY_ABSENT] = "absent", [READY_FETCHING] = "fetching",
-        [READY_TESTING] = "looking", [READY_UNFIT] = "unfit",   [READY_UNTRIED] = "untried",
-        [READY_OK] = "ready"};
+    static const char *const names[] = {[READY_NOTHING] = "unknown",   [READY_ABSENT] = "absent",
+                                        [READY_FETCHING] = "fetching", [READY_TESTING] = "looking",
+                                        [READY_UNFIT] = "unfit",       [READY_UNTRIED] = "untried",
+                                        [READY_OK] = "ready"};
     return names[state];
 }
 

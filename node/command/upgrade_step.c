@@ -12,10 +12,7 @@
 
 #define HOME_MAX 200         /* the length of TMPDIR that scratch.c keeps */
 #define GENESIS_TIMEOUT "5m" /* a different node sends up to 16 MB of genesis */
-#define NUMBER                                                                                     \
-    {                                                                                              \
-        VALUE_WHOLE, 0, UINT64_MAX, NULL                                                           \
-    }
+#define NUMBER {VALUE_WHOLE, 0, UINT64_MAX, NULL}
 
 struct arguments {
     const char *plan, *chain_id, *before; /* for the attempt */

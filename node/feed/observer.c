@@ -79,9 +79,9 @@ static json_t *make_head_json(const struct view *view)
  * lists them. */
 static char get_state_letter(const struct feed *feed, uint32_t validator)
 {
-    static const char letters[] = {
-        [TURNS_PRESENT] = 'L', [TURNS_SILENT] = 'S', [TURNS_GOING] = 'G',
-        [TURNS_PAUSED] = 'P',  [TURNS_LEFT] = 'O',   [TURNS_STRANGER] = '.'};
+    static const char letters[] = {[TURNS_PRESENT] = 'L', [TURNS_SILENT] = 'S',
+                                   [TURNS_GOING] = 'G',   [TURNS_PAUSED] = 'P',
+                                   [TURNS_LEFT] = 'O',    [TURNS_STRANGER] = '.'};
     const struct feed_validator seen = feed_validator(feed, validator);
     return letters[turns_absence(feed_view(feed), &seen, validator)];
 }

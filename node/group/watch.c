@@ -24,9 +24,7 @@
 #define DATE_MAX_S (INT64_C(1) << 40)
 
 #define REQUEST(method)                                                                            \
-    {                                                                                              \
-        method, "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"" method "\",\"params\":{}}"           \
-    }
+    {method, "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"" method "\",\"params\":{}}"}
 
 static const struct {
     const char *method, *body;

@@ -18,7 +18,7 @@
 
 void key_choose_name(const struct host *host, const char *directory, char out[65])
 {
-    char(*names)[KEYS_NAME_MAX + 1] = NULL;
+    char (*names)[KEYS_NAME_MAX + 1] = NULL;
     size_t count = 0;
     ACCESS_ENTER(resolved, host, directory);
     bool good = keys_names(resolved.path, &names, &count, NULL);

@@ -33,8 +33,8 @@ static const struct {
 };
 #define RECORD_COUNT (sizeof records / sizeof *records)
 
-static const char *const suffixes[DAMAGE_COUNT] = {
-    [DAMAGE_BROKEN] = "damaged", [DAMAGE_LATER] = "later"};
+static const char *const suffixes[DAMAGE_COUNT] = {[DAMAGE_BROKEN] = "damaged",
+                                                   [DAMAGE_LATER] = "later"};
 
 static bool has_file(const struct agent *agent, const char *name)
 {

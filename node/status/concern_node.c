@@ -332,7 +332,7 @@ static void check_room_of_silent_node(const struct agent *agent, struct concerns
 static bool has_backups(const struct settings *settings)
 {
     struct backup backup;
-    char(*names)[BACKUP_NAME_MAX];
+    char (*names)[BACKUP_NAME_MAX];
     size_t count;
     if (!backup_open(&backup, settings, NULL) || !backup_list(&backup, &names, &count, NULL))
         return false;

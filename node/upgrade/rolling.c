@@ -22,9 +22,9 @@
 #define STUCK_MS 3000
 #define OTHER_CONTENT 1 /* which no plan has */
 
-static const char *const stages[] = {
-    [ROLLING_SEEN] = "seen", [ROLLING_GO] = "go",           [ROLLING_ASKED] = "asked",
-    [ROLLING_OFF] = "off",   [ROLLING_CHANGED] = "changed", [ROLLING_GONE] = "gone"};
+static const char *const stages[] = {[ROLLING_SEEN] = "seen",       [ROLLING_GO] = "go",
+                                     [ROLLING_ASKED] = "asked",     [ROLLING_OFF] = "off",
+                                     [ROLLING_CHANGED] = "changed", [ROLLING_GONE] = "gone"};
 
 /* --- the state in the journal --- */
 

@@ -17,10 +17,7 @@
 
 /* --- detecting the file type and encoding --- */
 
-#define BEGINS(bytes, what)                                                                        \
-    {                                                                                              \
-        bytes, sizeof bytes - 1, what                                                              \
-    }
+#define BEGINS(bytes, what) {bytes, sizeof bytes - 1, what}
 
 #define TAR_AT 257 /* offset of tar's magic string */
 

@@ -183,7 +183,7 @@ static bool is_json_number(const char *at, const char *end)
 static enum canon_outcome copy_literal(struct canon *c)
 {
     const char *at = c->at;
-    while (at<c->end && * at> ' ' && *at != ',' && *at != '}' && *at != ']' && *at != ':' &&
+    while (at < c->end && *at > ' ' && *at != ',' && *at != '}' && *at != ']' && *at != ':' &&
            *at != '"' && *at != '{' && *at != '[')
         at++;
     if (at == c->end && !c->last)

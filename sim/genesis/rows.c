@@ -63,10 +63,10 @@ bool rows_is_one_of(const char *text, const char *const *words)
 /* What databases, and spreadsheets in several languages, write for true and false. */
 static const char *const yes_words[] = {
     "true",      "t",          "yes",  "y",    "1",      "x", "wahr", "ja", "vrai", "oui",
-    "verdadero", "verdadeiro", "vero", "waar", "ИСТИНА", "✓", "✔",    "✅",  NULL};
+    "verdadero", "verdadeiro", "vero", "waar", "ИСТИНА", "✓", "✔",    "✅", NULL};
 static const char *const no_words[] = {"false", "f",    "no",  "n",     "0",      "falsch",
                                        "nein",  "faux", "non", "falso", "onwaar", "ЛОЖЬ",
-                                       "✗",     "✘",    "❌",   NULL};
+                                       "✗",     "✘",    "❌",  NULL};
 
 /* Returns the row's status as a number of the Cosmos SDK's enumeration, or -1 if it is not one. */
 static int read_numeric_status(const struct validator_row *row)

@@ -10,7 +10,7 @@
 
 #include "coord/diagnosis.h"
 
-#define MINUTES(count) ((count)*INT64_C(60000))
+#define MINUTES(count) ((count) * INT64_C(60000))
 #define COUNT_OF(list) ((unsigned)(sizeof(list) / sizeof *(list)))
 
 static const int64_t mute_times[] = {MINUTES(1) - 1, MINUTES(1), MINUTES(5) - 1, MINUTES(5)};

@@ -1,7 +1,7 @@
-"""Checks that every C file looks as .clang-format says, and that Python files which older.txt does
-not list look as ruff formats them. --fix makes them so.
+"""Checks that the files which older.txt does not list look as .clang-format says, or in Python as
+ruff formats them. --fix makes them so.
 
-Versions of a formatter differ in what they make of one configuration, so only clang-format 14 and
+Versions of a formatter differ in what they make of one configuration, so only clang-format 22 and
 the ruff of linters.txt count. That is installed in BUILD/lint-tools.
 
 usage: python3 -m tests.lint.format ROOT BUILD [--fix]
@@ -9,32 +9,17 @@ exit status: 77 where a formatter cannot be had, and there is no other complaint
 """
 
 import re
-import shutil
 import subprocess
 import sys
 from pathlib import Path
 
 from tests.lint import csource, newer
 
-VERSION = "14"
 
-
-def find_clang_format() -> str:
-    for name in (f"clang-format-{VERSION}", "clang-format"):
-        path = shutil.which(name)
-        if path and f"version {VERSION}." in subprocess.check_output(
-            [path, "--version"], text=True
-        ):
-            return path
-    raise FileNotFoundError(f"clang-format {VERSION} is not installed")
-
-
-def format_c(root: str, fixes: bool) -> str:
-    """Checks or fixes all C files, and returns the complaints."""
+def format_c(root: str, files: list[str], fixes: bool) -> str:
+    """Checks or fixes these C files, and returns the complaints."""
     mode = ["-i"] if fixes else ["--dry-run", "-Werror"]
-    said = newer.run_linter(
-        root, find_clang_format(), "--style=file", *mode, *csource.sources(root)
-    )
+    said = newer.run_linter(root, f"clang-format-{newer.CLANG}", "--style=file", *mode, *files)
     wrong = sorted(set(re.findall(r"(?m)^(\S+?):\d+:\d+: error: code should be", said)))
     return "\n".join(f"{path}: not as .clang-format says" for path in wrong) or said
 
@@ -51,9 +36,13 @@ def main() -> None:
         sys.exit("usage: python3 -m tests.lint.format ROOT BUILD [--fix]")
     root, build, fixes = sys.argv[1], Path(sys.argv[2]).resolve(), bool(sys.argv[3:])
     older = set(csource.read(root, "tests/lint/older.txt").split())
-    files = [path for path in csource.sources(root, (".py",)) if path not in older]
+    c_files = [path for path in csource.sources(root) if path not in older]
+    python_files = [path for path in csource.sources(root, (".py",)) if path not in older]
     complaints, status = [], 0
-    for run in (lambda: format_c(root, fixes), lambda: format_python(root, build, files, fixes)):
+    for run in (
+        lambda: format_c(root, c_files, fixes),
+        lambda: format_python(root, build, python_files, fixes),
+    ):
         try:
             complaints += run().splitlines()
         except (OSError, subprocess.CalledProcessError) as error:

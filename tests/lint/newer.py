@@ -2,9 +2,9 @@
 mypy on Python that is not a test. The files in older.txt predate the linters and are not changed
 for their sake; a file that moves stays in that list under its new name.
 
-Versions of clang-tidy differ in what they find, so only version 14 counts, that of Debian 12; ruff
-and mypy are those of linters.txt, in an environment of their own in BUILD/lint-tools. clang-tidy
-skips what it has passed before (verdicts.py).
+Versions of clang-tidy differ in what they find, so only version 22 counts; ruff and mypy are those
+of linters.txt, in an environment of their own in BUILD/lint-tools. clang-tidy skips what it has
+passed before (verdicts.py).
 
 usage: python3 -m tests.lint.newer ROOT BUILD          BUILD: a configured build, for its compile_commands.json
 exit status: 77 where a linter can't be had, and the others have no complaint
@@ -24,7 +24,7 @@ from tests.lint import csource, verdicts
 
 HERE = Path(__file__).resolve().parent
 SKIP = 77
-TIDY = "14"
+CLANG = "22"
 # How far the analyzer follows one function; by default ten times as far, which takes five times as
 # long.
 DEPTH = [
@@ -80,17 +80,6 @@ def run_linter(root: str, *words: str | Path) -> str:
     return (done.stdout or f"{words[0]}: status {done.returncode}") if done.returncode else ""
 
 
-def find_tidy() -> str | None:
-    for name in (f"clang-tidy-{TIDY}", "clang-tidy"):
-        path = shutil.which(name)
-        if path and re.search(
-            rf"version {TIDY}\.",
-            subprocess.run([path, "--version"], capture_output=True, text=True, check=False).stdout,
-        ):
-            return path
-    return None
-
-
 def lint_c(root: str, build: Path, tidy: str, files: list[str]) -> list[str]:
     options = ["--quiet", "--warnings-as-errors=*", *DEPTH]
     settings = [
@@ -141,9 +130,9 @@ def main() -> None:
     root, build = sys.argv[1], Path(sys.argv[2]).resolve()
     tracked, older = csource.tracked(root), set((HERE / "older.txt").read_text().split())
     c_files, python_files = newer(tracked, older, ".c"), newer(tracked, older, ".py")
-    tidy = find_tidy()
+    tidy = shutil.which(f"clang-tidy-{CLANG}")
     complaints = [*gone(tracked, older), *(lint_c(root, build, tidy, c_files) if tidy else [])]
-    skipped = "" if tidy else f"clang-tidy {TIDY} is not installed"
+    skipped = "" if tidy else f"clang-tidy-{CLANG} is not installed"
     try:
         complaints += lint_python(root, build, python_files)
     except (OSError, subprocess.CalledProcessError) as error:

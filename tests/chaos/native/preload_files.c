@@ -140,8 +140,7 @@ int open(const char *path, int flags, ...)
     va_list more;
     va_start(more, flags);
     bool creates = (flags & O_CREAT) || (flags & O_TMPFILE) == O_TMPFILE;
-    mode_t mode =
-        creates ? va_arg(more, mode_t) : 0; /* NOLINT(clang-analyzer-valist.Uninitialized) */
+    mode_t mode = creates ? va_arg(more, mode_t) : 0; /* NOLINT(clang-analyzer-security.VAList) */
     va_end(more);
     int copy = open_busy_stat(path);
     return copy >= 0 ? copy : openat(AT_FDCWD, path, flags, mode);
