@@ -1,49 +1,4 @@
 # The shell around the core for a real network: everything but the command table.
-set(word_list "${CMAKE_CURRENT_SOURCE_DIR}/keys/wordlist.txt")
-set(word_table "${CMAKE_CURRENT_BINARY_DIR}/wordlist.c")
-add_custom_command(
-    OUTPUT "${word_table}"
-    COMMAND "${CMAKE_COMMAND}" "-DFILE=${word_list}" "-DOUT=${word_table}"
-            -P "${CMAKE_CURRENT_SOURCE_DIR}/keys/embed_words.cmake"
-    DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/keys/embed_words.cmake" "${word_list}"
-    COMMENT "Embedding the words of BIP-39"
-    VERBATIM
-)
-
-# The example is known again where nobody has changed it, and a browser takes the page whole.
-stagger_embed_text(example_table setting_example agent.conf node/settings/internal.h)
-stagger_embed_text(page_table page_text web/page.html node/web/page.h)
-
-set(rule_table "${CMAKE_CURRENT_BINARY_DIR}/rules.c")
-set(rules
-    collectives.jq
-    customgov.1-roles.jq
-    customgov.2-properties.jq
-    customgov.3-messages.jq
-    customgov.4-proposals.jq
-    customgov.5-identity.jq
-    customslashing.jq
-    customstaking.jq
-    definitions.jq
-    distributor.jq
-    layer2.jq
-    multistaking.jq
-    spending.jq
-    tokens.jq
-    upgrade.jq
-    validator.jq
-)
-list(TRANSFORM rules PREPEND "${CMAKE_CURRENT_SOURCE_DIR}/genesis/rules/")
-list(JOIN rules "," rule_files)
-add_custom_command(
-    OUTPUT "${rule_table}"
-    COMMAND "${CMAKE_COMMAND}" "-DFILES=${rule_files}" "-DOUT=${rule_table}"
-            -P "${CMAKE_CURRENT_SOURCE_DIR}/genesis/embed_rules.cmake"
-    DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/genesis/embed_rules.cmake" ${rules}
-    COMMENT "Embedding the rules for the genesis"
-    VERBATIM
-)
-
 add_library(stagger_node STATIC
     agent/agent.c
     agent/backups.c
@@ -368,6 +323,7 @@ add_library(stagger_node STATIC
     genesis/rehearsal_result.c
     genesis/rollback.c
     genesis/rules.c
+    genesis/rules_shipped.c
     genesis/scratch.c
     genesis/sorted.c
     genesis/text.c
@@ -591,8 +547,6 @@ add_library(stagger_node STATIC
     status/status.c
     status/symptoms.c
     status/verdict.c
-    "${example_table}"
-    "${page_table}"
     history/download.c
     history/saved.c
     history/history.c
@@ -695,8 +649,6 @@ add_library(stagger_node STATIC
     upgrade/verdict.c
     upgrade/voters.c
     upgrade/halt_steps.c
-    "${rule_table}"
-    "${word_table}"
 )
 target_link_libraries(stagger_node
     PUBLIC stagger_proto stagger_coord PkgConfig::CZMQ PkgConfig::JANSSON

@@ -1,95 +1,4 @@
 # The simulator. Scenario files are compiled in, so that the command needs nothing beside itself.
-set(scenario_files
-    bad-image.scn
-    bad-version.scn
-    boundary-races.scn
-    canary.scn
-    chain-stall.scn
-    clean.scn
-    clock-skew.scn
-    crash-while-paused.scn
-    cut-off.scn
-    dcl-panic.scn
-    dcl-rare-blocks.scn
-    dcl-trustees.scn
-    dead-on-arrival.scn
-    evmos-2.scn
-    fatal-pair.scn
-    fork.scn
-    forty-blocks.scn
-    four-validators.scn
-    gaia-skip.scn
-    gossip-dead.scn
-    greedy.scn
-    half-without-agents.scn
-    host-loss.scn
-    hostile-minority.scn
-    journal-lost.scn
-    kava-launch.scn
-    kip-65.scn
-    kip-65-main-4.scn
-    kip-65-main-6.scn
-    kip-65-test-2.scn
-    kip-65-test-3.scn
-    kip-65-test-4.scn
-    kip-65-test-5.scn
-    kip-65-test-6.scn
-    lagging-nodes.scn
-    lossy.scn
-    maintenance.scn
-    min-validators.scn
-    missing-votes.scn
-    one-way.scn
-    operators-by-hand.scn
-    partition.scn
-    persistence-3.scn
-    persistence-4.scn
-    pruned-nodes.scn
-    slow-catch-up.scn
-    testnet-6.scn
-    testnet-8.scn
-    thousand.scn
-    two-charters.scn
-    unfreeze.scn
-    votes-and-stragglers.scn
-    window-closing.scn
-)
-list(TRANSFORM scenario_files PREPEND "${CMAKE_CURRENT_SOURCE_DIR}/scenarios/")
-
-set(scenario_table "${CMAKE_CURRENT_BINARY_DIR}/scenarios.c")
-add_custom_command(
-    OUTPUT "${scenario_table}"
-    COMMAND "${CMAKE_COMMAND}" "-DOUT=${scenario_table}" "-DFILES=${scenario_files}"
-            -P "${CMAKE_CURRENT_SOURCE_DIR}/scenarios/embed_scenarios.cmake"
-    DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/scenarios/embed_scenarios.cmake" ${scenario_files}
-    COMMENT "Embedding the scenarios"
-    VERBATIM
-)
-
-# A file as a text of C that its header declares; ${out} is its source. node/ has some as well.
-function(stagger_embed_text out name file header)
-    set(source "${CMAKE_CURRENT_BINARY_DIR}/${name}.c")
-    set(script "${PROJECT_SOURCE_DIR}/sim/devnet/embed_text.cmake")
-    add_custom_command(
-        OUTPUT "${source}"
-        COMMAND "${CMAKE_COMMAND}" "-DFILE=${CMAKE_CURRENT_SOURCE_DIR}/${file}" -DNAME=${name}
-                -DHEADER=${header} "-DOUT=${source}" -P "${script}"
-        DEPENDS "${script}" "${CMAKE_CURRENT_SOURCE_DIR}/${file}"
-        COMMENT "Embedding ${file}"
-        VERBATIM
-    )
-    set(${out} "${source}" PARENT_SCOPE)
-endfunction()
-
-# What a genesis holds beside validators, and what nodes tell that is the same on every devnet.
-stagger_embed_text(devnet_genesis devnet_kira_json devnet/kira.json sim/devnet/app/app.h)
-stagger_embed_text(devnet_dcl devnet_dcl_json devnet/dcl.json sim/devnet/app/app.h)
-stagger_embed_text(devnet_peer rpc_peer_json devnet/node/peer.json sim/devnet/node/rpc_internal.h)
-stagger_embed_text(devnet_rewards rpc_rewards_json devnet/node/rewards.json sim/devnet/node/rpc_internal.h)
-
-stagger_embed_text(result_page report_page report/page.html sim/report/report.h)
-stagger_embed_text(demo_page demo_page_lines demo/page.html sim/demo/internal.h)
-
 add_library(stagger_sim STATIC
     base/common.c
     base/flags.c
@@ -105,6 +14,7 @@ add_library(stagger_sim STATIC
     config/scenario.c
     config/scenario_fault.c
     config/scenario_write.c
+    config/scenarios_shipped.c
     config/values.c
     cosmos/checks.c
     cosmos/habits.c
@@ -282,13 +192,6 @@ add_library(stagger_sim STATIC
     world/talk.c
     world/versions.c
     world/world.c
-    "${devnet_dcl}"
-    "${devnet_genesis}"
-    "${devnet_peer}"
-    "${devnet_rewards}"
-    "${demo_page}"
-    "${result_page}"
-    "${scenario_table}"
 )
 if(STAGGER_MPI_FOUND)
     target_sources(stagger_sim PRIVATE run/mpi_run.c)
@@ -300,5 +203,5 @@ target_link_libraries(stagger_sim
     PRIVATE stagger_proto PkgConfig::CURL PkgConfig::CZMQ PkgConfig::JANSSON PkgConfig::MICROHTTPD PkgConfig::YAJL PkgConfig::YAML PkgConfig::LIBCRYPTO
             PkgConfig::SODIUM Threads::Threads
 )
-install(FILES ${scenario_files} DESTINATION "${CMAKE_INSTALL_DOCDIR}/sim/scenarios")
+install(DIRECTORY scenarios DESTINATION "${CMAKE_INSTALL_DOCDIR}/sim" FILES_MATCHING PATTERN "*.scn")
 set_property(SOURCE report/page.c APPEND PROPERTY COMPILE_DEFINITIONS "STAGGER_VERSION=\"${PROJECT_VERSION}\"")

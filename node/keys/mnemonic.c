@@ -5,9 +5,11 @@
 #include <openssl/evp.h>
 #include <openssl/rand.h>
 #include <openssl/sha.h>
+#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "proto/base/embedded.h"
 #include "proto/base/input.h"
 
 #define WORD_BITS 11
@@ -33,6 +35,32 @@ void mnemonic_wipe(struct mnemonic *mnemonic)
     OPENSSL_cleanse(mnemonic, sizeof *mnemonic);
 }
 
+/* --- the list --- */
+
+static const char *const list_text = EMBEDDED_TEXT{
+#embed "wordlist.txt" suffix(, 0)
+};
+static char listed_words[MNEMONIC_LIST][MNEMONIC_WORD_MAX + 1];
+
+static void split_list(void)
+{
+    const char *line = list_text;
+    for (size_t i = 0; i < MNEMONIC_LIST; i++) {
+        size_t size = strcspn(line, "\r\n");
+        assert(size > 0 && size <= MNEMONIC_WORD_MAX);
+        memcpy(listed_words[i], line, size);
+        line += size + strspn(line + size, "\r\n");
+    }
+}
+
+const char *mnemonic_get_word(uint32_t number)
+{
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    (void)pthread_once(&once, split_list);
+    assert(number < MNEMONIC_LIST);
+    return listed_words[number];
+}
+
 /* --- words and bits --- */
 
 static bool count_possible(size_t words)
@@ -42,11 +70,11 @@ static bool count_possible(size_t words)
 
 static void text_append(struct mnemonic *mnemonic, uint32_t word)
 {
-    size_t at = strlen(mnemonic->text), size = strlen(mnemonic_words[word]);
+    size_t at = strlen(mnemonic->text), size = strlen(mnemonic_get_word(word));
     assert(at + size + 2 <= sizeof mnemonic->text);
     if (at > 0)
         mnemonic->text[at++] = ' ';
-    memcpy(mnemonic->text + at, mnemonic_words[word], size + 1);
+    memcpy(mnemonic->text + at, mnemonic_get_word(word), size + 1);
     mnemonic->words++;
 }
 
@@ -168,7 +196,7 @@ static const char *word_nearest(const struct typed *word)
     for (size_t i = 0; i < word->size && word->size < sizeof given; i++)
         given[i] = lower(word->at[i]);
     for (uint32_t i = 0; i < MNEMONIC_LIST; i++)
-        input_nearest_offer(&nearest, mnemonic_words[i]);
+        input_nearest_offer(&nearest, mnemonic_get_word(i));
     OPENSSL_cleanse(given, sizeof given);
     return nearest.best;
 }
@@ -190,15 +218,16 @@ static size_t words_count(const char *text, const char *end, bool *numbered)
 static bool word_read(const struct typed *word, size_t position, struct numbers *numbers,
                       struct fault *fault)
 {
+    const char *first = mnemonic_get_word(0);
     const char *found =
-        bsearch(word, mnemonic_words, MNEMONIC_LIST, sizeof mnemonic_words[0], word_compare);
+        bsearch(word, listed_words, MNEMONIC_LIST, sizeof listed_words[0], word_compare);
     if (!found) {
         const char *nearest = word_nearest(word);
         return fault_set(fault, "the mnemonic: word %zu is not in the English list of BIP-39%s%s%s",
                          position + 1, nearest ? "; did you mean \"" : "", nearest ? nearest : "",
                          nearest ? "\"?" : "; check what was written down");
     }
-    numbers->word[position] = (uint16_t)((found - mnemonic_words[0]) / (MNEMONIC_WORD_MAX + 1));
+    numbers->word[position] = (uint16_t)((found - first) / (MNEMONIC_WORD_MAX + 1));
     return true;
 }
 

@@ -27,8 +27,8 @@
 #define MNEMONIC_ENTROPY_MAX 32
 #define MNEMONIC_SEED_SIZE 64
 
-/* Sorted; generated from node/keys/wordlist.txt. */
-extern const char mnemonic_words[MNEMONIC_LIST][MNEMONIC_WORD_MAX + 1];
+/* Returns a word of node/keys/wordlist.txt, which is sorted. The first has the number 0. */
+const char *mnemonic_get_word(uint32_t number);
 
 struct mnemonic {
     char text[MNEMONIC_TEXT_MAX]; /* lower case, single blanks */

@@ -11,12 +11,17 @@
 
 #include "node/base/disk.h"
 #include "node/settings/internal.h"
+#include "proto/base/embedded.h"
 #include "proto/base/input.h"
 
 #define CONFIG "/stagger/agent.conf"
 #define EXAMPLE_FOLDER "/etc/stagger"
 #define HERE "./stagger"
 #define SUFFIX ".conf"
+
+static const char *const example = EMBEDDED_TEXT{
+#embed "../agent.conf" suffix(, 0)
+};
 
 /* Returns whether the path `folder` + `name` exists. `name` starts with a slash. */
 static bool file_exists_in(const char *folder, const char *name)
@@ -97,15 +102,14 @@ static bool example_matches(const char *text, const char *name)
 {
     const char *slash = strrchr(name, '/');
     size_t folder = slash ? (size_t)(slash - name) : 0;
-    for (const char *const *line = setting_example; *line; line++)
-        for (const char *c = *line; *c;) {
-            bool place = strncmp(c, EXAMPLE_FOLDER, strlen(EXAMPLE_FOLDER)) == 0;
-            size_t length = place ? folder : 1;
-            if (strncmp(text, place ? name : c, length) != 0)
-                return false;
-            text += length;
-            c += place ? strlen(EXAMPLE_FOLDER) : 1;
-        }
+    for (const char *c = example; *c;) {
+        bool place = strncmp(c, EXAMPLE_FOLDER, strlen(EXAMPLE_FOLDER)) == 0;
+        size_t length = place ? folder : 1;
+        if (strncmp(text, place ? name : c, length) != 0)
+            return false;
+        text += length;
+        c += place ? strlen(EXAMPLE_FOLDER) : 1;
+    }
     return !*text;
 }
 

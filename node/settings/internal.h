@@ -28,9 +28,6 @@ struct settings {
     struct fault unsafe;           /* why root can obey them as no one user; "": it can */
 };
 
-/* The lines of node/agent.conf, up to a NULL. */
-extern const char *const setting_example[];
-
 /* Parses `text` and takes it in. The fault is "WHERE: SECTION.KEY: ...", of a flag "WHERE: ...". */
 MUST_CHECK bool setting_take(struct settings *settings, enum setting setting, const char *text,
                              enum setting_source source, const char *where, struct fault *fault);

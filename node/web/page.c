@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "proto/base/embedded.h"
 #include "proto/base/encoding.h"
 
 #define POLICY_MAX 512
@@ -16,23 +17,12 @@ struct page {
     struct page_state *page_state;
     page_opened *opened;
     void *owner;
-    char *text;
     char policy[POLICY_MAX];
 };
 
-/* Returns the embedded page.html as one string, which the caller frees. */
-static char *join_page_lines(void)
-{
-    char *text = NULL;
-    size_t size = 0;
-    FILE *out = open_memstream(&text, &size);
-    assert(out);
-    for (const char *const *line = page_text; *line; line++)
-        fputs(*line, out);
-    int failed = fclose(out);
-    assert(failed == 0);
-    return text;
-}
+static const char *const page_text = EMBEDDED_TEXT{
+#embed "page.html" suffix(, 0)
+};
 
 /* Writes the base64 SHA-256 of the text between the tags `begin` and `end`, for a
  * Content-Security-Policy. */
@@ -51,7 +41,7 @@ static void hash_element_content(const char *text, const char *begin, const char
 static void on_page_requested(void *owner, struct web_exchange *exchange)
 {
     const struct page *page = owner;
-    web_answer_page(exchange, page->text, page->policy);
+    web_answer_page(exchange, page_text, page->policy);
 }
 
 /* Lets the owner refresh the state, then answers with the stream of its changes. */
@@ -73,13 +63,10 @@ struct page *page_create(struct web *web, page_opened *opened, void *owner)
     char script[BASE64_TEXT(SHA256_SIZE)], style[BASE64_TEXT(SHA256_SIZE)];
     struct page *page = malloc(sizeof *page);
     assert(page);
-    *page = (struct page){.web = web,
-                          .page_state = page_state_create(),
-                          .opened = opened,
-                          .owner = owner,
-                          .text = join_page_lines()};
-    hash_element_content(page->text, "<script>", "</script>", script);
-    hash_element_content(page->text, "<style>", "</style>", style);
+    *page = (struct page){
+        .web = web, .page_state = page_state_create(), .opened = opened, .owner = owner};
+    hash_element_content(page_text, "<script>", "</script>", script);
+    hash_element_content(page_text, "<style>", "</style>", style);
     snprintf(
         page->policy, sizeof page->policy,
         "default-src 'none'; script-src 'sha256-%s'; style-src 'sha256-%s'; connect-src 'self'; "
@@ -95,7 +82,6 @@ void page_destroy(struct page **slot)
     if (!*slot)
         return;
     page_state_destroy(&(*slot)->page_state);
-    free((*slot)->text);
     free(*slot);
     *slot = NULL;
 }

@@ -12,8 +12,6 @@
 
 #include "node/web/web.h"
 
-extern const char *const page_text[]; /* page.html, as the build embeds it: lines, and NULL */
-
 struct page;
 
 /* Is called for each client before it gets its first state, so that the owner can publish a current

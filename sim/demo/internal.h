@@ -292,7 +292,6 @@ void demo_doing(const struct demo *demo, uint32_t validator, char text[DEMO_DOIN
 
 /* --- page.c --- */
 
-extern const char *const demo_page_lines[]; /* of page.html; the last is NULL */
 MUST_CHECK bool demo_page_open(struct demo *demo);
 void demo_page_serve(struct demo *demo); /* call it in each tick */
 /* Sends the result to the open pages, and stops the server. */

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "proto/base/embedded.h"
 #include "sim/demo/internal.h"
 
 #define CONNECTIONS_MAX 64U
@@ -63,18 +64,14 @@ static struct MHD_Response *create_stream_response(struct demo_page *page)
     return response;
 }
 
+static const char *const page_text = EMBEDDED_TEXT{
+#embed "page.html" suffix(, 0)
+};
+
 static struct MHD_Response *create_page_response(void)
 {
-    char *text = NULL;
-    size_t size = 0;
-    FILE *out = open_memstream(&text, &size);
-    for (const char *const *line = demo_page_lines; out && *line; line++)
-        (void)fputs(*line, out);
-    struct MHD_Response *response =
-        out && fclose(out) == 0 ? MHD_create_response_from_buffer(size, text, MHD_RESPMEM_MUST_COPY)
-                                : NULL;
-    free(text);
-    return response;
+    return MHD_create_response_from_buffer(strlen(page_text), (char *)page_text,
+                                           MHD_RESPMEM_PERSISTENT);
 }
 
 /* Every path but that of the stream leads to the page. */

@@ -7,6 +7,7 @@
 
 #include <openssl/evp.h>
 
+#include "proto/base/embedded.h"
 #include "proto/base/encoding.h"
 #include "sim/report/answer.h"
 #include "sim/report/condition.h"
@@ -306,23 +307,21 @@ static void write_script_safe_json(FILE *out, const struct report *report)
 
 /* --- the page --- */
 
+static const char *const page_text = EMBEDDED_TEXT{
+#embed "page.html" suffix(, 0)
+};
+
 /* Writes a Content-Security-Policy that allows only the page's own script, by its hash, and forbids
  * fetching anything. */
 static void write_security_policy(FILE *out)
 {
     uint8_t digest[32];
     char hash[BASE64_TEXT(sizeof digest)];
-    EVP_MD_CTX *context = EVP_MD_CTX_new();
-    const char *const *line = report_page;
-    bool good = context && EVP_DigestInit_ex(context, EVP_sha256(), NULL);
-    while (strcmp(*line, "<script>\n") != 0)
-        line++;
-    good = good && EVP_DigestUpdate(context, "\n", 1);
-    while (good && strcmp(*++line, "</script>\n") != 0)
-        good = EVP_DigestUpdate(context, *line, strlen(*line));
-    good = good && EVP_DigestFinal_ex(context, digest, NULL);
-    assert(good);
-    EVP_MD_CTX_free(context);
+    const char *from = strstr(page_text, "<script>"), *to = from ? strstr(from, "</script>") : NULL;
+    assert(to);
+    from += strlen("<script>");
+    int good = EVP_Digest(from, (size_t)(to - from), digest, NULL, EVP_sha256(), NULL);
+    assert(good == 1);
     base64_encode(digest, sizeof digest, hash);
     fprintf(out,
             "<meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; "
@@ -330,15 +329,21 @@ static void write_security_policy(FILE *out)
             hash);
 }
 
+/* Writes the page from `from` up to a mark, and returns what follows the mark's line. */
+static const char *write_up_to(FILE *out, const char *from, const char *mark)
+{
+    const char *at = strstr(from, mark), *end = at ? strchr(at, '\n') : NULL;
+    assert(end);
+    fwrite(from, 1, (size_t)(at - from), out);
+    return end + 1;
+}
+
 void report_html(FILE *out, const struct report *report)
 {
     assert(report->row_count > 0 || report->answer);
-    for (const char *const *line = report_page; *line; line++) {
-        if (strcmp(*line, "<!-- policy -->\n") == 0)
-            write_security_policy(out);
-        else if (strcmp(*line, "<!-- data -->\n") == 0)
-            write_script_safe_json(out, report);
-        else
-            fputs(*line, out);
-    }
+    const char *rest = write_up_to(out, page_text, "<!-- policy -->");
+    write_security_policy(out);
+    rest = write_up_to(out, rest, "<!-- data -->");
+    write_script_safe_json(out, report);
+    fputs(rest, out);
 }

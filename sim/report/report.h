@@ -302,7 +302,6 @@ void report_figures(FILE *out, const struct result *rows, uint32_t count);
 
 /* One HTML page for every kind of run, with its data and the script that draws them; it fetches nothing. */
 void report_html(FILE *out, const struct report *report);
-extern const char *const report_page[]; /* lines of page.html; NULL behind the last */
 
 /* Writes text as a JSON string with its quotes; bytes that are no UTF-8 become U+FFFD. */
 void report_json_string(FILE *out, const char *text);

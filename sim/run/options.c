@@ -317,7 +317,8 @@ void options_list_faults(FILE *out)
 void options_list_scenarios(FILE *out)
 {
     uint32_t count;
+    char about[SCENARIO_LINE_MAX];
     const struct scenario *list = scenarios(&count);
     for (uint32_t i = 0; i < count; i++)
-        fprintf(out, "%-20s %s\n", list[i].name, list[i].about);
+        fprintf(out, "%-20s %s\n", list[i].name, scenario_format_about(&list[i], about));
 }

@@ -37,11 +37,12 @@ DRIVER_INTERFACE = "node/driver/driver.h"  # for every module that sees the sett
 ROOMS_FILE = "tests/lint/modules.txt"
 ROOM = re.compile(r"^((?:proto|node|sim)/[a-z/]+):([a-z/ ]*)$", re.MULTILINE)
 CORE_HEADERS = {
-    "assert.h", "inttypes.h", "limits.h", "stdalign.h", "stdarg.h", "stdbool.h", "stddef.h", "stdint.h",
+    "assert.h", "inttypes.h", "limits.h", "stdalign.h", "stdarg.h", "stdbool.h", "stdckdint.h", "stddef.h", "stdint.h",
     "stdio.h",   # snprintf; the symbol lint refuses the rest of it
     "stdlib.h",  # malloc and free; the symbol lint refuses the rest of it
     "string.h",
 }
+EMBEDDED = "proto/base/embedded.h"
 HASH_HEADERS = {"openssl/sha.h", "openssl/evp.h"}
 GENERATED = re.compile(r"(\w+)\.pb-c\.h$")
 SEES_GENERATED = re.compile(r"proto/\w+/(?:\w+\.c|internal\.h|bounded\.h)$")
@@ -106,6 +107,8 @@ def check(paths, text_of, exists):
     for path in paths:
         if path.split("/")[0] in ("proto", "node", "sim") and os.path.dirname(path) not in ROOMS and path != COMMAND_TABLE:
             complaints.append(f"{path}:1: stands in no room; {ROOMS_FILE} lists them")
+        if re.search(r"^\s*#\s*embed\b", text_of(path), re.MULTILINE) and f'#include "{EMBEDDED}"' not in text_of(path):
+            complaints.append(f'{path}:1: with #embed, include "{EMBEDDED}", or ccache overlooks changes of the text')
         for line, kind, name in csource.includes(text_of(path)):
             wrong = None
             if kind == '"':

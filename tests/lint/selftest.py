@@ -83,6 +83,11 @@ class Includes(unittest.TestCase):
             "sim/attic/d.c:1: stands in no room; tests/lint/modules.txt lists them",
             'sim/devnet/app/e.h:1: sim/devnet/app/ may not see sim/devnet/ ("sim/devnet/f.h")'])
 
+    def test_embed_needs_its_header(self):
+        files = {"sim/run/a.c": '#embed "a.txt"\n', "proto/base/embedded.h": "",
+                 "sim/run/b.c": '#include "proto/base/embedded.h"\n#embed "b.txt"\n'}
+        self.assertEqual([line.split(":")[0] for line in lint_includes(files)], ["sim/run/a.c"])
+
     def test_a_file_lists_the_rooms(self):
         self.assertEqual(includes.read_rooms("# room: may include\nnode/a:\nnode/b/c: a base\n"),
                          {"node/a": [], "node/b/c": ["a", "base"]})

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include <cmocka.h>
+#include <openssl/sha.h>
 
 #include "node/keys/hd.h"
 #include "node/keys/keys.h"
@@ -90,11 +91,18 @@ static void test_standard_vectors(void **state)
     (void)state;
 }
 
-static void test_list_is_sorted(void **state)
+/* A list with a different word or order would make other keys of the same mnemonic. */
+static void test_list_is_the_standards(void **state)
 {
-    for (size_t i = 0; i + 1 < MNEMONIC_LIST; i++)
-        assert_true(strcmp(mnemonic_words[i], mnemonic_words[i + 1]) < 0);
-    assert_string_equal(mnemonic_words[MNEMONIC_LIST - 1], "zoo");
+    static char text[MNEMONIC_LIST * (MNEMONIC_WORD_MAX + 1) + 1];
+    char *end = text, hex[2 * SHA256_DIGEST_LENGTH + 1];
+    uint8_t digest[SHA256_DIGEST_LENGTH];
+    for (uint32_t i = 0; i < MNEMONIC_LIST; i++)
+        end += sprintf(end, "%s\n", mnemonic_get_word(i));
+    SHA256((const uint8_t *)text, (size_t)(end - text), digest);
+    for (size_t i = 0; i < sizeof digest; i++)
+        sprintf(hex + 2 * i, "%02x", digest[i]);
+    assert_string_equal(hex, "2f5eed53a4727b4bf8880d8f3f199efc90e58503646d9ff8eff3a2ed3b24dbda");
     (void)state;
 }
 
@@ -205,7 +213,7 @@ static void test_checksum_counts(void **state)
         char text[MNEMONIC_TEXT_MAX];
         struct mnemonic read;
         struct fault fault;
-        int length = snprintf(text, sizeof text, ABANDON_11 " %s", mnemonic_words[i]);
+        int length = snprintf(text, sizeof text, ABANDON_11 " %s", mnemonic_get_word(i));
         taken += mnemonic_read(text, (size_t)length, &read, &fault) ? 1 : 0;
     }
     assert_int_equal(taken, MNEMONIC_LIST / 16);
@@ -384,7 +392,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_standard_vectors),
-        cmocka_unit_test(test_list_is_sorted),
+        cmocka_unit_test(test_list_is_the_standards),
         cmocka_unit_test(test_new_ones_differ_and_read_back),
         cmocka_unit_test(test_forms_that_people_type),
         cmocka_unit_test(test_numbered_words),

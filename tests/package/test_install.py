@@ -167,6 +167,13 @@ class Library(Case):
             *flags,
         )
         self.assertEqual(run_checked(self.folder / "draw"), TURN)
+        headers = list(prefix.glob("include/stagger/coord/*.h"))
+        self.assertGreater(len(headers), 5)
+        for header in headers:  # a project's own code can stay in C11
+            run_checked(
+                *("cc", "-std=c11", "-pedantic-errors", "-fsyntax-only", "-xc", header),
+                f"-I{prefix}/include/stagger",
+            )
 
 
 class Version(Case):

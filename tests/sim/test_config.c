@@ -516,8 +516,9 @@ static void lists_name_everything(void **state)
     free(text);
     text = printed(options_list_scenarios);
     const struct scenario *list = scenarios(&count);
+    char about[SCENARIO_LINE_MAX];
     for (uint32_t i = 0; i < count; i++)
-        assert_non_null(strstr(text, list[i].about));
+        assert_non_null(strstr(text, scenario_format_about(&list[i], about)));
     free(text);
 }
 

@@ -377,9 +377,11 @@ static void shipped_scenarios_are_good(void **state)
         if (!scenario_read(&config, list[i].name, error) || !config_check(&config, error))
             fail_msg("%s", error);
         assert_true(config.expectation_count + config.version_count > 0 && !config.many_seeds);
-        assert_true(strlen(list[i].about) > 20 && strncmp(list[i].text, "# ", 2) == 0);
-        assert_memory_equal(list[i].text + 2, list[i].about, 20);
-        assert_int_equal(list[i].about[strlen(list[i].about) - 1], '.');
+        char about[SCENARIO_LINE_MAX];
+        scenario_format_about(&list[i], about);
+        assert_true(strlen(about) > 20 && strncmp(list[i].text, "# ", 2) == 0);
+        assert_memory_equal(list[i].text + 2, about, 20);
+        assert_int_equal(about[strlen(about) - 1], '.');
         for (uint32_t j = 0; j < i; j++)
             assert_string_not_equal(list[j].name, list[i].name);
     }

@@ -172,9 +172,9 @@ const struct app_genesis *app_genesis(const struct app *app);
 void app_bech32(const char *prefix, const char *kind, const uint8_t address[ACCOUNT_ADDRESS_SIZE],
                 char text[BECH32_TEXT_MAX]);
 
-/* JSON that was compiled in: lines, the last is NULL. What a new genesis holds beside validators: */
-json_t *app_json_template(const char *const *lines);
-extern const char *const devnet_kira_json[], *const devnet_dcl_json[];
+/* Parses JSON that was compiled in. The two texts are what a new genesis holds beside validators. */
+json_t *app_json_template(const char *text);
+extern const char *const devnet_kira_json, *const devnet_dcl_json;
 
 json_t *app_json_number(uint64_t value);   /* as text, like Cosmos SDK */
 json_t *app_json_text(const char *text);   /* bytes that are no UTF-8 become '?' */

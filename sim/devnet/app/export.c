@@ -8,9 +8,17 @@
 #include <string.h>
 
 #include "proto/answer/json.h"
+#include "proto/base/embedded.h"
 #include "proto/base/encoding.h"
 #include "proto/base/utc.h"
 #include "sim/devnet/app/internal.h"
+
+const char *const devnet_kira_json = EMBEDDED_TEXT{
+#embed "../kira.json" suffix(, 0)
+};
+const char *const devnet_dcl_json = EMBEDDED_TEXT{
+#embed "../dcl.json" suffix(, 0)
+};
 
 #define EXPORTED_VERSION "v0.1.22.11" /* the same for every version of sekaid */
 #define DECIMAL_ZERO "0.000000000000000000"
@@ -30,19 +38,11 @@ const char *const app_option_names[APP_OPTIONS] = {"VOTE_OPTION_UNSPECIFIED", "V
 
 /* --- JSON builders --- */
 
-/* Parses a JSON document that is embedded as a NULL-terminated array of lines. It must be valid. */
-json_t *app_json_template(const char *const *lines)
+/* Parses an embedded JSON document. It must be valid. */
+json_t *app_json_template(const char *text)
 {
-    char *text = NULL;
-    size_t size;
-    FILE *out = open_memstream(&text, &size);
-    assert(out); /* out of memory */
-    for (; *lines; lines++)
-        (void)fputs(*lines, out);
-    (void)fclose(out);
     json_t *json = json_loads(text, 0, NULL);
     assert(json);
-    free(text);
     return json;
 }
 

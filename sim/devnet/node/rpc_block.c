@@ -1,6 +1,12 @@
 #include <inttypes.h>
 
+#include "proto/base/embedded.h"
 #include "sim/devnet/node/rpc_internal.h"
+
+/* The begin_block_events of KIRA. */
+static const char *const rpc_rewards_json = EMBEDDED_TEXT{
+#embed "rewards.json" suffix(, 0)
+};
 
 #define BLOCKCHAIN_MAX 20
 

@@ -77,9 +77,6 @@ struct rpc_route {
     struct rpc_param params[RPC_ARGS_MAX + 1]; /* ends with a name of NULL */
 };
 
-extern const char *const rpc_peer_json[];    /* connection_status of /net_info: nothing flows */
-extern const char *const rpc_rewards_json[]; /* begin_block_events of KIRA */
-
 /* --- JSON of what chains are made of (devnet/node/rpc_json.c); all NULL when memory is short --- */
 
 json_t *rpc_json_number(int64_t value); /* as a string */

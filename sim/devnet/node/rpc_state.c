@@ -3,11 +3,17 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "proto/base/embedded.h"
 #include "proto/base/encoding.h"
 #include "sim/devnet/block.h"
 #include "sim/devnet/node/unexported.h"
 #include "sim/devnet/node/heights.h"
 #include "sim/devnet/node/rpc_internal.h"
+
+/* The connection_status of /net_info, in which nothing flows. */
+static const char *const rpc_peer_json = EMBEDDED_TEXT{
+#embed "peer.json" suffix(, 0)
+};
 
 #define NODE_VERSION "0.37.2"
 #define NODE_CHANNELS "40202122233038606100"
