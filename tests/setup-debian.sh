@@ -10,6 +10,7 @@
 #     sh tests/setup-debian.sh --real     also what every preset uses, and what the tests with real programs run in: containers, networks, a browser
 #
 # GCC 16, CMake 4.4 and Python 3.15 are newer than Debian's, so they must be there already; CMake says if one is too old.
+# The packages' build downloads its own compiler (node/package/compiler.py).
 # Debian's Go and Rust are too old for the real programs, so --real only says if either is missing (tests/real/README.md).
 # As root, or through sudo. Elsewhere than on Debian it only says what is needed.
 set -eu

@@ -3,6 +3,7 @@
 #
 #     sh node/package/build.sh [amd64] [arm64]
 #
+# The default is this machine's architecture. It needs Python 3.10 or later with pip, and downloads the compiler and CMake of libraries.lock.
 # On Debian 12 with the tools of libraries.lock that happens right here. Elsewhere it happens in a Debian 12 of its own, which is made in
 # ~/.cache/stagger at the first time; that takes root or sudo. STAGGER_APART=1 does so on Debian 12 as well.
 set -eu
@@ -54,7 +55,26 @@ apart() {
         --setenv PATH "$cmake_programs:/usr/sbin:/usr/bin" --chdir "$PWD" "$@"
 }
 
-[ $# -gt 0 ] || set -- amd64
+# Sets `processor` and `preset` for an architecture.
+choose_preset() {
+    case $1 in
+    amd64 | x86_64) processor=x86_64 ;;
+    arm64 | aarch64) processor=aarch64 ;;
+    *)
+        echo "usage: build.sh [amd64] [arm64]" >&2
+        exit 2
+        ;;
+    esac
+    preset=package
+    [ "$processor" = "$(uname -m)" ] || preset=package-arm64
+}
+
+[ $# -gt 0 ] || set -- "$(uname -m)"
+# Both come through pip, which the Debian 12 of its own does not have.
+for architecture; do
+    choose_preset "$architecture"
+    python3 -B node/package/compiler.py "$processor" >/dev/null
+done
 install_cmake
 PATH=$cmake_programs:$PATH
 if [ -z "${STAGGER_APART-}" ] && grep -qs '^VERSION_ID="12"' /etc/os-release && sh tests/setup-debian.sh --package && has_tools; then
@@ -65,13 +85,6 @@ else
     run=apart
 fi
 for architecture; do
-    case $architecture in
-    amd64) preset=package ;;
-    arm64) preset=package-arm64 ;;
-    *)
-        echo "usage: build.sh [amd64] [arm64]" >&2
-        exit 2
-        ;;
-    esac
+    choose_preset "$architecture"
     $run cmake --workflow --preset "$preset" --fresh
 done
