@@ -28,12 +28,15 @@ void argv_add_own_command(struct argv *words, const char *command, const char *p
 
 char **argv_copy(char *const *words)
 {
+    if (!words)
+        return nullptr;
     size_t count = 0, size = 0;
-    for (; words && words[count]; count++)
+    for (; words[count]; count++)
         size += strlen(words[count]) + 1;
     size_t array = (count + 2) * sizeof *words;
-    char **copy = words ? calloc(1, array + size) : NULL, *at = (char *)copy + array;
-    assert(copy || !words);
+    char **copy = calloc(1, array + size);
+    assert(copy);
+    char *at = (char *)copy + array;
     for (size_t i = 0; i < count; i++) {
         copy[i] = at;
         at = stpcpy(at, words[i]) + 1;

@@ -13,7 +13,7 @@ class Clone:
     """A tree with one source and its header."""
 
     def __init__(self, root):
-        self.root, self.linter, self.flag = root, "14", "-O2"
+        self.root, self.linter, self.flag = root, "22", "-O2"
         root.mkdir()
         (root / "a.c").write_text('#include "a.h"\n')
         (root / "a.h").write_text("int a; /* NOLINT */\n")

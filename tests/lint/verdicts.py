@@ -6,6 +6,7 @@ its version and settings, the compiler's options, and the text of the file and o
 it includes. Clones share verdicts. Complaints are not kept.
 """
 
+import functools
 import hashlib
 import json
 import os
@@ -44,13 +45,15 @@ class Verdicts:
         """`linter` is any text that changes with the linter's version and settings."""
         self.root, self.linter, self.folder = root.resolve(), linter, folder
         self.commands = json.loads((build / "compile_commands.json").read_text())
+        # An edit that changes the list also changes a file in it, so one listing is enough.
+        self.list_inputs = functools.cache(list_inputs)
 
     def hash_inputs(self, file: str) -> str | None:
         """Returns the name of this file's verdict, or None if the build does not tell what the file
         is made of."""
         path, parts = str(self.root / file), []
         for entry in (entry for entry in self.commands if entry["file"] == path):
-            inputs = list_inputs(entry["command"], entry["directory"])
+            inputs = self.list_inputs(entry["command"], entry["directory"])
             if not inputs or not all(one.is_file() for one in inputs):
                 return None
             parts += [
