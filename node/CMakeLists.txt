@@ -308,10 +308,12 @@ add_library(stagger_node STATIC
     feed/turns_json.c
     feed/turns_open.c
     feed/turns_print.c
+    genesis/bypass.c
     genesis/changes.c
     genesis/diff.c
     genesis/edit.c
     genesis/holdings.c
+    genesis/jq_numbers.c
     genesis/members.c
     genesis/merge.c
     genesis/output.c

@@ -54,7 +54,7 @@ endfunction()
 # so that `sh tests/run.sh` leaves them to `sh tests/run.sh more`. That runs the units only under sanitizers, where some take a sample of
 # their cases (support/effort.h). So these are also among the sweeps.
 set(slow_tests
-    test_rehearsal
+    test_genesis_bypass test_rehearsal
     test_chain_cli test_cli test_devnet_chain test_devnet_replies test_docs test_genesis test_genesis_cli test_genesis_hostile test_header
     test_help test_journal_crash test_journal_flip test_keys_command test_light test_light_fixtures test_model test_open_oracle test_query
     test_released test_reply_changes test_rpc test_run_cli test_search test_setup test_setup_rights test_sim_answers test_sim_page

@@ -46,6 +46,20 @@ bool merge_has_field_names(const char *example)
     return any;
 }
 
+static bool is_merged_by_member(const char *example, char export)
+{
+    return export == '{' && merge_has_field_names(example);
+}
+
+bool merge_copies_member(const char *example, const char *name, char kind)
+{
+    struct text_member member;
+    if (!is_merged_by_member(example, '{'))
+        return merge_types_match(*example, '{');
+    return text_find_member(example, name, &member) && !is_merged_by_member(member.value, kind) &&
+           merge_types_match(*member.value, kind);
+}
+
 /* Appends "name": to the output, after a comma unless it is the object's first member. */
 static void append_member_name(struct merge *m, const struct text_member *member)
 {
@@ -108,7 +122,7 @@ static bool merge_object(struct merge *m, const char *place, const char *example
 
 bool merge_json_value(struct merge *m, const char *place, const char *example, const char *export)
 {
-    if (*export == '{' && merge_has_field_names(example))
+    if (is_merged_by_member(example, *export))
         return merge_object(m, place, example, export);
     if (merge_types_match(*example, *export)) {
         text_append_bytes(&m->out, export, (size_t)(text_skip_value(export) - export));

@@ -32,6 +32,10 @@ bool merge_types_match(char example, char export);
  * as addresses. */
 bool merge_has_field_names(const char *example);
 
+/* Returns whether the merge of an exported object over `example` copies its member `name`, whatever
+ * that contains. `kind` is the first character of the member's value. */
+bool merge_copies_member(const char *example, const char *name, char kind);
+
 /* Merges `export` over `example`, both canonical JSON, and appends the result to merge->out.
  * `place` is their path in the report. Returns false if merge->drop() refuses. */
 MUST_CHECK bool merge_json_value(struct merge *merge, const char *place, const char *example,

@@ -15,7 +15,7 @@
 #define SUFFIX ".jq"
 #define DEFINITIONS "definitions" SUFFIX
 #define READS "# Reads:"
-#define EXACT_DIGITS 15 /* that every double keeps */
+#define NEEDS "# Needs:"
 
 extern const struct rule_text rules_shipped[];
 
@@ -26,6 +26,13 @@ static int compare_rule_names(const void *a, const void *b)
     return strcmp(((const struct rule *)a)->name, ((const struct rule *)b)->name);
 }
 
+/* Moves *line to its next word, and returns that word's length, or 0 at the end of the line. */
+static size_t find_next_word(const char **line)
+{
+    *line += strspn(*line, " ,\t\r");
+    return strcspn(*line, " ,\t\r\n");
+}
+
 /* Fills rule->reads with the module names on the rule's "# Reads:" line, if it has one. */
 static bool parse_reads_line(struct rule *rule, struct fault *fault)
 {
@@ -33,15 +40,12 @@ static bool parse_reads_line(struct rule *rule, struct fault *fault)
     size_t count = 0;
     if (!line)
         return true;
-    for (line += strlen(READS); *line && *line != '\n';) {
-        line += strspn(line, " ,\t\r");
-        size_t size = strcspn(line, " ,\t\r\n");
-        if (size > 0 && (count == RULES_READS_MAX || size >= RULES_NAME_MAX))
+    line += strlen(READS);
+    for (size_t size; (size = find_next_word(&line)) > 0; line += size) {
+        if (count == RULES_READS_MAX || size >= RULES_NAME_MAX)
             return fault_set(fault, "%s: it reads more than %d modules", rule->name,
                              RULES_READS_MAX);
-        if (size > 0)
-            snprintf(rule->reads[count++], RULES_NAME_MAX, "%.*s", (int)size, line);
-        line += size;
+        snprintf(rule->reads[count++], RULES_NAME_MAX, "%.*s", (int)size, line);
     }
     return true;
 }
@@ -128,71 +132,30 @@ bool rules_cover_module(const struct rules *rules, const char *module)
     return false;
 }
 
-/* --- numbers that jq would change --- */
-
-/* Splits a JSON number into its significant digits and the position of the decimal point: both 1200
- * and 1.2e3 give "12" and 4. */
-static void normalize_number(const char *text, size_t size, char digits[64], long *point)
+/* Returns whether the "# Needs:" line of a rule lists this path. Without that line, a rule needs
+ * everything. */
+static bool lists_path(const struct rule *rule, const char *path)
 {
-    size_t count = 0, i = 0;
-    bool in_fraction = false;
-    *point = 0;
-    for (; i < size && text[i] != 'e' && text[i] != 'E'; i++) {
-        if (text[i] == '.')
-            in_fraction = true;
-        if (text[i] < '0' || text[i] > '9' || (count == 0 && text[i] == '0')) {
-            *point -= in_fraction && text[i] == '0';
-            continue;
-        }
-        if (count < 63)
-            digits[count++] = text[i];
-        *point += !in_fraction;
-    }
-    if (i < size)
-        *point += strtol(text + i + 1, NULL, 10);
-    while (count > 0 && digits[count - 1] == '0')
-        count--;
-    digits[count] = '\0';
-    *point = count ? *point : 0;
-}
-
-/* Returns whether a JSON number keeps its value when jq converts it to a double and prints it. */
-static bool jq_preserves_number(const char *text, size_t size)
-{
-    if (size <= EXACT_DIGITS && !memchr(text, '.', size) && !memchr(text, 'e', size) &&
-        !memchr(text, 'E', size))
+    const char *line = strstr(rule->text, NEEDS);
+    if (!line)
         return true;
-    char before[64], after[64];
-    long one, other;
-    jv number = jv_parse_sized(text, (int)size);
-    /* This forces the conversion, as jq 1.7 keeps a number's text until a rule calculates with
-     * it. */
-    jv back = jv_dump_string(jv_number(jv_number_value(number)), 0);
-    jv_free(number);
-    normalize_number(text, size, before, &one);
-    normalize_number(jv_string_value(back), strlen(jv_string_value(back)), after, &other);
-    jv_free(back);
-    return size < 60 && one == other && strcmp(before, after) == 0;
+    line += strlen(NEEDS);
+    for (size_t size; (size = find_next_word(&line)) > 0; line += size)
+        if (size == strlen(path) && memcmp(line, path, size) == 0)
+            return true;
+    return false;
 }
 
-bool rules_check_numbers(const char *module, const char *text, struct fault *fault)
+bool rules_need_member(const struct rules *rules, const char *module, const char *path)
 {
-    while (*text) {
-        size_t size = strspn(text, "-+.0123456789eE");
-        if (*text == '"') {
-            text = text_skip_value(text);
-            continue;
-        }
-        bool number = *text == '-' || (*text >= '0' && *text <= '9');
-        if (number && !jq_preserves_number(text, size))
-            return fault_set(
-                fault,
-                "module %.80s: the number %.*s would change in jq, which counts in doubles; write "
-                "it as a string, or use no rule for this module",
-                module, (int)(size < 40 ? size : 40), text);
-        text += number ? size : 1;
+    for (const struct rule *rule = rules->list; rule < rules->list + rules->count; rule++) {
+        bool is_of_module = strcmp(rule->module, module) == 0;
+        if (rule->own && (is_of_module || strcmp(rule->name, DEFINITIONS) == 0))
+            return true;
+        if (is_of_module && lists_path(rule, path))
+            return true;
     }
-    return true;
+    return false;
 }
 
 /* --- running rules --- */

@@ -16,8 +16,16 @@
  *                proposer: the lowest consensus address among KIRA's ACTIVE validators
  *     $modules   the exported modules that its line "# Reads: NAME NAME" lists
  *
+ * jq takes about ten times its input's size in memory. So a built-in rule has a line that lists the
+ * lists and objects which it looks into, moves or replaces:
+ *
+ *     # Needs: customgov.network_actors customstaking.validators
+ *
+ * All others are empty in its input and in $modules (bypass.h). It can still ask whether they are
+ * there, remove them, or append to a list. An operator's rule always gets whole modules.
+ *
  * libjq 1.6 reads numbers as doubles, so a module with a number that would not survive that is
- * refused.
+ * refused (jq_numbers.h).
  */
 #ifndef STAGGER_NODE_GENESIS_RULES_H
 #define STAGGER_NODE_GENESIS_RULES_H
@@ -55,6 +63,11 @@ void rules_clear(struct rules *rules);
 /* Returns whether there is a rule for this module. */
 bool rules_cover_module(const struct rules *rules, const char *module);
 
+/* Returns whether the rules of `module` have to get the content of a member, whose path is such as
+ * "customgov.votes". That is always so if the operator has written one of them, or the
+ * definitions. */
+bool rules_need_member(const struct rules *rules, const char *module, const char *path);
+
 /* The variables that a rule sees, each as JSON text. */
 struct rules_variables {
     const char *example, *genesis, *modules;
@@ -64,9 +77,5 @@ struct rules_variables {
  * frees, or NULL with a fault that names the failed rule. */
 char *rules_run(const struct rules *rules, const char *module, const char *text,
                 const struct rules_variables *view, struct fault *fault);
-
-/* Checks that jq would preserve every number in a module's JSON text. Otherwise the fault gives the
- * number. */
-MUST_CHECK bool rules_check_numbers(const char *module, const char *text, struct fault *fault);
 
 #endif

@@ -44,6 +44,22 @@ void text_append_format(struct text *t, const char *format, ...)
     free(size < 0 ? NULL : line);
 }
 
+bool text_append_piece(void *owner, const char *bytes, size_t size)
+{
+    text_append_bytes(owner, bytes, size);
+    return true;
+}
+
+char *text_take_result(struct text *text, bool ok, struct fault *fault)
+{
+    if (ok && !text->failed)
+        return text->bytes;
+    if (ok)
+        (void)fault_set(fault, "out of memory");
+    free(text->bytes);
+    return NULL;
+}
+
 char *text_make_canonical(const char *text, size_t size)
 {
     char *copy = malloc(size + CANON_PAD), *out = malloc(size + CANON_PAD);

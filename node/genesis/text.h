@@ -22,6 +22,13 @@ void text_append_bytes(struct text *text, const char *bytes, size_t size);
 __attribute__((format(printf, 2, 3))) void text_append_format(struct text *text, const char *format,
                                                               ...);
 
+/* Calls text_append_bytes() for the struct text at `owner`. Always returns true, so that it can serve
+ * as a state_sink. */
+bool text_append_piece(void *owner, const char *bytes, size_t size);
+/* Returns the bytes of a string that is not empty, which the caller frees. If its making has failed
+ * (not `ok`), or memory has run out, it frees them and returns NULL; the latter sets the fault. */
+char *text_take_result(struct text *text, bool ok, struct fault *fault);
+
 /* Returns the JSON in canonical form, which the caller frees. Returns NULL if it is not valid, or
  * memory runs out. */
 char *text_make_canonical(const char *text, size_t size);

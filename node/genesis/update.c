@@ -6,7 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "node/genesis/bypass.h"
 #include "node/genesis/holdings.h"
+#include "node/genesis/jq_numbers.h"
 #include "node/genesis/merge.h"
 #include "node/genesis/output.h"
 #include "node/genesis/text.h"
@@ -43,16 +45,6 @@ static bool write_member_name(struct update *u, const char *name)
     bool ok = write_bytes(u, u->first ? "\"" : ",\"", u->first ? 1 : 2) &&
               write_bytes(u, name, strlen(name)) && write_bytes(u, "\":", 2);
     u->first = false;
-    return ok;
-}
-
-static bool write_and_free_text(struct update *u, struct text *text)
-{
-    bool ok = !text->failed && write_bytes(u, text->bytes, text->size);
-    if (text->failed)
-        (void)fault_set(u->fault, "out of memory");
-    free(text->bytes);
-    *text = (struct text){0};
     return ok;
 }
 
@@ -124,6 +116,16 @@ static bool drop_part(struct update *u, const char *place, const struct state_pa
     return true;
 }
 
+/* Returns the JSON `export` merged over `example`, which the caller frees. Returns NULL with a
+ * fault. */
+static char *merge_texts(struct update *u, const char *place, const char *example,
+                         const char *export)
+{
+    struct merge merge = {.report = u->report, .drop = on_value_dropped, .owner = u};
+    bool ok = merge_json_value(&merge, place, example, export);
+    return text_take_result(&merge.out, ok, u->fault);
+}
+
 /* --- a module with rules --- */
 
 /* Returns $modules for a module's rules: a JSON object with the exported modules that they read.
@@ -139,9 +141,10 @@ static char *build_modules_variable(struct update *u, const char *module)
         if (strcmp(rule->module, module) != 0 || !*name)
             continue;
         const struct state_part *part = state_find(modules, name);
-        char *value = part ? read_part_text(u, u->export, part) : strdup("null");
-        if (!value || !rules_check_numbers(name, value, u->fault)) {
-            free(value);
+        struct bypass bypass = {.export = u->export, .fault = u->fault};
+        char *value = part ? bypass_read_module(&bypass, part, u->rules, module) : strdup("null");
+        bypass_clear(&bypass);
+        if (!value) {
             free(text.bytes);
             return NULL;
         }
@@ -155,78 +158,80 @@ static char *build_modules_variable(struct update *u, const char *module)
 
 /* Compares a module before and after its rules, and reports the fields that were removed or
  * renamed, and the lists whose length changed. */
-static void report_rule_changes(struct update *u, const char *module, const char *before,
-                                const char *after)
+static void report_rule_changes(struct changes *report, const char *module, const char *before,
+                                const char *after, const struct bypass *bypass)
 {
-    struct text_member one, other;
+    struct text_pair_cursor both = {.a = before, .b = after};
     char place[PLACE_MAX], note[CHANGES_NOTE_MAX];
-    while ((*before == '{' || *before == ',') && text_next_member(&before, &one)) {
-        char name[RULES_NAME_MAX];
-        snprintf(name, sizeof name, "%.*s", (int)one.name_size, one.name);
-        bool there = text_find_member(after, name, &other);
-        uint64_t was = text_count_elements(one.value),
-                 is = there ? text_count_elements(other.value) : 0;
-        if (there && was == is)
+    while (*before == '{' && text_next_member_pair(&both)) {
+        if (!both.left)
             continue;
-        snprintf(place, sizeof place, "%s.%s", module, name);
-        if (there)
+        const struct bypassed *real = bypass_find_member(bypass, both.left);
+        uint64_t unseen = real ? real->records : 0;
+        uint64_t was = unseen + text_count_elements(both.left->value);
+        uint64_t is = both.right ? unseen + text_count_elements(both.right->value) : 0;
+        if (both.right && was == is)
+            continue;
+        snprintf(place, sizeof place, "%s.%.*s", module, (int)both.left->name_size,
+                 both.left->name);
+        if (both.right)
             snprintf(note, sizeof note, "%" PRIu64 " records are %" PRIu64, was, is);
         else
             snprintf(note, sizeof note, "has moved or changed its format, or is missing");
-        changes_add(u->report, CHANGES_CHANGED, place, one.size, note);
+        changes_add(report, CHANGES_CHANGED, place, real ? real->size : both.left->size, note);
     }
 }
 
-/* Runs a module's rules on `text`, which it frees, and reports their changes. Returns the new text,
- * or NULL on failure. */
-static char *apply_rules(struct update *u, const char *module, char *text, const char *example)
+/* Runs a module's rules on `text`. Returns the new text, which the caller frees, or NULL with a
+ * fault. */
+static char *apply_rules(struct update *u, const char *module, const char *text,
+                         const char *example)
 {
-    char *modules = build_modules_variable(u, module), *after = NULL;
+    char *modules = build_modules_variable(u, module);
     const struct rules_variables view = {example, u->genesis, modules};
-    if (modules)
-        after = rules_run(u->rules, module, text, &view, u->fault);
-    if (after)
-        report_rule_changes(u, module, text, after);
+    char *after = modules ? rules_run(u->rules, module, text, &view, u->fault) : NULL;
     free(modules);
-    free(text);
     return after;
 }
 
-/* Writes the JSON `export` merged over `example`, and frees both. Returns the length written, or 0
- * on failure, which includes either text being NULL. */
-static size_t write_merged(struct update *u, const char *place, char *example, char *export)
+/* Writes what a module's rules have returned, merged over the default, with the members that have
+ * bypassed them. */
+static bool write_result_of_rules(struct update *u, const char *module, const char *example,
+                                  const char *result, struct bypass *bypass)
 {
-    struct merge merge = {.report = u->report, .drop = on_value_dropped, .owner = u};
-    bool ok = example && export && merge_json_value(&merge, place, example, export);
-    free(example);
-    free(export);
-    size_t size = merge.out.size;
-    if (ok)
-        return write_and_free_text(u, &merge.out) ? size : 0;
-    free(merge.out.bytes);
-    return 0;
+    char *loaded = bypass_load_for_merge(bypass, result, example);
+    char *merged = loaded ? merge_texts(u, module, example, loaded) : NULL;
+    free(loaded);
+    bool ok = merged && bypass_write_module(bypass, merged, u->sink);
+    free(merged);
+    return ok;
 }
 
-/* Loads a module into memory, runs its rules and writes the result merged over the default. If the
- * export lacks the module, the rules run on the default. */
+/* Runs a module's rules on the members that they need, and writes the result merged over the
+ * default. If the export lacks the module, the rules run on the default. */
 static bool convert_module_with_rules(struct update *u, const struct state_part *example,
                                       const struct state_part *export)
 {
-    bool given = export && export->kind != 'n';
-    char *example_text = read_part_text(u, u->example, example);
-    char *text = NULL;
-    if (example_text)
-        text = given ? read_part_text(u, u->export, export) : strdup(example_text);
-    if (text && rules_check_numbers(example->name, text, u->fault)) {
-        text = apply_rules(u, example->name, text, example_text);
-    } else {
-        free(text);
-        text = NULL;
+    const char *module = example->name;
+    bool is_given = export && export->kind != 'n';
+    struct bypass bypass = {.export = u->export, .fault = u->fault};
+    char *defaults = read_part_text(u, u->example, example), *before = NULL;
+    if (defaults && is_given)
+        before = bypass_read_module(&bypass, export, u->rules, module);
+    else if (defaults && jq_numbers_check_text(module, defaults, u->fault))
+        before = strdup(defaults);
+    char *after = before ? apply_rules(u, module, before, defaults) : NULL;
+    bool ok = after && write_result_of_rules(u, module, defaults, after, &bypass);
+    if (ok) {
+        report_rule_changes(u->report, module, before, after, &bypass);
+        changes_add(u->report, is_given ? CHANGES_CARRIED : CHANGES_FILLED, module, bypass.written,
+                    NULL);
     }
-    size_t size = write_merged(u, example->name, example_text, text);
-    if (size > 0)
-        changes_add(u->report, given ? CHANGES_CARRIED : CHANGES_FILLED, example->name, size, NULL);
-    return size > 0;
+    bypass_clear(&bypass);
+    free(defaults);
+    free(before);
+    free(after);
+    return ok;
 }
 
 /* --- a module without rules --- */
@@ -236,7 +241,13 @@ static bool merge_field(struct update *u, const char *place, const struct state_
                         const struct state_part *export)
 {
     char *one = read_part_text(u, u->example, example);
-    return write_merged(u, place, one, one ? read_part_text(u, u->export, export) : NULL) > 0;
+    char *other = one ? read_part_text(u, u->export, export) : NULL;
+    char *merged = other ? merge_texts(u, place, one, other) : NULL;
+    bool ok = merged && write_bytes(u, merged, strlen(merged));
+    free(one);
+    free(other);
+    free(merged);
+    return ok;
 }
 
 /* Writes one field of a module. It is dropped if `example` is NULL, gets the default if `export` is

@@ -1,8 +1,8 @@
 /* Converts an exported state into the genesis of the next version.
  *
  *     export ----+                     module without a rule: streamed, record by record
- *     example ---+--> module by module                                             \
- *     rules -----+                     module with one: loaded, through jq, merged  +--> output, and a report
+ *     example ---+--> module by module                                               \
+ *     rules -----+                     module with one: through jq or past it, merged +--> output, and a report
  *
  * The result depends on the export's content and not on its formatting, as the names of every
  * object are sorted by their bytes. So everyone who converts the same state gets the same bytes.

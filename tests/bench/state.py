@@ -18,25 +18,17 @@ import statistics
 import subprocess
 import sys
 import tempfile
-import time
 from pathlib import Path
 from typing import Any
 
+from tests.support.large_state import Cost, make_fake_address, measure_command
+
 STAGGER = os.environ.get("STAGGER", "build/release/stagger")
-DIGITS = "qpzry9x8gf2tvdw0s3jn54khce6mua7l"
 LIMIT = 4  # times a plain read with its hash
 KEY = (
     '{"@type": "/cosmos.crypto.secp256k1.PubKey", "key": '
     '"AoS9dWImK71pQAhXSPO+avpSrjFxVRgezjG2Y1HMh/pL"}'
 )
-
-
-def make_fake_address(number: int) -> str:
-    """Returns a string that looks like an address. It has no valid checksum, as nothing here checks
-    one."""
-    return (
-        "kira1" + "".join(DIGITS[number * 7919 >> 5 * place & 31] for place in range(6)) + "q" * 32
-    )
 
 
 def load_default_genesis(sekaid: str | None, folder: Path) -> dict[str, Any]:
@@ -95,25 +87,10 @@ def write_large_state(path: Path, example: dict[str, Any], accounts: int) -> Pat
     return path
 
 
-def measure_command(words: list[object]) -> tuple[float, float, float]:
-    """Runs a command, and returns its wall-clock seconds, processor seconds and peak memory in
-    MB."""
-    began = time.monotonic()
-    with subprocess.Popen(
-        [str(word) for word in words], stdout=subprocess.DEVNULL, stderr=subprocess.PIPE
-    ) as done:
-        assert done.stderr
-        said = done.stderr.read()
-        _, status, usage = os.wait4(done.pid, 0)
-        done.returncode = os.waitstatus_to_exitcode(status)
-    assert status == 0, f"{words}: status {done.returncode}: {said[-500:]!r}"
-    return time.monotonic() - began, usage.ru_utime + usage.ru_stime, usage.ru_maxrss / 1024
-
-
 def print_comparison(rows: dict[str, list[object]], runs: int) -> dict[str, float]:
     """Runs each command `runs` times and prints the medians. Returns each one's processor time
     relative to the first."""
-    seen: dict[str, list[tuple[float, float, float]]] = {name: [] for name in rows}
+    seen: dict[str, list[Cost]] = {name: [] for name in rows}
     for _ in range(runs):
         for name, words in rows.items():
             seen[name].append(measure_command(words))

@@ -18,8 +18,10 @@ if(TARGET journal_tool)
 endif()
 
 stagger_pytest(test_genesis_cli command 600 test_genesis_cli.py)
+stagger_pytest(test_genesis_bypass command 600 test_genesis_bypass.py)
 # Debian's jq 1.6-2.1+deb12u3 loses strings while it reads its own library. Only whole stacks tell who has lost what.
-set_property(TEST test_genesis_cli APPEND PROPERTY ENVIRONMENT_MODIFICATION "ASAN_OPTIONS=string_append::fast_unwind_on_malloc=0"
+set_property(TEST test_genesis_cli test_genesis_bypass APPEND PROPERTY ENVIRONMENT_MODIFICATION
+    "ASAN_OPTIONS=string_append::fast_unwind_on_malloc=0"
     "LSAN_OPTIONS=set:suppressions=${PROJECT_SOURCE_DIR}/tests/data/leaks.txt:print_suppressions=0")
 
 # --- `stagger turns` and `stagger watch`: made-up networks, served truthfully and not ---

@@ -1,4 +1,5 @@
 # KIRA, testnet-8 and before: the permissions of roles were called `permissions`, and roles had neither name nor a next number.
+# Needs: customgov.permissions
 if has("permissions") and (has("role_permissions") | not) then
   .role_permissions = .permissions
   | del(.permissions)

@@ -1,5 +1,6 @@
 # KIRA: properties with another name or scale, and durations that they no longer allow.
 # Reads: customslashing
+# Needs: customgov.network_properties customgov.proposal_durations customslashing.params
 def renamed($old; $new): if has($old) then (if has($new) then . else .[$new] = .[$old] end) | del(.[$old]) else . end;
 
 # sekaid imports the durations in a random order, and stops at the first that is below the minimum. Such a one has no effect, so it is left

@@ -1,4 +1,5 @@
 # KIRA: messages are called `claim_validator`, which was `claim-validator`, and their fees have no name.
+# Needs: customgov.poor_network_messages customgov.execution_fees
 def message: {"claim-validator-seat": "claim_validator", "claim-governance-seat": "claim_councilor",
               "edit-identity-record": "register_identity_records", "remove-role": "unassign_role"}[.]
   // (if endswith("-x") then . else gsub("-"; "_") end);

@@ -1,4 +1,5 @@
 # KIRA to v0.4.13: proposals of a kind that this version does not know are left out, with the votes on them.
+# Needs: customgov.proposals customgov.votes
 def known: {
   gov: ["WhitelistAccountPermissionProposal", "BlacklistAccountPermissionProposal", "RemoveWhitelistedAccountPermissionProposal",
         "RemoveBlacklistedAccountPermissionProposal", "AssignRoleToAccountProposal", "UnassignRoleFromAccountProposal",

@@ -1,4 +1,5 @@
 # KIRA to v0.3.44: pools had one token with a rate and a balance, beneficiaries without weights, and a quorum in percent.
+# Needs: spending.pools
 def amount($denom): if . == null or . == "0" then [] else [{denom: $denom, amount: .}] end;
 def weighted:
   if has("owner_roles") or has("owner_accounts") then

@@ -1,4 +1,5 @@
 # KIRA to v0.4: what a token is called and what it is worth as a fee stood apart, in `aliases` and `rates`.
+# Needs: tokens.aliases tokens.rates
 if has("rates") and (has("tokenInfos") | not) then
   [.aliases[]?] as $aliases
   | [.rates[]?] as $rates

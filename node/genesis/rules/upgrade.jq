@@ -1,5 +1,6 @@
 # KIRA, any version: the plan that halted the chain is the current one, and the version that of the new program.
 # Resources of a plan have `url` and `version`, which were `git` and `checkout`.
+# Needs: upgrade.version upgrade.current_plan upgrade.next_plan
 def resource: {id, url: (.url // .git // ""), version: (.version // .checkout // ""), checksum: (.checksum // "")};
 def plan:
   if . == null then null else
