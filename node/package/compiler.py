@@ -123,7 +123,11 @@ def main() -> None:
     try:
         print(provide_compiler(sys.argv[1]))
     except subprocess.CalledProcessError:
-        sys.exit("pip could not install conda's client. It takes Python 3.10 or later, with pip.")
+        sys.exit(
+            "conda's client could not be installed. It takes Python 3.10 or later, pip and PyPI."
+        )
+    except Exception as error:  # noqa: BLE001  conda's client has no common class for its errors
+        sys.exit(f"The compiler could not be installed from conda-forge: {error}")
 
 
 if __name__ == "__main__":
