@@ -357,12 +357,12 @@ static json_t *journal_json(const struct agent *agent)
                : NULL;
 }
 
-/* All that is worse than planned, but for what stands above them already. */
-static json_t *warnings_json(const struct concerns *all, const struct agent_reason *why)
+/* Returns the texts of all concerns that are a warning or worse. */
+static json_t *warnings_json(const struct concerns *all)
 {
     json_t *lines = json_array();
     for (uint32_t i = 0; i < all->count; i++)
-        if (all->list[i].level > MESSAGE_INFO && all->list[i].problem.code != why->problem)
+        if (all->list[i].level > MESSAGE_INFO)
             json_array_append_new(lines, json_text(problem_describe(all->list[i].problem).text));
     return lines;
 }
@@ -429,7 +429,7 @@ json_t *agent_status(const struct agent *agent)
     json_set(object, "group", group_build_json(agent));
     json_set(object, ROLLCALL_KEY, report ? json_incref(report) : json_null());
     json_object_update_new(object, concerns_json(agent, all));
-    json_set(object, "warnings", warnings_json(all, &stand.why));
+    json_set(object, "warnings", warnings_json(all));
     free(all);
     proposals_add_json(agent_facts(agent)->proposals, object);
     return object;
