@@ -92,8 +92,8 @@ static enum problem_code choose_code(const struct wording *w)
     return codes[situation][is_hindered];
 }
 
-/* Returns a stage above those of the alerts that the same case can have had before. */
-static uint32_t choose_stage(const struct wording *w, enum problem_code code)
+/* Returns a stage above those of the alerts that the same case can have had before a return. */
+static uint32_t choose_first_stage(const struct wording *w, enum problem_code code)
 {
     bool is_critical = w->diagnosis.level == DIAGNOSIS_CRITICAL;
     if (code == PROBLEM_TOO_FEW_BEGAN)
@@ -105,6 +105,17 @@ static uint32_t choose_stage(const struct wording *w, enum problem_code code)
     if (problem_get_row(code)->kind == MESSAGE_UNREADY)
         return is_critical ? 2 : 0;
     return code == find_deadlock(w) && code != PROBLEM_GENESIS_DIFFERS;
+}
+
+/* Returns the problem's stage. The operator has heard that the network returns by itself, so
+ * whatever is critical in the return is news, even if its case has paged before. */
+static uint32_t choose_stage(const struct wording *w, enum problem_code code)
+{
+    enum { STAGES_BEFORE_RETURN = 5 };
+    uint32_t stage = choose_first_stage(w, code);
+    if (!w->facts->of.is_return || w->diagnosis.level != DIAGNOSIS_CRITICAL)
+        return stage;
+    return STAGES_BEFORE_RETURN + stage + (code == PROBLEM_OLD_VERSION_FAILS);
 }
 
 /* --- the cause --- */
