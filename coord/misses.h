@@ -14,8 +14,7 @@
  *      +---- under a quarter are ------ RECURRING <---------+ in several runs
  *
  *   X1 blocks that were not seen change nothing, and neither does the passing of time.
- *   X2 a single run that has ended is over. Its alert is kept open by misses_are_frequent(), so
- *      that a relapse belongs to the same outage.
+ *   X2 a single run that has ended is over. relapse.h says what becomes of the next one's alert.
  *   X3 after 20 blocks out of the set, the earlier ones are forgotten.
  *
  * Example: blocks take a second, and a node stalls for 35 seconds in every 43. The answer is

@@ -149,6 +149,7 @@ static json_t *answer(struct agent *agent, struct control_client *client,
         if (is_next_binary(agent,
                            READY_ABSENT)) /* the operator might have brought it a moment ago */
             upgrade_poll(agent);
+        agent_notifications_end_pages(agent);
         if (!request->watch)
             return agent_status(agent);
         agent_wait(agent, (struct agent_waiter){.client = client, .watch = true});

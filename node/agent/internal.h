@@ -182,6 +182,9 @@ void agent_notifications_start(struct agent *agent);
 /* Collects the concerns and reports the new ones, at once if one is urgent and otherwise every few
  * seconds. Call it after changes and each second. */
 void agent_notifications_poll(struct agent *agent);
+/* Does that now if a critical alert is open. Call it before a status is answered, which would
+ * otherwise warn of an alert that is about to end. */
+void agent_notifications_end_pages(struct agent *agent);
 
 /* --- rollcall.c: who is back during a halt --- */
 

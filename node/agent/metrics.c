@@ -318,18 +318,32 @@ static bool is_series_repeated(const struct reported_list *list, const struct re
     return false;
 }
 
-static void write_open_alerts(struct metrics *metrics, const struct reported_list *list)
+/* Writes the sample of an alert, unless an earlier one has its labels. A relapse has a label of its
+ * own, so it is a new alert even if no scrape has seen the previous one end. */
+static void write_alert(struct metrics *metrics, const struct reported_list *list,
+                        const struct reported_concern *one)
 {
+    const struct metrics_label labels[] = {{"code", problem_get_row(one->code)->code},
+                                           {"kind", message_kind_name(one->kind)},
+                                           {"level", message_level_name(one->sent_level)},
+                                           {"relapse", "true"}};
+    if (!is_series_repeated(list, one))
+        metrics_write_labeled_sample(metrics, labels,
+                                     sizeof labels / sizeof *labels - !one->is_relapse, 1);
+}
+
+static void write_open_alerts(struct metrics *metrics, const struct open_alerts *alerts)
+{
+    const struct reported_list *list = &alerts->list;
     metrics_begin_family(metrics, "stagger_problem", METRIC_GAUGE,
                          "1 while the agent has an alert open for it, with or without receivers.");
-    for (uint32_t i = 0; i < list->count; i++) {
-        const struct reported_concern *one = &list->entries[i];
-        const struct metrics_label labels[] = {{"code", problem_get_row(one->code)->code},
-                                               {"kind", message_kind_name(one->kind)},
-                                               {"level", message_level_name(one->sent_level)}};
-        if (!is_series_repeated(list, one))
-            metrics_write_labeled_sample(metrics, labels, sizeof labels / sizeof *labels, 1);
-    }
+    for (uint32_t i = 0; i < list->count; i++)
+        write_alert(metrics, list, &list->entries[i]);
+    metrics_begin_family(metrics, "stagger_problem_recovered", METRIC_GAUGE,
+                         "1 while that alert stays open after a relapse, and the outage is over.");
+    for (uint32_t i = 0; i < list->count; i++)
+        if (open_alerts_is_recovered(alerts, &list->entries[i]))
+            write_alert(metrics, list, &list->entries[i]);
 }
 
 /* Writes the level of the most urgent concern of each kind, the number of warnings, and the
@@ -363,7 +377,8 @@ static void write_concern_metrics(struct metrics *metrics, const struct agent *a
 /* Answers /metrics with all metrics that are known now, in the format that the client accepts. */
 void agent_on_metrics(void *owner, struct web_exchange *exchange)
 {
-    const struct agent *agent = owner;
+    struct agent *agent = owner;
+    agent_notifications_end_pages(agent);
     struct metrics *metrics = metrics_begin(web_get_header(exchange, "Accept"));
     const char *type = metrics_get_content_type(metrics);
     const struct alert_origin *origin = &agent->open_alerts->origin;
@@ -381,7 +396,7 @@ void agent_on_metrics(void *owner, struct web_exchange *exchange)
         metrics_write_gauge(metrics, "stagger_is_validator",
                             "1: the node is a validator; 0: a sentry, an RPC node or a spare.",
                             !agent_is_follower(agent));
-    write_open_alerts(metrics, &agent->open_alerts->list);
+    write_open_alerts(metrics, agent->open_alerts);
     write_concern_metrics(metrics, agent);
     write_node_version(metrics, agent);
     if (agent->self.known && !agent_is_follower(agent))

@@ -51,7 +51,7 @@ void agent_notifications_poll(struct agent *agent)
                                                            sizeof log->notify_trouble))
         log->notify_trouble[0] = '\0';
     concerns_poll_loaded(agent);
-    struct concerns *all = concerns_collect(agent);
+    struct concerns *all = concerns_collect_for_alerts(agent);
     if (agent->follow.stage != AGENT_CONNECTING &&
         (urgent || zclock_mono() - log->warned_ms >= WARN_MS))
         log_new_warnings(agent, all);
@@ -60,6 +60,7 @@ void agent_notifications_poll(struct agent *agent)
     concerns_add_pages_for_misses(agent, all);
     concerns_add_page_before_jail(agent, all);
     concerns_add_page_for_halt(agent, all);
+    all->does_node_work = concerns_show_working_node(agent, all);
     open_alerts_update(agent->open_alerts, agent_dir(agent), agent->self.moniker,
                        agent->self.chain_id, all);
     /* Those names outlast a restart, after which a node that is down cannot tell them again. */
@@ -67,6 +68,14 @@ void agent_notifications_poll(struct agent *agent)
     if (agent->messages)
         message_queue_report_changes(agent->messages, origin->moniker, origin->chain_id, all);
     free(all);
+}
+
+void agent_notifications_end_pages(struct agent *agent)
+{
+    if (!concerns_find_open_page(agent))
+        return;
+    agent->log.notified_ms = zclock_mono() - CHECK_MS;
+    agent_notifications_poll(agent);
 }
 
 /* Passes a line from the notifier to the agent's log. */

@@ -86,7 +86,8 @@ static void add_upgrade(const struct agent *agent, const struct concerns *all, j
  * --agent`, which shows many agents at once. */
 static void on_concerns(void *owner, struct web_exchange *exchange)
 {
-    const struct agent *agent = owner;
+    struct agent *agent = owner;
+    agent_notifications_end_pages(agent);
     struct concerns *all = concerns_collect(agent);
     json_t *object = concerns_json(agent, all);
     add_upgrade(agent, all, object);

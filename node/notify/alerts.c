@@ -21,10 +21,11 @@
 #define NAME_MAX_BYTES 120
 #define WHY_MAX 200
 
-/* The query keeps only the labels that are read, so an alert of many instances is one sample. */
+/* The query keeps only the labels that are read, so an alert of many instances is one sample. It
+ * leaves out the alerts that only stay open after a relapse. */
 #define FIRING_QUERY                                                                               \
     "count by (alertname, alertstate, chain_id, moniker, agent, code, level) "                     \
-    "(ALERTS{alertstate=\"firing\"})"
+    "(ALERTS{alertstate=\"firing\"} unless on (job, instance, code) stagger_problem_recovered)"
 #define MANAGER_PATH "/api/v2/alerts"
 #define MANAGER_QUERY "active=true&silenced=false&inhibited=false"
 
@@ -55,8 +56,8 @@ static bool matches_alert_filter(const struct alerts *alerts, const char *name)
            (regexec(&alerts->pattern, name, 0, NULL, 0) == 0) != alerts->inverted;
 }
 
-/* Returns the labels of an alert in the service's answer, or NULL if it is not firing or is
- * silenced. */
+/* Returns the labels of an alert in the service's answer, or NULL if it is not firing, is silenced,
+ * or only stays open after a relapse. */
 static const json_t *get_firing_alert_labels(const struct alerts *alerts, const json_t *alert)
 {
     const json_t *labels = json_object_get(alert, alerts->manager ? "labels" : "metric");
@@ -66,7 +67,8 @@ static const json_t *get_firing_alert_labels(const struct alerts *alerts, const 
     const char *text = json_string_value(state);
     bool fires =
         text && (alerts->manager ? strcmp(text, "suppressed") != 0 : strcmp(text, "firing") == 0);
-    return fires ? labels : NULL;
+    const json_t *notes = json_object_get(alert, "annotations"); /* only Alertmanager has them */
+    return fires && !*in_text(notes, "stagger_recovered") ? labels : NULL;
 }
 
 static bool has_label(const json_t *labels, const char *name, const char *value)
@@ -109,16 +111,17 @@ static enum message_level find_own_level(const struct alerts *alerts, const json
     return highest;
 }
 
-/* Returns whether an alert of the shipped rules is about this node, about a held turn, or about a
- * problem that is no more urgent than this node's own. */
+/* Returns whether an alert of the shipped rules is only a warning, or is about this node, about a
+ * held turn, or about a problem that is no more urgent than this node's own. */
 static bool is_alert_exempt(const struct alert_origin *own, enum message_level own_level,
                             const json_t *labels)
 {
-    if (!has_label(labels, "alertname", "StaggerProblem") &&
-        !has_label(labels, "alertname", "StaggerAgentDown") &&
-        !has_label(labels, "alertname", "StaggerNotReady"))
-        return false;
     enum message_level level = get_problem_level(labels);
+    if (level == MESSAGE_WARNING || has_label(labels, "alertname", "StaggerNotReady"))
+        return true;
+    if (!has_label(labels, "alertname", "StaggerProblem") &&
+        !has_label(labels, "alertname", "StaggerAgentDown"))
+        return false;
     return reports_held_turn(labels) || is_own_alert(own, labels) ||
            (level > MESSAGE_INFO && level <= own_level);
 }

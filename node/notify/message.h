@@ -59,9 +59,20 @@ struct concern {
 struct concerns {
     struct concern list[CONCERNS_MAX + 1]; /* the last takes what a full list has no room for */
     uint32_t count;
-    uint32_t known;         /* a bit for each kind whose absence from the list is certain */
-    bool is_relapse_likely; /* many of the latest blocks are missed, so no outage is over yet */
+    uint32_t known; /* a bit for each kind whose absence from the list is certain */
+    /* These are set only in the list for the receivers of alerts. */
+    bool does_node_work;  /* that is seen, and not only the absence of a problem */
+    bool is_relapse_open; /* the alert about an outage has to stay open (coord/relapse.h) */
 };
+
+/* Returns whether no concern is a warning or worse, so that `status --check` says OK. */
+static inline bool concerns_are_calm(const struct concerns *all)
+{
+    for (uint32_t i = 0; i < all->count; i++)
+        if (all->list[i].level > MESSAGE_INFO)
+            return false;
+    return true;
+}
 
 static inline const struct problem_row *concern_get_row(const struct concern *concern)
 {
@@ -78,6 +89,7 @@ struct message {
     enum message_kind kind;
     enum message_level level;
     bool over;               /* reports the end of what an earlier message reported */
+    bool is_bare_end;        /* an end that says nothing about the validator, unlike an all-clear */
     int64_t time_ms;         /* Unix time */
     char id[MESSAGE_ID_MAX]; /* of this message */
     /* The id of the message that reported the beginning, which can be this one. */
@@ -86,6 +98,12 @@ struct message {
     char chain_id[MESSAGE_MONIKER_MAX];
     char text[MESSAGE_TEXT_MAX]; /* what happened, what it means, what to do */
 };
+
+/* Returns whether it is an end that says or suggests that the validator signs. */
+static inline bool message_is_all_clear(const struct message *message)
+{
+    return message->over && !message->is_bare_end;
+}
 
 /* Replaces control, direction and invisible characters in the message's texts with '?'. Call it
  * right after filling in a message. */

@@ -28,7 +28,8 @@
 struct channel {
     struct queued_message *sent; /* in flight; NULL: none */
     int64_t pause_ms, retry_ms;
-    int64_t failing_ms; /* since when deliveries fail; 0: they do not */
+    int64_t urgent_retry_ms; /* replaces retry_ms while an error or a critical alert waits */
+    int64_t failing_ms;      /* since when deliveries fail; 0: they do not */
     char why[SENDER_TEXT_MAX];
 };
 
@@ -132,11 +133,12 @@ static void drop_oldest_if_full(struct message_queue *queue)
     queue_file_remove_message(file, place);
 }
 
-/* Gives a message its id, time and sender, and queues it for the receivers `due`, if any. The id of the first message about a problem is kept in `reported`, and later
- * ones refer to it. An end has no `problem`. Returns NULL if no receiver gets it. */
-static struct queued_message *enqueue_message(struct message_queue *queue, struct message *message,
-                                              struct reported_concern *reported,
-                                              const struct problem *problem, uint32_t due)
+/* Gives a message its id, time and sender, and queues it for the receivers `due`, if any. The id of
+ * the first message about a problem is kept in `reported`, and later ones refer to it. An end has
+ * no `problem`. */
+static void enqueue_message(struct message_queue *queue, struct message *message,
+                            struct reported_concern *reported, const struct problem *problem,
+                            uint32_t due)
 {
     struct queue_file *file = &queue->file;
     message->time_ms = zclock_time();
@@ -148,14 +150,13 @@ static struct queued_message *enqueue_message(struct message_queue *queue, struc
     snprintf(message->chain_id, sizeof message->chain_id, "%s", queue->chain_id);
     message_sanitize(message);
     if (due == 0)
-        return NULL;
+        return;
     drop_oldest_if_full(queue);
     struct queued_message *queued = file->queue[file->count++] = malloc(sizeof *queued);
     assert(queued);
     *queued = (struct queued_message){.message = *message, .due = due};
     queued->message.problem =
         problem ? problem_build_json(problem) : queue_file_describe_problem(reported);
-    return queued;
 }
 
 /* Queues the message about a problem's start for the receivers `due`. A single event also gets its
@@ -165,13 +166,14 @@ static void enqueue_beginning(struct message_queue *queue, const struct problem 
 {
     struct message message = {.kind = reported->kind, .level = reported->sent_level};
     text_fit(message.text, sizeof message.text, "%s", problem_describe(*problem).text);
-    (void)enqueue_message(queue, &message, reported, problem, due);
+    enqueue_message(queue, &message, reported, problem, due);
     reported->sent_to |= due;
     uint32_t opened = due & KEEPING_INCIDENTS;
     if (!reported->once || opened == 0)
         return;
-    struct message end = {.kind = reported->kind, .level = MESSAGE_INFO, .over = true};
-    (void)enqueue_message(queue, &end, reported, NULL, opened);
+    struct message end = {
+        .kind = reported->kind, .level = MESSAGE_INFO, .over = true, .is_bare_end = true};
+    enqueue_message(queue, &end, reported, NULL, opened);
 }
 
 /* Returns the oldest queued message that can be sent to this receiver now, or NULL. Lowers *wait_ms
@@ -185,7 +187,8 @@ static struct queued_message *find_next_message(const struct message_queue *queu
     bool is_paged = reported_list_paged_receivers(&file->told) >> type & 1;
     for (uint32_t i = 0; i < file->count; i++) {
         struct queued_message *queued = file->queue[i];
-        if (!((queued->due & ~queued->refused) >> type & 1) || (queued->is_all_clear && is_paged))
+        if (!((queued->due & ~queued->refused) >> type & 1) ||
+            (message_is_all_clear(&queued->message) && is_paged))
             continue;
         int64_t quiet_ms =
             receivers_get_quiet_delay_ms(&queue->receivers, &queued->message, now_ms);
@@ -222,6 +225,9 @@ static void schedule_retry(struct message_queue *queue, enum receiver_type type,
     int64_t now_ms = zclock_mono();
     channel->retry_ms =
         now_ms + message_queue_next_backoff_ms(&channel->pause_ms, answer->after_ms);
+    int64_t short_ms =
+        channel->pause_ms < MESSAGE_URGENT_RETRY_MS ? channel->pause_ms : MESSAGE_URGENT_RETRY_MS;
+    channel->urgent_retry_ms = now_ms + (answer->after_ms > short_ms ? answer->after_ms : short_ms);
     if (channel->failing_ms == 0)
         channel->failing_ms = now_ms;
     if (strcmp(channel->why, answer->text) != 0)
@@ -294,6 +300,17 @@ static void on_delivery_done(void *owner, enum receiver_type type,
     send_due_messages(queue);
 }
 
+/* Returns when a receiver can be tried again (N2). The messages before an urgent one hurry too. */
+static int64_t find_retry_time_ms(const struct message_queue *queue, enum receiver_type type)
+{
+    for (uint32_t i = 0; i < queue->file.count; i++) {
+        const struct queued_message *queued = queue->file.queue[i];
+        if ((queued->due >> type & 1) && queued->message.level >= MESSAGE_ERROR)
+            return queue->channels[type].urgent_retry_ms;
+    }
+    return queue->channels[type].retry_ms;
+}
+
 /* Sends the next message to each idle receiver that is not backing off, and sets the timer for the
  * earliest one that must wait. */
 static void send_due_messages(struct message_queue *queue)
@@ -304,11 +321,12 @@ static void send_due_messages(struct message_queue *queue)
         if (channel->sent || !queue->receivers.list[type].url)
             continue;
         struct queued_message *queued = find_next_message(queue, type, &wait_ms);
-        if (queued && channel->retry_ms <= now_ms) {
+        int64_t retry_ms = find_retry_time_ms(queue, type);
+        if (queued && retry_ms <= now_ms) {
             channel->sent = queued;
             sender_start_delivery(queue->sender, type, &queued->message);
-        } else if (queued && channel->retry_ms - now_ms < wait_ms)
-            wait_ms = channel->retry_ms - now_ms;
+        } else if (queued && retry_ms - now_ms < wait_ms)
+            wait_ms = retry_ms - now_ms;
     }
     if (wait_ms < INT64_MAX)
         wake_set(queue->wake, wait_ms);
@@ -381,13 +399,11 @@ static uint32_t select_receivers_of_end(const struct message_queue *queue,
 static void enqueue_end(void *owner, struct reported_concern *reported, bool is_well)
 {
     struct message_queue *queue = owner;
-    struct message message = {.kind = reported->kind, .level = MESSAGE_INFO, .over = true};
+    struct message message = {
+        .kind = reported->kind, .level = MESSAGE_INFO, .over = true, .is_bare_end = !is_well};
     (void)queue->config.ended(queue->config.owner, reported->kind, reported->about, is_well,
                               message.text);
-    struct queued_message *queued =
-        enqueue_message(queue, &message, reported, NULL, select_receivers_of_end(queue, reported));
-    if (queued)
-        queued->is_all_clear = is_well;
+    enqueue_message(queue, &message, reported, NULL, select_receivers_of_end(queue, reported));
 }
 
 /* Returns whether a critical concern is meant for receivers, and all of them are misconfigured. */
@@ -462,6 +478,11 @@ bool message_queue_has_unheard_alert(const struct message_queue *queue)
             return true;
     }
     return queue->stranded_ms != 0 && zclock_mono() - queue->stranded_ms >= MESSAGE_UNHEARD_MS;
+}
+
+const struct reported_list *message_queue_get_reported(const struct message_queue *queue)
+{
+    return &queue->file.told;
 }
 
 const struct receivers *message_queue_get_receivers(const struct message_queue *queue)

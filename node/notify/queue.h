@@ -12,10 +12,11 @@
  *      an error or a critical alert again, since a duplicate is better than a loss. It sends any
  *      other message again only to PagerDuty and Matrix, which know it by its id.
  *   N2 A receiver that fails gets its messages later, in order. The pauses grow from
- *      MESSAGE_RETRY_MS to MESSAGE_RETRY_MAX_MS, or are as long as it asks for. The queue holds
- *      MESSAGE_QUEUE_MAX, and the oldest makes room, but a critical alert that is not over goes
- *      last. A refused message is dropped only if the next one is accepted at once: until then
- *      the key or the URL might be wrong.
+ *      MESSAGE_RETRY_MS to MESSAGE_RETRY_MAX_MS, but only to MESSAGE_URGENT_RETRY_MS while an
+ *      error or a critical alert waits for it. They are always as long as it asks for. The queue
+ *      holds MESSAGE_QUEUE_MAX, and the oldest makes room, but a critical alert that is not over
+ *      goes last. A refused message is dropped only if the next one is accepted at once: until
+ *      then the key or the URL might be wrong.
  *   N3 A concern that becomes more urgent is reported again, as the same case. One that becomes
  *      less urgent is not. A further symptom of an outage goes only to the receivers that have no
  *      alert about that outage, and each receiver gets an end only for what it was sent. An alert
@@ -23,13 +24,15 @@
  *   N4 Every incident that is opened at PagerDuty is resolved, whatever the rules are by then. That
  *      of a single event, which has no end, is resolved at once.
  *   N5 Nothing here blocks, and nothing here decides anything for the agent.
- *   N6 The alert of an outage ends when no symptom is left. While many of the latest blocks are
- *      missed, that has to last for MESSAGE_RELAPSE_MS.
+ *   N6 A critical alert whose problem is known to be over ends as soon as status can say OK, and
+ *      status warns until then. The alert of a relapse stays open for longer (coord/relapse.h),
+ *      unless it is about the approach of jail, which has to page each time.
  *   N7 A receiver's failure is not reported through a receiver that fails.
  *   N8 An all-clear ends the whole outage (`last-word-true`). Until then, the end of a problem of
  *      the node or the validator waits, and any other end says nothing about the validator. So no
- *      alert is left that could stand for a relapse. An all-clear that is still queued when a new
- *      outage pages is sent after that has ended.
+ *      alert is left that could stand for a relapse. No end is an all-clear while the alert of a
+ *      relapse stays open. One that is still queued when a new outage pages is sent after that
+ *      has ended.
  */
 #ifndef STAGGER_NODE_NOTIFY_QUEUE_H
 #define STAGGER_NODE_NOTIFY_QUEUE_H
@@ -41,9 +44,9 @@
 
 #define MESSAGE_QUEUE_MAX 64
 #define MESSAGE_SETTLE_MS 5000
-#define MESSAGE_RELAPSE_MS 120000
 #define MESSAGE_UNHEARD_MS 300000
 #define MESSAGE_RETRY_MS 5000
+#define MESSAGE_URGENT_RETRY_MS 10000
 #define MESSAGE_RETRY_MAX_MS 600000
 
 struct message_queue_config {
@@ -58,6 +61,7 @@ struct message_queue_config {
 };
 
 struct message_queue;
+struct reported_list;
 
 /* Creates the queue of notifications, loads it from its file, and starts the heartbeat. Returns
  * NULL if no receiver is configured. Mistakes in [notify] are logged, and the other receivers still
@@ -71,6 +75,9 @@ void message_queue_destroy(struct message_queue **queue);
  * for each that has begun or ended. `moniker` and `chain_id` name the sender. */
 void message_queue_report_changes(struct message_queue *queue, const char *moniker,
                                   const char *chain_id, const struct concerns *all);
+
+/* Returns the problems whose alerts are open, whether those have arrived or are still queued. */
+const struct reported_list *message_queue_get_reported(const struct message_queue *queue);
 
 /* Returns the receivers as they were read when the queue was created. */
 const struct receivers *message_queue_get_receivers(const struct message_queue *queue);

@@ -70,6 +70,7 @@ static void load_reported_concern(struct reported_list *list, const json_t *obje
     reported->kind = kind;
     reported->once = in_bool(object, "once");
     reported->is_outage = in_bool(object, "outage");
+    reported->is_relapse = in_bool(object, "relapse");
     const json_t *sent_to = json_object_get(object, "to"); /* earlier releases lack it */
     reported->sent_to = sent_to ? parse_receiver_list(sent_to) : UINT32_MAX;
     const char *level = in_text(object, "level"); /* earlier releases have not stored it */
@@ -123,7 +124,7 @@ static void load_queued_message(struct queue_file *file, const json_t *object)
     message->level = message_parse_level(in_text(object, "level"));
     message->over = in_bool(object, "over");
     /* Earlier releases lack the key, and each of their ends shows the validator's status. */
-    queued->is_all_clear = message->over && !json_is_false(json_object_get(object, "all_clear"));
+    message->is_bare_end = message->over && json_is_false(json_object_get(object, "all_clear"));
     message->time_ms = in_number(object, "time_ms");
     copy_string_member(object, "id", message->id, sizeof message->id);
     copy_string_member(object, "began", message->began, sizeof message->began);
@@ -203,7 +204,7 @@ static json_t *make_queued_message_json(const struct queued_message *queued)
                      (json_int_t)m->time_ms, "who", m->moniker, "chain_id", m->chain_id, "text",
                      m->text, "due", make_receiver_list(queued->due), "begun",
                      make_receiver_list(queued->begun), "arrived", queued->has_arrived, "all_clear",
-                     queued->is_all_clear, "problem", m->problem);
+                     message_is_all_clear(m), "problem", m->problem);
 }
 
 json_t *queue_file_describe_reported(const struct reported_list *list)
@@ -213,12 +214,13 @@ json_t *queue_file_describe_reported(const struct reported_list *list)
         const struct reported_concern *one = &list->entries[i];
         json_array_append_new(
             reported,
-            json_pack("{s:s, s:s, s:s, s:b, s:b, s:s, s:o, s:s, s:s, s:i, s:s}", "kind",
+            json_pack("{s:s, s:s, s:s, s:b, s:b, s:s, s:o, s:s, s:s, s:i, s:s, s:b}", "kind",
                       message_kind_name(one->kind), "id", one->id, "about", one->about, "once",
                       one->once, "outage", one->is_outage, "level", message_level_name(one->level),
                       "to", make_receiver_list(one->sent_to), "code",
                       problem_get_row(one->code)->code, "subject", one->subject, "stage",
-                      (int)one->stage, "sent_level", message_level_name(one->sent_level)));
+                      (int)one->stage, "sent_level", message_level_name(one->sent_level), "relapse",
+                      one->is_relapse));
     }
     return reported;
 }

@@ -8,11 +8,10 @@
 
 struct queued_message {
     struct message message;
-    uint32_t due;      /* a bit for each receiver that has yet to get it */
-    uint32_t begun;    /* those of them that might have it, with no answer yet */
-    uint32_t refused;  /* those that refused it, and get the next one first; not stored */
-    bool has_arrived;  /* at any receiver */
-    bool is_all_clear; /* an end that says or suggests that the validator signs */
+    uint32_t due;     /* a bit for each receiver that has yet to get it */
+    uint32_t begun;   /* those of them that might have it, with no answer yet */
+    uint32_t refused; /* those that refused it, and get the next one first; not stored */
+    bool has_arrived; /* at any receiver */
 };
 
 struct queue_file {

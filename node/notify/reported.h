@@ -16,10 +16,12 @@ struct reported_concern {
     enum message_kind kind;
     enum message_level level; /* the highest that was reported, and that still stands */
     bool once, is_outage;
+    bool is_relapse;    /* it was opened for one; only the list of the metrics notes that */
     bool is_over;       /* it has been gone for long enough; not stored */
     uint32_t sent_to;   /* a bit for each receiver that has got its alert, or will get it */
     int64_t relapse_ms; /* that of its concern; not stored */
     int64_t calm_ms;    /* since when nothing is left of its outage, or 0; not stored */
+    int64_t unshown_ms; /* since when no problem is shown, and the node works, or 0; not stored */
     int64_t worse_ms;   /* since when its level is higher; 0: it is not; not stored */
     int64_t gone_ms;    /* since when it is absent; 0: it is present; not stored */
     char id[MESSAGE_ID_MAX];
@@ -65,6 +67,21 @@ bool reported_close_ended(struct reported_list *list, const struct concerns *all
 
 /* Returns a bit for each receiver at which an alert about an outage is open. */
 uint32_t reported_list_paged_receivers(const struct reported_list *list);
+
+/* Returns the first alert that has been critical, or NULL. */
+const struct reported_concern *reported_find_page(const struct reported_list *list);
+
+/* Returns whether an alert is open about an outage of this node or validator, or about a penalty.
+ * A chain that has stopped is neither. */
+bool reported_has_paged_outage(const struct reported_list *list);
+/* Returns whether a concern is such an outage or penalty. */
+bool reported_shows_outage(const struct concerns *all);
+
+/* Returns whether this alert is one of those that stay open after a relapse. */
+bool reported_stays_after_relapse(const struct reported_concern *reported);
+
+/* Returns for how long this agent has seen nothing of the alert's problem, or 0. */
+int64_t reported_measure_quiet_ms(const struct reported_concern *reported);
 
 /* Keeps in *since_ms since when `is_so` has held without a break, and returns for how long, or -1
  * if it does not hold. */

@@ -39,11 +39,11 @@ struct concerns *concerns_create(void)
     struct concerns *all = malloc(sizeof *all); /* most of it is never touched */
     assert(all);
     all->count = all->known = 0;
-    all->is_relapse_likely = false;
+    all->does_node_work = all->is_relapse_open = false;
     return all;
 }
 
-struct concerns *concerns_collect(const struct agent *agent)
+struct concerns *concerns_collect_for_alerts(const struct agent *agent)
 {
     struct concerns *all = concerns_create();
     concerns_check_stopped(agent, all);
@@ -66,6 +66,13 @@ struct concerns *concerns_collect(const struct agent *agent)
     sort_by_urgency(all);
     concerns_put_halt_first(agent, all);
     concerns_join_outage(agent, all);
+    return all;
+}
+
+struct concerns *concerns_collect(const struct agent *agent)
+{
+    struct concerns *all = concerns_collect_for_alerts(agent);
+    concerns_show_open_page(agent, all);
     return all;
 }
 

@@ -27,7 +27,9 @@
  *      notified.
  *   C8 a validator that misses most blocks or comes close to jail is notified, whatever else is in
  *      the list (concern_misses.h). So is one that has used half of its time to jail
- *      (coord/jail_clock.h). */
+ *      (coord/jail_clock.h).
+ *   C9 while a critical alert is open, a concern is a warning or worse. So after an OK no alert is
+ *      left that could stand for the next outage. */
 #ifndef STAGGER_NODE_STATUS_CONCERN_H
 #define STAGGER_NODE_STATUS_CONCERN_H
 
@@ -49,6 +51,11 @@ struct concerns *concerns_create(void);
 /* Returns all present concerns, worst first; at equal urgency the validator's come before the
  * upgrade's, and those before the network's. The caller frees the list. */
 struct concerns *concerns_collect(const struct agent *agent);
+/* Does the same without the warning about an open alert, which must not keep that alert open. */
+struct concerns *concerns_collect_for_alerts(const struct agent *agent);
+
+/* Returns a critical alert that is open for the metrics or for a receiver, or NULL. */
+const struct reported_concern *concerns_find_open_page(const struct agent *agent);
 
 /* Loads the memory of when each concern began and how it ended, which survives restarts
  * (concern_memory.c). A file that cannot be read counts as empty. */
@@ -130,14 +137,20 @@ void concerns_check_alarm(const struct agent *agent, struct concerns *all);
 /* Completes the list for the receivers of alerts. Once half of the time to jail is used, those of
  * the kind `signing` are paged, even if notify.rules sends them nothing about the cause. */
 void concerns_add_page_before_jail(const struct agent *agent, struct concerns *all);
-/* Adds a copy of a concern in the case of the problem `other`, at its first stage, for the receivers
- * that do not get the original's kind. */
+/* Adds a copy of a concern in the case of the problem `other`, for the receivers that do not get the
+ * original's kind. It has at least the first stage, and gets worse with the original. */
 void concerns_repeat_for_kind(struct concerns *all, struct concern original,
                               enum problem_code other, const char *subject);
 
 /* Adds to `all` an outage that a repair or a restart of the agent would hide, the last alarm, and a
  * node that keeps dying. Call it after the checks that know causes. */
 void concerns_check_outage(const struct agent *agent, struct concerns *all);
+/* Adds to the sorted list that an alert stays open after a relapse, or that a critical one is open
+ * although no problem is listed. */
+void concerns_show_open_page(const struct agent *agent, struct concerns *all);
+/* Returns whether the complete list shows a node that works. One that is rightly stopped has no
+ * problem either, and counts only if a spare signs. */
+bool concerns_show_working_node(const struct agent *agent, const struct concerns *all);
 /* Marks the concerns of the complete list that belong to one outage, and when they are notified. */
 void concerns_join_outage(const struct agent *agent, struct concerns *all);
 /* Returns the first concern in the list that is an outage, or NULL. */

@@ -6,6 +6,7 @@
 
 #include "node/feed/turns.h"
 #include "node/guard/guard.h"
+#include "node/notify/open_alerts.h"
 #include "node/notify/queue.h"
 #include "node/status/alarm.h"
 #include "node/status/planned.h"
@@ -125,13 +126,6 @@ void concerns_check_missed_blocks(const struct agent *agent, struct concerns *al
 
 /* --- jail --- */
 
-static bool is_jail_near(const struct agent *agent)
-{
-    const struct jail_distance jail = status_find_jail_distance(agent);
-    return jail.limit_ms > 0 && settings_watches_only(agent->settings) &&
-           jail.left_ms <= jail.limit_ms / NEAR_JAIL;
-}
-
 /* Returns the time until jail if that is near and comes nearer, or else -1. */
 static int64_t measure_near_jail_ms(const struct agent *agent)
 {
@@ -213,8 +207,8 @@ static struct concern *report_most_missed(const struct agent *agent, struct conc
     return concern_add(agent, all, MESSAGE_CRITICAL, problem);
 }
 
-/* Reports that most blocks were missed, while the validator signs them all again. Its alert stays
- * open, so that a relapse belongs to the same outage. */
+/* Reports that most blocks were missed, while the validator signs them all again. The outage's
+ * alert stays open with it. */
 static void report_past_misses(const struct agent *agent, struct concerns *all)
 {
     const struct misses_tally *tally = &agent->alarm.misses.rule.tally;
@@ -276,10 +270,22 @@ static void add_page_for_outage(const struct agent *agent, const struct concern 
     end_delay(concern);
 }
 
+/* Returns the time until jail if its approach has to page, or else -1. A chain that counts missed
+ * blocks in a row gives each outage its whole time, so the outage's own page is enough there,
+ * unless the open alert of a relapse has replaced that page. */
+static int64_t measure_paged_jail_ms(const struct agent *agent)
+{
+    bool is_unpaged = !settings_watches_only(agent->settings) &&
+                      agent->alarm.jail_answer == JAIL_HALF_USED &&
+                      open_alerts_find_kept(agent->open_alerts);
+    return is_unpaged ? jail_clock_measure_left_ms(&agent->alarm.jail_clock)
+                      : measure_near_jail_ms(agent);
+}
+
 void concerns_add_pages_for_misses(const struct agent *agent, struct concerns *all)
 {
     const struct agent_alarm *alarm = &agent->alarm;
-    int64_t jail_ms = measure_near_jail_ms(agent), now_ms = zclock_mono();
+    int64_t jail_ms = measure_paged_jail_ms(agent), now_ms = zclock_mono();
     if (jail_ms >= 0 && (agent_is_ready(agent) || now_ms - alarm->started_ms >= READ_MS)) {
         struct concern *listed = concerns_find_case(all, PROBLEM_NEAR_JAIL);
         end_delay(listed ? listed : report_near_jail(agent, jail_ms, all));
@@ -287,7 +293,6 @@ void concerns_add_pages_for_misses(const struct agent *agent, struct concerns *a
     struct concern *warning = concerns_find_case(all, PROBLEM_MISSES_MOST);
     if (warning && warning->level == MESSAGE_WARNING && misses_are_sparse(&alarm->misses.rule))
         warning->settle_ms = PROBLEM_NEVER_SENT;
-    all->is_relapse_likely = misses_are_frequent(&alarm->misses.rule) || is_jail_near(agent);
     enum misses_answer answer = get_answer(agent);
     struct concern *cause = concerns_find_outage(all);
     if (cause && (cause->kind == MESSAGE_HALTED || cause->settle_ms == PROBLEM_NEVER_SENT))

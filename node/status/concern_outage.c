@@ -102,6 +102,15 @@ void concerns_check_outage(const struct agent *agent, struct concerns *all)
     concerns_check_first_evidence(agent, all);
 }
 
+bool concerns_show_working_node(const struct agent *agent, const struct concerns *all)
+{
+    for (uint32_t i = 0; i < all->count; i++)
+        if (all->list[i].is_recovering)
+            return false;
+    return (all->known >> MESSAGE_NODE & 1) &&
+           (!agent_is_in_maintenance(agent) || status_does_spare_sign(agent));
+}
+
 /* Returns whether the concern, at whichever level, is one of the ways in which an outage shows. */
 static bool is_symptom(const struct concern *concern)
 {
@@ -131,7 +140,7 @@ void concerns_repeat_for_kind(struct concerns *all, struct concern original,
     struct concern *copy = &all->list[all->count++];
     *copy = original;
     concern_set_case(copy, other, subject);
-    copy->problem.stage = 1;
+    copy->problem.stage = original.problem.stage > 1 ? original.problem.stage : 1;
     copy->repeated_kinds = 1u << original.kind;
 }
 

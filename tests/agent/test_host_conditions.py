@@ -211,7 +211,7 @@ class Host(unittest.TestCase):
             (False, [("StaggerNotReady", own)]),
         )
 
-    def test_two_nodes_with_problems_do_not_hold_each_other(self) -> None:
+    def test_only_errors_hold_and_two_nodes_never_hold_each_other(self) -> None:
         def make(
             moniker: str, level: str, code: str = "halt-not-loaded", name: str = "StaggerProblem"
         ) -> tuple[str, dict[str, str]]:
@@ -220,11 +220,13 @@ class Host(unittest.TestCase):
 
         own, other = "validator-0", "sentry"
         self.check_holds(
-            (True, [make(other, "warning")]),
-            (False, [make(other, "warning"), make(own, "warning")]),
+            (True, [make(other, "error")]),
+            (False, [make(other, "warning")]),
+            (True, [make(other, "critical"), make(own, "error")]),
+            (False, [make(other, "warning", name="StaggerNotReady")]),
             (True, [make(other, "error"), make(own, "warning")]),
-            (False, [make(other, "warning"), make(own, "error")]),
-            (True, [make(other, "warning"), make(own, "error", "turn-held")]),
+            (False, [make(other, "error"), make(own, "error")]),
+            (True, [make(other, "error"), make(own, "error", "turn-held")]),
             (False, [make(other, "critical"), make(own, "critical")]),
             (True, [make(other, "warning", name="DiskFull"), make(own, "critical")]),
         )

@@ -1,5 +1,5 @@
 """Tests the shipped rules and dashboard with a real Prometheus and Alertmanager (Debian's packages),
-which watch six agents on two simulated chains. The servers need the real clock."""
+which watch agents on simulated chains. The servers need the real clock."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ import json
 import re
 import shlex
 import shutil
+import signal
 import subprocess
 import tempfile
 import time
@@ -36,7 +37,7 @@ def wait(question, what):
     return poll(question, what, LONG_S, again_s=1)
 
 
-class Monitoring(unittest.TestCase):
+class Servers(unittest.TestCase):
     def setUp(self):
         for program in ("prometheus", "prometheus-alertmanager", "amtool"):
             if not shutil.which(program):
@@ -46,19 +47,6 @@ class Monitoring(unittest.TestCase):
         self.prometheus, self.manager = next(self.addresses), next(self.addresses)
         self.webhook = self.enterContext(Services())
         self.targets = {}  # the address of each agent, by its chain's id and its node's number
-        self.cosmos, self.kira = (self.enterContext(World(name)) for name in ("cosmos", "kira"))
-        self.cosmos.devnet("cosmos", 4, *PACE, "--signed-blocks-window", "10000", "--sentries", "1")
-        self.kira.devnet("kira", 4, *PACE, "--proposal-time", "12s", "--enactment-time", "1s")
-        self.hub, self.kira_id = (one.net.public["chain_id"] for one in (self.cosmos, self.kira))
-        hook = {"notify__webhook": self.webhook.settings()["webhook"]}
-        for number in range(4):
-            self.start_agent(self.cosmos, number, NEXT, **(hook if number == 0 else {}))
-        self.start_agent(self.cosmos, SENTRY, NEXT, **hook)
-        filtered = f'http://{self.manager}/?filter=chain_id="{self.kira_id}"'
-        self.start_agent(
-            self.kira, 0, GOOD, charter__block_time="1s", limits__alertmanager=filtered, **hook
-        )
-        self.start_servers()
 
     # --- the agents and the servers ---
 
@@ -117,6 +105,24 @@ class Monitoring(unittest.TestCase):
 
     def read_metric(self, chain, number, name, **labels):
         return find_value(fetch(f"http://{self.targets[chain, number]}/metrics")[1], name, **labels)
+
+
+class Monitoring(Servers):
+    def setUp(self):
+        super().setUp()
+        self.cosmos, self.kira = (self.enterContext(World(name)) for name in ("cosmos", "kira"))
+        self.cosmos.devnet("cosmos", 4, *PACE, "--signed-blocks-window", "10000", "--sentries", "1")
+        self.kira.devnet("kira", 4, *PACE, "--proposal-time", "12s", "--enactment-time", "1s")
+        self.hub, self.kira_id = (one.net.public["chain_id"] for one in (self.cosmos, self.kira))
+        hook = {"notify__webhook": self.webhook.settings()["webhook"]}
+        for number in range(4):
+            self.start_agent(self.cosmos, number, NEXT, **(hook if number == 0 else {}))
+        self.start_agent(self.cosmos, SENTRY, NEXT, **hook)
+        filtered = f'http://{self.manager}/?filter=chain_id="{self.kira_id}"'
+        self.start_agent(
+            self.kira, 0, GOOD, charter__block_time="1s", limits__alertmanager=filtered, **hook
+        )
+        self.start_servers()
 
     def wait_until_all_are_well(self):
         wait(lambda: len(self.query('stagger_verdict_info{verdict="OK"}')) == 6, "all are well")
@@ -379,3 +385,58 @@ class Monitoring(unittest.TestCase):
         missing = {"validator-0": 10, "validator-3": 10}
         self.expect_panel("Roll call: whom to call", self.hub, ("moniker", missing))
         self.expect_panel("Roll call: whom to call", self.kira_id, ("moniker", {}))
+
+
+class Relapse(Servers):
+    """The first of three agents has the outages. The others ask the two servers before a turn."""
+
+    def setUp(self):
+        super().setUp()
+        self.world = self.enterContext(World("cosmos"))
+        self.world.devnet("cosmos", 7, *PACE, "--signed-blocks-window", "10000")
+        self.chain = self.world.net.public["chain_id"]
+        self.start_agent(self.world, 0, NEXT)
+        self.start_agent(self.world, 1, NEXT, limits__prometheus=f"http://{self.prometheus}")
+        self.start_agent(self.world, 2, NEXT, limits__alertmanager=f"http://{self.manager}")
+        self.start_servers()
+
+    def list_codes(self):
+        return [one["code"] for one in self.world.agents[0].status()["concerns"]]
+
+    def is_ok(self):
+        return self.world.agents[0].status()["verdict"]["word"] == "OK"
+
+    def wait_for_others(self, are_held):
+        def are_both_so():
+            answers = (self.world.agents[number].talk("ok-to-stop") for number in (1, 2))
+            return all(
+                any(one["code"] == "alert" for one in answer["reasons"]) == are_held
+                for answer in answers
+            )
+
+        wait(are_both_so, f"the turns of the others are held: {are_held}")
+
+    def test_a_relapse_is_a_new_alert_which_stays_open_and_holds_no_turn(self):
+        wait(self.is_ok, "the validator signs")
+        self.wait_for_others(are_held=False)
+        self.world.signal(0, signal.SIGSTOP)
+        (first,) = wait(lambda: self.list_alerts(level="critical"), "the first outage fires")
+        self.assertNotIn("relapse", first["labels"])
+        self.world.signal(0, signal.SIGCONT)
+        wait(self.is_ok, "the first outage is over")
+        metrics = fetch(f"http://{self.targets[self.chain, 0]}/metrics")[1]
+        self.assertNotIn('level="critical"', metrics)
+
+        self.world.signal(0, signal.SIGSTOP)
+        (second,) = wait(lambda: self.list_alerts(relapse="true"), "the relapse fires")
+        self.wait_for_others(are_held=True)
+        self.world.signal(0, signal.SIGCONT)
+        wait(lambda: "alert-open" in self.list_codes(), "status says that the alert is open")
+        self.wait_for_others(are_held=False)
+
+        self.world.signal(0, signal.SIGSTOP)
+        self.wait_for_others(are_held=True)
+        self.world.signal(0, signal.SIGCONT)
+        (last,) = self.list_alerts(level="critical")
+        for key in ("fingerprint", "startsAt"):
+            self.assertEqual(last[key], second[key], "the alert has neither ended nor changed")

@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "coord/relapse.h"
 #include "node/base/json_value.h"
 #include "node/base/light_save.h"
 #include "node/agent/internal.h"
@@ -21,6 +22,7 @@
 
 #define LISTED(array) (sizeof(array) / sizeof *(array))
 #define TICK_MS 3000
+#define SETTLED_MS (RELAPSE_MS + 3 * MINUTE_MS) /* after which no outage is remembered */
 
 int __wrap_runtime_pid(const struct runtime *runtime);
 
@@ -124,8 +126,23 @@ static void assert_one_outage(const struct message *messages, uint32_t count, bo
     assert_true(!is_over || messages[count - 1].over);
 }
 
+/* Asserts the same of the messages after a first outage that has ended, if there is one. */
+static void assert_one_outage_or_relapse(bool is_over)
+{
+    uint32_t first = 0;
+    while (first < night.sent_count && !night.sent[first].over)
+        first++;
+    while (first < night.sent_count && night.sent[first].over)
+        first++;
+    if (first < night.sent_count)
+        assert_one_outage(night.sent, first, true);
+    else
+        first = 0;
+    assert_one_outage(&night.sent[first], night.sent_count - first, is_over);
+}
+
 /* The times lie around the delays of the alerts: 15, 30, 45 and 60 seconds. */
-static void a_trouble_that_comes_and_goes_is_one_outage(void **state)
+static void a_trouble_that_comes_and_goes_pages_at_most_twice(void **state)
 {
     static const int64_t downs_ms[] = {18000, 30000, 36000, 48000, 66000, 96000};
     for (enum symptom symptom = 0; symptom <= SYMPTOM_COUNT; symptom++)
@@ -135,10 +152,10 @@ static void a_trouble_that_comes_and_goes_is_one_outage(void **state)
                     symptom < SYMPTOM_COUNT ? symptom : (enum symptom)(round % SYMPTOM_COUNT);
                 fail_once(now, downs_ms[i], downs_ms[i] < 30000 ? 6000 : 12000);
                 if (round * downs_ms[i] >= 2 * MINUTE_MS)
-                    assert_one_outage(night.sent, night.sent_count, false);
+                    assert_one_outage_or_relapse(false);
             }
-            pass_time(5 * MINUTE_MS);
-            assert_one_outage(night.sent, night.sent_count, true);
+            pass_time(SETTLED_MS);
+            assert_one_outage_or_relapse(true);
             (void)end_test(state);
             (void)begin_test(state);
         }
@@ -220,10 +237,10 @@ static void a_warning_that_outlasts_an_outage_hides_no_later_one(void **state)
 {
     (void)state;
     night.miss_every = 5;
-    fail_once(MUTE, 2 * MINUTE_MS, 10 * MINUTE_MS);
+    fail_once(MUTE, 2 * MINUTE_MS, SETTLED_MS);
     for (enum symptom symptom = EXITED; symptom <= MUTE; symptom += MUTE - EXITED) {
         uint32_t before = night.sent_count;
-        fail_once(symptom, 2 * MINUTE_MS, 10 * MINUTE_MS);
+        fail_once(symptom, 2 * MINUTE_MS, SETTLED_MS);
         assert_true(night.sent_count > before);
         assert_int_equal(night.sent[before].level, MESSAGE_CRITICAL);
     }
@@ -352,7 +369,7 @@ static void the_end_of_a_second_problem_hides_no_relapse(void **state)
         assert_last_word(night.sent, night.sent_count, false);
         assert_int_equal(count_sent(MESSAGE_CARE, true), kinds[i / 2] == MESSAGE_CARE);
         set_symptom(FROZEN, false);
-        pass_time(6 * MINUTE_MS);
+        pass_time(SETTLED_MS);
         assert_last_word(night.sent, night.sent_count, true);
         for (enum message_kind kind = 0; kind < MESSAGE_TEST; kind++)
             assert_int_equal(count_sent(kind, true), count_sent(kind, false));
@@ -387,7 +404,7 @@ static void a_relapse_reaches_a_receiver_that_a_different_alert_has_covered(void
         assert_last_word(night.sent, night.sent_count, false);
         assert_last_word(night.paged, night.paged_count, false);
         set_symptom(MUTE, false);
-        pass_time(6 * MINUTE_MS);
+        pass_time(SETTLED_MS);
         assert_last_word(night.sent, night.sent_count, true);
         assert_last_word(night.paged, night.paged_count, true);
         night.sent_count = night.paged_count = 0;
@@ -473,6 +490,162 @@ static void an_all_clear_from_the_night_waits_for_the_end_of_a_later_outage(void
     set_symptom(MUTE, false);
     pass_time(6 * MINUTE_MS);
     assert_int_equal(count_sent(MESSAGE_CARE, true), 1);
+}
+
+/* --- OK means that no page is open --- */
+
+struct shown {
+    bool is_ok, warns_of_alert, has_warnings;
+    bool has_page, has_relapse, is_recovered; /* in the metrics */
+};
+
+static struct shown read_shown(void)
+{
+    struct night_outputs outputs;
+    night_read_outputs(&outputs);
+    const json_t *worst = json_array_get(json_object_get(outputs.status, "concerns"), 0);
+    const struct shown shown = {
+        .is_ok = outputs.level == 0,
+        .warns_of_alert = outputs.level == 1 && strcmp(in_text(worst, "code"), "alert-open") == 0,
+        .has_warnings = json_array_size(json_object_get(outputs.status, "warnings")) > 0,
+        .has_page = strstr(outputs.metrics, "level=\"critical\"") != NULL,
+        .has_relapse = strstr(outputs.metrics, "relapse=\"true\"") != NULL,
+        .is_recovered = strstr(outputs.metrics, "\nstagger_problem_recovered{") != NULL};
+    night_free_outputs(&outputs);
+    assert_false(shown.is_ok && shown.has_page);
+    assert_int_equal(shown.has_warnings, !shown.is_ok);
+    return shown;
+}
+
+/* Returns how long it takes until status says OK. */
+static int64_t wait_for_ok(void)
+{
+    int64_t waited_ms = 0;
+    for (; !read_shown().is_ok; waited_ms += TICK_MS) {
+        assert_true(waited_ms < SETTLED_MS);
+        pass_time(TICK_MS);
+    }
+    return waited_ms;
+}
+
+static uint32_t count_pages(void)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < night.sent_count; i++)
+        count += night.sent[i].level == MESSAGE_CRITICAL;
+    return count;
+}
+
+/* Lets a first outage page and end, and then a second one page. */
+static void fail_twice(enum symptom symptom, int64_t pause_ms, bool restarts)
+{
+    fail_once(EXITED, 2 * MINUTE_MS, 0);
+    assert_false(read_shown().has_relapse);
+    assert_in_range(wait_for_ok(), TICK_MS, 18000);
+    assert_one_outage(night.sent, night.sent_count, true);
+    if (restarts)
+        restart_agent();
+    pass_time(pause_ms);
+    fail_once(symptom, 2 * MINUTE_MS, 0);
+    assert_int_equal(count_pages(), 2);
+    assert_true(read_shown().has_page);
+}
+
+static void the_alert_of_a_relapse_stays_open_for_ten_minutes(void **state)
+{
+    for (int i = 0; i < 2 * SYMPTOM_COUNT; i++) {
+        fail_twice((enum symptom)(i / 2), i < SYMPTOM_COUNT ? 0 : 8 * MINUTE_MS, i % 2 == 1);
+        assert_true(read_shown().has_relapse && !read_shown().is_recovered);
+        pass_time(5 * MINUTE_MS);
+        if (i % 2 == 1)
+            restart_agent();
+        pass_time(4 * MINUTE_MS + 57000);
+        const struct shown shown = read_shown();
+        assert_true(shown.warns_of_alert && shown.has_relapse && shown.is_recovered);
+        assert_last_word(night.sent, night.sent_count, false);
+        assert_in_range(wait_for_ok(), TICK_MS, 2 * MINUTE_MS);
+        assert_last_word(night.sent, night.sent_count, true);
+        assert_int_equal(night.sent_count, 4);
+        (void)end_test(state);
+        (void)begin_test(state);
+    }
+}
+
+static void an_outage_after_more_than_ten_minutes_is_a_first_one(void **state)
+{
+    (void)state;
+    fail_twice(EXITED, RELAPSE_MS, true);
+    assert_false(read_shown().has_relapse);
+    assert_in_range(wait_for_ok(), TICK_MS, 18000);
+    assert_int_equal(night.sent_count, 4);
+}
+
+static void a_further_outage_sends_nothing_and_begins_the_time_again(void **state)
+{
+    (void)state;
+    fail_twice(EXITED, MINUTE_MS, false);
+    for (enum symptom symptom = 0; symptom < SYMPTOM_COUNT; symptom++) {
+        pass_time(9 * MINUTE_MS);
+        fail_once(symptom, 2 * MINUTE_MS, 0);
+        assert_true(read_shown().has_page && !read_shown().is_recovered);
+    }
+    assert_int_equal(night.sent_count, 3);
+    assert_in_range(wait_for_ok(), RELAPSE_MS, RELAPSE_MS + 18000);
+    fail_once(EXITED, 2 * MINUTE_MS, 0);
+    assert_int_equal(count_pages(), 3);
+    assert_in_range(wait_for_ok(), TICK_MS, 18000);
+}
+
+static void the_approach_of_jail_pages_each_time_under_an_open_alert(void **state)
+{
+    (void)state;
+    night.facts->properties.max_mischance = 60;
+    fail_twice(EXITED, MINUTE_MS, false);
+    for (uint32_t pages = 3; pages <= 4; pages++) {
+        pass_time(4 * MINUTE_MS);
+        assert_true(read_shown().warns_of_alert);
+        assert_last_word(night.sent, night.sent_count, false);
+        fail_once(EXITED, 5 * MINUTE_MS, 0);
+        assert_int_equal(count_pages(), pages);
+    }
+}
+
+static void no_end_is_an_all_clear_while_the_alert_of_a_relapse_is_open(void **state)
+{
+    (void)state;
+    fail_twice(EXITED, MINUTE_MS, false);
+    set_second_problem(MESSAGE_NODE, true);
+    pass_time(2 * MINUTE_MS);
+    set_second_problem(MESSAGE_NODE, false);
+    pass_time(MINUTE_MS);
+    assert_true(night.sent[night.sent_count - 1].over);
+    assert_last_word(night.sent, night.sent_count, false);
+}
+
+static void status_waits_for_no_receiver(void **state)
+{
+    (void)state;
+    night.receiver_refuses = true;
+    fail_once(EXITED, MINUTE_MS, 0);
+    assert_true(read_shown().has_page);
+    assert_in_range(wait_for_ok(), TICK_MS, 18000);
+}
+
+/* The chain bonds the validator again, but others have more stake, so it has nothing to sign. */
+static void a_page_without_evidence_of_its_end_is_shown_and_then_lapses(void **state)
+{
+    (void)state;
+    set_symptom(MUTE, true);
+    pass_time(2 * MINUTE_MS);
+    change_setting(SETTING_CHAIN_KIND, "cosmos");
+    night.facts->patience.who.is_bonded = true;
+    world_put(&night.chain, US, false);
+    pass_time(61 * MINUTE_MS);
+    assert_true(read_shown().warns_of_alert);
+    assert_in_range(wait_for_ok(), 8 * MINUTE_MS, 10 * MINUTE_MS);
+    assert_int_equal(count_sent(MESSAGE_SIGNING, true), 1);
+    for (uint32_t i = 0; i < night.sent_count; i++)
+        assert_false(night.sent[i].kind == MESSAGE_SIGNING && is_all_clear(&night.sent[i]));
 }
 
 /* --- what must not be held back --- */
@@ -655,7 +828,6 @@ static void a_halt_that_is_critical_reaches_the_receivers_of_halted_once(void **
                      night.sent[i].level == MESSAGE_CRITICAL);
 }
 
-/* Each attempt builds its data, starts a node that keeps exiting, and is given up. */
 /* Rewrites the alerts in one of the agent's files as 0.7.0 has stored them. Returns their highest
  * stage. */
 static int64_t store_as_last_release(const char *name, const char *key)
@@ -828,6 +1000,7 @@ static void a_held_turn_has_its_repair_as_a_step(void **state)
     assert_string_equal(shell_word_at(&remedy, 0), "chown");
 }
 
+/* Each attempt builds its data, starts a node that keeps exiting, and is given up. */
 static void failed_attempts_of_a_return_are_one_outage(void **state)
 {
     static const enum ladder_state states[] = {LADDER_BUILDING, LADDER_AGREEING, LADDER_LAUNCHED,
@@ -852,11 +1025,31 @@ static void failed_attempts_of_a_return_are_one_outage(void **state)
         assert_false(night.sent[i].over);
 }
 
+static void a_return_that_fails_pages_although_the_new_version_has(void **state)
+{
+    (void)state;
+    add_pagerduty("key", "all: webhook, halted: pagerduty");
+    struct ladder_memory *memory = &night.agent->upgrade->halt.core.memory;
+    night.chain_stopped = true;
+    night_set_upgrade(LADDER_HALTED, -MINUTE_MS);
+    for (memory->attempt = 0; memory->attempt <= 1; memory->attempt++) {
+        night.sent_count = night.paged_count = 0;
+        night_set_upgrade(LADDER_LAUNCHED, 0);
+        memory->ends = 3;
+        night_advance(2 * MINUTE_MS);
+        assert_int_equal(count_pages(), 1);
+        assert_int_equal(night.paged_count, 1);
+        night_set_upgrade(LADDER_FAILED, 0);
+        memory->ends = 0;
+        night_advance(15000);
+    }
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin_test, end_test)
     const struct CMUnitTest tests[] = {
-        TEST(a_trouble_that_comes_and_goes_is_one_outage),
+        TEST(a_trouble_that_comes_and_goes_pages_at_most_twice),
         TEST(a_restart_of_the_agent_neither_ends_nor_repeats_it),
         TEST(a_crash_of_forty_seconds_pages_no_one),
         TEST(a_tenth_at_random_pages_no_one_and_a_quarter_warns),
@@ -876,6 +1069,13 @@ int main(void)
         TEST(an_alert_that_waits_for_the_morning_stands_for_no_urgent_one),
         TEST(an_alert_that_was_sent_before_the_quiet_hours_stands),
         TEST(an_all_clear_from_the_night_waits_for_the_end_of_a_later_outage),
+        TEST(the_alert_of_a_relapse_stays_open_for_ten_minutes),
+        TEST(an_outage_after_more_than_ten_minutes_is_a_first_one),
+        TEST(a_further_outage_sends_nothing_and_begins_the_time_again),
+        TEST(the_approach_of_jail_pages_each_time_under_an_open_alert),
+        TEST(no_end_is_an_all_clear_while_the_alert_of_a_relapse_is_open),
+        TEST(status_waits_for_no_receiver),
+        TEST(a_page_without_evidence_of_its_end_is_shown_and_then_lapses),
         TEST(a_sentry_that_freezes_again_and_again_is_reported),
         TEST(an_outage_hides_no_key_of_a_different_validator),
         TEST(an_outage_stays_open_while_its_node_is_on_a_fork),
@@ -892,6 +1092,7 @@ int main(void)
         TEST(an_agent_that_has_not_heard_its_node_names_it_in_alerts),
         TEST(a_held_turn_has_its_repair_as_a_step),
         TEST(failed_attempts_of_a_return_are_one_outage),
+        TEST(a_return_that_fails_pages_although_the_new_version_has),
         TEST(an_outage_of_the_last_release_is_not_repeated_and_gets_its_end),
         TEST(a_stage_of_the_last_release_is_not_sent_again),
     };
