@@ -215,6 +215,8 @@ class Message:
     line: str
     is_end: bool = False
     began: str = ""  # the id that all messages about one problem share
+    code: str = ""
+    made_at: float = FOREVER  # when the agent has queued it; only the webhook notes that
 
 
 @dataclass(frozen=True)
@@ -331,6 +333,7 @@ class History:
     messages: list[Message] = field(default_factory=list)  # that the pager has got
     webhook_messages: list[Message] = field(default_factory=list)  # a second receiver's
     webhook_failures: list[Period] = field(default_factory=list)  # in which that has refused them
+    quiet_hours: list[Period] = field(default_factory=list)
     # at which the agent could have been killed: moments.py
     moments: list[str] = field(default_factory=list)
     end_state: EndState = field(default_factory=dict)

@@ -1,5 +1,5 @@
-"""Steps for `last-word-true`: a second problem ends between an outage and its relapse. The operator
-has a webhook next to his pager, and can have rules and quiet hours."""
+"""Steps for `last-word-true` and `misses-page`: an outage has relapses, and a second problem ends
+between them. The operator has a webhook next to his pager, and can have rules and quiet hours."""
 
 import asyncio
 import contextlib
@@ -12,6 +12,8 @@ from .history import Message, Period
 from .host.agent import CONFIG
 from .host.host import Host
 from .host.outages import freeze_node
+from .judge.open_pages import is_ok
+from .judge.status import read_time
 from .machine.clock import now
 from .network import BASE_PORT, BLOCK_S, format_url
 from .troubles import break_node
@@ -27,9 +29,12 @@ RULES = (
 QUIET_MINUTES = (0, 9, 60)  # nine end in the relapse
 SECOND_PROBLEMS = ("a failed turn", "a failing receiver")
 FAULTS = ("frozen", "hangs", "signs nothing")
-PAUSES_S = (66, 90, 114, 150, 200)  # an alert ends 30 or 120 seconds after its outage
+PAUSES_S = (66, 90, 114, 150, 200)  # the window of missed blocks is 120 seconds
 OUTAGE_S, RELAPSE_S = 130, 240
 ENDS_AFTER_S = 24  # the second problem, after the first outage
+AFTER_OK_S = (0, 20, 90, 420, 660)  # the last lets the next outage be a first one
+AFTER_RELAPSE_S = (60, 300, 540, 700)
+LAST_S = 700
 
 
 async def serve_webhook(
@@ -45,7 +50,14 @@ async def serve_webhook(
         if not fails:
             host.recorder.log("webhook", f"{news['level']}, {news['state']}: {news['line']}")
             host.history.webhook_messages.append(
-                Message(now(), news["kind"], news["level"], news["line"], news["state"] == "over")
+                Message(
+                    now(),
+                    news["kind"],
+                    news["level"],
+                    news["line"],
+                    news["state"] == "over",
+                    made_at=read_time(news["time"]),
+                )
             )
 
 
@@ -64,6 +76,7 @@ async def add_receiver(host: Host, rules: str, quiet_minutes: int) -> None:
             time.strftime("%H:%M", time.gmtime(time.time() + 60 * minutes))
             for minutes in (0, quiet_minutes)
         )
+        host.history.quiet_hours.append(Period(now(), now() + 60 * quiet_minutes))
         settings += f"quiet = {begin}-{end}\nurgent = signing away\n"
     CONFIG.write_text(CONFIG.read_text() + settings)
     await host.type("systemctl restart stagger")
@@ -88,3 +101,39 @@ async def relapse_after_end(
         await host.type("stagger cancel")
     await asyncio.sleep(pause_s - ENDS_AFTER_S)
     await fail_node(host, relapse, RELAPSE_S)
+
+
+async def wait_for_ok(host: Host) -> None:
+    for _ in range(OUTAGE_S):
+        if await host.agent.ask_status() and is_ok(host.history.statuses[-1]):
+            return
+        await asyncio.sleep(1)
+
+
+async def restart_agent_later(host: Host, seconds: float) -> None:
+    await asyncio.sleep(seconds)
+    await host.type("systemctl restart stagger")
+
+
+async def fail_three_times(
+    host: Host,
+    faults: list[str],
+    after_ok_s: float,
+    after_relapse_s: float,
+    webhook_fails: bool,
+    restart_s: float,
+) -> None:
+    """The second outage begins so long after status has said OK. A webhook that fails in it is a
+    second problem, which ends while the alert of the relapse is open. The agent is restarted
+    after `restart_s`, unless that is 0."""
+    if restart_s:
+        host.processes.start_task(restart_agent_later(host, restart_s))
+    await fail_node(host, faults[0], OUTAGE_S)
+    await wait_for_ok(host)
+    await asyncio.sleep(after_ok_s)
+    if webhook_fails:
+        host.history.webhook_failures.append(Period(now(), now() + OUTAGE_S + ENDS_AFTER_S))
+    await fail_node(host, faults[1], OUTAGE_S)
+    await asyncio.sleep(after_relapse_s)
+    await fail_node(host, faults[2], RELAPSE_S)
+    await asyncio.sleep(LAST_S)

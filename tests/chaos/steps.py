@@ -696,6 +696,18 @@ STEPS = {
         },
         is_awaited=True,
     ),
+    "fail three times": StepKind(
+        relapses.fail_three_times,
+        0,
+        {
+            "faults": (list(relapses.FAULTS),),
+            "after_ok_s": relapses.AFTER_OK_S,
+            "after_relapse_s": relapses.AFTER_RELAPSE_S,
+            "webhook_fails": (False, True),
+            "restart_s": (0,),
+        },
+        is_awaited=True,
+    ),
     "start the old unit": StepKind(troubles.start_old_unit, 0, {"seconds": (120,)}),
     "mistype the node's settings": StepKind(troubles.mistype_settings, 0, {"seconds": (240,)}),
     "let the chain rest": StepKind(

@@ -43,7 +43,12 @@ def list_kinds(history):
         ([page(400)], [UNPAGED]),
         ([page(220), page(300, "2")], ["a second alert for one outage"]),
         ([page(220), page(300, "2", "warning")], ["a lesser alert for one outage"]),
-        ([page(220), end(300)], ["an outage is called over while it lasts", UNPAGED]),
+        ([page(220), end(280)], ["an outage is called over while it lasts", UNPAGED]),
+        ([page(220), end(290), page(310, "2")], []),
+        (
+            [page(220), end(290), page(310, "2"), end(470, "2")],
+            ["an outage is called over while it lasts", UNPAGED],
+        ),
     ],
 )
 def test_a_node_that_signs_one_block_in_six(messages, kinds):

@@ -558,12 +558,14 @@ class Host:
         return 0
 
     async def take_message(self, puppet: Puppet) -> int:
-        kind, level, state, began, line = (
+        kind, level, state, began, code, line = (
             puppet.environment[f"STAGGER_NEWS_{name}"]
-            for name in ("KIND", "LEVEL", "STATE", "BEGAN", "LINE")
+            for name in ("KIND", "LEVEL", "STATE", "BEGAN", "CODE", "LINE")
         )
         self.recorder.log("pager", f"{kind}, {level}, {state}: {line}")
-        self.history.messages.append(Message(now(), kind, level, line, state == "over", began))
+        self.history.messages.append(
+            Message(now(), kind, level, line, state == "over", began, code)
+        )
         return 0
 
     async def run_journalctl(self, puppet: Puppet) -> int:

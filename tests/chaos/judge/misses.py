@@ -6,23 +6,16 @@ from itertools import pairwise
 from ..history import FOREVER, Block, Event, History, Message
 from .excuses import excuse
 from .facts import FORGIVEN_BLOCKS, NOTICED_BLOCKS, Violation, Violations, count_missed
+from .open_pages import DELIVERY_S, check_open_pages, find_end, list_pages
 
 # Of 20 blocks. The agent's rule needs 11, and a single run that ends at once is over.
 MOST_BLOCKS = 13
 NEAR_JAIL_BLOCKS = 0.85 * FORGIVEN_BLOCKS  # the agent's rule needs three quarters
 PAGE_S = 30
+SIGNED_BLOCKS = 3  # of which one has the signature when an alert ends
 BLIND_S = 60  # more, for an agent whose only source is away for a period of the trouble
 OUTAGE_KINDS = ("node", "signing", "away", "failed")
 WORK_EXCUSES = ("within-turn", "ladder", "upgrade-unseen")
-
-
-def find_end(history: History, page: Message) -> float:
-    ends = (one.at for one in history.messages if one.is_end and one.began == page.began)
-    return min(ends, default=FOREVER)
-
-
-def list_pages(history: History) -> list[Message]:
-    return [message for message in history.messages if message.level == "critical"]
 
 
 def has_standing_page(history: History, since: float, until: float) -> bool:
@@ -82,9 +75,23 @@ def list_unpaged_jails(history: History) -> Violations:
             )
 
 
+def split_at_first_end(history: History, sent: list[Message]) -> list[list[Message]]:
+    """Returns the messages before and after the end of the first page. That end can come as soon as
+    the validator has signed a block."""
+    first = next((message for message in sent if message.level == "critical"), None)
+    end = find_end(history, first) if first else FOREVER
+    latest = history.find_blocks(0, end)[-SIGNED_BLOCKS:]
+    if not any(block.signed or block.has_late_vote for block in latest):
+        return [sent]
+    return [
+        [one for one in sent if one.at < end - DELIVERY_S or (one.at <= end and not one.is_end)],
+        [one for one in sent if one.at > end + DELIVERY_S * one.is_end],
+    ]
+
+
 def list_repeated_alerts(history: History) -> Violations:
-    """A trouble that comes and goes is one outage. It gets worse if the level rises, if jail comes
-    near, and with the jail itself."""
+    """A trouble that comes and goes is at most a first outage and its relapse. Each gets worse if
+    the level rises, if jail comes near, and with the jail itself."""
     for trouble in history.recurrences:
         blocks = history.find_blocks(trouble.since, trouble.until)
         worse = (
@@ -98,7 +105,8 @@ def list_repeated_alerts(history: History) -> Violations:
             for message in history.messages
             if trouble.since <= message.at <= until and message.kind in OUTAGE_KINDS
         ]
-        for earlier, later in pairwise(sent):
+        parts = split_at_first_end(history, sent)
+        for earlier, later in (pair for part in parts for pair in pairwise(part)):
             if later.is_end:
                 yield Violation(later.at, "an outage is called over while it lasts", later.line)
             elif later.level != "critical" and earlier.level == "critical":
@@ -108,6 +116,8 @@ def list_repeated_alerts(history: History) -> Violations:
 
 
 def check_misses_page(history: History) -> Violations:
+    if history.has_pager:
+        yield from check_open_pages(history)
     if history.has_pager and history.chain != "sentry":
         yield from list_unpaged_misses(history)
         yield from list_unpaged_jails(history)

@@ -5,7 +5,8 @@ import asyncio
 
 from ..history import FOREVER, History
 from ..judge.facts import Violation
-from ..judge.misses import OUTAGE_KINDS, check_misses_page, find_end
+from ..judge.misses import OUTAGE_KINDS, check_misses_page
+from ..judge.open_pages import RELAPSE_S, find_end, list_pages
 from ..recurring import DOWNS_S, PARTS, fail_again_and_again
 from .checks import NOISE, Findings
 from .hosts import VARIED
@@ -13,8 +14,8 @@ from .troubles import TroubledHost
 
 UP_S = 9
 LASTS_S = 240
-# The alert ends within this time: the pause before a node's next start, a window of 20 blocks, and
-# the time for a relapse.
+# The alert ends within this time: the pause before a node's next start, and a window of 20 blocks.
+# That of a relapse takes RELAPSE_S more.
 END_S = 210
 
 
@@ -39,6 +40,8 @@ async def tell_recurring_story(name: str, host: TroubledHost) -> None:
     _, part, down_s = name.split("/")
     await fail_again_and_again(host, part, int(down_s), UP_S, LASTS_S)
     await asyncio.sleep(END_S * (part != "spare"))  # which has had that time before its return
+    if any(find_end(host.history, page) == FOREVER for page in list_pages(host.history)[1:]):
+        await asyncio.sleep(RELAPSE_S)
 
 
 def check_recurring_story(history: History) -> Findings:
