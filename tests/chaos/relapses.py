@@ -34,6 +34,7 @@ OUTAGE_S, RELAPSE_S = 130, 240
 ENDS_AFTER_S = 24  # the second problem, after the first outage
 AFTER_OK_S = (0, 20, 90, 420, 660)  # the last lets the next outage be a first one
 AFTER_RELAPSE_S = (60, 300, 540, 700)
+WEBHOOK_FAILS_S = OUTAGE_S + 120  # until status has calmed down
 LAST_S = 700
 
 
@@ -132,7 +133,7 @@ async def fail_three_times(
     await wait_for_ok(host)
     await asyncio.sleep(after_ok_s)
     if webhook_fails:
-        host.history.webhook_failures.append(Period(now(), now() + OUTAGE_S + ENDS_AFTER_S))
+        host.history.webhook_failures.append(Period(now(), now() + WEBHOOK_FAILS_S))
     await fail_node(host, faults[1], OUTAGE_S)
     await asyncio.sleep(after_relapse_s)
     await fail_node(host, faults[2], RELAPSE_S)
