@@ -1,6 +1,7 @@
 /* Loads the jq migration rules and runs them with libjq. */
 #include "node/genesis/rules.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <jq.h>
 #include <stdio.h>
@@ -109,6 +110,7 @@ bool rules_load(struct rules *rules, const char *folder, struct fault *fault)
     for (const struct rule_text *text = rules_shipped; ok && text->name; text++)
         ok = add_rule(rules, text->name, strdup(text->text), false, fault);
     ok = ok && (!folder || load_rule_folder(rules, folder, fault));
+    assert(!ok || rules->list); /* some rules are shipped */
     if (ok)
         qsort(rules->list, rules->count, sizeof *rules->list, compare_rule_names);
     else

@@ -78,7 +78,7 @@ static struct statement build_own_statement(const struct agent *agent,
     /* The mark alone puts a host in doubt, as one that is off is. That is enough for a start. */
     is_hindered |= (marks & HOST_NODE_IS_DOWN) && !is_node_on_its_way(agent);
     if (upgrade->name_check.state == REHEARSAL_FAILED)
-        statement.missing = STATEMENT_UNFIT | STATEMENT_REHEARSAL_FAILED;
+        statement.missing = STATEMENT_UNFIT | (int)STATEMENT_REHEARSAL_FAILED;
     else if (is_hindered || (upgrade->binary == READY_UNFIT && !is_open))
         statement.missing = STATEMENT_UNFIT;
     else if (is_open)

@@ -1,5 +1,6 @@
 /* The files of sim/scenarios, compiled in, so that the command needs nothing beside itself. */
 #include <assert.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "proto/base/embedded.h"
@@ -193,6 +194,5 @@ const char *scenario_format_about(const struct scenario *scenario, char about[SC
             return about;
         }
     }
-    assert(!"a shipped scenario begins with a sentence on what it is about");
-    return "";
+    abort(); /* each shipped scenario begins with a sentence, as its test checks */
 }
