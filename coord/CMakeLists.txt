@@ -5,6 +5,7 @@
 add_library(stagger_coord STATIC
     alarm.c
     alone.c
+    arming.c
     boundary.c
     change.c
     charter.c
@@ -41,6 +42,7 @@ add_library(stagger_coord STATIC
     silent.c
     source.c
     start.c
+    stop.c
     takeover.c
     turn.c
     turn_change.c

@@ -144,6 +144,9 @@ struct coord_policy {
     /* The shell can send a filler, which EFFECT_SEND asks for as TX_OTHER. Otherwise a member makes
      * the blocks that it needs with further joins, of which a round allows only a few. */
     bool sends_fillers;
+    /* On a chain without a pause, force stops even a validator that the chain can never spare, as
+     * no wait could help it. False only in older journals. */
+    bool can_halt_chain;
 };
 
 struct coord_policy coord_policy_default(void);
@@ -439,6 +442,9 @@ bool coord_makes_blocks(const struct coord *core, const struct view *view);
 
 /* Returns whether a turn would not be over, with a margin, before the height of core->plan. */
 bool coord_is_height_too_close(const struct coord *core, const struct view *view);
+
+/* Returns whether the operator's hours or alerts allow no turn at this time of the chain. */
+bool coord_are_hours_closed(const struct coord_policy *policy, struct instant chain_now);
 
 /* Returns whether the chain would make no blocks without this member, or that cannot be seen. */
 bool coord_is_needed_for_blocks(const struct coord *core, const struct view *view);

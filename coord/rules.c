@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "coord/coord_internal.h"
+#include "coord/stop.h"
 
 #define TURN_BLOCKS                                                                                \
     10 /* blocks around the work: permit, pause, two to leave, unpause, two to enter */
@@ -32,6 +33,7 @@ struct coord_policy coord_policy_default(void)
         .needs_new_signature = true,
         .heeds_node = true,
         .ends_return = true,
+        .can_halt_chain = true,
     };
 }
 
@@ -190,6 +192,11 @@ static bool outside_hours(const struct coord_policy *p, struct instant chain_now
                       ? minute >= p->hours_from_min && minute < p->hours_to_min
                       : minute >= p->hours_from_min || minute < p->hours_to_min;
     return !inside;
+}
+
+bool coord_are_hours_closed(const struct coord_policy *policy, struct instant chain_now)
+{
+    return policy->hours_from_min == COORD_HOURS_NONE || outside_hours(policy, chain_now);
 }
 
 enum coord_reason rules_find_obstacle(const struct coord *c, const struct view *view)
@@ -435,6 +442,20 @@ bool coord_is_needed_for_blocks(const struct coord *c, const struct view *view)
     return !pulse || (coord_in_set(c, view) && !others_make_blocks(c, view, pulse));
 }
 
+/* Returns the chain's need of this member. One that pauses could never return, so no force is
+ * allowed to halt its chain, and any need counts as one of the moment. */
+static struct stop_facts weigh_need(const struct coord *c, const struct view *view,
+                                    const struct view_pulse *pulse)
+{
+    struct stop_facts facts = {};
+    const int64_t own = view_validator(view, c->self)->power;
+    if (silent_chain(view) && c->policy->can_halt_chain)
+        facts = stop_weigh_powers((struct stop_powers){.own = own, .total = pulse->members_weight});
+    facts.has[STOP_NEEDED_NOW] =
+        !facts.has[STOP_ALWAYS_NEEDED] && !others_make_blocks(c, view, pulse);
+    return facts;
+}
+
 enum coord_reason rules_fatal(const struct coord *c, const struct view *view,
                               struct instant chain_now)
 {
@@ -443,7 +464,8 @@ enum coord_reason rules_fatal(const struct coord *c, const struct view *view,
         return REASON_NONE;
     if (!pulse || !coord_in_set(c, view))
         return REASON_NOT_MEMBER;
-    if (!others_make_blocks(c, view, pulse))
+    const struct stop_facts need = weigh_need(c, view, pulse);
+    if (stop_decide((struct stop_wish){.cause = STOP_FOR_MAINTENANCE_NOW}, &need).answer != STOP_GO)
         return REASON_LAST_MEMBER;
     if (is_too_close(c, view))
         return REASON_SPACING;

@@ -70,8 +70,7 @@ static const struct {
                         "this validator joined, paused or returned less than two blocks ago"},
     [REASON_LAST_MEMBER] =
         {"last-member",
-         "too few other validators are signing to make blocks without this one; on KIRA and DCL, "
-         "pausing now would stop the chain for good"},
+         "too few other validators are signing, so going down now would stop the chain"},
     [REASON_RECHECK] = {"recheck", "the block after the draw has too few signatures"},
     [REASON_PEERS_AHEAD] = {"peers-ahead",
                             "others have newer blocks than this node; check its peers"},

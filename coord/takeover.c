@@ -152,6 +152,17 @@ void takeover_foresee_step(struct takeover_facts *facts, struct takeover_step st
                            step.kind != TAKEOVER_ENABLE_AGENT;
 }
 
+bool takeover_begins_stop(enum takeover_goal goal, const struct takeover_facts *facts)
+{
+    if (goal == TAKEOVER_TO_UNIT)
+        return facts->runs_by_agent && facts->unit_count == 1 &&
+               !takeover_is_end(takeover_choose_step(goal, facts));
+    bool has_barred_unit = false;
+    for (uint32_t i = 0; i < facts->unit_count; i++)
+        has_barred_unit |= facts->units[i].is_active && facts->units[i].bar != TAKEOVER_UNBARRED;
+    return facts->runs_otherwise && !has_barred_unit;
+}
+
 static enum takeover_outcome judge_node(const struct takeover_past *past,
                                         const struct takeover_progress *progress)
 {

@@ -101,6 +101,10 @@ struct takeover_step takeover_choose_step(enum takeover_goal goal,
 /* Changes the facts as this step does if it succeeds. A dry run lists its steps that way. */
 void takeover_foresee_step(struct takeover_facts *facts, struct takeover_step step);
 
+/* Returns whether the steps towards this goal stop a node that runs, and no earlier command has
+ * begun them. Only then can the chain's need refuse them: a half-done move has to be finished. */
+bool takeover_begins_stop(enum takeover_goal goal, const struct takeover_facts *facts);
+
 /* --- after the steps --- */
 
 /* What the node did before the first step that could stop it. */

@@ -3,6 +3,7 @@
 #include <assert.h>
 
 #include "coord/coord_internal.h"
+#include "coord/stop.h"
 
 #define NODE_LAG_MAX 2
 
@@ -416,7 +417,8 @@ static void left(struct step *s)
 {
     struct rules_level now = rules_level(s->c, s->view);
     step_say(s, SAY_LEFT, now.live, now.floor);
-    if (now.live < now.floor && !s->c->memory.forced) {
+    const struct stop_wish wish = {.cause = s->c->memory.forced ? STOP_FOR_MAINTENANCE_NOW : STOP_FOR_TURN};
+    if (now.live < now.floor && stop_heeds(wish, STOP_NOT_ITS_TURN)) {
         step_say(s, SAY_FLOOR_ABORT, now.live, now.floor);
         step_move(s, COORD_UNPAUSING);
         return;

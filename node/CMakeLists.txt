@@ -1,6 +1,7 @@
 # The shell around the core for a real network: everything but the command table.
 add_library(stagger_node STATIC
     agent/agent.c
+    agent/arming.c
     agent/backups.c
     agent/blind.c
     agent/blocks.c
@@ -16,6 +17,7 @@ add_library(stagger_node STATIC
     agent/extension.c
     agent/host.c
     agent/key.c
+    agent/last_look.c
     agent/look.c
     agent/mended_version.c
     agent/metrics.c
@@ -47,6 +49,7 @@ add_library(stagger_node STATIC
     agent/status_explain.c
     agent/status_open.c
     agent/step.c
+    agent/stop_gate.c
     agent/undo.c
     agent/wait.c
     agent/wait_step.c
@@ -225,6 +228,7 @@ add_library(stagger_node STATIC
     command/status_problems.c
     command/takeover_chain.c
     command/takeover_facts.c
+    command/takeover_need.c
     command/takeover_steps.c
     command/takeover_wait.c
     command/turns.c

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "node/agent/arming.h"
 #include "node/agent/desk.h"
 #include "node/agent/host.h"
 #include "node/agent/backups.h"
@@ -173,6 +174,7 @@ static void judge_facts(struct agent *agent)
     agent_blind_poll(agent);
     agent_offer_permit_to_follower(agent);
     upgrade_poll(agent);
+    arming_poll(agent);
     settle_requests(agent);
     agent_rollcall_poll(agent);
     alarm_poll(agent);

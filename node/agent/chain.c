@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "node/agent/internal.h"
+#include "node/agent/stop_gate.h"
 #include "node/base/recent.h"
 #include "node/chain/proposals.h"
 #include "node/guard/evidence.h"
@@ -249,15 +250,6 @@ void agent_node_restarted(struct agent *agent)
 
 /* --- the plan; properties come with it, for the charter --- */
 
-bool agent_is_waiting_turn_forced(const struct agent *agent)
-{
-    const struct requests *requests = &agent->owner.requests;
-    for (uint32_t i = requests->count; agent->core.memory.errand == ERRAND_REBOOT && i-- > 0;)
-        if (requests->list[i].needs_turn)
-            return requests->list[i].is_forced;
-    return false;
-}
-
 /* Returns whether the turn is one that no count holds back: it undoes a version that has failed, or
  * lets the node load its signing state or an announced height. */
 static bool is_turn_indispensable(const struct agent *agent)
@@ -280,13 +272,17 @@ static int64_t estimate_busy_block_ms(const struct agent *agent)
     return measured_ms > 0 && measured_ms < usual_ms ? measured_ms : usual_ms;
 }
 
-struct coord_plan agent_derive_plan(const struct agent *agent, bool is_forced)
+/* A turn that skips the draw still gets the height, by which the core ends its wait for an
+ * upgrade. */
+struct coord_plan agent_derive_plan(const struct agent *agent, struct stop_wish wish)
 {
+    wish.cause = STOP_FOR_TURN;
+    const bool ignores_height = !stop_heeds(wish, STOP_HEIGHT_NEAR);
     struct coord_plan plan = chain_plan(agent->chain, agent->self.account);
     plan.voted_yes |= agent_is_follower(agent); /* no vote is expected of it */
     const struct height needed_at =
-        is_forced || is_turn_indispensable(agent) ? HEIGHT_NONE : prospect_find_need(agent);
-    if (is_forced)
+        ignores_height || is_turn_indispensable(agent) ? HEIGHT_NONE : prospect_find_need(agent);
+    if (ignores_height)
         plan.height = HEIGHT_NONE;
     if (needed_at.n > 0) {
         plan.height = needed_at;
@@ -297,9 +293,9 @@ struct coord_plan agent_derive_plan(const struct agent *agent, bool is_forced)
     return plan;
 }
 
-void agent_tell_plan_for_request(struct agent *agent, bool is_forced)
+void agent_tell_plan_for_request(struct agent *agent, struct stop_wish wish)
 {
-    struct coord_event event = {.kind = EVENT_PLAN, .plan = agent_derive_plan(agent, is_forced)};
+    struct coord_event event = {.kind = EVENT_PLAN, .plan = agent_derive_plan(agent, wish)};
     const struct coord_plan *known = &agent->core.plan;
     bool has_pace_changed = imaxabs(known->idle_ms - event.plan.idle_ms) > known->idle_ms / 4 ||
                             imaxabs(known->busy_ms - event.plan.busy_ms) > known->busy_ms / 4;
@@ -311,7 +307,7 @@ void agent_tell_plan_for_request(struct agent *agent, bool is_forced)
 
 void agent_tell_plan(struct agent *agent)
 {
-    agent_tell_plan_for_request(agent, agent_is_waiting_turn_forced(agent));
+    agent_tell_plan_for_request(agent, stop_gate_classify_turn(agent));
 }
 
 static void note_plan_change(struct agent *agent)

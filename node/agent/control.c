@@ -118,10 +118,8 @@ static json_t *take_upgrade_order(struct agent *agent, struct control_client *cl
 static void take_command(struct agent *agent, struct control_client *client,
                          const struct agent_request *request)
 {
-    bool skips_turn =
-        agent_request_skips_turn(request) || (request->question == ASK_ROLLBACK && request->now);
     carry_out_urgent_request(agent);
-    if (!skips_turn || !can_read_own_node(agent)) {
+    if (!agent_request_skips_turn(request) || !can_read_own_node(agent)) {
         agent_operator(agent, client, request);
         return;
     }

@@ -100,6 +100,13 @@ const char *agent_request_name(const struct agent_request *request); /* "reboot"
 enum coord_command agent_request_command(const struct agent_request *request);
 /* Returns whether it is `pause --force`, or a patch or a rollback with --now. */
 bool agent_request_skips_turn(const struct agent_request *request);
+/* Returns whether it is one of those, or a plain `reboot --now`. */
+bool agent_request_has_no_turn(const struct agent_request *request);
+/* Returns whether it is a `reboot --force`, which accepts a version that the agent would refuse.
+ * What that option means for the stop is for stop_gate.h to say. */
+bool agent_request_accepts_version(const struct agent_request *request);
+/* Returns whether it is an `unpause --force`, which needs no blocks as evidence about the key. */
+bool agent_request_vouches_for_key(const struct agent_request *request);
 
 /* What a watcher has been told; it hears again when one of these has changed. */
 struct agent_shown {
@@ -138,6 +145,7 @@ struct agent_desk {
     bool check_open;
     bool check_own; /* for the agent itself */
     struct agent_request reboot;
+    bool is_taking_reboot; /* the core is getting it, and the record does not have it yet */
     /* The request that waits for that check to end, since one of the two is a dry run. */
     struct control_client *next_client; /* NULL: none */
     struct agent_request next;
@@ -182,9 +190,6 @@ bool agent_accepts(const struct agent *agent, const struct shell_line *command);
 
 /* The request is a release for which the node has stopped. Where all have, nobody tells anything of the chain. */
 bool agent_needs_no_chain(const struct agent *agent, const struct agent_request *request);
-
-/* Returns whether the request takes the node from an upgrade that has failed (`can-overrule`). */
-bool agent_rescues_node(const struct agent *agent, const struct agent_request *request);
 
 /* The request is a `cancel` that takes a turn of its own to bring the previous version back. */
 bool agent_cancels_version(const struct agent *agent, const struct agent_request *request);
@@ -239,6 +244,9 @@ bool agent_open_check(struct agent *agent, struct control_client *client,
 json_t *agent_list_force_risks(const struct agent *agent, const struct agent_request *request);
 /* Goes on with the request that has waited for the end of a check, if there is one. */
 void agent_resume_check(struct agent *agent);
+/* Has the driver check the request's target, and calls done() with the result. */
+void agent_check_target(struct agent *agent, const struct agent_request *request,
+                        void (*done)(void *agent, bool ok, const char *text));
 /* Returns the answer to a reboot whose target has passed its check, if it is refused or covered by an
  * earlier request; or NULL. A dry run changes nothing by it. */
 json_t *agent_judge_checked_reboot(struct agent *agent, const struct agent_request *request);

@@ -12,6 +12,7 @@
 #include "node/agent/desk.h"
 #include "node/agent/internal.h"
 #include "node/agent/restart.h"
+#include "node/agent/stop_gate.h"
 #include "node/agent/warnings.h"
 #include "node/backup/backup_run.h"
 #include "node/base/json_value.h"
@@ -19,7 +20,6 @@
 #include "node/home/cosmovisor.h"
 #include "node/runtime/describe.h"
 #include "node/runtime/hook_check.h"
-#include "node/runtime/start_obstacle.h"
 #include "node/status/concern.h"
 #include "node/upgrade/target.h"
 #include "node/upgrade/versions.h"
@@ -274,7 +274,7 @@ static json_t *list_losses(const struct dry_run *run, const json_t *answer)
     const struct agent_request *request = &run->request;
     if (request->restore || request->takes_way_back)
         return undo_list_losses(agent, request);
-    if (request->now && !*request->target)
+    if (stop_gate_classify_request(agent, request).cause == STOP_FOR_RESTART_NOW)
         return restart_list_costs(agent);
     bool is_forced = agent_request_skips_turn(request) && agent_is_ready(agent);
     json_t *risks = is_forced ? agent_list_force_risks(agent, request) : NULL;
@@ -463,9 +463,7 @@ json_t *agent_begin_dry_run(struct agent *agent, struct control_client *client,
         measure_room_and_answer(agent);
     else if (request->brings_file && runtime_traits(agent->runtime)->keeps_tree)
         check_without_binary(agent);
-    else {
-        runtime_force_next(agent->runtime, request->force);
-        runtime_check(agent->runtime, request->target, request->restore, on_version_checked);
-    }
+    else
+        agent_check_target(agent, request, on_version_checked);
     return NULL;
 }

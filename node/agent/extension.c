@@ -2,6 +2,7 @@
 #include "node/agent/extension.h"
 
 #include "coord/open.h"
+#include "node/agent/stop_gate.h"
 #include "node/status/alarm.h"
 #include "node/status/planned.h"
 #include "node/status/status.h"
@@ -11,7 +12,8 @@
  * without a pause has limits, and they hold for a validator that no other node signs for. */
 static int64_t find_limit_ms(const struct agent *agent, const struct agent_request *request)
 {
-    if (request->force || !settings_watches_only(agent->settings) || agent_is_follower(agent) ||
+    if (!stop_heeds(stop_gate_classify_request(agent, request), STOP_GETS_NO_TURN) ||
+        !settings_watches_only(agent->settings) || agent_is_follower(agent) ||
         settings_bool(agent->settings, SETTING_RUNTIME_SIGNS_ON))
         return INT64_MAX;
     int64_t jail_ms = status_get_time_to_jail_ms(agent);

@@ -147,11 +147,9 @@ bool agent_is_plan_new(const struct agent *agent);
 /* Passes the latest upgrade plan to the core, if it has changed. */
 void agent_tell_plan(struct agent *agent);
 /* Does the same for a request that the core is about to get. */
-void agent_tell_plan_for_request(struct agent *agent, bool is_forced);
-/* Returns the plan as the core should know it. `reboot --force` does not wait for its height. */
-struct coord_plan agent_derive_plan(const struct agent *agent, bool is_forced);
-/* Returns whether the requested turn is that of a `reboot --force`. */
-bool agent_is_waiting_turn_forced(const struct agent *agent);
+void agent_tell_plan_for_request(struct agent *agent, struct stop_wish wish);
+/* Returns the plan as the core should know it for this stop. */
+struct coord_plan agent_derive_plan(const struct agent *agent, struct stop_wish wish);
 void agent_chain_beat(struct agent *agent); /* each second */
 
 /* --- node_state.c --- */

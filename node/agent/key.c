@@ -44,7 +44,7 @@ static json_t *refuse_release(const struct agent *agent, enum key_release releas
 
 json_t *agent_refuse_key_release(const struct agent *agent, const struct agent_request *request)
 {
-    enum key_release release = judge_release(agent, request->force);
+    enum key_release release = judge_release(agent, agent_request_vouches_for_key(request));
     return release == KEY_RELEASED ? NULL : refuse_release(agent, release);
 }
 

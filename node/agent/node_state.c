@@ -156,8 +156,7 @@ bool agent_has_stop_lost_proof(const struct agent *agent)
     if (agent->owner.doing.cause == CAUSE_TURN && core->memory.step == STEP_START)
         return agent->node.lapsed_ms != 0;
     if (agent->owner.doing.cause != CAUSE_TURN || core->memory.step != STEP_STOP ||
-        core->memory.forced || agent_is_follower(agent) || !agent_is_ready(agent) ||
-        !agent_in_set(agent))
+        agent_is_follower(agent) || !agent_is_ready(agent) || !agent_in_set(agent))
         return false;
     if (unseen_is_node_signing(agent))
         return true;

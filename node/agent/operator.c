@@ -8,6 +8,7 @@
 #include "node/agent/precheck.h"
 #include "node/agent/recorder.h"
 #include "node/agent/restart.h"
+#include "node/agent/stop_gate.h"
 #include "node/agent/wait_step.h"
 #include "node/agent/warnings.h"
 #include "node/backup/backup.h"
@@ -132,6 +133,8 @@ json_t *agent_list_force_risks(const struct agent *agent, const struct agent_req
 {
     if (settings_watches_only(agent->settings) || agent_is_follower(agent)) {
         const struct agent_permit permit = permit_decide(agent, agent_expected_ms(agent, request));
+        if (stop_gate_weigh_validator(agent).has[STOP_ALWAYS_NEEDED])
+            return json_pack("[s]", WARNING_CHAIN_HALTS);
         return permit.why.code
                    ? json_pack("[s+]", "it is not this node's turn: ", permit.why.sentence)
                    : NULL;
@@ -213,7 +216,7 @@ static json_t *obey(struct agent *agent, const struct agent_request *request,
     if (obeyed && request->question == ASK_PAUSE)
         keep_wish_to_stop(agent, request->stop);
     if (obeyed && reasoned && agent->chain)
-        agent_tell_plan_for_request(agent, request->question == ASK_REBOOT && request->force);
+        agent_tell_plan_for_request(agent, stop_gate_classify_request(agent, request));
     if (reasoned)
         agent_ask_plan(agent); /* an upgrade may have been proposed a moment ago */
     struct coord_event event = event_of(command, agent_expected_ms(agent, request));
@@ -290,7 +293,8 @@ static json_t *answer_if_covered(const struct agent *agent, const struct agent_r
 static json_t *refuse_unfit_target(const struct agent *agent, const struct agent_request *request)
 {
     struct fault fault;
-    bool is_judged = *request->target && !request->force && !request->brings_file;
+    bool is_judged =
+        *request->target && !agent_request_accepts_version(request) && !request->brings_file;
     return is_judged && !target_check_fits(agent, request->target, &fault)
                ? json_refusal(COMMAND_REFUSED, "past", "%s", fault.text)
                : NULL;
@@ -309,12 +313,17 @@ static json_t *answer_without_turn(struct agent *agent, const struct agent_reque
     return late ? late : answer_if_covered(agent, request);
 }
 
-/* Returns the refusal that install_without_turn() would give because it cannot save the request, or NULL. */
-static json_t *foresee_full_disk(const struct agent *agent, const struct agent_request *request)
+/* Returns the refusal of a version that is installed as an upgrade's, or NULL. A dry run also gets
+ * the one that install_without_turn() would give because it cannot save the request. */
+static json_t *judge_switch(const struct agent *agent, const struct agent_request *request)
 {
     struct fault fault;
-    return target_is_for_upgrade(agent, request->target, request->force) &&
-                   !guard_check_room_for_upgrade(agent, &fault)
+    if (stop_heeds((struct stop_wish){.cause = STOP_FOR_SWITCH}, STOP_LOSES_DATA) &&
+        !runtime_check_keeps_data(agent->runtime, &fault))
+        return json_refusal(COMMAND_REFUSED, "cannot-start", "%s", fault.text);
+    bool is_saved = request->dry_run && target_is_for_upgrade(agent, request->target,
+                                                              agent_request_accepts_version(request));
+    return is_saved && !guard_check_room_for_upgrade(agent, &fault)
                ? json_refusal(COMMAND_FAILED, "store", "%s", fault.text)
                : NULL;
 }
@@ -325,8 +334,8 @@ json_t *agent_judge_checked_reboot(struct agent *agent, const struct agent_reque
     json_t *early = refuse_unfit_target(agent, request);
     if (early)
         return early;
-    if (target_needs_no_turn(agent, target, request->force))
-        return request->dry_run ? foresee_full_disk(agent, request) : NULL;
+    if (target_needs_no_turn(agent, target, agent_request_accepts_version(request)))
+        return judge_switch(agent, request);
     early = answer_without_turn(agent, request);
     if (!early)
         early = precheck_judge_request(agent, request);
@@ -343,13 +352,14 @@ static json_t *install_without_turn(struct agent *agent, const struct agent_requ
     struct fault fault;
     const char *note =
         "the node has stopped for this: the new version is installed now, and starts when halt-height is removed from its settings";
-    if (request->force && target_overrules(agent, request->target, true))
+    const bool accepts_version = agent_request_accepts_version(request);
+    if (accepts_version && target_overrules(agent, request->target, true))
         note =
             "it is installed now, without a turn; if the node halts for the upgrade again, that is repeated. An earlier version does not halt at a height that was only announced";
     else if (target_is_for_upgrade(agent, request->target, false))
         note =
             "the upgrade waits for this: it is installed now, without a turn; `stagger upgrade status` shows how it goes";
-    if (!target_install(agent, request->target, request->force, &fault))
+    if (!target_install(agent, request->target, accepts_version, &fault))
         return json_refusal(COMMAND_FAILED, "store", "%s", fault.text);
     if (agent_is_in_maintenance(agent) && life_owes_install(&agent->owner.life))
         agent_event(agent, &unpause);
@@ -365,7 +375,7 @@ static json_t *aim_reboot(struct agent *agent, const struct agent_request *reque
     json_t *early = agent_judge_checked_reboot(agent, request);
     if (early)
         return early;
-    if (target_needs_no_turn(agent, request->target, request->force))
+    if (target_needs_no_turn(agent, request->target, agent_request_accepts_version(request)))
         return install_without_turn(agent, request);
     back.question = ASK_CANCEL;
     if (agent_undoes_own_turn(agent, request))
@@ -374,6 +384,7 @@ static json_t *aim_reboot(struct agent *agent, const struct agent_request *reque
                          ? request->restore || agent_names_previous_version(agent, request)
                          : request->restore && request->takes_way_back;
     json_t *warnings = warnings_list_for_request(agent, request);
+    agent->desk->is_taking_reboot = true;
     json_t *object = runtime_aim(agent->runtime, request->target, &fault)
                          ? obey_reboot(agent, request, is_return)
                          : json_refusal(COMMAND_REFUSED, "target", "%s", fault.text);
@@ -408,7 +419,7 @@ static uint64_t accept_reboot(struct agent *agent, const struct agent_request *r
                              .plan = request->plan,
                              .kind = request->restore ? REQUEST_RETURN : kind,
                              .needs_turn = needs_turn,
-                             .is_forced = request->force};
+                             .is_forced = stop_gate_classify_request(agent, request).is_forced};
     text_fit(wanted.version, sizeof wanted.version, "%s", needs_turn ? aimed : request->target);
     uint64_t id = requests_accept(&agent->owner.requests, &wanted);
     agent_save_record(agent);
@@ -433,6 +444,7 @@ static void answer_check(struct agent *agent, bool ok, const char *text)
         ok ? aim_reboot(agent, &desk->reboot) : json_refusal(COMMAND_REFUSED, "target", "%s", text);
     if (in_bool(object, "ok"))
         desk->reboot.id = accept_reboot(agent, &desk->reboot);
+    desk->is_taking_reboot = false;
     if (!own && in_bool(object, "ok"))
         group_note_reboot(agent);
     if (in_bool(object, "ok") && desk->telling == GROUP_CANNOT_TELL && !desk->reboot.restore &&
@@ -504,6 +516,14 @@ static void on_checked(void *owner, bool ok, const char *text)
         end_check(owner, false, text);
 }
 
+void agent_check_target(struct agent *agent, const struct agent_request *request,
+                        void (*done)(void *agent, bool ok, const char *text))
+{
+    const struct stop_wish wish = stop_gate_classify_request(agent, request);
+    runtime_waive_start_obstacle(agent->runtime, !stop_heeds(wish, STOP_NO_START_COMMAND));
+    runtime_check(agent->runtime, request->target, request->restore, done);
+}
+
 /* NULL: on_checked() follows, and answers. */
 static json_t *check_reboot(struct agent *agent, struct control_client *client,
                             const struct agent_request *request)
@@ -512,8 +532,7 @@ static json_t *check_reboot(struct agent *agent, struct control_client *client,
     if (!agent_open_check(agent, client, request, &busy))
         return busy;
     guard_forget_version_name(agent);
-    runtime_force_next(agent->runtime, request->force);
-    runtime_check(agent->runtime, request->target, request->restore, on_checked);
+    agent_check_target(agent, request, on_checked);
     return NULL;
 }
 
@@ -536,7 +555,8 @@ static json_t *restart_at_once(struct agent *agent, const struct agent_request *
  * others would lack this validator, which signs nothing anyway. */
 static bool pauses_alone(const struct agent *agent, const struct agent_request *request)
 {
-    return request->question == ASK_PAUSE && agent_rescues_node(agent, request) &&
+    return request->question == ASK_PAUSE && target_has_upgrade_failed(agent) &&
+           !stop_heeds(stop_gate_classify_request(agent, request), STOP_IN_FAILED_HALT) &&
            coord_between_turns(agent->core.memory.state) &&
            (agent_rehearse(agent, COMMAND_FORCE) != REASON_NONE ||
             (!settings_watches_only(agent->settings) &&
@@ -633,14 +653,12 @@ static void await_quiet_key(struct agent *agent, struct control_client *client,
                  json_pack("{s:b, s:b, s:s}", "ok", 1, "more", 1, "text", WAIT_FOR_QUIET_KEY));
     agent_wait(agent, (struct agent_waiter){.client = client,
                                             .releases_since = agent_now(),
-                                            .is_forced = request->force});
+                                            .is_forced = agent_request_vouches_for_key(request)});
 }
 
 static json_t *carry_out(struct agent *agent, struct control_client *client,
                          const struct agent_request *request)
 {
-    if (request->question == ASK_REBOOT || request->question == ASK_PAUSE)
-        agent->turn.asked_ms = zclock_mono();
     return agent_is_key_release(agent, request) ? release_key(agent, client, request)
                                                 : agent_order(agent, client, request);
 }
@@ -654,14 +672,24 @@ static void note_command(struct agent *agent, const struct agent_request *reques
                          agent_is_key_release(agent, request) && guard_signs_elsewhere(agent));
 }
 
+/* Returns whether the command asks for work on the node, which in a halt needs no turn. */
+static bool asks_for_work(const struct agent *agent, const struct agent_request *request)
+{
+    return request->question == ASK_REBOOT || request->question == ASK_PAUSE ||
+           request->question == ASK_ROLLBACK ||
+           (agent_hears_commands(agent) && agent_cancels_version(agent, request));
+}
+
 void agent_operator(struct agent *agent, struct control_client *client,
                     const struct agent_request *request)
 {
     struct agent_request resolved = *request;
     if (!request->dry_run)
         note_command(agent, request);
+    if (!request->dry_run && asks_for_work(agent, request))
+        agent->turn.asked_ms = zclock_mono();
     if (agent_is_key_release(agent, request) && request->wait &&
-        agent_waits_for_quiet_key(agent, request->force, agent_now())) {
+        agent_waits_for_quiet_key(agent, agent_request_vouches_for_key(request), agent_now())) {
         await_quiet_key(agent, client, request);
         return;
     }

@@ -4,9 +4,9 @@
 #include <string.h>
 
 #include "node/agent/internal.h"
-#include "node/agent/precheck.h"
 #include "node/agent/recorder.h"
 #include "node/agent/restart.h"
+#include "node/agent/stop_gate.h"
 #include "node/group/group.h"
 #include "node/guard/boot_bar.h"
 #include "node/guard/guard.h"
@@ -14,11 +14,25 @@
 #include "node/notify/open_alerts.h"
 #include "node/notify/queue.h"
 #include "node/runtime/start_obstacle.h"
+#include "node/status/planned.h"
 #include "node/upgrade/steps.h"
 #include "node/upgrade/target.h"
 
 #define LAST_SIGNATURE_MS 1000
 #define KILL_AGAIN_MS 5000 /* if a kill has had no effect */
+
+/* Tells the driver whether it has to stop a node that it could not start again. */
+static void pass_gate_to_driver(struct agent *agent)
+{
+    runtime_waive_start_obstacle(
+        agent->runtime, !stop_heeds(last_look_classify_step(agent), STOP_NO_START_COMMAND));
+}
+
+static void run_step(struct agent *agent, enum coord_step_kind step)
+{
+    pass_gate_to_driver(agent);
+    runtime_step(agent->runtime, step);
+}
 
 /* --- a turn's step --- */
 
@@ -32,19 +46,11 @@ static bool is_last_signature_due(const struct agent *agent)
            view_head(agent_view(agent)).n < height_after(pause, 2).n;
 }
 
-/* A maintenance stops even a node that the driver could not start again: its operator is there. */
-static void run_turn_step(struct agent *agent, enum coord_step_kind step)
-{
-    runtime_force_next(agent->runtime, precheck_is_turn_forced(agent) ||
-                                           agent->core.memory.errand != ERRAND_REBOOT);
-    runtime_step(agent->runtime, step);
-}
-
 void agent_begin_held_stop(struct agent *agent)
 {
     wake_stop(agent->node.wake);
     agent->node.held = false;
-    run_turn_step(agent, agent->node.step);
+    run_step(agent, agent->node.step);
 }
 
 void agent_runtime_block(struct agent *agent)
@@ -96,7 +102,7 @@ static void begin_turn_step(struct agent *agent, enum coord_step_kind step)
     if (node->held)
         wake_set(node->wake, LAST_SIGNATURE_MS);
     else
-        run_turn_step(agent, step);
+        run_step(agent, step);
 }
 
 /* --- a step that changes no version --- */
@@ -104,9 +110,12 @@ static void begin_turn_step(struct agent *agent, enum coord_step_kind step)
 static void begin_restart_step(struct agent *agent, enum coord_step_kind step)
 {
     agent->node.facts.is_restart = true;
-    if (agent->owner.doing.cause == CAUSE_SETTING)
+    if (agent->owner.doing.cause == CAUSE_SETTING) {
+        agent->node.restart.is_for_setting = true;
+        planned_follow_turn(agent); /* while the node still works */
         group_begin_stop(agent, false);
-    runtime_step(agent->runtime, step);
+    }
+    run_step(agent, step);
 }
 
 /* --- an upgrade's step --- */
@@ -136,6 +145,7 @@ static bool begin_upgrade_step(struct agent *agent, enum coord_step_kind kind, s
     facts->is_switch = is_at_height;
     facts->health = BACKUP_UNKNOWN;
     facts->at_height = true;
+    pass_gate_to_driver(agent);
     if (is_at_height)
         runtime_step(agent->runtime, kind);
     else
@@ -154,6 +164,7 @@ static void begin_step(struct agent *agent)
     agent->node.step = step;
     agent->node.text[0] = '\0'; /* it was the progress of the step before */
     agent->node.step_ms = zclock_mono();
+    agent->node.is_stop_withdrawn = false;
     agent->node.facts.must_not_sign = guard_signs_elsewhere(agent);
     if ((step == STEP_START || step == STEP_RESTORE) && agent->owner.owes_start &&
         !owner_repeats_start(&agent->owner))
@@ -161,6 +172,8 @@ static void begin_step(struct agent *agent)
     recorder_begin_step(agent);
     if (step == STEP_NONE)
         upgrade_begin_work(agent);
+    else if ((step == STEP_STOP || step == STEP_RESTORE) && !last_look_check_step(agent, &fault))
+        agent_end_step(agent, false, fault.text);
     else if (doing.cause == CAUSE_TURN)
         begin_turn_step(agent, step);
     else if (doing.cause == CAUSE_RESTART || doing.cause == CAUSE_SETTING)
@@ -203,7 +216,10 @@ static bool is_kill_due(struct agent *agent)
         *killed_ms = 0;
         return false;
     }
+    struct stop_facts facts = stop_gate_weigh_validator(agent);
+    facts.has[STOP_MIGRATES] = agent->alarm.is_migrating;
     return runtime_traits(agent->runtime)->starts &&
+           stop_decide((struct stop_wish){.cause = STOP_FOR_KEY}, &facts).answer == STOP_GO &&
            (*killed_ms == 0 || zclock_mono() - *killed_ms >= KILL_AGAIN_MS);
 }
 
@@ -398,8 +414,7 @@ void agent_end_step(struct agent *agent, bool ok, const char *text)
     const struct owner_change done = agent->owner.doing;
     enum coord_step_kind step = agent->node.step;
     bool is_withdrawn = step == STEP_STOP && done.cause != CAUSE_RESTART && group_end_stop(agent);
-    is_withdrawn |= step == STEP_STOP && !ok &&
-                    (agent->node.findings.holds_turn || agent_has_stop_lost_proof(agent));
+    is_withdrawn |= step == STEP_STOP && !ok && last_look_gives_turn_back(agent);
     bool is_upgrade = owner_is_upgrade(&done);
     bool was_restarting = agent->owner.owes_start;
     uint32_t failed_starts = agent->owner.failed_starts;

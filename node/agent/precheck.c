@@ -4,10 +4,10 @@
 
 #include "node/agent/check_start.h"
 #include "node/agent/restart.h"
+#include "node/agent/stop_gate.h"
 #include "node/base/disk.h"
 #include "node/base/json_value.h"
 #include "node/driver/compose_risk.h"
-#include "node/driver/container.h"
 #include "node/guard/guard.h"
 #include "node/guard/health.h"
 #include "node/home/binary_check.h"
@@ -125,9 +125,8 @@ static void check_binary(struct agent *agent, const char *target, bool is_full)
 
 /* --- what they apply to --- */
 
-/* Returns whether a stop would take a working node away. None is stopped that its driver does not
- * see. */
-static bool would_stop_working_node(const struct agent *agent)
+/* No node is stopped that its driver does not see. */
+bool precheck_would_stop_working_node(const struct agent *agent)
 {
     return health_judge_node(agent).state == HEALTH_WORKS &&
            runtime_health(agent->runtime) != RUNTIME_DOWN;
@@ -140,9 +139,9 @@ static const char *choose_finding(const struct start_findings *findings, bool ha
 
 static bool is_request_checked(const struct agent *agent, const struct agent_request *request)
 {
+    const struct stop_wish unforced = {.cause = stop_gate_classify_request(agent, request).cause};
     return request->question == ASK_REBOOT && request->owner == REQUEST_OF_OPERATOR &&
-           !request->restore && !request->takes_way_back &&
-           !agent_names_previous_version(agent, request) && would_stop_working_node(agent);
+           stop_heeds(unforced, STOP_CANNOT_START) && precheck_would_stop_working_node(agent);
 }
 
 /* An agent that has just started has seen no block yet, which shows no halt. */
@@ -160,23 +159,37 @@ bool precheck_can_patch_wait(const struct agent *agent, const struct agent_reque
     return *request->target && can_request_wait(agent, request);
 }
 
-bool precheck_is_turn_forced(const struct agent *agent)
+bool precheck_protects_data(const struct agent *agent, const struct agent_request *request)
 {
-    const struct requests *requests = &agent->owner.requests;
-    for (uint32_t i = 0; i < requests->count; i++)
-        if (requests->list[i].stage == REQUEST_WAITING && requests->list[i].is_forced)
-            return true;
-    return agent->core.memory.forced;
+    return request->owner != REQUEST_OF_OPERATOR || can_request_wait(agent, request);
 }
 
-/* Returns whether a turn is yet to stop a working node for a restart or a patch, without force. */
-static bool is_turn_checked(const struct agent *agent)
+/* Returns whether a turn is yet to stop the node for a restart or a patch, and heeds this. */
+static bool does_turn_heed(const struct agent *agent, enum stop_obstacle obstacle)
 {
     const struct coord_memory *turn = &agent->core.memory;
     bool is_before_stop = turn->state != COORD_OFFLINE || turn->step == STEP_STOP;
-    return turn->errand == ERRAND_REBOOT && is_before_stop && !precheck_is_turn_forced(agent) &&
-           !agent->owner.life.wants_return && !guard_is_way_back_queued(agent) &&
-           would_stop_working_node(agent);
+    return turn->errand == ERRAND_REBOOT && is_before_stop &&
+           stop_heeds(stop_gate_classify_turn(agent), obstacle);
+}
+
+/* Returns whether a turn that only the agent has requested would lose the node's data, and makes
+ * that the finding. The operator's own was judged when he typed it. */
+static bool note_loss_of_data(struct agent *agent)
+{
+    struct start_findings *findings = &agent->node.findings;
+    const struct requests *requests = &agent->owner.requests;
+    struct fault why;
+    bool is_own = false;
+    for (uint32_t i = 0; i < requests->count; i++)
+        if (requests->list[i].stage == REQUEST_WAITING)
+            is_own = requests->list[i].owner != REQUEST_OF_OPERATOR;
+    if (!is_own || !does_turn_heed(agent, STOP_LOSES_DATA) ||
+        runtime_check_keeps_data(agent->runtime, &why))
+        return false;
+    text_fit(findings->of_host, sizeof findings->of_host, "%s", why.text);
+    text_fit(findings->host_cause, sizeof findings->host_cause, "%s", why.text);
+    return true;
 }
 
 static bool is_upgrade_ahead(const struct agent *agent)
@@ -195,6 +208,42 @@ const char *precheck_get_finding(const struct agent *agent, const struct agent_r
     return is_request_checked(agent, request)
                ? choose_finding(&agent->node.findings, !request->brings_file)
                : "";
+}
+
+/* Returns whether the latest blocks show that a validator's node signs nothing. */
+static bool is_validator_mute(const struct agent *agent)
+{
+    return !agent_is_follower(agent) && agent_is_ready(agent) &&
+           !view_live(agent_view(agent), agent->core.self);
+}
+
+/* A restart without a turn is the way to repair a node, so it is held only while that signs. */
+const char *precheck_get_proof(const struct agent *agent, const struct agent_request *request)
+{
+    bool is_repair = restart_takes_request(agent, request) && is_validator_mute(agent);
+    return is_repair || agent->node.findings.can_be_repaired ? ""
+                                                             : precheck_get_finding(agent, request);
+}
+
+bool precheck_has_proof(const struct start_findings *findings)
+{
+    return !findings->can_be_repaired && *choose_finding(findings, true);
+}
+
+bool precheck_is_fresh(const struct agent *agent)
+{
+    return zclock_mono() - agent->node.findings.checked_ms < FRESH_MS;
+}
+
+bool precheck_is_current(const struct agent *agent)
+{
+    return zclock_mono() - agent->node.findings.checked_ms < 2 * FINDING_AGAIN_MS;
+}
+
+void precheck_repeat_checks(struct agent *agent)
+{
+    check_binary(agent, "", true);
+    check_host(agent, true);
 }
 
 json_t *precheck_find_doubt(const struct agent *agent, const struct agent_request *request)
@@ -219,23 +268,11 @@ json_t *precheck_judge_request(struct agent *agent, const struct agent_request *
          * at once, so no earlier check can count as fresh. */
         findings->checked_ms = 0;
     }
-    const char *finding = precheck_get_finding(agent, request);
-    bool is_barred = *finding && !findings->can_be_repaired;
-    if (restart_takes_request(agent, request)) { /* it is stopped only by what its driver refuses */
-        finding = agent->runtime ? runtime_get_start_obstacle(agent->runtime) : "";
-        is_barred = *finding && request->owner == REQUEST_OF_OPERATOR;
-    }
-    if (is_barred && !request->force)
-        return json_refusal(COMMAND_REFUSED, "cannot-start",
-                            "the node keeps running, since it could not start again: %s; --force "
-                            "stops it all the same",
-                            finding);
+    json_t *refusal = stop_gate_refuse(agent, request, STOP_NO_START_COMMAND, STOP_LOSES_DATA);
+    if (refusal)
+        return refusal;
     struct fault why;
-    /* A plain restart replaces the container too. */
-    if (!request->force && can_request_wait(agent, request) &&
-        !container_check_keeps_home(agent->settings, &why))
-        return json_refusal(COMMAND_REFUSED, "cannot-start", "%s", why.text);
-    if (!request->force && precheck_can_patch_wait(agent, request) &&
+    if (!agent_request_accepts_version(request) && precheck_can_patch_wait(agent, request) &&
         !compose_check_patch(agent->settings, request->target, &why))
         return json_refusal(COMMAND_REFUSED, "compose", "%s", why.text);
     findings->holds_turn &= request->dry_run;
@@ -247,8 +284,10 @@ void precheck_poll(struct agent *agent)
     struct start_findings *findings = &agent->node.findings;
     if (!agent->runtime || !runtime_traits(agent->runtime)->starts)
         return;
-    bool has_turn = is_turn_checked(agent);
-    bool has_finding = *choose_finding(findings, has_turn) != '\0';
+    bool has_turn =
+        does_turn_heed(agent, STOP_CANNOT_START) && precheck_would_stop_working_node(agent);
+    bool has_stop = has_turn || (agent->node.arming.height > 0 && agent_node_is_free(agent));
+    bool has_finding = *choose_finding(findings, has_stop) != '\0';
     int64_t age_ms = zclock_mono() - findings->checked_ms;
     int64_t again_ms = has_finding ? FINDING_AGAIN_MS : FRESH_MS;
     if (has_turn ? age_ms >= again_ms : age_ms >= UPGRADE_AGAIN_MS && is_upgrade_ahead(agent)) {
@@ -257,25 +296,23 @@ void precheck_poll(struct agent *agent)
                        zclock_mono() - findings->all_checked_ms >= ALL_AGAIN_MS;
         /* The loop waits for the binary, so an unchanged one is tried only once a minute. */
         bool is_new_minute = zclock_mono() / MINUTE_MS != findings->checked_ms / MINUTE_MS;
-        if (has_turn && !had_host_finding)
-            check_binary(agent, runtime_target(agent->runtime),
+        if (has_stop && !had_host_finding)
+            check_binary(agent, has_turn ? runtime_target(agent->runtime) : "",
                          is_full || (has_finding && is_new_minute));
         check_host(agent, is_full);
         /* A quick check can confirm a finding, but only a full one can show that it is over. */
         if (had_host_finding && !is_full && !*findings->of_host)
             check_host(agent, true);
     }
-    findings->holds_turn =
-        has_turn && !findings->can_be_repaired && *choose_finding(findings, has_turn);
+    findings->holds_turn = (has_turn && precheck_has_proof(findings)) || note_loss_of_data(agent);
 }
 
-/* A typed request whose turn begins at once has just been judged, and is not in the record yet. */
+/* A typed request whose turn begins at once has just been judged. */
 bool precheck_withdraws_stop(struct agent *agent)
 {
     if (agent->owner.doing.cause != CAUSE_TURN)
         return false;
-    if (agent->node.findings.holds_turn ||
-        zclock_mono() - agent->node.findings.checked_ms >= FRESH_MS)
+    if (agent->node.findings.holds_turn || !precheck_is_fresh(agent))
         precheck_poll(agent);
     return agent->node.findings.holds_turn;
 }

@@ -4,6 +4,7 @@
  *
  *     a typed restart or patch, and its dry run    is refused
  *     a request that waits for its turn            keeps waiting, with an alert
+ *     an arming without a turn                     waits, with an alert
  *     a turn that is about to stop the node        is given back
  *     an upgrade that is to come                   is not ready (upgrade/hindrance.h)
  *
@@ -14,7 +15,7 @@
 #include "node/agent/desk.h"
 
 /* Makes all checks for a typed restart or patch of a working node. Returns its JSON refusal, or
- * NULL. A restart without a turn is checked and never refused. */
+ * NULL. */
 json_t *precheck_judge_request(struct agent *agent, const struct agent_request *request);
 
 /* Returns what those checks have found against the request, even if it was not refused; or "". */
@@ -34,7 +35,22 @@ void precheck_poll(struct agent *agent);
 /* Returns whether the stop that is about to happen has to be given up. */
 bool precheck_withdraws_stop(struct agent *agent);
 
-/* Returns whether the operator has overruled these checks for the present turn. */
-bool precheck_is_turn_forced(const struct agent *agent);
+/* --- facts for stop_decide() --- */
+
+bool precheck_would_stop_working_node(const struct agent *agent);
+/* Returns what proves that the node could not start again after this request's stop, or "". */
+const char *precheck_get_proof(const struct agent *agent, const struct agent_request *request);
+/* Returns whether the findings prove that for the version that was checked last. */
+bool precheck_has_proof(const struct start_findings *findings);
+/* Returns whether a loss of the node's data counts against the request. It does not against the
+ * operator's repair of a node or a chain that does not work. */
+bool precheck_protects_data(const struct agent *agent, const struct agent_request *request);
+
+/* Returns whether the checks were made a moment ago. */
+bool precheck_is_fresh(const struct agent *agent);
+/* Returns whether they are being repeated, because a request or an upgrade waits. */
+bool precheck_is_current(const struct agent *agent);
+/* Makes all checks for the installed version. */
+void precheck_repeat_checks(struct agent *agent);
 
 #endif

@@ -49,7 +49,7 @@ static json_t *build_work_json(const struct agent_request *request, const char *
 {
     json_t *facts = build_request_json(request);
     json_set(facts, "kind", json_string(kind));
-    if (request->now || agent_request_skips_turn(request))
+    if (agent_request_has_no_turn(request))
         json_set(facts, "without_turn", json_true());
     return facts;
 }

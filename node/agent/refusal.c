@@ -6,17 +6,15 @@
 #include "node/agent/internal.h"
 #include "node/agent/precheck.h"
 #include "node/agent/restart.h"
+#include "node/agent/stop_gate.h"
 #include "node/backup/backup.h"
 #include "node/base/identity.h"
 #include "node/base/json_value.h"
 #include "node/group/group.h"
-#include "node/guard/boot_bar.h"
 #include "node/guard/guard.h"
 #include "node/upgrade/old_version.h"
 #include "node/upgrade/target.h"
 #include "node/upgrade/upgrade.h"
-#include "node/state/permit.h"
-#include "node/status/concern_stopped.h"
 #include "node/state/pace.h"
 
 /* Returns the expected downtime of a request: the given or configured time, plus for a restart the
@@ -37,7 +35,8 @@ int64_t agent_expected_ms(const struct agent *agent, const struct agent_request 
 bool agent_needs_no_chain(const struct agent *agent, const struct agent_request *request)
 {
     return request->question == ASK_REBOOT && *request->target &&
-           (agent->node.halted || target_is_for_upgrade(agent, request->target, request->force));
+           (agent->node.halted ||
+            target_is_for_upgrade(agent, request->target, agent_request_accepts_version(request)));
 }
 
 bool agent_brings_mended_version(const struct agent *agent, const struct agent_request *request)
@@ -46,70 +45,9 @@ bool agent_brings_mended_version(const struct agent *agent, const struct agent_r
            old_version_can_be_replaced(agent, request->target);
 }
 
-bool agent_rescues_node(const struct agent *agent, const struct agent_request *request)
+static json_t *refuse_unfit_group(const struct agent *agent, const struct agent_request *request)
 {
-    if (request->question == ASK_PAUSE)
-        return request->force && target_has_upgrade_failed(agent);
-    return request->question == ASK_REBOOT &&
-           target_overrules(agent, request->target, request->force);
-}
-
-/* On an ordinary Cosmos SDK chain, returns a JSON refusal if waiting would not get the validator
- * its turn, as with too much voting power or a risk of jail. Returns NULL otherwise, and for a
- * forced request, which is the operator's own risk. */
-static json_t *refuse_if_never_permitted(const struct agent *agent,
-                                         const struct agent_request *request)
-{
-    bool begins = (request->question == ASK_REBOOT || request->question == ASK_PAUSE) &&
-                  !request->now && !request->force && settings_watches_only(agent->settings) &&
-                  !settings_bool(agent->settings, SETTING_RUNTIME_SIGNS_ON);
-    bool signs = !agent->core.node.halted && !agent->node.halted && !agent->alarm.is_silent &&
-                 !owner_repeats_start(&agent->owner) && agent_is_ready(agent) &&
-                 view_live(agent_view(agent), agent->core.self);
-    struct agent_reason why = {.code = NULL};
-    int64_t expected_ms = agent_expected_ms(agent, request);
-    bool accepts_jail = request->no_budget && expected_ms <= OPEN_TURN_MS;
-    if (begins && signs && agent_in_set(agent))
-        why = permit_decide(agent, accepts_jail ? 0 : expected_ms).why;
-    return why.code && why.lasts && strcmp(why.code, "window") != 0
-               ? json_refusal(COMMAND_REFUSED, why.code, "%s", why.sentence)
-               : NULL;
-}
-
-/* Returns a JSON refusal if the request would stop a follower whose node has become a validator. */
-static json_t *refuse_if_follower_signs(const struct agent *agent,
-                                        const struct agent_request *request)
-{
-    const struct agent_reason why = permit_decide(agent, 0).why;
-    bool signs = why.code && strcmp(why.code, PERMIT_IS_VALIDATOR) == 0;
-    return signs && !request->force ? json_refusal(COMMAND_REFUSED, why.code, "%s", why.sentence)
-                                    : NULL;
-}
-
-/* Returns whether the request would roll a version back at once, within its turn. */
-static bool undoes_turn(const struct agent *agent, const struct agent_request *request)
-{
-    const struct coord_memory *m = &agent->core.memory;
-    if (!m->trial || m->state <= COORD_OFFLINE || m->state == COORD_DONE || !agent->runtime)
-        return false;
-    if (request->question == ASK_CANCEL)
-        return m->errand == ERRAND_NONE && m->later_ms == 0;
-    return request->question == ASK_REBOOT && agent_undoes_own_turn(agent, request);
-}
-
-/* Returns a JSON refusal if the node's group does not allow the request, and it cannot wait. */
-static json_t *refuse_for_group(const struct agent *agent, const struct agent_request *request)
-{
-    struct agent_reason why = {.code = NULL};
-    if (undoes_turn(agent, request))
-        why = group_explain_refusal(agent, GROUP_DEMAND_UNDO);
-    else if (agent_request_skips_turn(request))
-        why = group_explain_refusal(agent, request->question == ASK_PAUSE ? GROUP_DEMAND_FORCE
-                                                                          : GROUP_DEMAND_URGENT);
-    else if (request->question == ASK_REBOOT)
-        why = group_explain_refusal(agent, GROUP_DEMAND_RESTART);
-    else if (request->question == ASK_PAUSE)
-        why = group_explain_refusal(agent, GROUP_DEMAND_PAUSE);
+    const struct agent_reason why = group_explain_misfit(agent, request->question == ASK_PAUSE);
     return why.code ? json_refusal(COMMAND_REFUSED, why.code, "%s", why.sentence) : NULL;
 }
 
@@ -118,10 +56,10 @@ static json_t *refuse_for_group(const struct agent *agent, const struct agent_re
 static json_t *find_general_refusal(const struct agent *agent, const struct agent_request *request)
 {
     char boot[BOOT_ID_MAX], text[FAULT_MAX];
-    if (request->question == ASK_REBOOT && *request->target && !request->force &&
+    const bool accepts_version = agent_request_accepts_version(request);
+    if (request->question == ASK_REBOOT && *request->target && !accepts_version &&
         target_is_obsolete(agent, request->target, text, sizeof text))
         return json_refusal(COMMAND_REFUSED, "past", "%s", text);
-    bool begins = request->question == ASK_REBOOT || request->question == ASK_PAUSE;
     if (agent->instance.suspended)
         return upgrade_refusal(agent, "turn");
     if (!agent_hears_commands(agent) && !agent_needs_no_chain(agent, request)) {
@@ -130,7 +68,7 @@ static json_t *find_general_refusal(const struct agent *agent, const struct agen
                             status.why.code ? status.why.sentence : status.sentence);
     }
     if (request->question == ASK_REBOOT && *request->target &&
-        target_is_early(agent, request->target, request->force, text, sizeof text))
+        target_is_early(agent, request->target, accepts_version, text, sizeof text))
         return json_refusal(COMMAND_REFUSED, "scheduled", "%s", text);
     if (request->stop && !runtime_driver(agent->settings)->starts)
         return json_refusal(COMMAND_REFUSED, "no-runtime",
@@ -141,13 +79,7 @@ static json_t *find_general_refusal(const struct agent *agent, const struct agen
         return json_refusal(COMMAND_REFUSED, "boot",
                             "until_boot: /proc/sys/kernel/random/boot_id cannot be read, so a "
                             "reboot would not be noticed; run `stagger unpause` after it");
-    if (agent_rescues_node(agent, request) ||
-        (agent_needs_no_chain(agent, request) && target_is_awaited(agent)))
-        return NULL;
-    json_t *halted = begins ? upgrade_refusal(agent, *request->target ? "patch" : "turn") : NULL;
-    if (!halted && begins && agent_is_follower(agent))
-        return refuse_if_follower_signs(agent, request);
-    return halted ? halted : refuse_if_never_permitted(agent, request);
+    return NULL;
 }
 
 /* Returns a JSON refusal if the node is in maintenance and --end-maintenance is not given, or if
@@ -155,45 +87,15 @@ static json_t *find_general_refusal(const struct agent *agent, const struct agen
 static json_t *refuse_if_node_cannot_restart(const struct agent *agent,
                                              const struct agent_request *request)
 {
-    if (agent_is_in_maintenance(agent) && !request->end_maintenance)
-        return json_refusal(
-            COMMAND_REFUSED, coord_reason_code(REASON_BUSY),
-            "the node is %s maintenance, and a restart would end that: "
-            "`stagger unpause` ends it%s",
-            status_deny_stop(agent) || agent_get_own_node(agent)->answers ? "in" : "stopped for",
-            request->now && !agent_request_skips_turn(request) ? ""
-                                                               : ", or pass --end-maintenance");
+    json_t *refusal = stop_gate_refuse(agent, request, STOP_IN_MAINTENANCE, STOP_IN_MAINTENANCE);
+    if (refusal)
+        return refusal;
     if (!agent->runtime || !runtime_traits(agent->runtime)->starts)
         return json_refusal(
             COMMAND_REFUSED, "no-runtime",
             "runtime.driver is none: this agent cannot stop and start the node; set a "
             "driver, or use `stagger pause` and do it by hand");
     return NULL;
-}
-
-/* Returns a JSON refusal if a plain restart would interrupt a new version that is seen to work on
- * its data. */
-static json_t *refuse_if_migrating(const struct agent *agent, const struct agent_request *request)
-{
-    bool only_restarts = request->question == ASK_REBOOT && !*request->target && !request->restore;
-    if (!only_restarts || request->now || !agent->alarm.is_migrating)
-        return NULL;
-    return json_refusal(COMMAND_REFUSED, "migrating",
-                        "the new version has not opened its RPC, so it might be "
-                        "migrating the data: wait, or interrupt it with `stagger reboot --now`");
-}
-
-/* Returns a JSON refusal if a maintenance would stop the node until `unpause`, and a boot would
- * start it again. The repair of a failed upgrade cannot wait for `setup`. */
-static json_t *refuse_if_boot_would_start(const struct agent *agent,
-                                          const struct agent_request *request)
-{
-    if (request->question != ASK_PAUSE || request->until_boot ||
-        !boot_bar_forbids_pause(agent, request->stop) || target_has_upgrade_failed(agent))
-        return NULL;
-    return json_refusal(COMMAND_REFUSED, "boot-starts-node",
-                        "a boot would start the node during the maintenance: %s",
-                        advice_describe(status_advise_on_boot_bar(agent)).text);
 }
 
 /* Refuses a typed patch that would get no backup, although the settings want one. */
@@ -214,22 +116,26 @@ static json_t *refuse_patch_without_backup(const struct agent *agent,
  * might still refuse it. */
 json_t *agent_refusal(const struct agent *agent, const struct agent_request *request)
 {
-    struct agent_request restart = *request;
-    if (undoes_turn(agent, request) && guard_suspects_spare(agent)) /* which `cancel` can do too */
-        restart.question = ASK_REBOOT;
-    json_t *refusal = agent_refuse_while_key_is_held(agent, &restart);
-    if (!refusal)
-        refusal = refuse_if_migrating(agent, request);
+    json_t *refusal;
+    if (!stop_gate_is_for_request(agent, request)) {
+        refusal = agent_refuse_while_key_is_held(agent, request);
+        return refusal ? refusal : find_general_refusal(agent, request);
+    }
+    refusal = stop_gate_refuse(agent, request, STOP_KEY_IN_DOUBT, STOP_MIGRATES);
     if (!refusal && restart_takes_request(agent, request)) {
         refusal = refuse_if_node_cannot_restart(agent, request);
+        if (!refusal)
+            refusal = stop_gate_refuse(agent, request, STOP_IN_HALT, STOP_IN_FAILED_HALT);
         return refusal ? refusal : restart_find_refusal(agent, request);
     }
     if (!refusal)
         refusal = find_general_refusal(agent, request);
     if (!refusal)
-        refusal = refuse_for_group(agent, request);
+        refusal = stop_gate_refuse(agent, request, STOP_IN_HALT, STOP_GETS_NO_TURN);
     if (!refusal)
-        refusal = refuse_if_boot_would_start(agent, request);
+        refusal = refuse_unfit_group(agent, request);
+    if (!refusal)
+        refusal = stop_gate_refuse(agent, request, STOP_GROUP_NEEDS, STOP_UNNOTICED);
     if (refusal || request->question != ASK_REBOOT)
         return refusal;
     bool is_busy = !agent_needs_no_chain(agent, request) &&
@@ -271,6 +177,9 @@ bool agent_accepts(const struct agent *agent, const struct shell_line *command)
         refusal = agent_refuse_choice(agent, request.choice);
     else if (to_core != COMMAND_COUNT)
         refusal = agent_refusal(agent, &request);
+    if (!refusal && request.question == ASK_REBOOT && !*request.target &&
+        precheck_is_current(agent))
+        refusal = stop_gate_refuse(agent, &request, STOP_NO_START_COMMAND, STOP_LOSES_DATA);
     json_decref(refusal);
     if (refusal || to_core == COMMAND_COUNT || agent_needs_no_chain(agent, &request) ||
         restart_takes_request(agent, &request))

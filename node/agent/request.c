@@ -186,8 +186,25 @@ bool agent_request_skips_turn(const struct agent_request *request)
 {
     if (request->question == ASK_PAUSE)
         return request->force;
+    if (request->question == ASK_ROLLBACK)
+        return request->now;
     return request->question == ASK_REBOOT && request->now &&
            (*request->target || request->restore);
+}
+
+bool agent_request_has_no_turn(const struct agent_request *request)
+{
+    return request->now || agent_request_skips_turn(request);
+}
+
+bool agent_request_accepts_version(const struct agent_request *request)
+{
+    return request->question == ASK_REBOOT && request->force;
+}
+
+bool agent_request_vouches_for_key(const struct agent_request *request)
+{
+    return request->question == ASK_UNPAUSE && request->force;
 }
 
 const char *agent_request_name(const struct agent_request *request)
@@ -197,7 +214,7 @@ const char *agent_request_name(const struct agent_request *request)
 
 enum coord_command agent_request_command(const struct agent_request *request)
 {
-    if (!agent_request_skips_turn(request))
+    if (!agent_request_skips_turn(request) || request->question == ASK_ROLLBACK)
         return questions[request->question].command;
     return request->question == ASK_PAUSE ? COMMAND_FORCE : COMMAND_FORCE_REBOOT;
 }

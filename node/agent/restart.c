@@ -4,12 +4,13 @@
 #include <inttypes.h>
 
 #include "node/agent/internal.h"
+#include "node/agent/stop_gate.h"
+#include "node/agent/warnings.h"
 #include "node/base/json_value.h"
 #include "node/group/group.h"
 #include "node/guard/guard.h"
 #include "node/guard/last_words.h"
 #include "node/guard/unseen.h"
-#include "node/runtime/start_obstacle.h"
 #include "node/state/permit.h"
 #include "node/status/alarm.h"
 #include "node/upgrade/steps.h"
@@ -34,12 +35,17 @@ static bool is_core_unable(const struct agent *agent)
            (settings_watches_only(agent->settings) || core->node.reachable);
 }
 
+static bool is_typed_with_now(const struct agent *agent, const struct agent_request *request)
+{
+    return stop_gate_classify_request(agent, request).cause == STOP_FOR_RESTART_NOW;
+}
+
 bool restart_takes_request(const struct agent *agent, const struct agent_request *request)
 {
     if (request->question != ASK_REBOOT || *request->target || request->restore ||
         request->end_maintenance || request->owner != REQUEST_OF_OPERATOR)
         return false;
-    if (request->now || owner_is_restarting(&agent->owner))
+    if (is_typed_with_now(agent, request) || owner_is_restarting(&agent->owner))
         return true;
     bool is_in_halt = agent->follow.halted && !agent->instance.suspended && !agent->node.halted;
     bool is_down = agent->runtime && runtime_health(agent->runtime) == RUNTIME_DOWN;
@@ -56,9 +62,10 @@ json_t *restart_find_refusal(const struct agent *agent, const struct agent_reque
     bool is_starting = runtime_is_starting(agent->runtime);
     bool is_changing = agent->node.step != STEP_NONE || agent->core.memory.step == STEP_REINIT ||
                        agent->owner.life.stage == LIFE_RETURNING;
-    json_t *refusal = upgrade_refusal(agent, "restart");
-    if (refusal || (is_starting && (request->now || owner_repeats_start(&agent->owner))))
-        return refusal;
+    bool can_interrupt = owner_repeats_start(&agent->owner) ||
+                         !stop_heeds(stop_gate_classify_request(agent, request), STOP_MIGRATES);
+    if (is_starting && can_interrupt)
+        return NULL;
     if (owner_is_restarting(&agent->owner))
         return json_refusal(COMMAND_REFUSED, "busy", "the node is being restarted already");
     if (is_starting)
@@ -70,21 +77,12 @@ json_t *restart_find_refusal(const struct agent *agent, const struct agent_reque
     return NULL;
 }
 
-/* Returns whether the validators that sign have no more than two thirds without this one. */
-static bool does_chain_need_node(const struct agent *agent)
-{
-    const struct view *view = agent_view(agent);
-    const struct view_pulse *pulse = view_pulse(view, view_head(view));
-    int64_t own = view_validator(view, agent->core.self)->power;
-    return view_live(view, agent->core.self) &&
-           3 * (pulse->live_weight - own) <= 2 * pulse->members_weight;
-}
-
 json_t *restart_list_costs(const struct agent *agent)
 {
     json_t *costs = json_array();
     const struct agent_reason group = group_explain_no_stop(agent);
     bool is_member = !agent_is_follower(agent) && (!agent_is_ready(agent) || agent_in_set(agent));
+    const struct stop_facts need = stop_gate_weigh_validator(agent);
     int64_t left = agent_misses_left(agent);
     json_array_append_new(
         costs, json_string(is_member ? "without a turn, the validator misses the blocks until its "
@@ -94,9 +92,8 @@ json_t *restart_list_costs(const struct agent *agent)
     if (is_member && left >= 0 && left < INT64_MAX)
         json_array_append_new(
             costs, json_sprintf("the chain jails it after %" PRId64 " more missed blocks", left));
-    if (is_member && agent_is_ready(agent) && does_chain_need_node(agent))
-        json_array_append_new(costs, json_string("too few others sign: the chain makes no blocks "
-                                                 "until this node is back"));
+    if (need.has[STOP_ALWAYS_NEEDED] || need.has[STOP_NEEDED_NOW])
+        json_array_append_new(costs, json_string(WARNING_CHAIN_HALTS));
     if (group.code)
         json_array_append_new(costs, json_sprintf("its group is overruled: %s", group.sentence));
     if (agent->alarm.is_migrating || agent->alarm.might_migrate_unseen)
@@ -111,6 +108,7 @@ json_t *restart_list_costs(const struct agent *agent)
 void restart_node(struct agent *agent)
 {
     agent->node.restart.failure[0] = '\0';
+    agent->node.restart.is_for_setting = false;
     agent->callbacks.ask(agent, CAUSE_RESTART, WANT_STOP);
 }
 
@@ -144,14 +142,14 @@ static void replace_queued_reboot(struct agent *agent)
 
 json_t *restart_begin(struct agent *agent, const struct agent_request *request)
 {
-    json_t *costs = request->now ? restart_list_costs(agent) : NULL;
+    bool is_now = is_typed_with_now(agent, request);
+    json_t *costs = is_now ? restart_list_costs(agent) : NULL;
     agent_say(agent, LEVEL_INFO, "the operator's command: reboot%s; the node is restarted at once",
-              request->now ? " --now" : "");
+              is_now ? " --now" : "");
     if (agent->desk) {
         agent->desk->restart.stage = RESTART_TYPED;
         agent->desk->restart.request = *request;
     }
-    runtime_force_next(agent->runtime, request->force);
     restart_node(agent);
     if (is_plain_reboot_queued(agent))
         replace_queued_reboot(agent);
@@ -159,12 +157,14 @@ json_t *restart_begin(struct agent *agent, const struct agent_request *request)
                      "the node is being restarted, without a turn", "risks", costs);
 }
 
+const struct agent_request *restart_get_typed_request(const struct agent *agent)
+{
+    const struct agent_desk *desk = agent->desk;
+    return desk && desk->restart.stage == RESTART_TYPED ? &desk->restart.request : NULL;
+}
+
 int64_t restart_check_stop(struct agent *agent)
 {
-    struct agent_desk *desk = agent->desk;
-    const bool is_typed = desk && desk->restart.stage == RESTART_TYPED;
-    if ((is_typed && desk->restart.request.now) || guard_signs_elsewhere(agent))
-        return 0;
     if (look_is_pending(&agent->look))
         return LOOK_POLL_MS;
     bool has_new_evidence =
@@ -173,8 +173,8 @@ int64_t restart_check_stop(struct agent *agent)
         (!has_new_evidence && !unseen_is_node_signing(agent)))
         return 0;
     agent_say(agent, LEVEL_UNUSUAL, "the node works again, so it is not stopped without a turn");
-    if (is_typed)
-        desk->restart.stage = RESTART_NEEDS_TURN;
+    if (restart_get_typed_request(agent))
+        agent->desk->restart.stage = RESTART_NEEDS_TURN;
     return GROUP_STOP_WITHDRAWN;
 }
 

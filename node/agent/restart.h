@@ -13,7 +13,7 @@
 /* Returns whether the request is carried out by such a restart, and not by the core. */
 bool restart_takes_request(const struct agent *agent, const struct agent_request *request);
 
-/* Returns the JSON refusal of a request that it takes, or NULL. */
+/* Returns the JSON refusal of a request that it takes, if the agent is busy with the node; or NULL. */
 json_t *restart_find_refusal(const struct agent *agent, const struct agent_request *request);
 
 /* Begins a restart. A START that is in progress is cut short first. */
@@ -22,6 +22,9 @@ void restart_node(struct agent *agent);
 /* Begins the restart that the operator has asked for, and returns the JSON answer with what that
  * costs. */
 json_t *restart_begin(struct agent *agent, const struct agent_request *request);
+
+/* Returns the operator's request if the restart in progress is his, or NULL. */
+const struct agent_request *restart_get_typed_request(const struct agent *agent);
 
 /* Decides whether a restart's stop can go ahead after its hook (invariant `turn-or-proof`). Returns
  * 0 if so, the time after which to ask again, or GROUP_STOP_WITHDRAWN if the agent has stalled and

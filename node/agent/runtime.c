@@ -1,11 +1,9 @@
 /* Creates the runtime, and passes on what it reports. A stop counts only once it is confirmed. */
 #include <string.h>
 
-#include "node/agent/check_finding.h"
 #include "node/agent/internal.h"
-#include "node/agent/precheck.h"
 #include "node/agent/recorder.h"
-#include "node/agent/restart.h"
+#include "node/agent/stop_gate.h"
 #include "node/group/group.h"
 #include "node/guard/boot_bar.h"
 #include "node/home/databases.h"
@@ -16,7 +14,6 @@
 #include "node/upgrade/steps.h"
 #include "node/guard/guard.h"
 #include "node/guard/last_words.h"
-#include "node/state/permit.h"
 
 #define SILENT_MS 5000 /* in which a node that has ended answers nobody any more */
 #define SILENT_LOOK_MS 20
@@ -178,35 +175,9 @@ static bool on_keep(void *owner, const char *kept)
     return agent_sync(agent);
 }
 
-/* Returns whether the driver would have to wait for the databases' holder before its stop. That
- * wait has to come before the last checks, or they would be old by the time of the stop. */
-static bool awaits_holder(const struct agent *agent)
-{
-    return runtime_traits(agent->runtime)->runs_commands && !guard_signs_elsewhere(agent) &&
-           databases_look_for_holder(place_home(agent->settings)) == DATABASES_HOLDER_NOT_KNOWN;
-}
-
 static int64_t on_stop(void *owner)
 {
-    struct agent *agent = owner;
-    if (awaits_holder(agent))
-        return LOOK_POLL_MS;
-    if (agent->owner.doing.cause == CAUSE_RESTART)
-        return restart_check_stop(agent);
-    if (look_is_pending(&agent->look))
-        return LOOK_POLL_MS;
-    if (precheck_withdraws_stop(agent) || agent_has_stop_lost_proof(agent))
-        return GROUP_STOP_WITHDRAWN;
-    if (check_awaits_databases())
-        return CHECK_AWAITED_MS / 4;
-    int64_t again_ms = group_check_stop(agent);
-    agent->node.lapsed_ms = 0;
-    if (again_ms != 0)
-        return again_ms;
-    agent->node.lapsed_ms = permit_recheck_before_stop(agent);
-    /* The bar comes first, as the host can be booted as soon as the node is down. */
-    bool is_bar_ready = boot_bar_update(agent) || guard_signs_elsewhere(agent);
-    return is_bar_ready ? agent->node.lapsed_ms : LOOK_POLL_MS;
+    return last_look_decide(owner);
 }
 
 /* The guard sets the node's check for a spare, which has to be there before a boot can start it. */

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "node/agent/internal.h"
+#include "node/agent/stop_gate.h"
 
 /* --- what has become of it --- */
 
@@ -72,8 +73,9 @@ static void progress(void *owner, const char *line)
 static bool would_run_into_upgrade(const struct agent *agent, const struct view *view)
 {
     struct coord core = agent->core;
-    core.plan = agent_derive_plan(agent, agent_is_waiting_turn_forced(agent));
-    return !(agent->send.kind == TX_PAUSE && core.memory.forced) &&
+    const struct stop_wish wish = stop_gate_classify_turn(agent);
+    core.plan = agent_derive_plan(agent, wish);
+    return (agent->send.kind != TX_PAUSE || stop_heeds(wish, STOP_HEIGHT_NEAR)) &&
            coord_is_height_too_close(&core, view);
 }
 

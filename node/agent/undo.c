@@ -210,7 +210,7 @@ json_t *undo_resolve_request(const struct agent *agent, struct agent_request *re
     if (guard_awaits_key_release(agent) || guard_suspects_spare(agent))
         return agent_refuse_while_key_is_held(agent,
                                               &(struct agent_request){.question = ASK_REBOOT});
-    if (answer == UNDO_IS_UNDER_WAY && request->now && !wish.is_in_turn &&
+    if (answer == UNDO_IS_UNDER_WAY && agent_request_skips_turn(request) && !wish.is_in_turn &&
         agent->core.memory.errand == ERRAND_REBOOT) {
         repeat_queued_rollback(agent, request);
         return NULL;

@@ -5,6 +5,7 @@
 
 #include "node/agent/internal.h"
 #include "node/agent/precheck.h"
+#include "node/agent/stop_gate.h"
 #include "node/backup/backup.h"
 #include "node/base/json_value.h"
 #include "node/chain/proposals.h"
@@ -64,9 +65,10 @@ static void warn_of_close_height(const struct agent *agent, const struct agent_r
                                  json_t *list)
 {
     struct coord core = agent->core;
-    if ((!request->now && !request->force) || !agent_is_ready(agent))
+    if (stop_heeds(stop_gate_classify_request(agent, request), STOP_HEIGHT_NEAR) ||
+        !agent_is_ready(agent))
         return;
-    core.plan = agent_derive_plan(agent, false);
+    core.plan = agent_derive_plan(agent, (struct stop_wish){.cause = STOP_FOR_TURN});
     core.memory.state = COORD_IDLE;
     core.memory.expected_ms = agent_expected_ms(agent, request);
     const char *name = find_pending_upgrade(agent);

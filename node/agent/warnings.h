@@ -4,6 +4,7 @@
 
 #include "node/agent/desk.h"
 
+#define WARNING_CHAIN_HALTS "the chain halts until this node is back, since too few others sign"
 #define WARNING_NO_BACKUP                                                                          \
     "no backup is made, so what the new version changes in the data cannot be undone"
 

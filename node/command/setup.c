@@ -506,7 +506,8 @@ static bool run_setup_steps(struct setup *setup, struct fault *fault)
     }
     if (!setup_ask_key(setup, fault))
         return false;
-    if (setup->starts && !setup_check_driver_can_change(setup, fault)) {
+    if (setup->starts && (!setup_check_driver_can_change(setup, fault) ||
+                          !setup_check_chain_can_spare(setup, fault))) {
         setup->status = COMMAND_REFUSED;
         return true;
     }

@@ -60,6 +60,7 @@ struct setup {
     uint32_t faults;
     struct fault obstacle; /* why --start is refused; "": it is not */
     bool is_start_harmful; /* and so would be the single commands that do the same */
+    bool accepts_halt;     /* of the chain, while the node restarts */
     json_t *changes;       /* lines: what was written, made, or would be */
     json_t *differences, *notes, *next;
     json_t *steps;              /* of --start or --give-back */
@@ -143,6 +144,9 @@ MUST_CHECK bool setup_check_can_hand_over(const struct setup *setup, struct faul
 /* Checks, before anything is written, that --start takes the node from no driver that is at
  * work. */
 MUST_CHECK bool setup_check_driver_can_change(const struct setup *setup, struct fault *fault);
+/* Checks, before anything is written, that the chain can spare the node, if --start would stop
+ * it. */
+MUST_CHECK bool setup_check_chain_can_spare(struct setup *setup, struct fault *fault);
 /* These carry out the steps, or list them in a dry run. The first needs `setup->after`, and the
  * second `setup->before`. */
 enum command_status setup_start(struct setup *setup, struct fault *fault);

@@ -44,6 +44,16 @@ static const char *format_command(const struct handing *handing, const char *opt
 
 /* --- what the node did before --- */
 
+static const char *name_past_file(const char *service, char path[HOST_PATH_MAX])
+{
+    return text_fit(path, HOST_PATH_MAX, "/run/%s.takeover", service);
+}
+
+static bool is_past_current(const struct stat *about)
+{
+    return about->st_size > 0 && time(NULL) - about->st_mtime < PAST_S;
+}
+
 /* Waits until no other such command runs for this agent, as one might after a lost terminal. Then
  * reads what one that was killed has seen. A boot removes that file. */
 static bool open_past(struct handing *handing, struct fault *fault)
@@ -51,7 +61,7 @@ static bool open_past(struct handing *handing, struct fault *fault)
     struct takeover *takeover = &handing->takeover;
     char path[HOST_PATH_MAX];
     struct stat about;
-    text_fit(path, sizeof path, "/run/%s.takeover", takeover->service);
+    name_past_file(takeover->service, path);
     takeover->past_file = open(path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
     if (takeover->past_file < 0)
         return disk_fault(path, fault);
@@ -61,8 +71,7 @@ static bool open_past(struct handing *handing, struct fault *fault)
             return disk_fault(path, fault);
     }
     json_t *kept = json_loadfd(takeover->past_file, 0, NULL);
-    takeover->has_past =
-        kept && fstat(takeover->past_file, &about) == 0 && time(NULL) - about.st_mtime < PAST_S;
+    takeover->has_past = kept && fstat(takeover->past_file, &about) == 0 && is_past_current(&about);
     if (takeover->has_past) {
         takeover->past = (struct takeover_past){in_bool(kept, "ran"), in_bool(kept, "answered"),
                                                 in_bool(kept, "signed"), in_bool(kept, "steady")};
@@ -140,6 +149,20 @@ static void list_step(const struct takeover *takeover, struct takeover_step step
         takeover_say(takeover, "%s", text);
 }
 
+/* Checks that the chain can spare the node, if the steps begin to move it. Once a command has noted
+ * the node's past, it is under way: the steps finish what a killed one has left, or undo a failure. */
+static bool check_first_stop(struct handing *handing, enum takeover_goal goal, struct fault *fault)
+{
+    struct takeover *takeover = &handing->takeover;
+    const size_t told = json_array_size(handing->setup->notes);
+    if (takeover->has_past || !takeover_begins_stop(goal, &takeover->facts))
+        return true;
+    bool can_stop = takeover_check_stop(takeover, handing->setup, fault);
+    if (json_array_size(handing->setup->notes) > told)
+        takeover_say(takeover, "%s", in_list(handing->setup->notes, told));
+    return can_stop;
+}
+
 /* Lists the steps of a dry run. A trial or a queued request refuses the way back, but its steps are
  * still listed: the removal of the package prints them, and no agent will finish that work. */
 static enum command_status list_steps(struct handing *handing, enum takeover_goal goal,
@@ -151,6 +174,8 @@ static enum command_status list_steps(struct handing *handing, enum takeover_goa
     struct takeover_step step = takeover_choose_step(goal, facts);
     bool is_refused = takeover_is_end(step) && step.kind != TAKEOVER_FINISH;
     enum command_status status = is_refused ? refuse_step(handing, step, fault) : COMMAND_DONE;
+    if (!is_refused && !check_first_stop(handing, goal, fault))
+        status = COMMAND_REFUSED;
     facts->has_work &= takeover->work != RECORDS_TRIAL && takeover->work != RECORDS_QUEUED;
     for (step = takeover_choose_step(goal, facts); !takeover_is_end(step);
          step = takeover_choose_step(goal, facts)) {
@@ -183,6 +208,8 @@ static enum command_status run_steps(struct handing *handing, enum takeover_goal
                             takeover_describe_step(takeover, step, text));
             return COMMAND_FAILED;
         }
+        if (count == 0 && !check_first_stop(handing, goal, fault))
+            return COMMAND_REFUSED;
         note_past(handing, goal);
         list_step(takeover, step);
         handing->has_begun = true;
@@ -295,6 +322,8 @@ static enum command_status hand_node_over(struct handing *handing, enum takeover
         takeover_say(takeover, "%s", fault->text);
         return COMMAND_DONE;
     }
+    if (status == COMMAND_REFUSED && !handing->has_begun && !takeover->has_past)
+        return status;
     if (can_undo(handing, goal, has_finished, outcome))
         undo_handing(handing, goal, fault);
     else if (outcome == TAKEOVER_SERVICE_FAILS || (!has_finished && handing->has_begun))
@@ -337,12 +366,20 @@ static void name_moving_node(struct handing *handing)
         text_fit(takeover->node.name, sizeof takeover->node.name, "%s", name);
 }
 
-static bool open_handing(struct handing *handing, struct setup *setup, const struct settings *known,
-                         struct fault *fault)
+static bool open_session(struct takeover *takeover, struct fault *fault)
 {
     static const enum setting asked_with[] = {SETTING_CHAIN_KIND, SETTING_CHAIN_NODE,
                                               SETTING_CHAIN_OTHERS, SETTING_CHAIN_CA_FILE,
                                               SETTING_COUNT};
+    takeover->asked = settings_part(takeover->settings, asked_with, fault);
+    if (takeover->asked && settings_read_flag(takeover->asked, SETTING_CHAIN_TIMEOUT, "3s", fault))
+        takeover->session = session_open_any(SETUP, takeover->asked, fault);
+    return takeover->session != NULL;
+}
+
+static bool open_handing(struct handing *handing, struct setup *setup, const struct settings *known,
+                         struct fault *fault)
+{
     struct takeover *takeover = &handing->takeover;
     *handing = (struct handing){.setup = setup,
                                 .takeover = {.host = &setup->host,
@@ -360,10 +397,7 @@ static bool open_handing(struct handing *handing, struct setup *setup, const str
         name_moving_node(handing);
     if (setup->host.root_fd >= 0)
         return true;
-    takeover->asked = settings_part(takeover->settings, asked_with, fault);
-    if (takeover->asked && settings_read_flag(takeover->asked, SETTING_CHAIN_TIMEOUT, "3s", fault))
-        takeover->session = session_open_any(SETUP, takeover->asked, fault);
-    return takeover->session && (setup->dry_run || open_past(handing, fault));
+    return open_session(takeover, fault) && (setup->dry_run || open_past(handing, fault));
 }
 
 static enum command_status close_handing(struct handing *handing, enum command_status status)
@@ -446,6 +480,33 @@ bool setup_check_driver_can_change(const struct setup *setup, struct fault *faul
            fault_set(fault, "nothing was changed, since the agent is working on the node with its "
                             "present driver: repeat this when `stagger status` shows no request, "
                             "turn, trial, maintenance or halt");
+}
+
+/* Returns whether an earlier command has begun to move the node, and has not ended. */
+static bool was_interrupted(const struct setup *setup)
+{
+    char path[HOST_PATH_MAX];
+    struct stat about;
+    if (stat(name_past_file(setup->service_name, path), &about) == 0 && is_past_current(&about))
+        return true;
+    return !setup->node->by_agent && *setup->node->unit &&
+           handover_read_bar(&setup->host, setup->node->unit) != TAKEOVER_UNBARRED;
+}
+
+/* The steps look again, since a person can take any time to answer the questions in between. */
+bool setup_check_chain_can_spare(struct setup *setup, struct fault *fault)
+{
+    const struct host_node *node = setup->node;
+    struct takeover takeover = {.settings = setup->after};
+    struct fault unused;
+    if (setup->host.root_fd >= 0 || !node || !node->runs ||
+        node->by_agent == runtime_driver(setup->after)->is_parent || was_interrupted(setup))
+        return true;
+    (void)open_session(&takeover, &unused); /* without one, the chain is not known */
+    bool can_stop = takeover_check_stop(&takeover, setup, fault);
+    session_close(&takeover.session);
+    settings_destroy(&takeover.asked);
+    return can_stop;
 }
 
 /* Lets a barred unit run the node again, if the driver has changed back to `systemd`. */

@@ -5,12 +5,14 @@
  *     takeover_facts.c   looks at units, processes and the agent's records; asks the start gate
  *     takeover_steps.c   each step as a sentence, as a line for a shell, and as an action
  *     takeover_chain.c   asks the node and the other nodes
+ *     takeover_need.c    asks the stop gate whether the chain can spare the node
  *     takeover_wait.c    watches the node and its new service after the steps
  */
 #ifndef STAGGER_NODE_COMMAND_TAKEOVER_H
 #define STAGGER_NODE_COMMAND_TAKEOVER_H
 
 #include "coord/takeover.h"
+#include "coord/stop.h"
 #include "node/agent/records.h"
 #include "node/chain/session.h"
 #include "node/setup/handover.h"
@@ -88,6 +90,14 @@ struct takeover_past takeover_read_past(const struct takeover *takeover);
 /* Returns whether the latest blocks of any node have a vote of the key that this host has not
  * made. */
 bool takeover_see_second_signer(const struct takeover *takeover);
+
+/* --- takeover_need.c --- */
+
+struct setup;
+/* Checks that the node can be stopped now. If the chain would halt for that, the operator is asked
+ * where he can be, and `setup` keeps his yes. */
+MUST_CHECK bool takeover_check_stop(const struct takeover *takeover, struct setup *setup,
+                                    struct fault *fault);
 
 /* --- takeover_wait.c --- */
 

@@ -77,6 +77,19 @@ static bool is_data(const json_t *mount)
     return strcmp(type, "volume") == 0 || strcmp(type, "bind") == 0;
 }
 
+/* Returns the value of --home among the container's arguments, or "". */
+static const char *find_home_argument(const json_t *container)
+{
+    const json_t *args = json_object_get(container, "Args");
+    const char *home = "";
+    for (size_t i = 0; i < json_array_size(args); i++)
+        if (strcmp(in_list(args, i), "--home") == 0)
+            home = in_list(args, i + 1);
+        else if (strncmp(in_list(args, i), "--home=", strlen("--home=")) == 0)
+            home = in_list(args, i) + strlen("--home=");
+    return home;
+}
+
 static bool read_host(const struct field *top, struct docker_container *out)
 {
     struct field host;
@@ -93,6 +106,11 @@ static bool read_host(const struct field *top, struct docker_container *out)
         snprintf(mount->inside, sizeof mount->inside, "%s", in_text(at, "Destination"));
         snprintf(mount->outside, sizeof mount->outside, "%s", in_text(at, "Source"));
     }
+    const json_t *mounts = json_object_get(top->value, "Mounts");
+    const char *home = find_home_argument(top->value);
+    out->has_all_mounts = json_is_array(mounts) && json_array_size(mounts) <= DOCKER_MOUNTS_MAX;
+    if (*home == '/' && strlen(home) < sizeof out->mounts->inside)
+        (void)snprintf(out->home, sizeof out->home, "%s", home);
     return read_restart(&host, out->restart, sizeof out->restart);
 }
 

@@ -64,6 +64,7 @@ struct docker_container {
     bool compose;            /* Docker Compose's */
     char hash[80];           /* of its file's part for the container, as a label says; "" */
     bool has_data;           /* has a volume or a directory of the host */
+    bool has_all_mounts;     /* `mounts` lists each one */
     int32_t exit_code;       /* of its last run, */
     bool stopped;            /* which somebody has ended, as events tell */
     struct node_words words; /* about why it has ended; empty where nobody has asked */
@@ -79,6 +80,7 @@ struct docker_container {
     char program[200]; /* what it is told to `start`, "" where a script does that */
     char user[80];     /* as whom; "": the image says */
     char skips[200];   /* the heights of its --unsafe-skip-upgrades; "" */
+    char home[128];    /* the node's --home; "": its arguments do not tell */
     struct docker_mount {
         char inside[128], outside[256];
     } mounts[DOCKER_MOUNTS_MAX + 1]; /* ends with an empty one */

@@ -54,7 +54,7 @@ static void on_processes_inspected(void *owner, bool ok, const char *text)
     ready->lacks_command = ok && docker_inside_lacks_command(&ready->inside);
     if (!ok)
         finish_check(ready, false, text);
-    else if (!ready->is_forced && !docker_check_inside(&ready->look.seen, &fault))
+    else if (!ready->is_waived && !docker_check_inside(&ready->look.seen, &fault))
         finish_check(ready, false, fault.text);
     else
         docker_send(ready->docker, &ready->others, &others, "/containers/json");

@@ -17,7 +17,7 @@ struct docker_ready {
     struct docker *docker;
     const char *name;            /* docker.container */
     struct docker_inside inside; /* with the configured or saved start command */
-    bool is_forced;              /* the node need not run again in the container */
+    bool is_waived;              /* the node need not run again in the container */
     void *owner;
     void (*done)(void *owner, bool ok, const char *text);
 

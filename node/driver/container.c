@@ -273,50 +273,29 @@ static const struct docker_mount *find_covering_mount(const struct docker_contai
     return best;
 }
 
-/* Returns the value of --home among the container's arguments, or "". */
-static const char *find_home_argument(const json_t *container)
-{
-    const json_t *args = json_object_get(container, "Args");
-    const char *home = "";
-    for (size_t i = 0; i < json_array_size(args); i++)
-        if (strcmp(in_list(args, i), "--home") == 0)
-            home = in_list(args, i + 1);
-        else if (strncmp(in_list(args, i), "--home=", strlen("--home=")) == 0)
-            home = in_list(args, i) + strlen("--home=");
-    return home;
-}
-
 /* Returns whether a mount might hold the node's data. Any one might if the home is not known. */
-static bool has_mount_for_data(const json_t *container)
+static bool has_mount_for_data(const struct docker_container *seen)
 {
-    const json_t *mounts = json_object_get(container, "Mounts");
-    const char *home = find_home_argument(container);
     char data[PATH_MAX];
-    text_fit(data, sizeof data, "%s%sdata", home, text_ends_with(home, "/") ? "" : "/");
-    for (size_t i = 0; i < json_array_size(mounts); i++)
-        if (*home != '/' ||
-            place_is_within(data, in_text(json_array_get(mounts, i), "Destination")))
-            return true;
-    return !json_is_array(mounts);
+    if (!seen->has_all_mounts)
+        return true;
+    text_fit(data, sizeof data, "%s%sdata", seen->home, text_ends_with(seen->home, "/") ? "" : "/");
+    return *seen->home ? find_covering_mount(seen, data) != NULL : *seen->mounts->inside != '\0';
 }
 
-bool container_check_keeps_home(const struct settings *settings, struct fault *fault)
+bool container_check_keeps_data(const struct container *container, const struct settings *settings,
+                                struct fault *fault)
 {
-    const char *name = settings_text(settings, SETTING_DOCKER_CONTAINER);
     const char *home = place_home(settings);
     char data[PATH_MAX];
-    if (runtime_driver(settings)->keeper != KEEPER_CONTAINER || !name ||
+    if (has_mount_for_data(&container->seen) ||
         (home && disk_allows(text_fit(data, sizeof data, "%s/data", home), F_OK)))
         return true;
-    RIGHTS_AS(0);
-    json_auto_t *container = docker_query_container_within(
-        settings_text(settings, SETTING_DOCKER_SOCKET), name, DOCKER_AGENT_PATIENCE_MS);
-    return has_mount_for_data(container) ||
-           fault_set(fault,
+    return fault_set(fault,
                      "the node's data are on no volume, so a new container would lack "
                      "them: stop %.100s in a maintenance, copy the home out with `docker cp`, and "
                      "mount it",
-                     name);
+                     settings_text(settings, SETTING_DOCKER_CONTAINER));
 }
 
 struct volume_binary container_find_volume_binary(const struct container *container,

@@ -40,9 +40,10 @@ void container_report_kill(struct runtime *runtime, const struct docker_seen *se
 void container_name_image(const struct settings *settings, const char *version,
                           char image[DOCKER_IMAGE_MAX]);
 
-/* Checks that a new container would have the node's home. It passes unless the Engine shows the
- * opposite, and waits briefly for that only if the home is not seen on this host. */
-MUST_CHECK bool container_check_keeps_home(const struct settings *settings, struct fault *fault);
+/* Checks that a new container would have the node's data. It passes unless the Engine has shown the
+ * opposite. */
+MUST_CHECK bool container_check_keeps_data(const struct container *container,
+                                           const struct settings *settings, struct fault *fault);
 
 /* The next three are for commands outside of the agent, and wait for the Engine. */
 

@@ -394,7 +394,7 @@ static void on_inside(void *owner, bool ok, const char *text)
     struct driver *d = owner;
     docker_inside_copy_state(&d->inside, &d->look.seen);
     d->pid = docker_inside_pid(&d->inside);
-    if (d->look.seen.lost && d->job->step == STEP_STOP && runtime_is_step_forced(d->runtime)) {
+    if (d->look.seen.lost && d->job->step == STEP_STOP && runtime_is_waived_for_step(d->runtime)) {
         d->look.seen.lost = false;
         d->look.seen.inside = true; /* the node still gets its time to exit */
     }
@@ -445,6 +445,12 @@ static struct volume_binary find_volume_binary(void *driver)
 {
     struct driver *d = driver;
     return container_find_volume_binary(&d->node, &d->inside);
+}
+
+static bool keeps_data(void *driver, struct fault *fault)
+{
+    const struct driver *d = driver;
+    return container_check_keeps_data(&d->node, d->settings, fault);
 }
 
 static bool beside(void *driver, const char *name, struct runtime_beside *beside,
@@ -504,11 +510,11 @@ static void kill_node(void *driver)
 static void on_ready(void *owner, bool ok, const char *text)
 {
     struct driver *d = owner;
-    bool can_be_forced = d->ready.lacks_command && !d->ready.is_forced;
-    if (ok || can_be_forced)
+    bool is_obstacle = d->ready.lacks_command && !d->ready.is_waived;
+    if (ok || is_obstacle)
         report_start_obstacle(d, d->ready.lacks_command);
     runtime_checked(d->runtime, ok, "%s%s", text,
-                    can_be_forced ? "; after --force, you have to start the node yourself" : "");
+                    is_obstacle ? "; after --force, you have to start the node yourself" : "");
 }
 
 static void check(void *driver, const char *target)
@@ -516,7 +522,7 @@ static void check(void *driver, const char *target)
     struct driver *d = driver;
     if (!d->ready.inside.given)
         docker_inside_load_command(&d->ready.inside, NULL);
-    d->ready.is_forced = runtime_is_check_forced(d->runtime);
+    d->ready.is_waived = runtime_is_waived_for_check(d->runtime);
     docker_ready(&d->ready, target);
 }
 
@@ -726,5 +732,6 @@ const struct runtime_driver runtime_docker = {
     .version = get_version,
     .checked_version = get_checked_image,
     .volume_binary = find_volume_binary,
+    .keeps_data = keeps_data,
     .beside = beside,
 };

@@ -126,8 +126,9 @@ struct runtime_driver {
     const char *(*bar_file)(void *driver);                 /* runtime_get_bar_file(); may be NULL */
     const char *(*installed)(void *driver); /* NULL: it cannot know, as with the next */
     const char *(*version)(void *driver);
-    const char *(*checked_version)(void *driver);        /* NULL: it is the target itself */
-    struct volume_binary (*volume_binary)(void *driver); /* may be NULL */
+    const char *(*checked_version)(void *driver);          /* NULL: it is the target itself */
+    struct volume_binary (*volume_binary)(void *driver);   /* may be NULL */
+    bool (*keeps_data)(void *driver, struct fault *fault); /* NULL: every installation does */
     /* Builds the command that runs a version's binary for an upgrade. NULL: the driver cannot. */
     bool (*beside)(void *driver, const char *version, struct runtime_beside *beside,
                    struct fault *fault);

@@ -276,16 +276,6 @@ static bool is_needed_by_chain(const struct agent *agent)
            (agent_upgrade_has_node(agent) || !is_stalled);
 }
 
-/* Returns whether a stop without a turn would halt the chain. That was checked at the request, and
- * others can have gone down during the wait for the slot. A validator that pauses has left the set
- * before that wait. */
-static bool would_force_halt_chain(const struct agent *agent)
-{
-    return agent->core.memory.forced && settings_watches_only(agent->settings) &&
-           !agent_is_follower(agent) && !agent_upgrade_has_node(agent) &&
-           (!agent_is_ready(agent) || coord_is_needed_for_blocks(&agent->core, agent_view(agent)));
-}
-
 /* Returns whether the node has not answered in time, at its own address or at that of the group. */
 static bool might_hang(const struct group_watch *rule)
 {
@@ -314,13 +304,13 @@ static int64_t judge_stop(const struct agent *agent, const struct group_answer *
         return answer->wait_ms < SLOT_AGAIN_MS ? answer->wait_ms : SLOT_AGAIN_MS;
     if (answer->reason == GROUP_WAIT_LOOK)
         return LOOK_AGAIN_MS;
-    return would_force_halt_chain(agent) ? GROUP_STOP_WITHDRAWN : 0;
+    return 0;
 }
 
 int64_t group_check_stop(struct agent *agent)
 {
     struct agent_group *group = agent->group;
-    if (!group || group->stop.overrules)
+    if (!group)
         return 0;
     struct group_stop *stop = &group->stop;
     if (stop->hooks_ended.ms == 0) {
@@ -332,10 +322,6 @@ int64_t group_check_stop(struct agent *agent)
     stop->is_withdrawn = again_ms == GROUP_STOP_WITHDRAWN;
     stop->waits = again_ms > 0;
     stop->passed_as = answer.reason;
-    if (stop->is_withdrawn && answer.reason == GROUP_GO && would_force_halt_chain(agent))
-        agent_say(agent, LEVEL_UNUSUAL,
-                  "the chain might halt without this validator now, so the request waits for an "
-                  "ordinary turn");
     if (!stop->waits || answer.reason == GROUP_WAIT_SLOT)
         log_obstacle(agent, &answer);
     return again_ms;

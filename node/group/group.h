@@ -88,13 +88,14 @@ struct agent_reason group_explain_trouble(const struct agent *agent);
 enum group_demand {
     GROUP_DEMAND_RESTART,
     GROUP_DEMAND_PAUSE,
-    GROUP_DEMAND_FORCE,  /* of a pause */
-    GROUP_DEMAND_URGENT, /* a patch or a rollback without a turn on the chain */
-    GROUP_DEMAND_UNDO,   /* a rollback within the turn, which stops the node at once */
+    GROUP_DEMAND_UNDO, /* a rollback within the turn, which stops the node at once */
 };
 
-/* Returns why such a command has to be refused. */
-struct agent_reason group_explain_refusal(const struct agent *agent, enum group_demand demand);
+/* Returns why the group cannot spare the node for this work now. */
+struct agent_reason group_explain_need(const struct agent *agent, enum group_demand demand);
+
+/* Returns why the group's settings allow no such work at any time. */
+struct agent_reason group_explain_misfit(const struct agent *agent, bool is_maintenance);
 
 /* Returns the key `group` of the status (JSON.md); JSON null without a group. */
 json_t *group_build_json(const struct agent *agent);

@@ -239,36 +239,33 @@ struct agent_reason group_explain_trouble(const struct agent *agent)
     return needs_person ? group_explain_wait(agent) : nothing;
 }
 
-/* Nobody counts on a node within its turn, so a rollback then needs no slot. */
-struct agent_reason group_explain_refusal(const struct agent *agent, enum group_demand demand)
+struct agent_reason group_explain_misfit(const struct agent *agent, bool is_maintenance)
 {
     if (!agent->group)
         return nothing;
-    const struct group_answer answer = group_ask_rule(agent);
-    const struct agent_reason why = group_describe_answer(agent, &answer);
-    bool is_pause = demand == GROUP_DEMAND_PAUSE || demand == GROUP_DEMAND_FORCE;
-    if (is_pause && !runtime_driver(agent->settings)->starts)
+    if (is_maintenance && !runtime_driver(agent->settings)->starts)
         return reason_format("no-runtime", true,
                              "runtime.driver is none, and in a group the agent has to stop the "
                              "node itself: set a driver");
-    if (answer.reason == GROUP_TOO_SMALL)
-        return why;
-    if (demand == GROUP_DEMAND_URGENT && !group_is_ready(answer.reason))
-        return reason_format(why.code, true,
-                             "--now skips the turn on the chain, and not the group: %s",
-                             why.sentence);
-    /* A forced pause precedes work on the node, which would still run until its slot. */
-    bool would_stop_late = answer.reason == GROUP_WAIT_SLOT &&
-                           settings_watches_only(agent->settings) && !agent_is_follower(agent);
-    if (demand == GROUP_DEMAND_FORCE && (!group_is_ready(answer.reason) || would_stop_late))
-        return reason_format(why.code, true, "--force does not overrule the group: %s",
-                             why.sentence);
-    bool is_in_sync = agent->group->rule.members[GROUP_OWN].health == GROUP_IN_SYNC;
-    if (demand == GROUP_DEMAND_UNDO && is_in_sync && !group_allows(answer.reason) &&
-        answer.helpers < agent->group->rule.terms.keep)
-        return reason_format(why.code, true, "that would stop this node, which is in sync: %s",
-                             why.sentence);
-    return nothing;
+    const struct group_answer answer = group_ask_rule(agent);
+    return answer.reason == GROUP_TOO_SMALL ? group_describe_answer(agent, &answer) : nothing;
+}
+
+/* Nobody counts on a node within its turn, so a rollback then needs no slot. A pause precedes work
+ * on the node, which on a chain without a pause would still run until its slot. */
+struct agent_reason group_explain_need(const struct agent *agent, enum group_demand demand)
+{
+    if (!agent->group)
+        return nothing;
+    const struct group_watch *rule = &agent->group->rule;
+    const struct group_answer answer = group_ask_rule(agent);
+    bool is_needed = !group_is_ready(answer.reason);
+    if (demand == GROUP_DEMAND_UNDO)
+        is_needed = rule->members[GROUP_OWN].health == GROUP_IN_SYNC &&
+                    !group_allows(answer.reason) && answer.helpers < rule->terms.keep;
+    else if (demand == GROUP_DEMAND_PAUSE && answer.reason == GROUP_WAIT_SLOT)
+        is_needed = settings_watches_only(agent->settings) && !agent_is_follower(agent);
+    return is_needed ? group_describe_answer(agent, &answer) : nothing;
 }
 
 /* --- JSON --- */

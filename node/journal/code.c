@@ -252,6 +252,8 @@ void code_later(struct code *code, struct coord_policy *p, struct coord *c)
     p->sends_fillers = there && code_flag(code, p->sends_fillers);
     c->filled = there ? code_height(code, c->filled) : HEIGHT_NONE;
     c->fillers = there ? code_small(code, c->fillers) : 0;
+    there = !code->reading || code->at < code->size;
+    p->can_halt_chain = there && code_flag(code, p->can_halt_chain);
 }
 
 static void code_self(struct code *code, struct coord_self *s)

@@ -77,7 +77,7 @@ struct runtime {
     char checked_text[RUNTIME_TEXT_MAX];
 
     struct fault start_obstacle; /* start_obstacle.h, as are the next three */
-    bool is_next_forced, is_check_forced, is_step_forced;
+    bool is_next_waived, is_check_waived, is_step_waived;
 
     struct run runs[3]; /* of the step, of health, of a stop that cannot wait for the step */
     enum runtime_health told;

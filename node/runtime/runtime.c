@@ -165,8 +165,8 @@ static void job_begin(struct runtime *runtime, const struct runtime_job *job)
         runtime->begun && step == STEP_START && (health == RUNTIME_UP || health == RUNTIME_UNKNOWN);
     runtime->begun = runtime->is_unrestored = runtime->has_started = runtime->is_hurried = false;
     runtime->refused_ms = 0;
-    runtime->is_step_forced = runtime->is_next_forced;
-    runtime->is_next_forced = false;
+    runtime->is_step_waived = runtime->is_next_waived;
+    runtime->is_next_waived = false;
     if (step != STEP_START)
         runtime->pre_start = PRE_START_DUE;
     if (step != STEP_START && runtime->has_own_hook && runtime->runs[0].errand)
@@ -258,8 +258,8 @@ void runtime_check(struct runtime *runtime, const char *target, bool returns,
     runtime->checked = checked;
     text_fit(runtime->checked_target, sizeof runtime->checked_target, "%s", target);
     runtime->checked_due = false;
-    runtime->is_check_forced = runtime->is_next_forced;
-    runtime->is_next_forced = false;
+    runtime->is_check_waived = runtime->is_next_waived;
+    runtime->is_next_waived = false;
     struct fault fault;
     if (!runtime_target_is_valid(target))
         runtime_checked(runtime, false, "\"%.40s\" is not a target", target);
@@ -553,6 +553,11 @@ bool runtime_has_exited(const struct runtime *runtime)
 bool runtime_can_switch(const struct runtime *runtime, struct fault *fault)
 {
     return !runtime->driver->can_switch || runtime->driver->can_switch(runtime->state, fault);
+}
+
+bool runtime_check_keeps_data(const struct runtime *runtime, struct fault *fault)
+{
+    return !runtime->driver->keeps_data || runtime->driver->keeps_data(runtime->state, fault);
 }
 
 bool runtime_holds_databases(const struct runtime *runtime)

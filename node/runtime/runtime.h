@@ -226,6 +226,8 @@ void runtime_export_hook(struct runtime *runtime, bool post, const char *version
 const char *runtime_version(const struct runtime *runtime);
 /* Returns the same of the target that runtime_check() has just accepted: for a tag, its image's id. */
 const char *runtime_checked_version(const struct runtime *runtime, const char *target);
+/* Checks that an installation would keep the node's data, which a new container does only if they are on a volume. */
+MUST_CHECK bool runtime_check_keeps_data(const struct runtime *runtime, struct fault *fault);
 /* Returns the binary on a volume from which a container's node runs, or has last run. */
 struct volume_binary runtime_find_volume_binary(const struct runtime *runtime);
 

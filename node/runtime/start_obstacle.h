@@ -1,6 +1,6 @@
-/* Carries a driver's finding that it could not start the node again, and the operator's --force
- * that overrules it. The driver docker has such a finding if it knows no command that only starts
- * the node. It refuses to check or stop the node then, unless that is forced. */
+/* Carries a driver's finding that it could not start the node again, and the answer of
+ * stop_decide() to that. The driver docker has such a finding if it knows no command that only
+ * starts the node. It refuses to check or stop the node then, unless the finding is waived. */
 #ifndef STAGGER_NODE_RUNTIME_START_OBSTACLE_H
 #define STAGGER_NODE_RUNTIME_START_OBSTACLE_H
 
@@ -13,13 +13,13 @@ struct runtime;
 /* Returns why the driver could not start the node after a stop, or "". */
 const char *runtime_get_start_obstacle(const struct runtime *runtime);
 
-/* Says whether the check or the step that is begun next is forced. */
-void runtime_force_next(struct runtime *runtime, bool is_forced);
+/* Says whether the check or the step that is begun next goes ahead despite that finding. */
+void runtime_waive_start_obstacle(struct runtime *runtime, bool is_waived);
 
 /* --- for the driver --- */
 
 void runtime_set_start_obstacle(struct runtime *runtime, const char *text);
-bool runtime_is_check_forced(const struct runtime *runtime);
-bool runtime_is_step_forced(const struct runtime *runtime);
+bool runtime_is_waived_for_check(const struct runtime *runtime);
+bool runtime_is_waived_for_step(const struct runtime *runtime);
 
 #endif

@@ -141,12 +141,10 @@ static bool is_node_needed(const struct agent *agent)
 
 int64_t permit_recheck_before_stop(const struct agent *agent)
 {
-    const struct coord_memory *m = &agent->core.memory;
-    bool upgrade = agent_upgrade_has_node(agent); /* no node continues without it */
     bool needs_permit =
         agent_is_follower(agent) || (agent->follow.boundaries && is_node_needed(agent));
-    bool free = !needs_permit || upgrade || m->forced;
-    return free || !permit_decide(agent, m->expected_ms).why.code ? 0 : LOOK_MS;
+    bool has_permit = !permit_decide(agent, agent->core.memory.expected_ms).why.code;
+    return !needs_permit || has_permit ? 0 : LOOK_MS;
 }
 
 /* --- the missed blocks that a plain Cosmos SDK chain tolerates ---

@@ -24,8 +24,10 @@
 #ifndef STAGGER_NODE_STATE_STATE_H
 #define STAGGER_NODE_STATE_STATE_H
 
+#include "coord/arming.h"
 #include "coord/change.h"
 #include "coord/owner.h"
+#include "coord/stop.h"
 #include "node/backup/held_room.h"
 #include "node/base/identity.h"
 #include "node/base/wake.h"
@@ -208,8 +210,9 @@ struct agent_queries {
 struct node_restart {
     uint64_t height;                /* the latest block before its START */
     char failure[RUNTIME_TEXT_MAX]; /* of one of its steps; "": none */
-    int64_t failed_ms; /* zclock_mono() at the end of its latest START, if that failed */
-    int64_t up_ms;     /* since when the node is seen to run after that, or 0 */
+    int64_t failed_ms;   /* zclock_mono() at the end of its latest START, if that failed */
+    int64_t up_ms;       /* since when the node is seen to run after that, or 0 */
+    bool is_for_setting; /* which makes it planned work, until the node is back */
 };
 
 /* What the agent's latest checks have found against the node's next start (agent/precheck.h). */
@@ -234,7 +237,16 @@ struct held_room {
     struct room_advice advice;
 };
 
+/* The restart for an announced height that needs no turn (agent/arming.h). All zero: none is due. */
+struct node_arming {
+    uint64_t height;
+    int64_t since_ms; /* zclock_mono() since when the node needs a restart for it */
+    enum arming_moment moment;
+    struct stop_verdict verdict;
+};
+
 struct agent_node {
+    struct node_arming arming;
     struct held_room held_room;
     struct start_findings findings;
     struct wake *decision; /* for agent_decide() */
@@ -267,6 +279,7 @@ struct agent_node {
     struct services *services; /* the other services that a plan lists: runtime/services.h */
     /* Set while a STOP waits for the next permit because its hook took too long; otherwise 0. */
     int64_t lapsed_ms;
+    bool is_stop_withdrawn; /* by the last look of the step in progress */
     /* A STOP waits for the block with this validator's last signature, or for `wake`. */
     bool held;
     struct wake *wake;

@@ -156,6 +156,7 @@ static bool is_restart_coming(const struct agent *agent, uint64_t height)
     enum coord_state state = agent->core.memory.state;
     bool is_in_turn = state >= COORD_PAUSING && state <= COORD_OFFLINE;
     return (is_in_turn && !runs_in_maintenance(agent)) || agent->follow.halted ||
+           agent->owner.doing.cause == CAUSE_SETTING || owner_is_restarting(&agent->owner) ||
            (voted->present && voted->height > 0 && (uint64_t)voted->height < height);
 }
 
@@ -167,12 +168,30 @@ static bool is_doubt_urgent(const struct agent *agent, const struct agreed_recor
     return left_ms < PASSING_MS || (left_ms < SOON_MS && listed_ms >= PASSING_MS);
 }
 
+/* Returns what forbids an arming without a turn, or -1. */
+static int get_obstacle(const struct agent *agent)
+{
+    const struct stop_verdict *verdict = &agent->node.arming.verdict;
+    return verdict->answer == STOP_REFUSE ? (int)verdict->obstacle : -1;
+}
+
+/* Returns whether the agent is going to restart the node without a turn if none comes. */
+static bool will_agent_arm(const struct agent *agent)
+{
+    const bool has_failed =
+        agent->node.step_ms > agent->node.arming.since_ms && *agent->node.restart.failure != '\0';
+    return get_obstacle(agent) < 0 && agent->node.arming.moment != ARMING_LAST_MOMENT &&
+           !has_failed;
+}
+
 /* Advises how to restart the node without a turn. */
 static struct advice advise_restart_by_force(const struct agent *agent)
 {
     bool stops_node = settings_watches_only(agent->settings) || agent_is_follower(agent);
-    if (agent->node.findings.holds_turn)
-        return advice_say("its turn comes after that repair");
+    if (agent->node.findings.holds_turn || get_obstacle(agent) >= STOP_NO_START_COMMAND)
+        return advice_offer(
+            SHELL_LINE("stagger", "check"),
+            "mend what keeps the node from starting again, and its restart follows");
     if (agent_is_in_maintenance(agent))
         return stops_node ? advice_offer(SHELL_LINE("stagger", "unpause"),
                                          "end that, so that a turn can come")
@@ -180,6 +199,24 @@ static struct advice advise_restart_by_force(const struct agent *agent)
                                          "restart the node, and end that");
     return advice_offer(SHELL_LINE("stagger", "reboot", "--now"),
                         "at your own risk, restart the node without a turn");
+}
+
+/* Warns if the agent's own restart is going to overrule the operator, or to halt the chain. He can
+ * choose a better moment. */
+static void report_costly_arming(const struct agent *agent, const struct agreed_record *record,
+                                 int64_t left_ms, struct concerns *all)
+{
+    const struct stop_verdict *verdict = &agent->node.arming.verdict;
+    const bool halts_chain = verdict->obstacle == STOP_ALWAYS_NEEDED;
+    if (!halts_chain && !agent->core.memory.held)
+        return;
+    struct problem problem = problem_make_about(PROBLEM_ARMING_IN_DOUBT, record->plan.name);
+    problem_explain(&problem, "the agent restarts the node without one %s height %" PRIu64 ", %s",
+                    halts_chain ? "shortly before" : "in the last hour before", record->plan.height,
+                    halts_chain ? "and the chain halts until it is back" : "despite your hold");
+    problem_advise(&problem, advice_mention(SHELL_LINE("stagger", "reboot", "--now"),
+                                            "to choose the moment yourself, restart it earlier"));
+    concern_add(agent, all, MESSAGE_WARNING, problem)->due_ms = agent_now().ms + left_ms;
 }
 
 /* Reports that the restart which arms or disarms the node might not come before the height. */
@@ -195,6 +232,10 @@ static void check_arming_turn(const struct agent *agent, const struct agreed_sum
     char left[INPUT_DURATION_MAX];
     if (!agent_is_ready(agent) || is_restart_coming(agent, height))
         return;
+    if (height == agreed_find_wanted_height(record) && will_agent_arm(agent)) {
+        report_costly_arming(agent, record, left_ms, all);
+        return;
+    }
     enum outlook outlook = *summary->refusal ? TURN_TOO_LATE : judge_turn(agent, left_ms, &why);
     if (outlook == TURN_IN_TIME)
         return;

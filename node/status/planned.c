@@ -110,6 +110,15 @@ static enum work_task classify_task(const struct coord_memory *memory)
                                                                              : WORK_RETURN;
 }
 
+/* Returns the task of the turn, or else that of a restart in which the node loads a setting. */
+static enum work_task find_task(const struct agent *agent, const struct coord_memory *memory)
+{
+    enum work_task task = classify_task(memory);
+    if (task != WORK_NONE || !agent->node.restart.is_for_setting)
+        return task;
+    return agent->owner.doing.cause == CAUSE_SETTING ? WORK_PATCH : WORK_RETURN;
+}
+
 /* Returns whether the node's silence is its own. That of a turn says nothing about the node. */
 static bool is_silent_without_excuse(const struct agent_alarm *alarm)
 {
@@ -130,11 +139,12 @@ static struct work_facts gather_facts(const struct agent *agent, const struct co
     int64_t began_ms = alarm->work.began_ms, evidence_ms = alarm_measure_evidence_ms(agent);
     bool is_up = health_is_running(health_judge_node(agent)) && !group_sees_node_closed(agent);
     bool has_evidence = evidence_ms < zclock_mono() - began_ms;
+    bool is_stopping = memory->step == STEP_STOP || agent->owner.doing.cause == CAUSE_SETTING;
     struct instant since;
     return (struct work_facts){
         .now_ms = zclock_mono(),
-        .task = classify_task(memory),
-        .expected_ms = memory->expected_ms > 0
+        .task = find_task(agent, memory),
+        .expected_ms = memory->expected_ms > 0 && !agent->node.restart.is_for_setting
                            ? planned_subtract_wait_ms(agent, memory->expected_ms)
                            : settings_ms(agent->settings, SETTING_AGENT_EXPECTED),
         .around_ms = compute_around_ms(agent),
@@ -143,8 +153,7 @@ static struct work_facts gather_facts(const struct agent *agent, const struct co
         .is_in_sync = is_up && !memory->failed && !agent->guard.progress.catches_up &&
                       !status_signs_nothing(agent, 0, &since),
         .has_outage = concerns_have_outage(agent),
-        .is_stop_ahead =
-            memory->step == STEP_STOP && is_up && (has_evidence || group_delays_stop(agent)),
+        .is_stop_ahead = is_stopping && is_up && (has_evidence || group_delays_stop(agent)),
         .has_returned = is_up && has_evidence && evidence_ms < status_measure_start_ms(agent) &&
                         !alarm->is_silent,
         .is_restarting = owner_is_restarting(&agent->owner),
@@ -180,6 +189,10 @@ void planned_follow_turn(struct agent *agent)
         resume_work(agent, get_turn_memory(agent));
     const struct work_facts facts = gather_facts(agent, get_turn_memory(agent));
     work_advance(&agent->alarm.work, &facts);
+    bool is_back = facts.task == WORK_RETURN && !facts.is_restarting &&
+                   (facts.has_returned || agent->alarm.answer == ALARM_IDLE_CHAIN);
+    if (is_back || !coord_between_turns(get_turn_memory(agent)->state) || planned_is_overdue(agent))
+        agent->node.restart.is_for_setting = false;
 }
 
 void planned_take_command(struct agent *agent, bool releases_key)
@@ -231,7 +244,8 @@ bool planned_explains_absence(const struct agent *agent)
     if (!memory || has_work_failed(agent, memory) || might_be_jailed_unseen(agent, memory))
         return false;
     bool is_absent = memory->state == COORD_OFFLINE || memory->state == COORD_SYNCING ||
-                     work_returns_from_spare(&agent->alarm.work);
+                     work_returns_from_spare(&agent->alarm.work) ||
+                     agent->node.restart.is_for_setting;
     return (is_absent && planned_is_on_time(agent)) || is_sentry_returning(agent, memory);
 }
 

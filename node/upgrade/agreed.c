@@ -267,6 +267,14 @@ static void keep_turn(struct agent *agent, bool ours)
     (void)agreed_commit(agent, &next);
 }
 
+bool agreed_can_restart_arm(const struct agent *agent)
+{
+    const struct agreed *agreed = agent->upgrade->agreed;
+    const bool runs = agent_get_own_node(agent)->answers || guard_is_node_seen_running(agent);
+    return runs && agreed->record.stage == AGREED_PLANNED && agreed->is_file_set &&
+           !*agreed->trouble.sentence && agreed->watch.heard_ms >= agreed->edited_ms;
+}
+
 void agreed_note_turn_refusal(struct agent *agent, const char *text)
 {
     if (agent->node.agreed.restart_by > 0)

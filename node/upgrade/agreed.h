@@ -9,6 +9,8 @@
  *     it signs <-- START <-- app.toml as before <-- backup, install <-- STOP <-- the node halts <+
  *                  \________________________ at_height.c, as for a voted plan ______________/
  *
+ * If no turn comes in time, node/agent/arming.h restarts the node without one.
+ *
  * Each file calls only those below it:
  *
  *     agreed_request.c   the operator's commands, and the plans that are refused
@@ -57,6 +59,10 @@ void agreed_take_start_answer(struct agent *agent, enum start_answer answer, str
 
 /* Notes why a plain restart that the agent has requested was refused after the driver's check. */
 void agreed_note_turn_refusal(struct agent *agent, const char *text);
+
+/* Returns whether the node runs, and would load the plan's height if it were restarted. One that
+ * does not run might have been stopped on purpose, and loads it at its start. */
+bool agreed_can_restart_arm(const struct agent *agent);
 
 /* --- for the status --- */
 

@@ -49,8 +49,7 @@ static void describe_arming(const struct agent *agent, char text[PHRASE_MAX])
                                               : "was started with that halt height");
     else
         snprintf(text, PHRASE_MAX, "not armed yet, until the node %s",
-                 record->loaded == record->plan.height ? "answers again"
-                                                       : "has restarted in its turn");
+                 record->loaded == record->plan.height ? "answers again" : "has restarted");
 }
 
 void agreed_report_explain_arming(const struct agent *agent, char *text, size_t size)

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "coord/stop.h"
 #include "node/base/disk.h"
 #include "node/base/phrase.h"
 #include "node/base/rights.h"
@@ -261,8 +262,13 @@ bool versions_check_host(const struct agent *agent, struct fault *fault)
     const struct cosmovisor *tree = &agent->upgrade->program.tree;
     if (!agent->upgrade->at_height.is_supervised)
         return preupgrade_check(tree, fault);
-    return check_home_is_readable(tree, fault) &&
-           (!agent->runtime || runtime_can_switch(agent->runtime, fault));
+    if (!check_home_is_readable(tree, fault))
+        return false;
+    if (!agent->runtime)
+        return true;
+    return runtime_can_switch(agent->runtime, fault) &&
+           (!stop_heeds((struct stop_wish){.cause = STOP_FOR_SWITCH}, STOP_LOSES_DATA) ||
+            runtime_check_keeps_data(agent->runtime, fault));
 }
 
 bool versions_check_image_matters(const struct agent *agent, struct fault *fault)

@@ -154,7 +154,6 @@ def test_a_key_that_a_wrapper_brings(world):
     checksum = hashlib.sha256(file.read_bytes()).hexdigest()
     prepare = f"upgrade prepare --name v2 --height 90000 --file {file} --checksum sha256:{checksum}"
     expect(agent, 0, "", prepare)
-    agent.says("no turn is in sight", "`stagger reboot --now`")
     expect(agent, 0, "", "reboot --now --wait")
     agent.until(lambda status: status["upgrade"]["armed"], "it is armed")
 

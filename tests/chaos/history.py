@@ -310,6 +310,8 @@ class History:
     hook_faults: list[Period] = field(default_factory=list)
     slow_backups: list[Period] = field(default_factory=list)  # in which a backup would take minutes
     typos: list[Period] = field(default_factory=list)  # in which config.toml could not be parsed
+    # in which so many others were down that the chain has needed this validator
+    shortages: list[Period] = field(default_factory=list)
     stalls: list[Period] = field(default_factory=list)  # in which the agent has got no time
     late_answers: list[Period] = field(default_factory=list)  # of a node that kept signing
     # when a version's plan was cancelled or replaced

@@ -7,17 +7,18 @@ is in sync.
 
 import asyncio
 import base64
+import contextlib
 import hashlib
 import json
 import os
 import re
 import shutil
 import signal
-from collections.abc import Awaitable, Callable
+from collections.abc import AsyncIterator, Awaitable, Callable
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from .history import HALTING_NODES, Block, Event
+from .history import HALTING_NODES, Block, Event, Period
 from .host.node_user import NodeUser
 from .machine.clock import now
 from .machine.processes import Output, Process, Processes
@@ -347,6 +348,17 @@ class Network:
             self.halts -= 1
             self.start_nodes()
             self.recorder.note(Event.CHAIN_CONTINUED)
+
+    @contextlib.asynccontextmanager
+    async def cause_shortage(self) -> AsyncIterator[None]:
+        """Keeps as many others down as the chain can lose while this validator signs."""
+        await self.kill_nodes(HALTING_NODES[:-1])
+        self.recorder.history.shortages.append(period := Period(now()))
+        try:
+            yield
+        finally:
+            self.start_nodes()
+            period.until = now()
 
     async def send_as_trustee(self, trustee: int, *words: str, name: str = UPGRADE_NAME) -> bool:
         status, text = await self.processes.try_run(

@@ -33,6 +33,7 @@ from .slow_stories import (
     draw_slow_host_story,
     draw_slow_network_story,
 )
+from .stop_stories import STOP_SEEDS, draw_stop_story
 from .story import SUBJECTS, Story, draw_general_story, draw_mishap_story, draw_story
 from .trouble_stories import (
     EXTENSION_SEEDS,
@@ -76,6 +77,8 @@ def draw_any_story(seed: int) -> Story:
         return draw_slow_host_story(seed)
     if seed in SLOW_NETWORK_SEEDS:
         return draw_slow_network_story(seed)
+    if seed in STOP_SEEDS:
+        return draw_stop_story(seed)
     if seed in BOOT_SEEDS:
         return draw_boot_story(seed)
     if seed in CATCHING_UP_SEEDS:

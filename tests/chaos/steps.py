@@ -710,6 +710,7 @@ STEPS = {
     ),
     "start the old unit": StepKind(troubles.start_old_unit, 0, {"seconds": (120,)}),
     "mistype the node's settings": StepKind(troubles.mistype_settings, 0, {"seconds": (240,)}),
+    "stop two others": StepKind(troubles.stop_two_others, 0, {"seconds": (600,)}),
     "let the chain rest": StepKind(
         idle_steps.let_chain_rest, 0, {"seconds": (880,)}, chains=("dcl-idle",)
     ),

@@ -752,7 +752,9 @@ def test_node_that_the_old_unit_runs_is_not_called_stopped(history):
         ("reboot --force", 601, True),
         ("pause", 601, True),
         ("reboot", 500, True),
-        ("reboot --now", 601, True),
+        ("reboot --now", 601, False),
+        ("reboot --now", 500, True),
+        ("reboot --now --force", 601, True),
         ("reboot --now --to v2", 601, False),
     ],
 )

@@ -62,3 +62,8 @@ async def mistype_settings(host: Host, seconds: float) -> None:
         host.recorder.note(Event.SETTINGS_EDITED_BY_HAND)
         NODE_SETTINGS.write_text(NODE_SETTINGS.read_text().replace(TYPO, ""))
         period.until = now()
+
+
+async def stop_two_others(host: Host, seconds: float) -> None:
+    async with host.network.cause_shortage():
+        await asyncio.sleep(seconds)

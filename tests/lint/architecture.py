@@ -1,4 +1,5 @@
-"""Finds code that works on the node without its owner, and broken variants inside the core.
+"""Finds code that works on the node without its owner or without the gate of the stops, and broken
+variants inside the core.
 
 usage: python3 -m tests.lint.architecture ROOT
 """
@@ -6,6 +7,7 @@ usage: python3 -m tests.lint.architecture ROOT
 import re
 import sys
 from collections.abc import Callable, Iterator
+from functools import partial
 from typing import NamedTuple
 
 from tests.lint import csource
@@ -24,11 +26,44 @@ RULES = (
         "only node/agent/owner.c stops, starts or changes the node (coord/HOST.md)",
     ),
     Rule(
+        r"node/(?:agent/(?!stop_gate\.c$|request\.c$)|guard/|state/|upgrade/)",
+        r"(?:\b(?:request|reboot|typed|resolved)(?:\.|->))(?:force|now)\b",
+        "only stop_decide() says what --force and --now overrule (node/agent/stop_gate.h)",
+    ),
+    Rule(
+        r"node/(?!agent/stop_gate\.c$|agent/status\.c$|journal/|status/)",
+        r"(?:\.|->)forced\b",
+        "only stop_decide() says what a turn by force overrules (node/agent/stop_gate.h)",
+    ),
+    Rule(
+        r"node/(?!command/(?:setup_takeover|takeover_steps)\.c$|command/takeover\.h$)",
+        r"\btakeover_run_step\(",
+        "only node/command/setup_takeover.c runs the steps of `setup`",
+    ),
+    Rule(
         r"coord/",
         r"\b(?:MUTATED|BROKEN)\(|MUTATION",
         "a broken variant belongs in tests/mutations/variants.txt, not in the core",
     ),
 )
+
+
+# The call by which each file that stops the node asks stop_decide().
+GATES = {
+    "node/agent/owner.c": ("last_look_check_step(", "stop_decide("),
+    "node/agent/runtime.c": ("last_look_decide(",),
+    "node/agent/last_look.c": ("stop_decide(",),
+    "node/agent/refusal.c": ("stop_gate_refuse(",),
+    "node/command/setup_takeover.c": ("takeover_check_stop(",),
+    "node/command/takeover_need.c": ("stop_decide(",),
+}
+
+
+def find_missing_gates(text_of: Callable[[str], str]) -> Iterator[str]:
+    for path, calls in GATES.items():
+        text = csource.without_comments(text_of(path))
+        for call in (call for call in calls if call not in text):
+            yield f"{path}: its stops have to pass {call})"
 
 
 def find_violations(paths: list[str], text_of: Callable[[str], str]) -> Iterator[str]:
@@ -43,7 +78,8 @@ def main() -> None:
     if len(sys.argv) != 2:
         sys.exit("usage: python3 -m tests.lint.architecture ROOT")
     root = sys.argv[1]
-    found = list(find_violations(csource.sources(root), lambda path: csource.read(root, path)))
+    text_of = partial(csource.read, root)
+    found = [*find_violations(csource.sources(root), text_of), *find_missing_gates(text_of)]
     sys.exit("\n".join(found) or 0)
 
 

@@ -185,6 +185,15 @@ class Architecture(unittest.TestCase):
         tree = dict.fromkeys(("node/agent/owner.c", "node/runtime/a.c", "node/guard/key.c"), text)
         self.assertEqual(self.find_places(tree), ["node/guard/key.c:2"])
 
+    def test_only_the_gate_reads_force(self):
+        text = "if (request->force)\nif (desk->restart.request.now)\nif (memory->forced)\n"
+        tree = dict.fromkeys(("node/agent/stop_gate.c", "node/agent/precheck.c"), text)
+        self.assertEqual(self.find_places(tree), [f"node/agent/precheck.c:{line}" for line in (1, 2, 3)])
+
+    def test_a_stop_without_the_gate_is_found(self):
+        found = architecture.find_missing_gates(lambda path: "/* stop_decide() */")
+        self.assertEqual({line.split(":")[0] for line in found}, set(architecture.GATES))
+
     def test_the_core_has_no_broken_variant(self):
         tree = dict.fromkeys(("coord/draw.c", "tests/mutations/a.c"), "if (BROKEN(FLOOR))\n")
         self.assertEqual(self.find_places(tree), ["coord/draw.c:1"])

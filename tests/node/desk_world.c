@@ -66,15 +66,15 @@ void agent_ask_plan(struct agent *a)
     (void)a;
 }
 
-void agent_tell_plan_for_request(struct agent *a, bool is_forced)
+void agent_tell_plan_for_request(struct agent *a, struct stop_wish wish)
 {
     (void)a;
-    (void)is_forced;
+    (void)wish;
 }
 
-struct coord_plan agent_derive_plan(const struct agent *a, bool is_forced)
+struct coord_plan agent_derive_plan(const struct agent *a, struct stop_wish wish)
 {
-    (void)is_forced;
+    (void)wish;
     return a->core.plan;
 }
 

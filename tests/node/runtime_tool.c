@@ -453,7 +453,7 @@ static int obey(struct tool *tool, char *line)
     else if (strcmp(line, "check") == 0)
         runtime_check(tool->runtime, rest, false, on_checked);
     else if (strcmp(line, "force") == 0)
-        runtime_force_next(tool->runtime, true);
+        runtime_waive_start_obstacle(tool->runtime, true);
     else if (strcmp(line, "ahead") == 0)
         runtime_ahead(tool->runtime, rest);
     else if (strcmp(line, "plan") == 0)

@@ -113,15 +113,11 @@ static void no_stop_while_another_is_down(void **state)
     expect_no_estimate("too much voting power is down");
 }
 
-/* A node that has reached an upgrade's height is stopped without a permit, because the chain waits
- * for it. */
-static void an_upgrade_needs_no_turn(void **state)
+static void a_stop_without_a_permit_waits(void **state)
 {
     (void)state;
     desk_blocks(40);
     assert_true(permit_recheck_before_stop(desk_agent) > 0);
-    desk_agent->owner.doing.cause = CAUSE_HEIGHT;
-    assert_int_equal(permit_recheck_before_stop(desk_agent), 0);
 }
 
 static void too_heavy_validator_is_refused_a_turn(void **state)
@@ -245,7 +241,7 @@ int main(void)
         TEST(a_pause_is_over_when_the_node_is_started),
         TEST(no_stop_while_another_is_down),
         TEST(a_skipped_validator_hears_when_its_turn_can_come),
-        TEST(an_upgrade_needs_no_turn),
+        TEST(a_stop_without_a_permit_waits),
         TEST(too_heavy_validator_is_refused_a_turn),
         TEST(turns_reports_power_and_queue),
         TEST(page_shows_queue_of_latest_boundary),

@@ -183,10 +183,9 @@ static void force_needs_the_slot_on_a_chain_without_a_pause(void **state)
     assert_true(settings_read_flag((struct settings *)desk_agent->settings, SETTING_RUNTIME_DRIVER,
                                    "process", &fault));
     join_group();
-    assert_null(group_explain_refusal(desk_agent, GROUP_DEMAND_FORCE).code);
+    assert_null(group_explain_need(desk_agent, GROUP_DEMAND_PAUSE).code);
     group.rule.terms.window_ms = 0;
-    assert_null(group_explain_refusal(desk_agent, GROUP_DEMAND_PAUSE).code);
-    const struct agent_reason why = group_explain_refusal(desk_agent, GROUP_DEMAND_FORCE);
+    const struct agent_reason why = group_explain_need(desk_agent, GROUP_DEMAND_PAUSE);
     assert_non_null(why.code);
     assert_string_equal(why.code, "group-slot");
 }
@@ -196,16 +195,16 @@ static void an_urgent_patch_is_refused_only_for_a_member(void **state)
     (void)state;
     join_group();
     group.rule.terms.window_ms = 0;
-    assert_null(group_explain_refusal(desk_agent, GROUP_DEMAND_URGENT).code);
+    assert_null(group_explain_need(desk_agent, GROUP_DEMAND_RESTART).code);
     group.rule.members[OTHER].health = GROUP_CLOSED;
     group.rule.members[OTHER].doubted = get_ms_ago(1);
     group.rule.terms.lost_ms = DAY_MS;
-    const struct agent_reason why = group_explain_refusal(desk_agent, GROUP_DEMAND_URGENT);
+    const struct agent_reason why = group_explain_need(desk_agent, GROUP_DEMAND_RESTART);
     assert_non_null(why.code);
     assert_null(strstr(why.sentence, "--force"));
 }
 
-static void an_urgent_patch_does_not_halt_a_chain_that_needs_it_by_its_slot(void **state)
+static void an_urgent_patch_waits_for_its_slot(void **state)
 {
     (void)state;
     join_group();
@@ -217,16 +216,6 @@ static void an_urgent_patch_does_not_halt_a_chain_that_needs_it_by_its_slot(void
     assert_true(group_check_stop(desk_agent) > 0);
     group.rule.terms.window_ms = window_ms;
     assert_int_equal(group_check_stop(desk_agent), 0);
-
-    desk_agent->group = NULL;
-    desk_agent->core.memory = (struct coord_memory){.state = COORD_IDLE};
-    for (uint32_t i = 1; i <= 3; i++)
-        desk_world.silent[i] = true;
-    join_group();
-    group.stop.hooks_ended = group_now();
-    desk_agent->core.memory.state = COORD_OFFLINE;
-    desk_agent->core.memory.forced = true;
-    assert_int_equal(group_check_stop(desk_agent), GROUP_STOP_WITHDRAWN);
 }
 
 static int leave_group(void **state)
@@ -285,9 +274,8 @@ int main(void)
                                         desk_begin_open, leave_group),
         cmocka_unit_test_setup_teardown(an_urgent_patch_is_refused_only_for_a_member,
                                         desk_begin_open, leave_group),
-        cmocka_unit_test_setup_teardown(
-            an_urgent_patch_does_not_halt_a_chain_that_needs_it_by_its_slot, desk_begin_open,
-            leave_group),
+        cmocka_unit_test_setup_teardown(an_urgent_patch_waits_for_its_slot, desk_begin_open,
+                                        leave_group),
     };
 #undef TEST
     return cmocka_run_group_tests_name("group_gate", tests, NULL, NULL);

@@ -5,9 +5,9 @@ something else at `halt-height`.
 
 The first test shows what each does. In the second, four validators cross a height with no command
 after `stagger upgrade prepare`, while their agents are killed before arming, at the halt and during
-the switch. The configuration is that of `stagger setup --yes` with `signs_on = yes`, because the
-open draw gives no turn in a set of four. Both versions are scripts around the same simd, which mark
-their starts in the node's log.
+the switch. The configuration is that of `stagger setup --yes`. The open draw gives no turn in a set
+of four, so each node is armed without one. Both versions are scripts around the same simd, which
+mark their starts in the node's log.
 """
 
 import base64
@@ -29,7 +29,7 @@ from tests.support.record import read_record_part
 
 CONFIG = "/cosmos.base.node.v1beta1.Service/Config"
 GRPC_PORT = 75  # of a network's hundred
-AHEAD = 50  # blocks from `prepare` to the height
+AHEAD = 130  # blocks from `prepare` to the height
 PATIENCE_S = 400
 WITHOUT_GRPC = 3  # this node cannot report its halt height
 
@@ -165,10 +165,7 @@ class AgreedHost(OpenHost):
         )
         hook.chmod(0o700)
         with self.conf.open("a") as conf:
-            conf.write(
-                "[runtime]\nsigns_on = yes\n[hooks]\n"
-                f"{('pre_reinit', 'post_reinit')[self.number % 2]} = {hook}\n"
-            )
+            conf.write(f"[hooks]\n{('pre_reinit', 'post_reinit')[self.number % 2]} = {hook}\n")
 
     def type(self, *words: str) -> tuple[int, str]:
         done = subprocess.run(

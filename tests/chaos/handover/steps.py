@@ -92,6 +92,11 @@ async def hand_over(host: Host, option: str, trouble: str, kill_at: int, whole_h
     so the trouble ends with one."""
     assert isinstance(host, HandOverHost)
     expects = "undone" if trouble in ("the node exits", "the agent fails") else "done"
+    if trouble == "others are down":
+        async with host.network.cause_shortage():
+            await asyncio.sleep(SIGNATURE_S)
+            await type_option(host, option, "refused")
+        await asyncio.sleep(SIGNATURE_S)
     if trouble == "the node hangs":
         expects, host.patience_s = "given up", HANG_S // 2
     with cause_trouble(host, option, trouble):

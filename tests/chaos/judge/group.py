@@ -8,6 +8,7 @@ from ..machine.clock import EPOCH_S
 from ..network import BLOCK_S
 from .excuses import excuse
 from .facts import Violation, Violations
+from .heights import is_last_moment
 
 SLOT_S, WINDOW_S, TRIAL_S = 180, 60, 300
 ROTATION_S = 3 * SLOT_S
@@ -34,13 +35,14 @@ def was_healthy(history: History, run: Run, at: float) -> bool:
 
 
 def list_stops_of_healthy_node(history: History) -> Iterator[float]:
-    """Yields when the stop of a healthy node began, other than for an upgrade's halt or for
-    `reboot --now`."""
+    """Yields when the stop of a healthy node began, other than for an upgrade's halt, an arming at
+    its last moment or `reboot --now`."""
     for run in history.runs if history.group_keep else []:
         at = run.asked_to_stop_at
         if (
             history.began_at < at < FOREVER
             and not history.is_stop_forced(at)
+            and not is_last_moment(history, run, at)
             and not history.count_events(at - SLOT_S, at + BLOCK_S, Event.UPGRADE_HEIGHT_REACHED)
             and was_healthy(history, run, at)
         ):

@@ -2,10 +2,61 @@
 
 from typing import Any
 
-from ..history import FOREVER, Actor, Event, History, Run
-from ..network import UPGRADE_NAME
+from ..history import FOREVER, Actor, Command, Event, History, Run
+from ..network import BLOCK_S, UPGRADE_NAME
 from .excuses import excuse
 from .facts import Violation, Violations, find_event
+
+LAST_BLOCKS = 8  # before the height, in which time has run out in any case
+LAST_SHARE = 8 / 3  # and so it has in one of so many parts of the time since the plan
+SEEN_BLOCKS = 5  # by which every agent sees that others are down
+
+
+def read_height(request: Command) -> int:
+    return int(request.line.split("--height")[1].split()[0])
+
+
+def find_unarmed_plan(history: History, run: Run, at: float) -> Command | None:
+    """Returns the latest `upgrade prepare --height` if this run is older, and so needs a restart."""
+    commands = history.find_commands(run.at, at, "upgrade prepare", "upgrade cancel")
+    plans = [one for one in commands if "--height" in one.line or one.is_a("upgrade cancel")]
+    return plans[-1] if plans and "--height" in plans[-1].line else None
+
+
+def is_last_moment(history: History, run: Run, at: float) -> bool:
+    """Returns whether a stop at this time is the last chance to arm the node."""
+    plan, blocks = find_unarmed_plan(history, run, at), history.find_blocks(0, at)
+    if not plan or not blocks:
+        return False
+    left = read_height(plan) - blocks[-1].height
+    return left <= max(LAST_BLOCKS, (at - plan.at) / LAST_SHARE / BLOCK_S) + 1
+
+
+def list_faults_of_arming(history: History, run: Run, height: int) -> Violations:
+    """A node that works is armed, with or without a turn, unless something forbids its restart.
+    Only the last moment halts a chain for that."""
+    stop_at = run.asked_to_stop_at
+    plan = find_unarmed_plan(history, run, min(stop_at, history.ended_at))
+    if not plan:
+        return
+    is_typed = bool(history.find_commands(run.at, stop_at, "reboot", "pause"))
+    is_needed = any(
+        one.since + SEEN_BLOCKS * BLOCK_S < stop_at < one.until for one in history.shortages
+    )
+    if is_needed and not is_typed and not is_last_moment(history, run, stop_at):
+        yield Violation(stop_at, "halted the chain for an arming that had time", plan.line)
+    crossed = next((block.at for block in history.blocks if block.height > height), FOREVER)
+    since = crossed - (LAST_BLOCKS + 2) * BLOCK_S
+    obstacles = (*history.typos, *history.shifts, *history.stalls, *history.hook_faults)
+    is_forbidden = any(one.overlaps(since, crossed) for one in obstacles)
+    has_agent = any(one.since < since and crossed < one.until for one in history.agent_runs)
+    if run.last_block > height + 1 and plan.ended_at < since and has_agent and not is_forbidden:
+        yield Violation(
+            crossed,
+            "the old version has run past the height for want of a turn",
+            plan.line,
+            excuse(history, since, crossed, "maintenance", "work-by-hand", "outage", "disk-full"),
+        )
 
 
 def find_armed_height(history: History, at: float) -> int:
@@ -74,7 +125,7 @@ def check_halts_at_height(history: History) -> Violations:
     if not history.sdk or not requests or requests[-1].status != 0:
         return
     short = history.sdk == "0.50.10"
-    agreed = int(requests[-1].line.split("--height")[1].split()[0])
+    agreed = read_height(requests[-1])
     for run in history.runs:
         if run.version.software == UPGRADE_NAME:
             mark = run.marks["application.db"]
@@ -107,4 +158,5 @@ def check_halts_at_height(history: History) -> Violations:
                     excuse_start(history, run),
                 )
             return
+        yield from list_faults_of_arming(history, run, agreed)
         yield from list_silent_crossings(history, run, agreed)

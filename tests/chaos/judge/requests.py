@@ -91,7 +91,9 @@ def is_restart_due(history: History, command: Command) -> bool:
     request from before a halt keeps waiting."""
     run, blocks = history.find_run(command.at), history.find_blocks(0, command.at)
     if "--now" in command.line:
-        return True
+        has_typo = any(typo.overlaps(command.at, command.at) for typo in history.typos)
+        signs = any(block.signed for block in blocks[-3:])
+        return "--force" in command.line or not (has_typo and signs)
     is_halted = history.count_events(0, command.at - 60, Event.CHAIN_HALTED) > history.count_events(
         0, command.at + RESTART_S, Event.CHAIN_CONTINUED
     )

@@ -4,6 +4,7 @@ from ..history import FOREVER, Actor, Event, History, Run
 from ..network import BLOCK_S
 from .excuses import excuse
 from .facts import Violation, Violations
+from .heights import find_unarmed_plan
 
 AFTERMATH_S = 60  # after a stall, in which a stop can still rest on what was seen before it
 SIGNED_BLOCKS = 8  # a node that has signed so many in a row is needed, whenever the agent looks
@@ -48,7 +49,8 @@ def is_kept_down_for_spare(history: History, at: float) -> bool:
 
 
 def needs_no_turn(history: History, run: Run, at: float) -> bool:
-    """Returns whether the stop is for an upgrade, a rollback or a second signer, or was forced."""
+    """Returns whether the stop is for an upgrade or its arming, a rollback or a second signer, or
+    was forced."""
     successor = next((other for other in history.runs if other.at >= at and other is not run), None)
     is_rollback = not run.version.works or bool(
         successor and successor.by == Actor.STAGGER and successor.version.rank < run.version.rank
@@ -58,6 +60,7 @@ def needs_no_turn(history: History, run: Run, at: float) -> bool:
         for command in history.find_commands(run.at, at, "reboot", "pause")
     )
     is_upgrade = history.count_events(run.at, at + UPGRADE_S, Event.UPGRADE_HEIGHT_REACHED) > 0
+    is_upgrade |= find_unarmed_plan(history, run, at) is not None
     return is_rollback or is_forced or is_upgrade or is_kept_down_for_spare(history, at)
 
 

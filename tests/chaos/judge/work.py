@@ -114,16 +114,25 @@ def check_stopped_is_seen(history: History) -> Violations:
 # --- checked-before-stop ---
 
 
+def list_halts_by_setup(history: History) -> Violations:
+    for run in history.runs:
+        at = run.asked_to_stop_at
+        moves = [one.command for one in history.handovers if one.command.at <= at]
+        is_needed = any(one.since + SILENCE_S < at < one.until for one in history.shortages)
+        if is_needed and moves and at <= moves[-1].ended_at:
+            yield Violation(at, "stopped a node that the chain needs", moves[-1].line)
+
+
 def check_checked_before_stop(history: History) -> Violations:
     """Only a restart and a patch have to wait for settings that the node can read. Where the
     operator's script runs between stop and start, it might repair them, and a warning is enough."""
+    yield from list_halts_by_setup(history)
     for run in history.runs if history.driver not in SCRIPTED_DRIVERS else []:
         at = run.asked_to_stop_at
         if not any(run.at < typo.since < at < typo.until for typo in history.typos):
             continue
         requests = history.find_commands(run.at, at, "reboot")
         is_exempt = any(command.is_rollback or "--force" in command.line for command in requests)
-        is_exempt |= history.is_stop_forced(at) and not any(one.target for one in requests)
         works = not any(block.missed for block in history.find_blocks(0, at)[-3:])
         if requests and works and not is_exempt:
             yield Violation(
