@@ -26,7 +26,7 @@ int main(int count, char **words)
 # The instructions that mark a branch's target, and those that touch each page of a large frame.
 LANDING = {"x86_64": r"\bendbr64\b", "aarch64": r"\b(bti|paciasp)\b"}[platform.machine()]
 TOUCH = {
-    "x86_64": r"sub +\$0x1000,%rsp\n.*\t(orq|movq) +\$0x0,",
+    "x86_64": r"sub +\$0x1000,%rsp\n.*\t(orb|orq|movq) +\$0x0,",
     "aarch64": r"str\txzr, \[sp, #1024\]",
 }[platform.machine()]
 FORTIFIED = r"__(?!stack)\w+_chk\b"

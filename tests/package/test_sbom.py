@@ -50,6 +50,19 @@ class Inside(unittest.TestCase):
         )
         self.assertTrue(self.told["portable"])
 
+    def test_the_locks_compiler_has_added_nothing_of_its_own(self):
+        lock = (SOURCE / "node/package/libraries.lock").read_text()
+        version = re.search(r"(?m)^compiler x86_64 x86_64 gcc_impl\S+ (16\.\S+)", lock)[1]
+        comments = subprocess.check_output(["readelf", "-p.comment", BUILD / "stagger"], text=True)
+        self.assertIn(f"conda-forge gcc {version}", comments)
+        loaded = re.findall(
+            r"(?m)^LOAD (\S+/stagger/compiler-\S+)$",
+            (BUILD / "stagger.map").read_text(errors="replace"),
+        )
+        self.assertIn("libgcc.a", {Path(path).name for path in loaded})
+        for path in loaded:
+            self.assertTrue(Path(path).resolve().is_relative_to("/usr/lib"), path)
+
     def test_the_package_says_so(self):
         with tempfile.TemporaryDirectory() as folder:
             subprocess.run(["dpkg-deb", "-x", self.deb, folder], check=True)
