@@ -19,6 +19,7 @@ add_library(stagger_sim STATIC
     cosmos/checks.c
     cosmos/habits.c
     cosmos/networks.c
+    cosmos/nodes.c
     cosmos/too_heavy.c
     cosmos/world.c
     demo/child.c

@@ -27,6 +27,12 @@ void queue_put(struct queue *queue, int64_t at_ms, queue_event *event, uint32_t 
 bool queue_take(struct queue *queue, struct happening *next); /* false: empty */
 void queue_clear(struct queue *queue);
 
+/* Returns the time of the next happening, or INT64_MAX if the queue is empty. */
+static inline int64_t queue_get_next_ms(const struct queue *queue)
+{
+    return queue->count > 0 ? queue->heap[0].at_ms : INT64_MAX;
+}
+
 /* Asks for memory that the next event will need. Of thousands of agents little stays in a cache, and it comes while the
  * present event is handled. Nothing is read, so that it may be of no use or NULL. */
 static inline void queue_ahead(const void *memory, size_t size)

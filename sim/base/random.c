@@ -48,6 +48,20 @@ void random_shuffle(struct random *r, uint32_t *list, uint32_t count)
     }
 }
 
+uint32_t random_by_weight(struct random *r, const int64_t *through, uint32_t count)
+{
+    int64_t unit = (int64_t)random_below(r, (uint64_t)through[count - 1]);
+    uint32_t low = 0, high = count - 1;
+    while (low < high) {
+        uint32_t middle = low + (high - low) / 2;
+        if (through[middle] > unit)
+            high = middle;
+        else
+            low = middle + 1;
+    }
+    return low;
+}
+
 double random_unit(struct random *r)
 {
     return (double)(random_next(r) >> 11) * (1.0 / 9007199254740992.0);

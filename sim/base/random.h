@@ -22,6 +22,10 @@ void random_shuffle(struct random *r, uint32_t *list, uint32_t count);
 double random_unit(struct random *r);   /* [0, 1) */
 double random_normal(struct random *r); /* mean 0, deviation 1 */
 
+/* Draws an index below `count` by its weight. through[i] is the sum of the weights up to and
+ * including index i. */
+uint32_t random_by_weight(struct random *r, const int64_t *through, uint32_t count);
+
 /* median_ms * exp(sigma * normal), at least 1. */
 int64_t random_lognormal_ms(struct random *r, int64_t median_ms, double sigma);
 

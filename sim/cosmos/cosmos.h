@@ -5,7 +5,8 @@
  * restarts and random numbers:
  *
  *     habits.c    decides by the strategy who stops a node now
- *     world.c     who signs, how long the block takes, who is back
+ *     nodes.c     who is down, and who is back
+ *     world.c     how long the block takes, and when the run is over
  *     checks.c    checks the guarantees of OPEN.md after every block
  *     networks.c  synthetic powers and block times, modelled on real chains
  *
@@ -20,6 +21,7 @@
 
 #include "coord/boundary.h"
 #include "proto/genesis/genesis.h"
+#include "sim/base/queue.h"
 #include "sim/base/random.h"
 #include "sim/config/config.h"
 #include "sim/report/jail.h"
@@ -72,6 +74,7 @@ struct cosmos_config {
     uint32_t missing; /* of 1,000 signatures, those that commits leave out */
     uint64_t seed;
     struct jail_watch *jail; /* NULL: none */
+    uint32_t *missed; /* [validators] gets each one's missed blocks added; NULL: not wanted */
     /* Called with `owner` after each block. */
     void (*watch)(void *owner, const struct cosmos_world *world);
     void *owner;
@@ -82,10 +85,12 @@ struct cosmos_validator {
     uint8_t address[ADDRESS_SIZE];
     int64_t power;
     bool wants, lost, signs, by_permit;
-    int64_t stop;    /* when its node stops; INT64_MAX: not decided */
-    int64_t back;    /* when it signs again; 0: it is not away */
-    int64_t waited;  /* from the beginning to the stop; -1: not yet */
-    uint32_t missed; /* blocks without its signature */
+    int64_t stop;          /* when its node stops; INT64_MAX: not decided */
+    int64_t back;          /* when it signs again; 0: it is not away */
+    int64_t waited;        /* from the beginning to the stop; -1: not yet */
+    uint64_t missed_since; /* the first of the blocks that it is missing in a row; 0: it signs */
+    bool is_gone;          /* cosmos_is_lost() at the latest update of the nodes */
+    bool has_changed;      /* it is in world.changed */
 };
 
 struct cosmos_world {
@@ -96,6 +101,14 @@ struct cosmos_world {
     uint64_t first, height;
     uint32_t missing[COSMOS_VALIDATORS_MAX], missing_count; /* in the next block's last commit */
     struct random rounds, commits, reactions;
+    int64_t power_through[COSMOS_VALIDATORS_MAX]; /* the total up to and including each validator */
+    /* The nodes at their latest update. */
+    int64_t signing, gone;        /* the power of those with `signs`, and with `is_gone` */
+    uint32_t first_waiting;       /* no validator before this one still restarts */
+    struct queue visits, returns; /* for stops and outages; for the ends of restarts */
+    /* The validators whose nodes might have changed since the previous block. `watch` gets them in
+     * ascending order. */
+    uint32_t changed[COSMOS_VALIDATORS_MAX], changed_count;
     /* The state of the open draw. */
     struct view *view;
     struct boundaries *boundaries;
@@ -117,6 +130,32 @@ void cosmos_simulate(const struct cosmos_config *config, struct result *result);
 /* Adds the halt before the latest block to the history, if there was one, with a point for the
  * least power that signed in it. */
 void cosmos_record_halt(const struct cosmos_world *world, struct report_history *history);
+
+/* Returns whether an agent restarts this validator. Only those count as done or failed. */
+static inline bool cosmos_has_agent(const struct cosmos_validator *v)
+{
+    return v->plan->by_hand < 0;
+}
+
+/* Returns whether the validator's node is down and never returns. */
+bool cosmos_is_lost(const struct cosmos_world *world, const struct cosmos_validator *v);
+
+/* Schedules what the validators' plans have in store for their nodes, apart from restarts. */
+void cosmos_start_nodes(struct cosmos_world *world);
+
+/* Lets the node of validator i stop at this time for its restart. */
+void cosmos_schedule_stop(struct cosmos_world *world, uint32_t i, int64_t time);
+
+/* Sets the world's time, applies the stops, returns and outages that are due by then, and updates
+ * who is signing. A node that stops here returns in a later call, even if its restart is over. So
+ * the time of that call can be an earlier one. */
+void cosmos_update_nodes(struct cosmos_world *world, int64_t time);
+
+/* Shows the latest block to `watch`, and notes who has begun or ceased to miss blocks. */
+void cosmos_report_block(struct cosmos_world *world);
+
+/* Records the missed blocks of those that are still down, and frees the queues. */
+void cosmos_finish_nodes(struct cosmos_world *world);
 
 /* Decides by the configured strategy which validators stop their nodes. Called after each block. */
 void cosmos_schedule_stops(struct cosmos_world *world);

@@ -38,7 +38,8 @@ static void stop_permit_holders(struct cosmos_world *world)
         struct cosmos_validator *v = &world->v[i];
         if (holds[i] && is_ready_to_restart(world, v) &&
             open_may_stop(b->terms, b->at, b->at->height, b->at->time) == OPEN_STOP) {
-            v->stop = world->time + (int64_t)random_below(&world->reactions, STOP_MS);
+            cosmos_schedule_stop(world, i,
+                                 world->time + (int64_t)random_below(&world->reactions, STOP_MS));
             v->by_permit = true;
         }
     }
@@ -50,8 +51,9 @@ static void stop_at_random_times(struct cosmos_world *world, int64_t span_ms)
 {
     for (uint32_t i = 0; i < world->count; i++)
         if (is_ready_to_restart(world, &world->v[i]))
-            world->v[i].stop = world->begin + world->v[i].plan->from +
-                               (int64_t)random_below(&world->reactions, (uint64_t)span_ms);
+            cosmos_schedule_stop(world, i,
+                                 world->begin + world->v[i].plan->from +
+                                     (int64_t)random_below(&world->reactions, (uint64_t)span_ms));
 }
 
 /* Stops every ready validator at the present block. */
@@ -59,7 +61,7 @@ static void stop_all_now(struct cosmos_world *world)
 {
     for (uint32_t i = 0; i < world->count; i++)
         if (is_ready_to_restart(world, &world->v[i]))
-            world->v[i].stop = world->time;
+            cosmos_schedule_stop(world, i, world->time);
 }
 
 /* Returns whether `power` can go down in addition to `away`: both fit the cap of a tenth of the
@@ -79,7 +81,7 @@ static void stop_as_many_as_fit(struct cosmos_world *world)
         away += world->v[i].back || world->v[i].stop != INT64_MAX ? world->v[i].power : 0;
     for (uint32_t i = 0; i < world->count; i++)
         if (is_ready_to_restart(world, &world->v[i]) && fits_cap(world, away, world->v[i].power)) {
-            world->v[i].stop = world->time;
+            cosmos_schedule_stop(world, i, world->time);
             away += world->v[i].power;
         }
 }
@@ -87,9 +89,9 @@ static void stop_as_many_as_fit(struct cosmos_world *world)
 /* Stops the first ready validator if no other is restarting. */
 static void stop_one_at_a_time(struct cosmos_world *world)
 {
-    for (uint32_t i = 0; i < world->count && world->away == 0; i++)
+    for (uint32_t i = world->first_waiting; i < world->count && world->away == 0; i++)
         if (is_ready_to_restart(world, &world->v[i])) {
-            world->v[i].stop = world->time;
+            cosmos_schedule_stop(world, i, world->time);
             return;
         }
 }

@@ -1,5 +1,5 @@
-/* Runs the simulation of a chain without pauses, block by block: stops and restarts nodes, produces
- * blocks and sums up the result. */
+/* Runs the simulation of a chain without pauses, block by block: produces the blocks and sums up
+ * the result. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -78,6 +78,7 @@ static void init_validators(struct cosmos_world *world, struct random *people)
         v->lost = v->plan->reboot < 0;
         world->waiting += v->wants;
         world->total += v->power;
+        world->power_through[i] = world->total;
     }
 }
 
@@ -108,87 +109,36 @@ static void init_world(struct cosmos_world *world, const struct cosmos_config *c
             continue;
         int64_t known = plan->by_hand >= 0 ? plan->by_hand : plan->from;
         if (plan->by_hand >= 0)
-            world->v[i].stop = world->begin + plan->by_hand;
+            cosmos_schedule_stop(world, i, world->begin + plan->by_hand);
         world->last = known > world->last ? known : world->last;
     }
     world->last = world->begin + (c->until ? c->until : world->last + 5 * DAY_MS);
+    cosmos_start_nodes(world);
     if (c->strategy == STRATEGY_DRAW)
         create_view(world);
-}
-
-/* Returns whether a planned failure keeps the validator's node down at present. */
-static bool is_in_outage(const struct cosmos_world *world, const struct cosmos_validator *v)
-{
-    int64_t since = world->time - world->begin;
-    return v->plan->down <= since && since < v->plan->up;
-}
-
-/* Returns whether an agent restarts this validator. Only those count as done or failed. */
-static bool has_agent(const struct cosmos_validator *v)
-{
-    return v->plan->by_hand < 0;
-}
-
-/* Takes the validator's node down for its restart, and notes when it is back, if ever. */
-static void stop_node(struct cosmos_world *world, struct cosmos_validator *v)
-{
-    v->lost = v->plan->reboot == COSMOS_FOREVER_MS;
-    v->waited = v->stop - world->begin;
-    v->back = v->lost ? 0 : v->stop + v->plan->reboot;
-    v->stop = INT64_MAX;
-    world->failed += v->lost && has_agent(v);
-    world->away += !v->lost;
-    world->waiting--;
-}
-
-/* Applies the stops and returns that are due by now, and updates who is signing. */
-static void update_nodes(struct cosmos_world *world)
-{
-    for (uint32_t i = 0; i < world->count; i++) {
-        struct cosmos_validator *v = &world->v[i];
-        if (v->back && v->back <= world->time) {
-            v->back = 0;
-            world->away--;
-            world->done += has_agent(v);
-        }
-        if (v->stop <= world->time)
-            stop_node(world, v);
-        v->signs = !v->lost && !v->back && !is_in_outage(world, v);
-    }
 }
 
 /* Returns when a halted chain might have a quorum again: when the next node is back, and a second
  * from now at the latest. */
 static int64_t find_next_return_ms(const struct cosmos_world *world)
 {
-    int64_t next = world->time + FURTHER_ROUND_MS;
-    for (uint32_t i = 0; i < world->count; i++)
-        next = world->v[i].back && world->v[i].back < next ? world->v[i].back : next;
-    return next;
+    int64_t latest = world->time + FURTHER_ROUND_MS, back = queue_get_next_ms(&world->returns);
+    return back < latest ? back : latest;
 }
 
 /* Returns the power that is signing now, and updates the record of the most power down at once. */
 static int64_t measure_signing_power(struct cosmos_world *world)
 {
-    int64_t signing = 0;
-    for (uint32_t i = 0; i < world->count; i++)
-        signing += world->v[i].signs ? world->v[i].power : 0;
-    world->most_silent =
-        world->total - signing > world->most_silent ? world->total - signing : world->most_silent;
-    return signing;
-}
-
-/* Returns whether the validator's node is down and never returns. */
-static bool is_lost(const struct cosmos_world *world, const struct cosmos_validator *v)
-{
-    return v->lost || (v->plan->up == INT64_MAX && is_in_outage(world, v));
+    int64_t silent = world->total - world->signing;
+    world->most_silent = silent > world->most_silent ? silent : world->most_silent;
+    return world->signing;
 }
 
 static int64_t sum_lost_power(const struct cosmos_world *world)
 {
     int64_t lost = 0;
     for (uint32_t i = 0; i < world->count; i++)
-        lost += is_lost(world, &world->v[i]) ? world->v[i].power : 0;
+        lost += cosmos_is_lost(world, &world->v[i]) ? world->v[i].power : 0;
     return lost;
 }
 
@@ -197,10 +147,7 @@ static int64_t draw_failed_rounds_ms(struct cosmos_world *world)
 {
     int64_t lost_ms = 0;
     for (int round = 0;; round++) {
-        int64_t place = (int64_t)random_below(&world->rounds, (uint64_t)world->total);
-        uint32_t proposer = 0;
-        while ((place -= world->v[proposer].power) >= 0)
-            proposer++;
+        uint32_t proposer = random_by_weight(&world->rounds, world->power_through, world->count);
         if (world->v[proposer].signs)
             return lost_ms;
         lost_ms += world->config->round_ms + round * FURTHER_ROUND_MS;
@@ -212,18 +159,16 @@ static int64_t draw_failed_rounds_ms(struct cosmos_world *world)
 static void produce_block(struct cosmos_world *world)
 {
     world->height++;
-    world->time += world->config->block_ms;
-    update_nodes(world);
+    cosmos_update_nodes(world, world->time + world->config->block_ms);
     world->halt_from = world->time;
     world->halt_signing = world->total;
     for (int64_t signing; 3 * (signing = measure_signing_power(world)) <= 2 * world->total &&
                           world->time < world->last;) {
-        bool for_good = 3 * sum_lost_power(world) >= world->total;
+        bool for_good = 3 * world->gone >= world->total;
         int64_t next = for_good ? world->last : find_next_return_ms(world);
         world->halt_signing = signing < world->halt_signing ? signing : world->halt_signing;
         world->halted += next - world->time;
-        world->time = next;
-        update_nodes(world);
+        cosmos_update_nodes(world, next);
     }
     world->halt_to = world->time;
     world->time += world->time < world->last ? draw_failed_rounds_ms(world) : 0;
@@ -232,19 +177,15 @@ static void produce_block(struct cosmos_world *world)
 }
 
 /* Records whose signatures the latest block lacks: validators that are down, and some at random.
- * The next block carries this list. */
+ * The next block carries this list, which only the draw and a trace read. */
 static void record_commit(struct cosmos_world *world)
 {
     world->missing_count = 0;
-    for (uint32_t i = 0; i < world->count; i++) {
-        struct cosmos_validator *v = &world->v[i];
-        v->missed += !v->signs;
-        world->missed += v->back > 0;
-        if (!v->signs)
-            jail_note_miss(world->config->jail, i, world->height);
-        if (!v->signs || random_below(&world->commits, 1000) < world->config->missing)
+    if (!world->view && !world->config->shows_draws)
+        return;
+    for (uint32_t i = 0; i < world->count; i++)
+        if (!world->v[i].signs || random_below(&world->commits, 1000) < world->config->missing)
             add_missing_signature(world, i);
-    }
 }
 
 /* Returns whether the draw never permits validator i, because its turn and one failure would stop
@@ -258,7 +199,15 @@ static bool is_too_heavy_for_turn(const struct cosmos_world *world, uint32_t i)
 /* Returns whether the validator still wants its restart, and can have one. */
 static bool is_waiting(const struct cosmos_world *world, const struct cosmos_validator *v)
 {
-    return v->wants && v->waited < 0 && !is_lost(world, v);
+    return v->wants && v->waited < 0 && !cosmos_is_lost(world, v);
+}
+
+static bool is_any_waiting(const struct cosmos_world *world)
+{
+    for (uint32_t i = world->first_waiting; i < world->count; i++)
+        if (is_waiting(world, &world->v[i]))
+            return true;
+    return false;
 }
 
 /* Returns whether nobody is away and nobody waits who can ever get a turn. One cannot if, with the
@@ -268,9 +217,11 @@ static bool is_at_rest(const struct cosmos_world *world)
     int64_t heaviest = 0, second = 0;
     if (world->away)
         return false;
+    if (!world->latest.draw)
+        return !is_any_waiting(world);
     int64_t lost = sum_lost_power(world);
     for (const struct cosmos_validator *v = world->v; v < world->v + world->count; v++) {
-        int64_t power = is_lost(world, v) ? 0 : v->power;
+        int64_t power = cosmos_is_lost(world, v) ? 0 : v->power;
         int64_t lighter = power < heaviest ? power : heaviest;
         second = lighter > second ? lighter : second;
         heaviest = power > heaviest ? power : heaviest;
@@ -278,8 +229,8 @@ static bool is_at_rest(const struct cosmos_world *world)
     for (const struct cosmos_validator *v = world->v; v < world->v + world->count; v++) {
         int64_t reserve = v->power == heaviest ? second : heaviest;
         reserve = reserve > world->total / 20 ? reserve : world->total / 20;
-        if (is_waiting(world, v) && (!world->latest.draw || v->stop != INT64_MAX ||
-                                     3 * (lost + v->power + reserve) < world->total))
+        if (is_waiting(world, v) &&
+            (v->stop != INT64_MAX || 3 * (lost + v->power + reserve) < world->total))
             return false;
     }
     return true;
@@ -294,9 +245,9 @@ static void count_unfinished(const struct cosmos_world *world, struct result *r)
         const struct cosmos_validator *v = &world->v[i];
         bool waits = is_waiting(world, v);
         without_turn += waits;
-        r->undone |= waits && has_agent(v) && !is_too_heavy_for_turn(world, i);
-        r->failed += v->wants && v->waited < 0 && !waits && has_agent(v);
-        if (is_lost(world, v) && !r->chain_stopped_for_good)
+        r->undone |= waits && cosmos_has_agent(v) && !is_too_heavy_for_turn(world, i);
+        r->failed += v->wants && v->waited < 0 && !waits && cosmos_has_agent(v);
+        if (cosmos_is_lost(world, v) && !r->chain_stopped_for_good)
             jail_note_lost(world->config->jail, i);
     }
     bool for_good = 3 * sum_lost_power(world) >= world->total;
@@ -363,7 +314,7 @@ static void fill_result(struct cosmos_world *world, struct result *r)
 static bool needs_draws(const struct cosmos_world *world)
 {
     for (const struct cosmos_validator *v = world->v; v < world->v + world->count; v++)
-        if (has_agent(v) && (v->back || is_waiting(world, v)))
+        if (cosmos_has_agent(v) && (v->back || is_waiting(world, v)))
             return true;
     return world->config->shows_draws;
 }
@@ -374,7 +325,7 @@ void cosmos_simulate(const struct cosmos_config *config, struct result *result)
     init_world(world, config);
     do {
         produce_block(world);
-        config->watch(config->owner, world);
+        cosmos_report_block(world);
         if (world->view)
             cosmos_check_guarantees(world);
         cosmos_schedule_stops(world);
@@ -384,6 +335,7 @@ void cosmos_simulate(const struct cosmos_config *config, struct result *result)
             world->latest.draw = NULL;
         }
     } while (!is_at_rest(world) && world->time < world->last && !world->violated);
+    cosmos_finish_nodes(world);
     fill_result(world, result);
     view_destroy(&world->view);
     boundaries_destroy(&world->boundaries);

@@ -109,7 +109,7 @@ static void count_jailed(struct replay_job *job)
         named[v] = true;
         for (uint32_t i = 0; i < history->block_count; i++)
             if (history_get_participation(&history->blocks[i], v) == HISTORY_MISSED)
-                jail_note_miss(watch, v, i);
+                jail_note_misses(watch, v, i, 1);
     }
     jail_fill_result(watch, job->records, named, &job->rows[0].jail);
     jail_destroy(&watch);

@@ -66,30 +66,26 @@ static void forget_blocks_before(struct missed_blocks *missed, uint64_t first)
     }
 }
 
-void jail_note_miss(struct jail_watch *watch, uint32_t validator, uint64_t block)
+/* The count in the window never falls while blocks are missed, so the last of them decides. */
+void jail_note_misses(struct jail_watch *watch, uint32_t validator, uint64_t first, uint64_t count)
 {
-    if (!watch || watch->validators[validator].jailed)
+    if (!watch || count == 0 || watch->validators[validator].jailed)
         return;
     struct missed_blocks *missed = &watch->validators[validator];
     struct missed_span *latest = &missed->latest;
-    if (latest->count > 0 && latest->first + latest->count != block) {
+    if (latest->count > 0 && latest->first + latest->count != first) {
         missed->spans =
             list_room(missed->spans, missed->span_count, &missed->room, sizeof *missed->spans);
         missed->spans[missed->span_count++] = *latest;
         latest->count = 0;
     }
-    if (latest->count++ == 0)
-        latest->first = block;
-    missed->in_window++;
-    if (missed->in_window > watch->allowed && block >= watch->window)
-        forget_blocks_before(missed, block - watch->window + 1);
+    if (latest->count == 0)
+        latest->first = first;
+    latest->count += count;
+    missed->in_window += count;
+    if (missed->in_window > watch->allowed && first + count > watch->window)
+        forget_blocks_before(missed, first + count - watch->window);
     missed->jailed = missed->in_window > watch->allowed;
-}
-
-void jail_note_first_misses(struct jail_watch *watch, uint32_t validator, uint64_t count)
-{
-    if (watch && count > watch->allowed)
-        jail_note_lost(watch, validator);
 }
 
 void jail_note_lost(struct jail_watch *watch, uint32_t validator)

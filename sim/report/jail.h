@@ -14,11 +14,9 @@ struct jail_watch;
 struct jail_watch *jail_create(uint64_t window, uint64_t must, uint32_t count);
 void jail_destroy(struct jail_watch **watch);
 
-/* Records that the validator has missed this block. Its blocks must come in ascending order. */
-void jail_note_miss(struct jail_watch *watch, uint32_t validator, uint64_t block);
-
-/* Records that the validator has missed the first `count` blocks, and will miss no later one. */
-void jail_note_first_misses(struct jail_watch *watch, uint32_t validator, uint64_t count);
+/* Records that the validator has missed `count` blocks in a row, from `first`. Its blocks must come
+ * in ascending order. */
+void jail_note_misses(struct jail_watch *watch, uint32_t validator, uint64_t first, uint64_t count);
 
 /* Records that the validator never signs again while the chain continues. */
 void jail_note_lost(struct jail_watch *watch, uint32_t validator);

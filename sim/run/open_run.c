@@ -218,30 +218,25 @@ static void record_node_change(struct open_simulation *simulation, const struct 
         history_bar(simulation->history, (struct report_bar){v, kind, from_ms, INT64_MAX});
 }
 
-/* Updates the progress bar, the trace, the missed blocks and the history after each block. */
+/* Updates the progress bar, the trace and the history after each block. */
 static void on_block_simulated(void *owner, const struct cosmos_world *world)
 {
     struct open_simulation *simulation = owner;
-    int64_t signing = 0;
     progress_step(simulation->run->progress,
                   (uint64_t)(world->count - world->waiting) * WHOLE / world->count, NULL);
     if (simulation->trace)
         write_trace_block(simulation, world);
-    for (uint32_t v = 0; v < world->count; v++) {
-        signing += world->v[v].signs ? world->v[v].power : 0;
-        if (simulation->run->missed)
-            simulation->run->missed[v] = world->v[v].missed + !world->v[v].signs;
-        record_node_change(simulation, world, v);
-    }
+    for (uint32_t i = 0; i < world->changed_count; i++)
+        record_node_change(simulation, world, world->changed[i]);
     simulation->looked_ms = world->halt_to;
     if (!simulation->run->history)
         return;
     cosmos_record_halt(world, simulation->history);
-    if (3 * signing > 2 * world->total || world->halt_to == world->halt_from)
+    if (3 * world->signing > 2 * world->total || world->halt_to == world->halt_from)
         history_point(simulation->history,
                       (struct report_point){world->height - world->first, world->time,
-                                            report_share(signing, world->total), 2 * WHOLE / 3 + 1,
-                                            WHOLE});
+                                            report_share(world->signing, world->total),
+                                            2 * WHOLE / 3 + 1, WHOLE});
 }
 
 /* --- the result --- */
@@ -299,6 +294,7 @@ void open_run(struct run *run, struct trace *trace)
                                    .missing = c->missing,
                                    .seed = run->seed,
                                    .jail = run->jail,
+                                   .missed = run->missed,
                                    .watch = on_block_simulated,
                                    .owner = &simulation};
     cosmos_simulate(&config, &run->result);

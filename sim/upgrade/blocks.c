@@ -222,7 +222,7 @@ static void deliver_block(struct network *net, const struct network_chain *chain
         if (net->missed)
             net->missed[host->validator] += !is_on;
         if (!is_on) {
-            jail_note_miss(net->jail, host->validator, net->result->blocks);
+            jail_note_misses(net->jail, host->validator, net->result->blocks, 1);
             continue;
         }
         struct ladder_signed *sign_state = &host->sign_state[chain->rung.new_id];
@@ -263,26 +263,11 @@ static void commit_block(struct network *net, struct network_chain *chain)
     schedule_round_end(net, chain, net->config->block_time_ms - SIGN_MS);
 }
 
-/* Returns the position of the member that holds this unit of the total power, counted from 0. */
-static uint32_t find_power_holder(const struct network *net, int64_t unit)
-{
-    uint32_t low = 0, high = net->members - 1;
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (net->power_through[middle] > unit)
-            high = middle;
-        else
-            low = middle + 1;
-    }
-    return low;
-}
-
 /* Draws the round's proposer by voting power. Returns whether it is running on this chain and
  * proposes a block that two thirds can sign, given those that are locked. */
 static bool draw_proposal(struct network *net, struct network_chain *chain)
 {
-    int64_t drawn = (int64_t)random_below(&net->rounds, (uint64_t)net->power);
-    uint32_t place = find_power_holder(net, drawn);
+    uint32_t place = random_by_weight(&net->rounds, net->power_through, net->members);
     bool knows = chain->locked == 0 ||
                  random_below(&net->rounds, (uint64_t)net->power) < (uint64_t)chain->locked;
     return network_is_on_chain(&net->hosts[net->member_hosts[place]], chain) &&

@@ -34,12 +34,8 @@ void network_note_absence(struct network *net, uint32_t host_id)
         return;
     if (net->missed)
         net->missed[host->validator] += (uint32_t)(net->result->blocks - host->away_since);
-    if (host->away_since == 0) {
-        jail_note_first_misses(net->jail, host->validator, net->result->blocks);
-        return;
-    }
-    for (uint64_t block = host->away_since + 1; net->jail && block <= net->result->blocks; block++)
-        jail_note_miss(net->jail, host->validator, block);
+    jail_note_misses(net->jail, host->validator, host->away_since + 1,
+                     net->result->blocks - host->away_since);
 }
 
 void network_note_joining(struct network *net, struct network_chain *chain, uint32_t host_id)

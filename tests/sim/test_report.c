@@ -267,7 +267,7 @@ static bool is_jailed_after(const char *blocks)
     struct report_jail jail;
     for (uint64_t block = 0; blocks[block]; block++)
         if (blocks[block] == 'x')
-            jail_note_miss(watch, 0, block);
+            jail_note_misses(watch, 0, block, 1);
     jail_fill_result(watch, &(struct genesis_record){.power = 1}, &(bool){true}, &jail);
     jail_destroy(&watch);
     return jail.count == 1;
