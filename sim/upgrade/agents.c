@@ -41,7 +41,7 @@ static void apply_effect(struct network *net, uint32_t host_id, const struct lad
         network_prepare_host(net, host_id);
         break;
     case LADDER_ANNOUNCE:
-        host->has_news = true;
+        net->listeners[host_id].has_news = true;
         network_schedule_gossip(net);
         break;
     case LADDER_SAY:
@@ -86,6 +86,19 @@ void network_step_agent(struct network *net, uint32_t host_id, struct ladder_eve
         network_finish_host(net, host_id);
     }
     schedule_deadline(net, host_id);
+    network_update_listener(net, host_id);
+}
+
+uint32_t network_visit_agent(const struct network *net, const uint32_t *list, uint32_t count,
+                             uint32_t index, size_t size)
+{
+    if (index + QUEUE_AHEAD >= count)
+        return list[index];
+    network_expect_host(net, list[index + QUEUE_AHEAD], size);
+    const struct network_host *near = &net->hosts[list[index + QUEUE_AHEAD / 2]];
+    if (near->agent_up && near->position != VALIDATOR_NONE)
+        queue_ahead(&net->groups[near->group].voices[near->position], sizeof(struct roll_voice));
+    return list[index];
 }
 
 /* Tells the agent that its deadline has come. A superseded wake-up is ignored. */
@@ -127,6 +140,7 @@ void network_stop_agent(struct network *net, uint32_t host_id, bool lose_journal
     if (!host->agent_up)
         return;
     host->agent_up = false;
+    network_update_listener(net, host_id);
     host->task_serial++; /* cancels the task in progress */
     host->busy = false;
     host->has_journal &= !lose_journal;

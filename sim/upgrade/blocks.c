@@ -111,12 +111,7 @@ static bool try_sign_next_block(struct network *net, struct network_chain *chain
 /* Returns the power that liars add to every block of every chain, or 0 while they do not sign. */
 static int64_t sum_signing_liars(const struct network *net)
 {
-    int64_t power = 0;
-    for (uint32_t i = 0; net->liars_sign && i < net->members; i++)
-        power += net->hosts[net->member_hosts[i]].role == HOST_LIAR
-                     ? net->hosts[net->member_hosts[i]].power
-                     : 0;
-    return power;
+    return net->liars_sign ? net->liars_power : 0;
 }
 
 static network_event on_round_ended;
@@ -143,19 +138,32 @@ static void schedule_round_end_at_quorum(struct network *net, struct network_cha
                            network_has_quorum(net, chain->power) ? SIGN_MS : NETWORK_ROUND_MS);
 }
 
+/* Asks for the memory that the host's signature will need; see queue_ahead(). */
+static void expect_signer(const struct network_host *host)
+{
+    queue_ahead(host, offsetof(struct network_host, skew_ms));
+    queue_ahead(&host->head,
+                offsetof(struct network_host, journal) - offsetof(struct network_host, head));
+}
+
 /* Lets every member that can sign the chain's next block do so, recounts the round's votes, and
  * schedules the end of the round if there are enough. */
 static void collect_signatures(struct network *net, struct network_chain *chain)
 {
     chain->timer_serial++;
     chain->liars = net->liars_sign ? net->liars : 0;
-    chain->power = net->steady ? chain->joined : sum_signing_liars(net);
+    chain->power = chain->joined + sum_signing_liars(net);
     chain->other_power = 0;
-    for (uint32_t i = 0; !net->steady && i < net->members; i++) {
-        enum vote vote = find_vote(net, chain, net->member_hosts[i]);
-        int64_t power = net->hosts[net->member_hosts[i]].power;
-        bool here = vote == VOTE_HERE ||
-                    (vote == VOTE_NONE && try_sign_next_block(net, chain, net->member_hosts[i]));
+    /* Only a trace shows the order of the signatures. */
+    const uint32_t *signers = net->trace ? net->member_hosts : net->unsettled;
+    const uint32_t count = net->trace ? net->members : net->unsettled_count;
+    for (uint32_t i = 0; i < count; i++) {
+        if (i + QUEUE_AHEAD < count)
+            expect_signer(&net->hosts[signers[i + QUEUE_AHEAD]]);
+        enum vote vote = find_vote(net, chain, signers[i]);
+        int64_t power = net->hosts[signers[i]].power;
+        bool here =
+            vote == VOTE_HERE || (vote == VOTE_NONE && try_sign_next_block(net, chain, signers[i]));
         chain->power += here ? power : 0;
         chain->other_power += vote == VOTE_ELSEWHERE ? power : 0;
     }
@@ -212,11 +220,15 @@ int64_t network_measure_stall_ms(const struct network *net, const struct network
     return ms > 0 && !only_slow ? ms : 0;
 }
 
-/* Gives the chain's latest block to every node on it, and records a miss for the others. */
+/* Gives the chain's latest block to every node on it, and records a miss for the others. Settled
+ * hosts are left out. */
 static void deliver_block(struct network *net, const struct network_chain *chain)
 {
     struct ladder_event event = {.kind = LADDER_BLOCK, .block = {chain->attempt, chain->head}};
-    for (uint32_t host_id = 0; host_id < net->host_count; host_id++) {
+    net->result->steps += chain->joined_agents;
+    for (uint32_t i = 0; i < net->unsettled_count; i++) {
+        uint32_t host_id = network_visit_agent(net, net->unsettled, net->unsettled_count, i,
+                                               offsetof(struct network_host, task));
         struct network_host *host = &net->hosts[host_id];
         bool is_on = network_is_on_chain(host, chain);
         if (net->missed)
@@ -251,13 +263,10 @@ static void commit_block(struct network *net, struct network_chain *chain)
     if (network_power_for_report(net, chain->power) < net->result->min_live)
         net->result->min_live = network_power_for_report(net, chain->power);
     check_block(net, chain);
-    if (net->steady)
-        net->result->steps += chain->joined_agents;
-    else
-        deliver_block(net, chain);
+    deliver_block(net, chain);
     if ((int32_t)chain->attempt == net->proven) {
         network_reopen_due_nodes(net, chain);
-        network_become_steady_if_settled(net, chain);
+        network_settle_hosts(net, chain);
     }
     chain->power = chain->other_power = 0;
     schedule_round_end(net, chain, net->config->block_time_ms - SIGN_MS);

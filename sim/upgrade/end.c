@@ -59,6 +59,43 @@ void network_finish_host(struct network *net, uint32_t host_id)
 
 /* --- progress --- */
 
+static bool is_launched(const struct network_host *host)
+{
+    return host->node_up && host->data_attempt != OLD_CHAIN;
+}
+
+/* Adds the host to the sums of its marks, or with a `sign` of -1 takes it from them. */
+static void count_stage(struct network_stage *stage, const struct network_host *host, int sign)
+{
+    stage->ready += host->stage & STAGE_READY ? sign * host->power : 0;
+    stage->halted += host->stage & STAGE_HALTED ? sign * host->power : 0;
+    stage->launched += host->stage & STAGE_LAUNCHED ? sign * host->power : 0;
+    stage->launched_hosts += host->stage & STAGE_LAUNCHED ? sign : 0;
+}
+
+void network_update_stage(struct network *net, uint32_t host_id)
+{
+    struct network_host *host = &net->hosts[host_id];
+    bool has_halted = net->halted && (host->data_attempt != OLD_CHAIN || host->has_last_block);
+    count_stage(&net->stage, host, -1);
+    host->stage = (uint8_t)((host->prepared ? STAGE_READY : 0) | (has_halted ? STAGE_HALTED : 0) |
+                            (is_launched(host) ? STAGE_LAUNCHED : 0));
+    count_stage(&net->stage, host, 1);
+}
+
+/* Returns the power of the nodes that have a block of their attempt. `chain` is the leading one. */
+static int64_t sum_enrolled_power(const struct network *net, const struct network_chain *chain)
+{
+    int64_t power = net->stage.launched;
+    if (!chain || (net->steady && !chain->first_ms))
+        return 0;
+    for (uint32_t i = 0; i < net->unsettled_count; i++) {
+        const struct network_host *host = &net->hosts[net->unsettled[i]];
+        power -= is_launched(host) && host->head.n < host->rung.first.n ? host->power : 0;
+    }
+    return power;
+}
+
 /* Returns a snapshot for the report's chart: how much power is ready, halted, launched and seeing
  * blocks of the new chain. */
 static struct report_stage measure_stage(const struct network *net)
@@ -70,22 +107,10 @@ static struct report_stage measure_stage(const struct network *net)
         s.proven = (int32_t)chain->attempt == net->proven;
         s.blocks = chain->first_ms && network_measure_stall_ms(net, chain, chain->block_ms) == 0;
     }
-    int64_t ready = 0, halted = 0, launched = 0, enrolled = 0;
-    for (uint32_t host_id = 0; host_id < net->host_count; host_id++) {
-        const struct network_host *host = &net->hosts[host_id];
-        bool started = host->node_up && host->data_attempt != OLD_CHAIN,
-             in = started && host->head.n >= host->rung.first.n;
-        ready += host->prepared ? host->power : 0;
-        halted += net->halted && (host->data_attempt != OLD_CHAIN || host->has_last_block)
-                      ? host->power
-                      : 0;
-        launched += started ? host->power : 0;
-        enrolled += in ? host->power : 0;
-    }
-    s.ready = network_power_for_report(net, ready);
-    s.halted = network_power_for_report(net, halted);
-    s.launched = network_power_for_report(net, launched);
-    s.enrolled = network_power_for_report(net, enrolled);
+    s.ready = network_power_for_report(net, net->stage.ready);
+    s.halted = network_power_for_report(net, net->stage.halted);
+    s.launched = network_power_for_report(net, net->stage.launched);
+    s.enrolled = network_power_for_report(net, sum_enrolled_power(net, chain));
     return s;
 }
 
@@ -121,7 +146,8 @@ static bool is_run_complete(struct network *net)
 static void confirm_waiting_genesis(struct network *net)
 {
     const struct network_chain *chain = find_leading_chain(net);
-    for (uint32_t host_id = 0; host_id < net->host_count; host_id++) {
+    for (uint32_t i = 0; i < net->unsettled_count; i++) {
+        uint32_t host_id = net->unsettled[i];
         const struct network_host *host = &net->hosts[host_id];
         const struct ladder_memory *m = &host->ladder.memory;
         bool same = host->odd_genesis == ((chain->branch & BRANCH_GENESIS) != 0);
@@ -137,7 +163,8 @@ static void confirm_waiting_genesis(struct network *net)
  * plan is no longer scheduled. An agent that has lost its journal learns it this way. */
 static void report_plan_done(struct network *net)
 {
-    for (uint32_t host_id = 0; host_id < net->host_count; host_id++) {
+    for (uint32_t i = 0; i < net->unsettled_count; i++) {
+        uint32_t host_id = net->unsettled[i];
         const struct network_host *host = &net->hosts[host_id];
         if (!host->agent_up || !host->node_up || host->data_attempt == OLD_CHAIN ||
             host->ladder.memory.begun || host->ladder.memory.state == LADDER_NONE)
@@ -149,15 +176,13 @@ static void report_plan_done(struct network *net)
 }
 
 /* Updates the progress bar. Its first half is the time until the halt, and its second half is the
- * share of hosts that are on the leading chain. */
+ * share of hosts whose nodes run again. */
 static void update_progress_bar(const struct network *net)
 {
-    const struct network_chain *chain = find_leading_chain(net);
-    uint64_t back = 0, halt_ms = (uint64_t)net->config->upgrade.halt_ms;
+    uint64_t back = (uint64_t)net->stage.launched_hosts;
+    uint64_t halt_ms = (uint64_t)net->config->upgrade.halt_ms;
     if (!net->progress || !net->host_count)
         return;
-    for (uint32_t host_id = 0; net->halted && host_id < net->host_count; host_id++)
-        back += network_is_on_chain(&net->hosts[host_id], chain);
     progress_step(net->progress,
                   net->halted ? 500 + 500 * back / net->host_count
                               : 500 * (uint64_t)net->now_ms / halt_ms,
@@ -167,7 +192,7 @@ static void update_progress_bar(const struct network *net)
 void network_on_progress_timer(struct network *net, const struct happening *happening)
 {
     (void)happening;
-    if (net->proven >= 0 && !net->steady && !network_only_switches(net)) {
+    if (net->proven >= 0 && !network_only_switches(net)) {
         confirm_waiting_genesis(net);
         report_plan_done(net);
     }

@@ -40,6 +40,7 @@ void network_set_node_running(struct network *net, uint32_t host_id, bool up)
     if (host->node_up != up)
         trace_node(net->trace, net->now_ms, host->validator, up, host->data_attempt, host->branch);
     host->node_up = up;
+    network_update_stage(net, host_id);
 }
 
 /* --- before the halt --- */
@@ -72,6 +73,7 @@ static void on_preparation_ended(struct network *net, const struct happening *ha
     if (host->host_down || host->lost)
         return;
     host->prepared |= can_download_binary(net, host_id);
+    network_update_stage(net, host_id);
     bool ready = host->prepared && !network_has_trouble(net, host_id, TROUBLE_DISK);
     if (!ready && host->role == HOST_BY_HAND)
         network_prepare_host(net, host_id);
@@ -213,7 +215,10 @@ static void finish_build_task(struct network *net, uint32_t host_id)
         raise_signing_state(host, &host->task);
         event.built.genesis[0] = (uint8_t)(1 + rung->attempt);
         event.built.genesis[1] = host->odd_genesis;
+        if (rung->attempt > net->latest_attempt)
+            net->latest_attempt = rung->attempt;
     }
+    network_update_stage(net, host_id);
     if (host->role == HOST_BY_HAND)
         network_continue_by_hand(net, host_id, ok);
     else
@@ -286,6 +291,7 @@ void network_report_node_state(struct network *net, uint32_t host_id)
     bool slow = !host->has_last_block && host->lag_until_ms > net->now_ms;
     if (!host->has_last_block && !slow)
         host->has_last_block = can_fetch_last_block(net);
+    network_update_stage(net, host_id);
     struct height applied = height_before(net->last, slow ? 2 : 1);
     struct ladder_event event = {
         .kind = LADDER_NODE,

@@ -111,9 +111,10 @@ static uint32_t find_agents_attempt(const struct network *net)
 {
     int64_t power[ROLL_ATTEMPTS_MAX] = {0};
     uint32_t attempt = 0;
-    for (uint32_t i = 0; i < net->members; i++) {
-        const struct network_host *host = &net->hosts[net->member_hosts[i]];
-        if (host->role == HOST_AGENT && host->node_up && host->data_attempt != OLD_CHAIN)
+    for (const struct network_host *host = net->hosts; host < net->hosts + net->host_count;
+         host++) {
+        bool is_started = host->node_up && host->data_attempt != OLD_CHAIN;
+        if (is_started && host->role == HOST_AGENT && host->position != VALIDATOR_NONE)
             power[host->data_attempt] += host->power;
     }
     for (uint32_t k = 0; k < ROLL_ATTEMPTS_MAX; k++)
@@ -125,7 +126,7 @@ static uint32_t find_agents_attempt(const struct network *net)
 void network_follow_agents(struct network *net)
 {
     if (net->config->strategy != STRATEGY_DRAW || !net->halted || net->steady ||
-        network_only_switches(net))
+        network_only_switches(net) || net->latest_attempt <= net->call.attempt)
         return;
     uint32_t attempt = find_agents_attempt(net);
     if (attempt > net->call.attempt)

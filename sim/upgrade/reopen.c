@@ -13,7 +13,7 @@ static bool has_signed_latest_block(const struct network *net, const struct netw
     if (host->role == HOST_LIAR)
         return net->liars_sign;
     return network_is_on_chain(host, chain) &&
-           (net->steady || host->sign_state[chain->rung.new_id].height.n == chain->head.n);
+           (host->is_settled || host->sign_state[chain->rung.new_id].height.n == chain->head.n);
 }
 
 /* Returns the validator set as reopen_turn() needs it, with made-up addresses in ascending order.
@@ -22,9 +22,13 @@ static struct reopen_member *list_reopen_members(const struct network *net,
                                                  const struct network_chain *chain)
 {
     struct reopen_member *members = array_new(net->members, sizeof *members);
-    for (uint32_t i = 0; i < net->members; i++) {
-        members[i].power = net->hosts[net->member_hosts[i]].power;
-        members[i].signs = has_signed_latest_block(net, chain, net->member_hosts[i]);
+    for (uint32_t host_id = 0; host_id < net->host_count; host_id++) {
+        network_expect_host(net, host_id + QUEUE_AHEAD, offsetof(struct network_host, skew_ms));
+        uint32_t i = net->hosts[host_id].position;
+        if (i == VALIDATOR_NONE)
+            continue;
+        members[i].power = net->hosts[host_id].power;
+        members[i].signs = has_signed_latest_block(net, chain, host_id);
         for (int b = 0; b < 4; b++)
             members[i].address[b] = (uint8_t)(i >> (24 - 8 * b));
     }
@@ -88,8 +92,9 @@ void network_reopen_due_nodes(struct network *net, struct network_chain *chain)
     for (uint32_t host_id = 0; host_id < net->host_count; host_id++) {
         const struct network_host *host = &net->hosts[host_id];
         bool member = host->position != VALIDATOR_NONE;
-        bool leaves = is_ready_to_reopen(host, chain) &&
-                      (!member || (host->position >= turn.first && host->position < turn.end));
+        bool has_turn = !member || (host->position >= turn.first && host->position < turn.end);
+        bool leaves = has_turn && is_ready_to_reopen(host, chain);
+        network_expect_host(net, host_id + QUEUE_AHEAD, offsetof(struct network_host, skew_ms));
         signing += member && !leaves && members[host->position].signs ? host->power : 0;
         leaving += member && leaves;
         going += member && leaves ? host->power : 0;

@@ -16,6 +16,7 @@
 #define ALONE_MAX 16            /* up to so many agents, each is a group by itself */
 #define GROUPS 4                /* in a larger network without link faults */
 #define LIE_MS 20000
+#define GOSSIP_BYTES offsetof(struct network_host, head) /* that gossip reads of a host */
 #define NEVER_MERGED UINT32_MAX /* in place of a version: even version 0 is news */
 
 /* --- gossip groups --- */
@@ -62,8 +63,15 @@ void network_create_groups(struct network *net)
     net->groups = memory_take(&net->memory, net->group_count, sizeof *net->groups);
     for (uint32_t c = 0; c < net->group_count; c++)
         init_group(net, &net->groups[c]);
-    for (uint32_t host_id = 0; host_id < net->host_count; host_id++)
-        net->groups[net->hosts[host_id].group].members += net->hosts[host_id].role == HOST_AGENT;
+    net->listeners = memory_take(&net->memory, net->host_count, sizeof *net->listeners);
+    net->concerned = memory_take(&net->memory, net->host_count, sizeof *net->concerned);
+    net->announced_in = memory_take(&net->memory, net->members, sizeof *net->announced_in);
+    for (uint32_t host_id = 0; host_id < net->host_count; host_id++) {
+        const struct network_host *host = &net->hosts[host_id];
+        net->groups[host->group].members += host->role == HOST_AGENT;
+        net->listeners[host_id] =
+            (struct network_listener){.power = host->power, .group = host->group};
+    }
 }
 
 /* --- announcements --- */
@@ -124,22 +132,39 @@ void network_keep_statements(struct network *net, uint32_t host_id)
     network_schedule_gossip(net);
 }
 
-/* Enters the latest record of each running agent that has news into the roll of its own group. */
+/* Enters the latest record of the host's agent into the roll of its own group. */
+static void announce_record(struct network *net, uint32_t host_id)
+{
+    const struct network_host *host = &net->hosts[host_id];
+    struct gossip_group *group = &net->groups[host->group];
+    net->listeners[host_id].has_news = false;
+    if (host->position == VALIDATOR_NONE)
+        return;
+    struct roll_record record = ladder_record(&host->ladder);
+    roll_hear(&group->roll, host->position, &record);
+    roll_claim(&group->roll, host->position, host->ladder.memory.left, 0);
+    group->marks[host->position].edition = ++net->listeners[host_id].edition;
+    net->announced_in[host->position] = 1 + host->group;
+}
+
+/* Announces the record of each running agent that has news. */
 static void collect_announcements(struct network *net)
 {
+    uint32_t count = 0;
     for (uint32_t host_id = 0; host_id < net->host_count; host_id++) {
-        struct network_host *host = &net->hosts[host_id];
-        struct gossip_group *group = &net->groups[host->group];
-        if (!host->has_news || !host->agent_up)
+        const struct network_listener *listener = &net->listeners[host_id];
+        if (listener->has_news && listener->interest != INTEREST_NO_AGENT)
+            net->concerned[count++] = host_id;
+    }
+    for (uint32_t i = 0; i < count; i++)
+        announce_record(net, network_visit_agent(net, net->concerned, count, i, GOSSIP_BYTES));
+    /* In this order the merges read the rolls from one end to the other. */
+    for (uint32_t position = 0; count > 0 && position < net->members; position++) {
+        if (net->announced_in[position] == 0)
             continue;
-        host->has_news = false;
-        if (host->position == VALIDATOR_NONE)
-            continue;
-        struct roll_record record = ladder_record(&host->ladder);
-        roll_hear(&group->roll, host->position, &record);
-        roll_claim(&group->roll, host->position, host->ladder.memory.left, 0);
-        group->marks[host->position].edition = ++host->edition;
-        mark_entry_changed(group, host->position);
+        struct gossip_group *group = &net->groups[net->announced_in[position] - 1];
+        net->announced_in[position] = 0;
+        mark_entry_changed(group, position);
         publish_changes(group);
     }
 }
@@ -156,30 +181,44 @@ static bool draw_delivery(struct network *net, const struct gossip_group *to,
     return random_unit(&net->gossip) >= network_current_loss(net);
 }
 
-/* Copies into the roll of `to` the newer records and statements that `from` has gained since
- * `version`. */
-static void merge_changes(struct gossip_group *to, const struct gossip_group *from,
-                          uint32_t version)
+/* Returns whether the entry of `from` at this position has a newer record than that of `to`. */
+static bool is_newer(const struct gossip_group *to, const struct gossip_group *from, uint32_t i)
 {
-    bool news = false;
+    return from->marks[i].edition > to->marks[i].edition;
+}
+
+/* Returns whether it has a statement that `to` lacks. */
+static bool says_more(const struct gossip_group *to, const struct gossip_group *from, uint32_t i)
+{
+    const struct roll_voice *theirs = &from->voices[i], *known = &to->voices[i];
+    return from->has_statements && (theirs->left > known->left || theirs->against > known->against);
+}
+
+/* Copies into the roll of `to` the newer records and statements that `from` has gained since
+ * `version`. `news` has room for the position of each member. */
+static void merge_changes(struct gossip_group *to, const struct gossip_group *from,
+                          uint32_t version, uint32_t *news)
+{
+    uint32_t count = 0;
     for (uint32_t i = from->marks[from->roll.count].older; from->marks[i].version > version;
-         i = from->marks[i].older) {
-        const struct roll_voice *theirs = &from->voices[i], *known = &to->voices[i];
-        bool newer = from->marks[i].edition > to->marks[i].edition;
-        bool more = from->has_statements &&
-                    (theirs->left > known->left || theirs->against > known->against);
-        if (!newer && !more)
-            continue;
-        if (newer) {
-            roll_hear(&to->roll, i, &theirs->record);
+         i = from->marks[i].older)
+        if (is_newer(to, from, i) || says_more(to, from, i))
+            news[count++] = i;
+    for (uint32_t n = 0; n < count; n++) {
+        const uint32_t i = news[n];
+        if (n + QUEUE_AHEAD < count) {
+            queue_ahead(&from->voices[news[n + QUEUE_AHEAD]], sizeof *from->voices);
+            queue_ahead(&to->voices[news[n + QUEUE_AHEAD]], sizeof *to->voices);
+        }
+        if (is_newer(to, from, i)) {
+            roll_hear(&to->roll, i, &from->voices[i].record);
             to->marks[i].edition = from->marks[i].edition;
         }
-        if (more)
-            roll_claim(&to->roll, i, theirs->left, theirs->against);
+        if (says_more(to, from, i))
+            roll_claim(&to->roll, i, from->voices[i].left, from->voices[i].against);
         mark_entry_changed(to, i);
-        news = true;
     }
-    if (news)
+    if (count > 0)
         publish_changes(to);
 }
 
@@ -196,7 +235,8 @@ static bool exchange_gossip(struct network *net)
                 continue;
             if (draw_delivery(net, to, from)) {
                 merge_changes(to, from,
-                              to->merged_version[b] == NEVER_MERGED ? 0 : to->merged_version[b]);
+                              to->merged_version[b] == NEVER_MERGED ? 0 : to->merged_version[b],
+                              net->concerned);
                 to->merged_version[b] = from->version;
             }
             had_news = true;
@@ -217,6 +257,27 @@ void network_hasten_gossip(struct network *net)
     network_schedule_gossip(net);
 }
 
+/* Lets each agent take a step whose roll has changed, unless the news cannot matter to it. */
+static void notify_agents(struct network *net)
+{
+    uint32_t count = 0, left_out = 0;
+    for (uint32_t host_id = 0; host_id < net->host_count; host_id++) {
+        const struct network_listener *listener = &net->listeners[host_id];
+        const struct gossip_group *group = &net->groups[listener->group];
+        if (!group->heard || listener->interest == INTEREST_NO_AGENT)
+            continue;
+        if (network_needs_news(net, listener))
+            net->concerned[count++] = host_id;
+        else
+            left_out++;
+    }
+    net->result->steps += left_out;
+    struct ladder_event heard = {.kind = LADDER_HEARD};
+    for (uint32_t i = 0; i < count; i++)
+        network_step_agent(net, network_visit_agent(net, net->concerned, count, i, GOSSIP_BYTES),
+                           &heard);
+}
+
 /* Runs one gossip round: collects announcements, exchanges them between groups, and notifies the
  * agents whose roll has changed. */
 static void on_gossip_round_due(struct network *net, const struct happening *happening)
@@ -231,15 +292,7 @@ static void on_gossip_round_due(struct network *net, const struct happening *hap
         net->groups[c].changed = false;
         network_classify_news(net, &net->groups[c]);
     }
-    struct ladder_event heard = {.kind = LADDER_HEARD};
-    for (uint32_t host_id = 0; host_id < net->host_count; host_id++) {
-        const struct network_host *host = &net->hosts[host_id];
-        const struct gossip_group *group = &net->groups[host->group];
-        if (group->is_routine && !network_needs_routine_news(net, host))
-            net->result->steps += host->agent_up;
-        else if (group->heard)
-            network_step_agent(net, host_id, &heard);
-    }
+    notify_agents(net);
     if (had_news)
         network_schedule_gossip(net);
 }
@@ -262,7 +315,7 @@ void network_forget_gossip(struct network *net, uint32_t host_id, bool has_journ
     group->kept_version = 0;
     for (uint32_t i = 0; i < net->group_count; i++)
         group->merged_version[i] = NEVER_MERGED;
-    net->hosts[host_id].has_news = true;
+    net->listeners[host_id].has_news = true;
     network_schedule_gossip(net);
 }
 

@@ -30,6 +30,7 @@ static void seat_members(struct network *net, const uint32_t *order, uint32_t pa
         net->power += host->power;
         net->power_through[host->position] = net->power;
         net->liars += host->role == HOST_LIAR;
+        net->liars_power += host->role == HOST_LIAR ? host->power : 0;
     }
 }
 
@@ -216,6 +217,7 @@ static void assign_last_block(struct network *net)
         bool late = !net->hosts[host_id].node_up || net->hosts[host_id].lag_until_ms > net->now_ms;
         net->hosts[host_id].has_last_block = !late || without < net->hosts[host_id].power;
         without -= net->hosts[host_id].has_last_block ? 0 : net->hosts[host_id].power;
+        network_update_stage(net, host_id);
     }
 }
 
@@ -306,6 +308,8 @@ void network_run(struct network *net)
     while (!net->over && queue_take(&net->queue, &next)) {
         net->now_ms = next.at_ms;
         net->result->events++;
+        if (net->queue.count > 0)
+            network_expect_host(net, net->queue.heap[0].who, sizeof *net->hosts);
         ((network_event *)next.event)(net, &next);
     }
     network_finish_result(net);

@@ -88,33 +88,20 @@ enum trouble {
 
 enum network_role { HOST_AGENT, HOST_BY_HAND, HOST_LIAR };
 
-/* One validator's machine, with its agent and its node. */
+/* One validator's machine, with its agent and its node. What every block looks at comes first, as
+ * little of a large network stays in the processor's cache. */
 struct network_host {
     uint32_t validator; /* the index of its record in the genesis */
-    int64_t power;
     /* Its position among the members. VALIDATOR_NONE if it was paused for not voting. */
     uint32_t position;
+    int64_t power;
     enum network_role role;
-    bool wants_agent; /* it has an agent, or would have one under the strategy `draw` */
-    int64_t trouble_until_ms[TROUBLE_COUNT];
-    uint32_t trouble_after_blocks[TROUBLE_COUNT];       /* blocks until the trouble shows */
-    int64_t prepare_ms, backup_ms, export_ms, start_ms; /* how long each step takes here */
-    int64_t skew_ms, lag_until_ms;
-    int64_t reaction_ms;      /* how long its operator took to react to the halt; 0: not needed */
-    bool is_operator_waiting; /* for the host to boot */
-
-    /* The agent. */
-    bool agent_up, has_journal, has_news;
     uint32_t group;   /* its gossip group */
-    uint32_t edition; /* counts the records that it has announced */
-    struct ladder ladder;
-    struct ladder_memory journal;
-    int64_t wake_ms;
-
-    /* The task in progress, and what is on the disk. */
-    bool busy;
-    uint32_t task_serial; /* incrementing it cancels the task in progress */
-    struct ladder_effect task;
+    bool wants_agent; /* it has an agent, or would have one under the strategy `draw` */
+    bool agent_up, has_journal;
+    bool is_settled; /* see network_choose_shortcuts() */
+    bool has_joined; /* it is settled, and its chain counts it */
+    uint8_t stage;   /* the bits of enum stage_mark with which network.stage counts it */
     bool prepared, has_backup, exported; /* prepared: the new binary is downloaded */
 
     /* The machine and the node. */
@@ -122,15 +109,54 @@ struct network_host {
     bool node_up, starts_at_boot;
     bool has_last_block;         /* it has stored the last block before the halt */
     bool rejoined;               /* it was paused and has returned to the set */
-    uint32_t data_attempt;       /* the attempt that its data were built for, or OLD_CHAIN */
-    uint32_t branch;             /* bits of enum branch */
     bool odd_genesis;            /* its genesis differs from the majority's */
     bool refuses_txs, reopening; /* reopening: it is restarting to accept transactions again */
-    struct ladder_rung rung;     /* the binary, chain id and first height of its attempt */
-    struct ladder_signed sign_state[2]; /* under the old chain id and the new one */
+    uint32_t data_attempt;       /* the attempt that its data were built for, or OLD_CHAIN */
+    uint32_t branch;             /* bits of enum branch */
+    uint32_t signed_on;          /* the index of the chain on which it signed last */
+
+    /* The agent. */
+    int64_t skew_ms, wake_ms;
+    struct ladder ladder;
+
+    /* What a block needs besides. */
     struct height head;
-    uint64_t away_since; /* in a steady run: how many blocks there were when it left the chain */
-    uint32_t signed_on;  /* the index of the chain on which it signed last */
+    struct ladder_rung rung;            /* the binary, chain id and first height of its attempt */
+    struct ladder_signed sign_state[2]; /* under the old chain id and the new one */
+    int64_t trouble_until_ms[TROUBLE_COUNT];
+    struct ladder_memory journal;
+
+    /* The task in progress. Only the host's own events look at the fields from here on. */
+    struct ladder_effect task;
+    uint32_t task_serial; /* incrementing it cancels the task in progress */
+    bool busy;
+    bool is_operator_waiting;                           /* for the host to boot */
+    uint32_t trouble_after_blocks[TROUBLE_COUNT];       /* blocks until the trouble shows */
+    int64_t prepare_ms, backup_ms, export_ms, start_ms; /* how long each step takes here */
+    int64_t lag_until_ms;
+    int64_t reaction_ms; /* how long its operator took to react to the halt; 0: not needed */
+    uint64_t away_since; /* if it is settled: how many blocks there were when it left the chain */
+};
+
+/* When routine news can change what an agent does. */
+enum interest : uint8_t {
+    INTEREST_NO_AGENT, /* none runs */
+    INTEREST_NEVER,
+    INTEREST_AFTER_HALT,
+    INTEREST_AFTER_PROOF,
+    INTEREST_AT_AGREEMENT, /* on the genesis, and after the proof */
+    INTEREST_ALWAYS,
+};
+
+/* What a round of gossip has to know of a host, so that it visits only those that it concerns. */
+struct network_listener {
+    int64_t power;
+    int64_t agreed_ms; /* when its agent has waited for long enough to agree on the genesis */
+    uint32_t group;
+    uint32_t edition; /* counts the records that its agent has announced */
+    uint32_t attempt;
+    enum interest interest;
+    bool has_news; /* its agent has a record to announce */
 };
 
 /* The faults of a gossip group's links. The order matches the faults from FAULT_PARTITION. */
@@ -156,6 +182,7 @@ struct gossip_group {
     int64_t slow_by_ms, next_ms;   /* the delay of a slow link, and its next exchange */
     int64_t heard_power;           /* the power that it had heard of at its last round */
     int64_t genesis_power;         /* ... and how much of it had named a genesis */
+    int64_t stalled_power;         /* ... and how much had stalled */
     bool changed, heard;
     bool has_statements; /* some member has left an attempt, or is against one */
     bool is_routine;     /* see network_classify_news() */
@@ -174,12 +201,20 @@ struct network_chain {
     uint32_t liars;             /* how many liars have signed the next block */
     int64_t power;              /* the power that has signed the next block in this round */
     int64_t other_power;        /* the power that has signed a different block in this round */
-    int64_t joined;             /* in a steady run: the power of the nodes on this chain */
+    int64_t joined;             /* the power of the settled hosts on this chain */
     uint32_t joined_agents;     /* ... and how many of them have an agent */
     int64_t locked;             /* the power that is locked on a block of this height */
     uint64_t timer_serial;      /* incrementing it cancels the pending end of the round */
     int64_t first_ms, block_ms; /* when its first and its latest block came */
     int64_t gaps_ms;            /* how long it was stalled between them */
+};
+
+enum stage_mark { STAGE_READY = 1, STAGE_HALTED = 2, STAGE_LAUNCHED = 4 };
+
+/* How far the hosts are, for the page and the progress bar. */
+struct network_stage {
+    int64_t ready, halted, launched; /* voting power */
+    int32_t launched_hosts;
 };
 
 struct network;
@@ -205,17 +240,24 @@ struct network {
     int64_t last_fault_ms;       /* when the last fault begins */
     int32_t refusing_nodes;      /* those that accept no transactions yet */
     bool halted, over, gossip_scheduled;
-    bool takes_shortcuts, steady; /* see shortcuts.c below */
-    uint32_t awaited_host;        /* the host that last kept the run from ending */
-    int32_t proven;               /* the attempt that has completed its trial; -1: none */
-    uint32_t viable_attempt;      /* the first attempt that could succeed, as judged at the halt */
+    bool steady;             /* see shortcuts.c below */
+    uint32_t awaited_host;   /* the host that last kept the run from ending */
+    int32_t proven;          /* the attempt that has completed its trial; -1: none */
+    uint32_t latest_attempt; /* the latest that any host has built */
+    uint32_t viable_attempt; /* the first attempt that could succeed, as judged at the halt */
 
     struct network_host *hosts;
+    struct network_listener *listeners;   /* [host_count] */
+    uint32_t *concerned;                  /* [host_count] for what a round of gossip visits */
+    uint32_t *unsettled, unsettled_count; /* the host_ids that blocks visit, in ascending order */
+    uint32_t *announced_in; /* [members] within a round: 1 + the group that has its new record */
+    struct network_stage stage;
     uint32_t host_count, members;
     uint32_t *member_hosts; /* [members] the host_id at each position */
     int64_t power;          /* the members' total; each has 1 if all powers are equal */
     int64_t *power_through; /* [members] the total up to and including each position */
     uint32_t liars;         /* how many members lie; they hold less than a third of the power */
+    int64_t liars_power;
     bool liars_sign;
     struct gossip_group *groups;
     uint32_t group_count;
@@ -333,6 +375,19 @@ void network_stop_agent(struct network *net, uint32_t host_id, bool lose_journal
  * the event's fields that depend on the agent, so one event can be reused for many. */
 void network_step_agent(struct network *net, uint32_t host_id, struct ladder_event *event);
 
+/* Asks for the memory of a host that is visited soon; see queue_ahead(). One that does not exist is
+ * ignored. */
+static inline void network_expect_host(const struct network *net, uint32_t host_id, size_t size)
+{
+    if (host_id < net->host_count)
+        queue_ahead(&net->hosts[host_id], size);
+}
+
+/* Returns list[index], which is a host_id, and asks for the memory that the steps of the following
+ * hosts' agents will need: the first `size` bytes of each host, and its entry in the roll. */
+uint32_t network_visit_agent(const struct network *net, const uint32_t *list, uint32_t count,
+                             uint32_t index, size_t size);
+
 /* --- hosts.c --- */
 
 /* Draws for each host how long it takes to prepare, back up, export and start. */
@@ -369,29 +424,34 @@ network_event network_on_host_booted;
 
 /* --- shortcuts.c --- */
 
-/* Decides at the start whether the run takes shortcuts, which a liar, a trace or a page rule out,
- * and whether it is steady already. In a steady run, a node on the chain signs every round, and
- * nothing looks at single signatures. Its blocks then visit no host, so a host's head and signing
- * state stay as they were when it joined. */
+/* Lists all hosts as unsettled, and decides whether the run is steady from its start. A run is
+ * steady once no further fault comes and there can be only one chain; one with a trace never is. In
+ * a steady run a host is settled if blocks change nothing for it, and its node signs every round
+ * while it is on the chain. Blocks do not visit such a host, so its head and signing state stay as
+ * they were when it joined. */
 void network_choose_shortcuts(struct network *net);
 
-/* Makes the rest of the run steady if no further fault comes, and every agent has proven the only
- * chain and dropped its backup. */
-void network_become_steady_if_settled(struct network *net, struct network_chain *chain);
+/* Makes the run steady and settles its hosts, as far as that is possible after this block of a
+ * proven attempt. */
+void network_settle_hosts(struct network *net, struct network_chain *chain);
 
-/* In a steady run, count the host's node as on the chain from now on, or as away from it. */
+/* Count the node of a settled host as on the chain from now on, or as away from it. */
 void network_note_joining(struct network *net, struct network_chain *chain, uint32_t host_id);
 void network_note_leaving(struct network *net, struct network_chain *chain, uint32_t host_id);
 
-/* In a steady run, records the blocks that the host has missed while it was away. */
+/* Records the blocks that a settled host has missed while it was away. */
 void network_note_absence(struct network *net, uint32_t host_id);
 
 /* Sets group->is_routine if this round's news can only matter to agents that wait for the others:
- * the group has heard of no one new, and no one has stalled or given up. */
+ * the group has heard of no one new, and no one is barred from the latest attempt or has given it
+ * up. */
 void network_classify_news(const struct network *net, struct gossip_group *group);
 
-/* Returns whether routine news can change what the host's agent does. */
-bool network_needs_routine_news(const struct network *net, const struct network_host *host);
+/* Updates the host's listener after its agent has stopped or taken a step. */
+void network_update_listener(struct network *net, uint32_t host_id);
+
+/* Returns whether its group's news can change what this listener's agent does. */
+bool network_needs_news(const struct network *net, const struct network_listener *listener);
 
 /* --- blocks.c --- */
 
@@ -531,6 +591,9 @@ void check_leaving(struct network *net, const struct network_chain *chain, uint3
 /* Records that a host has finished its upgrade. If its validator was paused, it returns to the set
  * two blocks later, which is how long an unpause takes. */
 void network_finish_host(struct network *net, uint32_t host_id);
+
+/* Updates net->stage after a change of the host's binary, data, last block or node. */
+void network_update_stage(struct network *net, uint32_t host_id);
 
 /* Runs every few seconds: lets operators react, recounts votes, records the progress and decides
  * whether the run is over. */

@@ -372,6 +372,7 @@ class Ends(unittest.TestCase):
                 "--late top2:20m --until 75m",
                 "--no-agent 30% --people never --upgrade switch-skip",
                 "--strategy omniscient --no-agent 60% --people 10m",
+                "--bad-version 20% --no-agent 20% --people 10m --until 2h",
             )
         ]
         kira = [
@@ -381,12 +382,16 @@ class Ends(unittest.TestCase):
                 "--no-vote 10% --lost 2 --loss 20%",
                 "--no-agent 40% --people 40m --enrolment 15m",
                 "--no-agent 20% --people 2h --faults mixed",
+                "--bad-version 100%",
+                "--bad-version 10% --until 3h",
+                "--hostile 0.1 --start lognormal:2m,1",
             )
         ]
         for words in [
             *cosmos,
             *kira,
             f"{UPGRADE} --no-agent 40% --faults mixed --slashing 500,0.5",
+            "--genesis net.csv --strategy one-lock --slashing 60,0.2 --fail 0.1",
         ]:
             with self.subTest(words):
                 both = [
@@ -406,6 +411,15 @@ class Ends(unittest.TestCase):
                     for text in both
                 )
                 self.assertEqual((len(steady), steady), (9, followed))
+
+    def test_the_page_of_a_steady_run_has_the_same_stages(self) -> None:
+        for words in (f"{UPGRADE} --no-agent 40%", "--validators 24 --upgrade fork --no-agent 20%"):
+            stages = []
+            for digest in ("", "--digest"):
+                simulate(f"{words} --people within:30m --html page.html {digest}")
+                stages.append(re.findall(r'"stages":(\[.*?\]\])', Path("page.html").read_text()))
+            self.assertTrue(stages[0], words)
+            self.assertEqual(*stages, words)
 
     def test_an_operator_whose_host_is_down_upgrades_after_its_boot(self) -> None:
         rows = simulate(

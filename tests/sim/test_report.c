@@ -260,17 +260,26 @@ static void test_summary_of_nothing(void **state)
 }
 
 /* Returns whether a validator is jailed that misses the blocks marked with x, where 7 of 10 must be
- * signed. */
-static bool is_jailed_after(const char *blocks)
+ * signed. The watch is told of at most `step` blocks at once. */
+static bool is_jailed_in_steps(const char *blocks, uint64_t step)
 {
     struct jail_watch *watch = jail_create(10, 7, 1);
     struct report_jail jail;
-    for (uint64_t block = 0; blocks[block]; block++)
-        if (blocks[block] == 'x')
-            jail_note_misses(watch, 0, block, 1);
+    for (uint64_t block = 0, count; blocks[block]; block += count > 0 ? count : 1) {
+        count = strspn(blocks + block, "x");
+        count = count < step ? count : step;
+        jail_note_misses(watch, 0, block, count);
+    }
     jail_fill_result(watch, &(struct genesis_record){.power = 1}, &(bool){true}, &jail);
     jail_destroy(&watch);
     return jail.count == 1;
+}
+
+static bool is_jailed_after(const char *blocks)
+{
+    bool is_jailed = is_jailed_in_steps(blocks, 1);
+    assert_int_equal(is_jailed_in_steps(blocks, UINT64_MAX), is_jailed);
+    return is_jailed;
 }
 
 static void test_jail_window(void **state)
@@ -279,6 +288,9 @@ static void test_jail_window(void **state)
     assert_false(is_jailed_after("xxx"));
     assert_true(is_jailed_after("xxxx"));
     assert_true(is_jailed_after("xxx......x"));
+    assert_true(is_jailed_after("..xxxxxxxxxxxxxxx"));
+    assert_true(is_jailed_after("xx......xx"));
+    assert_false(is_jailed_after("xx.......xxx"));
     assert_false(is_jailed_after("xxx.......xxx.......xxx"));
     assert_true(is_jailed_after("x.........x..x..x..x"));
     assert_false(is_jailed_after("x.........x..x..x...x"));
