@@ -1,3 +1,4 @@
+#include "sim/base/queue.h"
 #include "sim/model/rules.h"
 
 #include <assert.h>
@@ -315,11 +316,16 @@ static void count_missed(struct model *chain, uint32_t validator)
         inactivate(chain, validator);
 }
 
+#define COUNTER_BYTES                                                                              \
+    (offsetof(struct genesis_record, sequence) - offsetof(struct genesis_record, status))
+
 static void count_signatures(struct model *chain)
 {
     struct height height = height_after(chain->height, 1);
 
     for (uint32_t v = 0; v < chain->record_count; v++) {
+        if (v + QUEUE_AHEAD < chain->record_count)
+            queue_ahead(&chain->records[v + QUEUE_AHEAD].status, COUNTER_BYTES);
         if (!(chain->flags[v] & IN_LAST) || chain->records[v].status != STATUS_ACTIVE)
             continue;
         if (chain->flags[v] & MISSING)

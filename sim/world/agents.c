@@ -232,9 +232,15 @@ void agents_start(struct world *w)
 void agents_block(struct world *w)
 {
     uint64_t head = model_height(w->chain).n;
-    for (uint32_t v = 0; world_draws(w) && v < w->count; v++)
+    for (uint32_t v = 0; world_draws(w) && v < w->count; v++) {
+        uint32_t soon = v + QUEUE_AHEAD;
+        if (soon < w->count && w->sleeps[soon].wake_block <= head) {
+            queue_ahead(&w->hosts[soon], offsetof(struct host, reboot_ms));
+            queue_ahead(&w->agents[soon], offsetof(struct agent, timer_ms));
+        }
         if (w->sleeps[v].wake_block <= head)
             show_if_due(w, v);
+    }
     talk_block(w);
 }
 

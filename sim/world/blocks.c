@@ -37,12 +37,6 @@ void blocks_start(struct world *w)
     propose_in(w, w->config->block_time_ms - commit_ms(w));
 }
 
-bool host_signs(const struct world *w, uint32_t v)
-{
-    const struct host *h = &w->hosts[v];
-    return h->up && h->synced && !h->deaf && !h->mute && h->version != VERSION_MUTE;
-}
-
 /* The side of a partition that holds more than two thirds of the power: 0 the rest, 1 those cut off,
  * -1 neither. */
 static int side_with_quorum(const struct world *w)
@@ -50,9 +44,9 @@ static int side_with_quorum(const struct world *w)
     const struct model_set *set = model_validators(w->chain);
     int64_t power[2] = {0, 0};
     for (uint32_t i = 0; i < set->count; i++) {
-        uint32_t v = set->members[i].validator;
-        if (host_signs(w, v))
-            power[w->hosts[v].cut > 0] += set->members[i].power;
+        const struct host_summary *host = &w->summaries[set->members[i].validator];
+        if (host->signs)
+            power[host->is_cut] += set->members[i].power;
     }
     for (int side = 0; side < 2; side++)
         if (power[side] > set->total_power / 3 * 2 + set->total_power % 3 * 2 / 3)
@@ -62,7 +56,7 @@ static int side_with_quorum(const struct world *w)
 
 static bool takes_part(const struct world *w, uint32_t v, int side)
 {
-    return host_signs(w, v) && (w->hosts[v].cut > 0) == side;
+    return w->summaries[v].signs && w->summaries[v].is_cut == side;
 }
 
 static void next_round(struct world *w)

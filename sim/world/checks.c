@@ -207,7 +207,7 @@ static void begin_epoch(struct world *w, const struct draw *d)
 /* As of the block's header time, which lies a moment before its commit. */
 static bool up_at_header(const struct world *w, uint32_t v)
 {
-    const struct host *h = &w->hosts[v];
+    const struct host_summary *h = &w->summaries[v];
     return h->changed_ms <= w->header_ms ? h->up : h->up_before;
 }
 

@@ -315,12 +315,15 @@ static void hit_one(struct world *w, uint32_t number, uint32_t v)
         return;
     case FAULT_PARTITION:
         h->cut++;
+        host_update_summary(w, v);
         return;
     case FAULT_DEAF:
         h->deaf++;
+        host_update_summary(w, v);
         return;
     case FAULT_MUTE:
         h->mute++;
+        host_update_summary(w, v);
         return;
     case FAULT_SLOW:
         h->slow++;
@@ -469,6 +472,7 @@ static void end_one(struct world *w, const struct sim_fault *f, uint32_t v)
         h->deaf--;
     if (f->kind == FAULT_MUTE)
         h->mute--;
+    host_update_summary(w, v);
     if (f->kind == FAULT_SLOW)
         h->slow--;
     if (f->kind == FAULT_LAG)

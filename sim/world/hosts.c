@@ -17,12 +17,25 @@ static int64_t draw_forecast(const struct world *w, uint32_t v, int64_t reboot_m
     return believed > FORECAST_MIN_MS ? believed : FORECAST_MIN_MS;
 }
 
+void host_update_summary(struct world *w, uint32_t v)
+{
+    const struct host *h = &w->hosts[v];
+    bool is_heard = !h->deaf && !h->mute && h->version != VERSION_MUTE;
+    w->summaries[v] = (struct host_summary){.changed_ms = h->changed_ms,
+                                            .up = h->up,
+                                            .up_before = h->up_before,
+                                            .signs = h->up && h->synced && is_heard,
+                                            .is_cut = h->cut > 0,
+                                            .is_awaited = h->up && h->rebooted && !h->returned};
+}
+
 void hosts_start(struct world *w)
 {
     for (uint32_t v = 0; v < w->count; v++) {
         struct random random = random_stream(w->seed, STREAM_LATENCY, v);
         struct host *h = &w->hosts[v];
         h->up = h->synced = true;
+        host_update_summary(w, v);
         h->latency_ms = random_lognormal_ms(&random, w->config->latency_ms, LATENCY_SIGMA);
         random = random_stream(w->seed, STREAM_REBOOT, v);
         h->reboot_ms = duration_draw_ms(&w->config->reboot, v, &random);
@@ -66,6 +79,7 @@ void host_down(struct world *w, uint32_t v, bool fault)
         return;
     note_change(w, h);
     h->up = h->synced = false;
+    host_update_summary(w, v);
     h->fault = fault;
     h->chosen = !fault;
     h->down_height = model_height(w->chain).n;
@@ -100,6 +114,7 @@ void host_up(struct world *w, uint32_t v)
     note_change(w, h);
     h->up = true;
     h->rebooted |= h->chosen;
+    host_update_summary(w, v);
     trace_host(w->trace, w->now_ms, v, true, !h->chosen);
     close_bar(w, v, false);
     world_later(w, SYNC_MS + h->catch_up_ms + (int64_t)missed * SYNC_BLOCK_MS, in_step, v,
@@ -119,6 +134,7 @@ void host_synced(struct world *w, uint32_t v)
     if (!h->up || h->version == VERSION_HANGS)
         return;
     h->synced = true;
+    host_update_summary(w, v);
     h->synced_height = model_height(w->chain).n;
     agents_tell_node(w, v, false);
     blocks_poke(w);
@@ -253,6 +269,7 @@ static void note_returned(struct world *w, uint32_t v, int64_t time_ms)
 {
     struct host *h = &w->hosts[v];
     h->returned = true;
+    host_update_summary(w, v);
     if (!w->agents[v].wants)
         return;
     w->undone--;
@@ -276,10 +293,8 @@ void hosts_seen_signing(struct world *w, int64_t time_ms)
     uint64_t head = model_height(w->chain).n;
     if (w->history)
         note_sets(w);
-    for (uint32_t v = 0; v < w->count; v++) {
-        const struct host *h = &w->hosts[v];
-        if (h->rebooted && !h->returned && h->up && head > h->down_height + 1 &&
-            model_in_set(w->chain, v) && view_signed(w->views[0], v, height_at(head)))
+    for (uint32_t v = 0; v < w->count; v++)
+        if (w->summaries[v].is_awaited && model_in_set(w->chain, v) &&
+            view_signed(w->views[0], v, height_at(head)) && head > w->hosts[v].down_height + 1)
             note_returned(w, v, time_ms);
-    }
 }

@@ -91,6 +91,7 @@ static void reboot(struct world *w, uint32_t v)
     bool late = h->version > VERSION_EXITS && w->config->strategy != STRATEGY_OMNISCIENT;
     int64_t noticed_ms = late ? TRIAL_LIMIT_MS : 0;
     h->version = VERSION_GOOD; /* who runs is the previous one, a reboot later */
+    host_update_summary(w, v);
     if (end == HOST_LOST)
         host_lose(w, v);
     else if (end != HOST_HANGS)

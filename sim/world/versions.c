@@ -17,6 +17,7 @@ void versions_install(struct world *w, uint32_t v, bool previous)
     struct random random = random_stream(w->seed, STREAM_VERSION, (uint64_t)v << 32 | h->tries);
     bool good = previous || random_unit(&random) >= w->config->bad_version;
     h->version = good ? VERSION_GOOD : VERSION_EXITS + (enum host_version)random_below(&random, 3);
+    host_update_summary(w, v);
     h->evidence = (struct verdict_evidence){.height = 0};
     h->forgotten = false;
 }

@@ -116,6 +116,7 @@ static void make_agents(struct world *w)
         struct agent *a = &w->agents[v];
         struct random random = random_stream(w->seed, STREAM_ROLES, UINT64_C(1000) + v);
         a->exists = a->wants = w->roles[v] == ROLE_AGENT;
+        w->sleeps[v].wake_block = a->exists ? 0 : UINT64_MAX;
         a->crash_after = -1;
         a->timer_ms = INT64_MAX;
         bool other = a->exists && random_unit(&random) < w->config->other_charter;
@@ -286,6 +287,7 @@ static void allocate(struct world *w)
     w->lives = world_array(w, sizeof *w->lives);
     w->agents = world_array(w, sizeof *w->agents);
     w->policies = world_array(w, sizeof *w->policies);
+    w->summaries = world_array(w, sizeof *w->summaries);
     w->sleeps = world_array(w, sizeof *w->sleeps);
     w->roles = world_array(w, sizeof *w->roles);
     w->missing = world_array(w, sizeof *w->missing);
@@ -387,6 +389,8 @@ static void expect(const struct world *w, const struct happening *next)
     if (!talk_expect(w, next) && next->who < w->count) {
         queue_ahead(&w->agents[next->who], sizeof *w->agents);
         queue_ahead(&w->hosts[next->who], sizeof *w->hosts);
+        queue_ahead(&w->policies[next->who], sizeof *w->policies);
+        queue_ahead(view_validator(world_view(w), next->who), sizeof(struct view_validator));
     }
 }
 

@@ -57,7 +57,7 @@ enum host_end { HOST_WELL, HOST_AGAIN, HOST_LOST, HOST_HANGS };
 
 enum host_version { VERSION_GOOD, VERSION_EXITS, VERSION_HANGS, VERSION_MUTE };
 
-struct host { /* what every block looks at comes first */
+struct host {
     bool up, synced, lost, hung;
     bool fault;     /* it is down by accident, not by choice */
     bool chosen;    /* it went down by choice */
@@ -80,6 +80,16 @@ struct host { /* what every block looks at comes first */
     struct verdict_evidence evidence; /* about its version, */
     uint64_t counted_height;          /* up to this block */
     struct owner_change doing; /* what the owner of its node has to remember, next to world.lives */
+};
+
+/* What each block asks of every host. Those of a large network stay in the processor's cache, which
+ * the hosts do not. host_update_summary() derives it. */
+struct host_summary {
+    int64_t changed_ms;
+    bool up, up_before;
+    bool signs;      /* it is up, in sync and heard by the rest */
+    bool is_cut;     /* off by a partition */
+    bool is_awaited; /* it is up after its restart, and has not been seen signing yet */
 };
 
 struct inbox {
@@ -147,6 +157,7 @@ struct world {
     struct model *chain;
     uint32_t count; /* records */
     struct host *hosts;
+    struct host_summary *summaries; /* of the hosts */
     struct agent *agents;
     struct sleep *sleeps; /* of the agents */
     uint8_t *roles;
@@ -265,10 +276,11 @@ enum msg_kind blocks_carrier(const struct world *w); /* the message whose memo i
 
 /* Puts a forged transaction into the block that is being made. */
 void blocks_forge(struct world *w, uint32_t victim, enum msg_kind kind);
-bool host_signs(const struct world *w, uint32_t v); /* up, in step and heard by the rest */
 
 /* --- hosts.c --- */
 void hosts_start(struct world *w);
+/* Must follow each change of a host's state, its version or its links. */
+void host_update_summary(struct world *w, uint32_t v);
 void host_down(struct world *w, uint32_t v, bool fault);
 /* versions.c: whether the version that a reboot installs works. */
 void versions_install(struct world *w, uint32_t v, bool previous);

@@ -1,8 +1,9 @@
 """Measures how the simulator's processor time grows with the number of validators, in every kind of
 run, and the memory for a large table.
 
-    STAGGER=build/release/stagger python3 -m tests.bench.scaling [--validators 100] [--runs 10] [KIND...]
+    STAGGER=build/release/stagger python3 -m tests.bench.scaling [--validators 100] [--runs N] [KIND...]
 
+It compares so many validators with ten times as many; by default 100, and then 1,000.
 Status 1 if ten times the validators cost more than 15 times the time, or a table of 16 MB more than
 200 MB.
 """
@@ -11,6 +12,7 @@ from __future__ import annotations
 
 import argparse
 import json
+import math
 import os
 import subprocess
 import sys
@@ -23,12 +25,16 @@ from tests.support.past_chain import PastChain
 
 RATIO_MAX, MEMORY_MAX_MB, TABLE_BYTES = 15, 200, 16 << 20
 TRIES = 3  # of which the quickest counts, since a shared machine only ever adds time
+VALIDATOR_RUNS = 4000  # by default the smaller network has so many validators in all its runs
 BY_HAND = "--no-agent 40% --people within:1h"
 KINDS = {
     "turns": "--validators {n}",
     "turns, by hand": f"--validators {{n}} {BY_HAND}",
     "turns, faults": "--validators {n} --faults mixed",
+    "turns, one-lock": "--validators {n} --strategy one-lock",
     "cosmos": "--genesis {n}.csv",
+    "cosmos, all strategies": "--genesis {n}.csv --compare",
+    "cosmos, one-lock": "--genesis {n}.csv --strategy one-lock",
     "cosmos, by hand": f"--genesis {{n}}.csv {BY_HAND}",
     "cosmos, time zones": (
         f"--genesis {{n}}.csv {BY_HAND} --zones UTC+1,UTC-5,UTC+9,UTC+8 --utc-hour 0"
@@ -39,9 +45,13 @@ KINDS = {
     ),
     "fork": "--validators {n} --upgrade fork",
     "fork, by hand": "--validators {n} --upgrade fork --no-agent 40%",
+    "fork, return": "--validators {n} --upgrade fork --bad-version 100%",
+    "fork, liars": "--validators {n} --upgrade fork --hostile 0.05",
+    "dcl switch": "--validators {n} --chain dcl --upgrade switch",
     "switch": "--genesis {n}.csv --upgrade switch",
     "switch, by hand": "--genesis {n}.csv --upgrade switch --no-agent 40% --slashing 10000,5%",
     "switch, by hand, faults": "--genesis {n}.csv --upgrade switch --no-agent 40% --faults mixed",
+    "switch, bad version": "--genesis {n}.csv --upgrade switch --bad-version 10%",
     "grid": "--genesis {n}.csv --upgrade switch --people within:1h --vary no-agent=20%,40%",
     "replay": "--replay {n}.json --reboot 5m",
 }
@@ -94,24 +104,20 @@ def write_network(count: int, with_blocks: bool) -> None:
 
 def measure_kinds(kinds: list[str], validators: int, runs: int) -> Iterator[bool]:
     """Prints the time of one run at both sizes, without the start of the program, and yields
-    whether each ratio is within the limit."""
+    whether each ratio is within the limit. Both sizes get the same seeds."""
     start_s = min(run_simulator("--help")[0] for _ in range(3))
     for count in (validators, 10 * validators):
         write_network(count, "replay" in kinds)
     print(f"|run|{validators:,} validators|{10 * validators:,}|ratio|\n|---|---|---|---|")
     for kind in kinds:
-        times = []
-        for count in (validators, 10 * validators):
-            # both sizes take about as long, under the same noise
-            repeats = 1 if kind == "replay" else runs * 10 * validators // count
-            words = (
-                KINDS[kind].format(n=count)
-                + " --quiet"
-                + f" --runs {repeats} --jobs 1" * (kind != "replay")
-            )
-            seconds, _, status = min(run_simulator(words) for _ in range(TRIES))
-            assert status == 0, (kind, count, status)
-            times.append((seconds - start_s) / repeats)
+        repeats = 1 if kind == "replay" else runs
+        options = " --quiet" + f" --runs {repeats} --jobs 1" * (kind != "replay")
+        times = [math.inf, math.inf]
+        for _ in range(TRIES):  # the sizes take turns, so that both meet the same noise
+            for i, count in enumerate((validators, 10 * validators)):
+                seconds, _, status = run_simulator(KINDS[kind].format(n=count) + options)
+                assert status == 0, (kind, count, status)
+                times[i] = min(times[i], (seconds - start_s) / repeats)
         print(
             f"|{kind}|{1000 * times[0]:.1f} ms|{1000 * times[1]:.0f} ms|{times[1] / times[0]:.1f}|",
             flush=True,
@@ -137,8 +143,8 @@ def measure_tables() -> Iterator[bool]:
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=(__doc__ or "").split("\n\n")[0])
-    parser.add_argument("--validators", type=int, default=100)
-    parser.add_argument("--runs", type=int, default=10)
+    parser.add_argument("--validators", type=int)
+    parser.add_argument("--runs", type=int, help="default: 40 with 100 validators, 4 with 1,000")
     parser.add_argument(
         "kinds", nargs="*", metavar="KIND", help=f"any of: {'; '.join(KINDS)}; tables"
     )
@@ -149,7 +155,9 @@ def main() -> int:
         os.chdir(folder)
         kinds = [kind for kind in options.kinds or KINDS if kind != "tables"]
         met = list(measure_tables()) if not options.kinds or "tables" in options.kinds else []
-        met += measure_kinds(kinds, options.validators, options.runs) if kinds else []
+        for validators in [options.validators] if options.validators else [100, 1000]:
+            runs = options.runs or math.ceil(VALIDATOR_RUNS / validators)
+            met += measure_kinds(kinds, validators, runs) if kinds else []
     return 0 if all(met) else 1
 
 
