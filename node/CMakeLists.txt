@@ -358,6 +358,7 @@ add_library(stagger_node STATIC
     guard/guard.c
     guard/health.c
     guard/key.c
+    guard/key_blind.c
     guard/key_check.c
     guard/key_note.c
     guard/key_reading.c

@@ -217,8 +217,10 @@ json_t *agent_refuse_while_key_is_held(const struct agent *agent,
 bool agent_waits_for_quiet_key(const struct agent *agent, bool is_forced, struct instant since);
 /* Returns whether the node's start is all that a release needs, so that the core need not hear of it. */
 bool agent_is_release_enough(const struct agent *agent);
-/* Lets the node start again. */
-void agent_release_key(struct agent *agent);
+/* Lets the node start again. With force, it does not look for a spare either. */
+void agent_release_key(struct agent *agent, bool is_forced);
+/* Sends one alert if the node is being started, and nothing can look for a spare. */
+void agent_report_unchecked_start(struct agent *agent);
 
 /* --- operator.c --- */
 

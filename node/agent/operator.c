@@ -110,7 +110,12 @@ static const char *note_of(const struct agent *agent, const struct agent_request
     const char *target = reboot && agent->runtime ? runtime_target(agent->runtime) : "";
     if (agent->core.store_broken)
         return coord_reason_sentence(REASON_STORE);
-    if (request->question == ASK_UNPAUSE && is_spare_unchecked(agent))
+    struct fault why;
+    if (request->question == ASK_UNPAUSE && guard_would_start_unchecked(agent, &why))
+        return text_fit(text, FAULT_MAX, "%.300s: if you have started one, it must be off",
+                        why.text);
+    if (request->question == ASK_UNPAUSE && !agent_request_vouches_for_key(request) &&
+        is_spare_unchecked(agent))
         return "not checked whether a spare signs, as no node of chain.others shows new blocks: "
                "if you have started one, it must be off";
     if (request->until_boot && is_covered(agent, ROUTINE_PAUSE_UNTIL_BOOT))
@@ -321,8 +326,9 @@ static json_t *judge_switch(const struct agent *agent, const struct agent_reques
     if (stop_heeds((struct stop_wish){.cause = STOP_FOR_SWITCH}, STOP_LOSES_DATA) &&
         !runtime_check_keeps_data(agent->runtime, &fault))
         return json_refusal(COMMAND_REFUSED, "cannot-start", "%s", fault.text);
-    bool is_saved = request->dry_run && target_is_for_upgrade(agent, request->target,
-                                                              agent_request_accepts_version(request));
+    bool is_saved =
+        request->dry_run &&
+        target_is_for_upgrade(agent, request->target, agent_request_accepts_version(request));
     return is_saved && !guard_check_room_for_upgrade(agent, &fault)
                ? json_refusal(COMMAND_FAILED, "store", "%s", fault.text)
                : NULL;
@@ -640,7 +646,7 @@ static json_t *release_key(struct agent *agent, struct control_client *client,
         refusal = agent_refusal(agent, request);
     if (refusal)
         return refusal;
-    agent_release_key(agent);
+    agent_release_key(agent, agent_request_vouches_for_key(request));
     return is_enough ? json_pack("{s:b, s:s}", "ok", 1, "text", "the node can sign here again")
                      : agent_order(agent, client, request);
 }

@@ -1,6 +1,7 @@
 /* Creates the runtime, and passes on what it reports. A stop counts only once it is confirmed. */
 #include <string.h>
 
+#include "node/agent/desk.h"
 #include "node/agent/internal.h"
 #include "node/agent/recorder.h"
 #include "node/agent/stop_gate.h"
@@ -184,6 +185,7 @@ static int64_t on_stop(void *owner)
 static void note_start(void *owner)
 {
     guard_note_start(owner);
+    agent_report_unchecked_start(owner);
     boot_bar_lift(owner);
 }
 

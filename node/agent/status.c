@@ -200,10 +200,25 @@ static json_t *turn_json(const struct agent *agent)
 static json_t *name_lift_command(const struct agent *agent)
 {
     char line[SHELL_TEXT_MAX];
-    if (!boot_bar_is_up(agent) || *boot_bar_get_trouble(agent) || boot_bar_is_unheeded(agent))
+    if (!boot_bar_holds(agent))
         return NULL;
     const struct shell_line lift = boot_bar_make_lift_command(agent->settings);
     return json_some(shell_write_line(&lift, line));
+}
+
+/* Returns why nothing would notice a spare after a maintenance, or NULL. */
+static json_t *explain_unnoticed_spare(const struct agent *agent)
+{
+    struct fault why;
+    return guard_would_miss_spare(agent, &why) ? json_text(why.text) : NULL;
+}
+
+/* Returns why `unpause` would start the node without any check for a spare, or NULL. */
+static json_t *explain_unchecked_start(const struct agent *agent)
+{
+    struct fault why;
+    bool is_unchecked = agent_is_in_maintenance(agent) && guard_would_start_unchecked(agent, &why);
+    return is_unchecked ? json_text(why.text) : NULL;
 }
 
 /* Returns the command that shows the node's log, or NULL if its place is not known. */
@@ -224,17 +239,18 @@ static json_t *runtime_json(const struct agent *agent, const char *target)
         return NULL;
     bool is_by_hand = life_runs_own_version(&agent->owner.life, agent->owner.requests.era);
     bool is_unknown = guard_has_previous_version(agent) && guard_cannot_judge_image(agent);
-    return json_pack("{s:s, s:s, s:o, s:o, s:s, s:i, s:o?, s:o, s:b, s:b, s:o, s:o?, s:o, s:o?}",
-                     "driver", runtime_name(runtime), "health", healths[runtime_health(runtime)],
-                     "installed", json_some(is_unknown ? "" : runtime_installed(runtime)), "target",
-                     json_some(target), "step", steps[agent->core.memory.step], "attempts",
-                     agent->core.memory.attempts, "percent",
-                     percent < 0 ? NULL : json_integer(percent), "text",
-                     json_some(agent->node.step != STEP_NONE ? agent->node.text : ""), "owes_start",
-                     agent->owner.owes_start, "by_hand", is_by_hand, "replaced",
-                     json_some(is_by_hand ? agent->owner.life.way_back.previous : ""),
-                     "lift_boot_bar", name_lift_command(agent), "sha256",
-                     json_some(recorder_get_sha256(agent)), "log_command", name_log_command(agent));
+    return json_pack(
+        "{s:s, s:s, s:o, s:o, s:s, s:i, s:o?, s:o, s:b, s:b, s:o, s:o?, s:o, s:o?, s:o?, s:o?}",
+        "driver", runtime_name(runtime), "health", healths[runtime_health(runtime)], "installed",
+        json_some(is_unknown ? "" : runtime_installed(runtime)), "target", json_some(target),
+        "step", steps[agent->core.memory.step], "attempts", agent->core.memory.attempts, "percent",
+        percent < 0 ? NULL : json_integer(percent), "text",
+        json_some(agent->node.step != STEP_NONE ? agent->node.text : ""), "owes_start",
+        agent->owner.owes_start, "by_hand", is_by_hand, "replaced",
+        json_some(is_by_hand ? agent->owner.life.way_back.previous : ""), "lift_boot_bar",
+        name_lift_command(agent), "sha256", json_some(recorder_get_sha256(agent)), "log_command",
+        name_log_command(agent), "spare_unnoticed", explain_unnoticed_spare(agent),
+        "start_unchecked", explain_unchecked_start(agent));
 }
 
 static json_t *node_json(const struct agent *agent)

@@ -242,12 +242,17 @@ static json_t *find_need_of_group(const struct agent *agent, const struct agent_
 /* The repair of a failed upgrade cannot wait for `setup`. */
 static json_t *find_unnoticed_start(const struct agent *agent, const struct agent_request *request)
 {
-    if (request->until_boot || !boot_bar_forbids_pause(agent, request->stop) ||
-        target_has_upgrade_failed(agent))
+    struct fault why;
+    if (request->until_boot || target_has_upgrade_failed(agent))
         return nullptr;
-    return json_refusal(COMMAND_REFUSED, "boot-starts-node",
-                        "a boot would start the node during the maintenance: %s",
-                        advice_describe(status_advise_on_boot_bar(agent)).text);
+    if (boot_bar_forbids_pause(agent, request->stop))
+        return json_refusal(COMMAND_REFUSED, "boot-starts-node",
+                            "a boot would start the node during the maintenance: %s",
+                            advice_describe(status_advise_on_boot_bar(agent)).text);
+    if (guard_would_miss_spare(agent, &why) && boot_bar_can_pause_wait(agent, request->stop) &&
+        precheck_would_stop_working_node(agent))
+        return json_refusal(COMMAND_REFUSED, "spare-unnoticed", "%s", why.text);
+    return nullptr;
 }
 
 static json_t *find_maintenance(const struct agent *agent, const struct agent_request *request)

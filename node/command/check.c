@@ -175,6 +175,7 @@ static void describe_key(struct host_check *check, const struct settings *settin
                          const json_t *status)
 {
     const char *home = place_home(settings), *address = in_text(status, "address");
+    const char *unnoticed = in_text(json_object_get(status, "runtime"), "spare_unnoticed");
     char name[100];
     if (*in_text(status, "moniker"))
         text_fit(name, sizeof name, "%s", in_text(status, "moniker"));
@@ -198,6 +199,8 @@ static void describe_key(struct host_check *check, const struct settings *settin
                     "not checked whether the key of %s signs elsewhere, as the agent "
                     "does not watch it now: `stagger status`",
                     name);
+    else if (*unnoticed)
+        add_finding(check, TOPIC_KEY, RESULT_WARNING, "%s", unnoticed);
     else if (*address)
         add_finding(check, TOPIC_KEY, RESULT_OK,
                     "that of %s; no second signer is seen, but one shows only after it has signed",

@@ -125,8 +125,8 @@ static const struct command_option options[] = {
     {"force", NULL, "pause now, without a permit; still refused if it would stop the chain",
      offsetof(struct wishes, force), .only = PAUSE},
     {"force", NULL,
-     "start the node although its key has signed elsewhere, and no new blocks show that this is "
-     "over; only if the other node is stopped for good",
+     "start the node without its look for a spare, even if its key has signed elsewhere and no new "
+     "blocks show that this is over; only if the other node is stopped for good",
      offsetof(struct wishes, force), .only = UNPAUSE},
     {"force", NULL,
      "install a version that seems to belong to the other side of an upgrade, or to change nothing, or a --file that fails its try; "
@@ -400,6 +400,28 @@ static int announce_rollback(struct command_call *call)
     return status;
 }
 
+/* Asks a person before `unpause` starts a node that cannot look for a spare. A yes counts as
+ * --force. Returns the exit status. */
+static int confirm_unchecked_start(struct command_call *call)
+{
+    struct wishes *wishes = call->wishes;
+    struct fault unused; /* the request itself reports it */
+    json_t *status = NULL;
+    if (wishes->force || wishes->json || !prompt_has_terminal())
+        return COMMAND_DONE;
+    (void)control_status(call->settings, call->command->name, &status, &unused);
+    const char *why = in_text(json_object_get(status, "runtime"), "start_unchecked");
+    bool asks = *why != '\0';
+    if (asks)
+        stderr_say(call->command->name, "warning: %s: if you have started one, it must be off",
+                   why);
+    json_decref(status);
+    if (asks && !prompt_ask_to_continue())
+        return command_fail(call, COMMAND_REFUSED, "the node stays down");
+    wishes->force = asks;
+    return COMMAND_DONE;
+}
+
 static void keep_file(void)
 {
     (void)patch_settle(true);
@@ -449,6 +471,8 @@ static int say(struct command_call *call)
     if (wishes->dry_run)
         return print_dry_run(call);
     int announced = command->bit == ROLLBACK ? announce_rollback(call) : COMMAND_DONE;
+    if (command->bit == UNPAUSE)
+        announced = confirm_unchecked_start(call);
     if (wishes->file)
         announced = place_file(call);
     if (announced != COMMAND_DONE) {

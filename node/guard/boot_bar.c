@@ -174,7 +174,8 @@ static void watch_container(struct agent *agent, bool was_watching)
     }
 }
 
-/* Only a stop leaves the containers as they are. The other steps change policies themselves. */
+/* Steps change policies themselves, so none is put back during one. But a step can wait for ever,
+ * as a start does at the gate, so the bar switches the policy off in any of them. */
 static void keep_policy(struct agent *agent)
 {
     struct boot_bar *bar = agent->node.boot_bar;
@@ -185,7 +186,7 @@ static void keep_policy(struct agent *agent)
         bar->policy_trouble.text[0] = '\0';
         return;
     }
-    bool is_free = agent->node.step == STEP_NONE || (agent->node.step == STEP_STOP && bar->is_up);
+    bool is_free = agent->node.step == STEP_NONE || bar->is_up;
     if (is_free && was_watching && keeper_get_facts(bar->keeper)->is_known)
         change_policy(agent, must_be_off);
     watch_container(agent, was_watching); /* afterwards, as no change can begin during a look */
@@ -224,16 +225,30 @@ bool boot_bar_is_unheeded(const struct agent *agent)
            !boot_bar_is_file_of(runtime_get_bar_file(agent->runtime), agent_dir(agent));
 }
 
+bool boot_bar_can_pause_wait(const struct agent *agent, bool has_stop)
+{
+    return (has_stop || is_stop_implied(agent)) && guard_is_node_seen_running(agent) &&
+           !agent->node.halted && guard_judge_chain(agent) != VERDICT_CHAIN_HALTED;
+}
+
 bool boot_bar_forbids_pause(const struct agent *agent, bool has_stop)
 {
-    return (has_stop || is_stop_implied(agent)) && boot_bar_is_unheeded(agent) &&
-           guard_is_node_seen_running(agent) && !agent->node.halted &&
-           guard_judge_chain(agent) != VERDICT_CHAIN_HALTED;
+    return boot_bar_is_unheeded(agent) && boot_bar_can_pause_wait(agent, has_stop);
 }
 
 bool boot_bar_is_up(const struct agent *agent)
 {
     return agent->node.boot_bar && agent->node.boot_bar->is_up;
+}
+
+bool boot_bar_holds(const struct agent *agent)
+{
+    if (!boot_bar_is_up(agent))
+        return false;
+    if (!is_supervised_by(agent, KEEPER_CONTAINER))
+        return !*boot_bar_get_trouble(agent) && !boot_bar_is_unheeded(agent);
+    const struct keeper_facts *facts = keeper_get_facts(agent->node.boot_bar->keeper);
+    return facts->is_known && !facts->restarts;
 }
 
 const char *boot_bar_get_trouble(const struct agent *agent)

@@ -5,8 +5,8 @@
  *     the key signs elsewhere ------------+--> `stays-down` ---+
  *     an announced halt ------------------+                    +--> Docker: the restart policy is off
  *
- * This file is also the only one that changes the restart policy of the node's container between
- * steps. An announced height needs that policy off from its arming on (upgrade/agreed.h).
+ * This file is also the only one that changes the restart policy of the node's container, apart
+ * from the steps. An announced height needs that policy off from its arming on (upgrade/agreed.h).
  *
  * Every poll compares what is with what should be, so it does not matter where an agent was
  * killed. */
@@ -25,12 +25,17 @@ bool boot_bar_update(struct agent *agent);
 /* Lifts the bar for a start that has passed the gate. */
 void boot_bar_lift(struct agent *agent);
 
-/* Returns whether a maintenance has to wait for `setup`: it would stop a running node that a boot
- * starts again. `has_stop` is the option --stop. On a halted chain nothing waits. */
+/* Returns whether a maintenance would stop a running node, while the chain has not halted.
+ * `has_stop` is the option --stop. */
+bool boot_bar_can_pause_wait(const struct agent *agent, bool has_stop);
+/* Returns whether such a maintenance has to wait for `setup`, since a boot would start the node. */
 bool boot_bar_forbids_pause(const struct agent *agent, bool has_stop);
 /* Returns whether the node has a unit that would start although the bar is up. */
 bool boot_bar_is_unheeded(const struct agent *agent);
 bool boot_bar_is_up(const struct agent *agent);
+/* Returns whether a boot would leave the node down: the bar is up, and the unit heeds it, or the
+ * container was seen with its restart policy off. */
+bool boot_bar_holds(const struct agent *agent);
 /* Returns what keeps the agent from changing the bar or the restart policy, or "". */
 const char *boot_bar_get_trouble(const struct agent *agent);
 

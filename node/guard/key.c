@@ -74,8 +74,8 @@ bool key_identify(struct agent *agent)
     hex_encode_upper(target.address, ADDRESS_SIZE, address);
     if (strcmp(address, key->address) == 0 && strcmp(target.chain_id, key->chain_id) == 0)
         return false;
-    if (key->check.is_armed && strcmp(address, key->address) != 0)
-        key_end_check(agent); /* what it has found is about the previous key */
+    if (strcmp(address, key->address) != 0)
+        key_restart_check(agent);
     memcpy(key->address, address, sizeof address);
     snprintf(key->chain_id, sizeof key->chain_id, "%s", target.chain_id);
     key->history = (struct key_history){.settled_until = key->history.settled_until,
@@ -260,6 +260,7 @@ void key_end_reading(struct agent *agent, const struct key_reading *reading)
         key->is_path_new = false;
     }
     key_take_reading(&key->history, reading);
+    key_follow_joining(agent, reading);
     judge_history(agent);
     if (key->history.is_file_unused != was_unused) {
         key->is_unused_file_accepted = false;
@@ -319,7 +320,8 @@ void key_ask_sources(struct agent *agent)
         .own_height = latest->height,
         .own_time = latest->block_time,
         .is_idle = latest->height == 0 && now_ms >= key->hastes_until_ms,
-        .awaits_quiet = guard_awaits_key_release(agent)};
+        .awaits_quiet = guard_awaits_key_release(agent),
+        .needs_own_commits = key_check_needs_answers(agent)};
     key_scan_ask(key->scan, &wish);
 }
 
@@ -369,6 +371,7 @@ static void on_node_answered(void *owner, const struct rpc_answer *answer)
         key->ticket = 0;
     key_complete_reading(agent, &reading, answer);
     follow_catching_up(key, &reading);
+    key_take_check_answer(agent, &reading);
     if (reading.height > 0)
         key_take_block_time(&key->history, reading.block_time, zclock_mono());
     key_end_reading(agent, &reading);
@@ -376,7 +379,8 @@ static void on_node_answered(void *owner, const struct rpc_answer *answer)
         key_ask_sources(agent);
     if (key_awaits_reading(&key->history))
         wake_set(key->wake, 0);
-    else if (zclock_mono() < key->hastes_until_ms)
+    else if (zclock_mono() < key->hastes_until_ms ||
+             (key_check_needs_answers(agent) && !guard_signs_elsewhere(agent)))
         wake_set(key->wake, HASTE_MS);
     ask_gate_again(agent);
 }
@@ -500,7 +504,8 @@ void guard_close_key(struct agent *agent)
         key_save_record(agent);
     if (key->scan) {
         key_keep_note(agent, true);
-        key_remove_check_setting(agent);
+        if (!guard_owes_key_check(agent)) /* one that is owed has to hold at a boot */
+            key_keep_check_setting(agent);
     }
     cancel_reading(agent);
     wake_destroy(&key->wake);

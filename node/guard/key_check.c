@@ -1,12 +1,15 @@
-/* Has the node look for a second signer at its first start after a maintenance (coord/key_check.h).
+/* Has the node look for a spare at each start after a maintenance, until it has done so
+ * (coord/key_check.h).
  *
- *     a maintenance --> owed --a start, ten blocks later--> armed --a verdict, or `unpause --force`--> over
+ *     a maintenance --> owed --ten blocks--> due --a verdict, or `unpause --force`--> over
  *
- * Only the debt is stored. The setting is in config.toml while a start might need it, and each new
- * agent takes it out unless that is still so. */
+ * Only the debt is stored. The setting is in config.toml for as long as the check is due and the
+ * node can be started, so that it also holds for the starts of systemd and Docker, and for a boot.
+ * Each poll compares the file with that. */
 #include <sys/stat.h>
 
 #include "node/guard/key_internal.h"
+#include "node/guard/key_scan.h"
 #include "node/home/places.h"
 #include "node/home/signer_check.h"
 #include "node/state/pace.h"
@@ -16,64 +19,101 @@
 
 /* --- the debt --- */
 
-/* Returns whether the agent starts a validator's node that signs by its own files, and sees that
- * node's exits. Otherwise it could not take the check out after a hit on the node's own signature. */
-static bool can_node_check(const struct agent *agent)
+bool guard_owes_key_check(const struct agent *agent)
+{
+    return agent->guard.key.check.debt.due.ms != 0;
+}
+
+static bool is_state_known(const struct agent *agent, const struct key_reading *reading)
+{
+    return reading->has_file && !agent->guard.key.history.is_file_unused;
+}
+
+/* Returns when the node has stopped signing, which can be long before the maintenance. */
+static struct instant find_exit_time(const struct agent *agent)
 {
     const struct guard_key *key = &agent->guard.key;
-    return key->is_local && key->history.latest.has_file && !key->history.is_file_unused &&
-           runtime_driver(agent->settings)->starts && !agent->instance.suspended &&
-           (node_log_is_available(&agent->guard.cause.log) ||
-            settings_given(agent->settings, SETTING_COMMAND_HEALTH));
+    const struct instant now = agent_now(), down_since = guard_get_down_since(agent);
+    struct instant exited_at = down_since.ms < now.ms ? down_since : now;
+    struct stat about;
+    if (key->state_path && !key->history.is_file_unused && stat(key->state_path, &about) == 0 &&
+        about.st_mtime > 0 && about.st_mtime < exited_at.ms / 1000)
+        exited_at.ms = (int64_t)about.st_mtime * 1000;
+    return exited_at;
 }
 
-/* Returns whether the validator is in the set, so that a spare would sign in its blocks. */
-static bool has_stayed_in_set(const struct agent *agent)
-{
-    if (agent_is_ready(agent))
-        return !agent_is_follower(agent) && agent_in_set(agent);
-    return agent->guard.key.check.due.ms != 0 ||
-           (settings_chain(agent->settings)->kind == CHAIN_OPEN &&
-            agent->guard.key.history.latest.file.height > 0);
-}
-
-/* Notes from when the check is due. The node has stopped when it last wrote its signing state,
- * which can be long before the maintenance. */
+/* Notes from when the check is due, unless no spare can have the node's key. On a chain that can
+ * idle, the blocks might come at the busy pace. */
 static void incur_check(struct agent *agent)
 {
     struct guard_key *key = &agent->guard.key;
-    struct instant stopped = agent_now();
-    struct stat about;
-    if (key->state_path && stat(key->state_path, &about) == 0 && about.st_mtime < stopped.ms / 1000)
-        stopped.ms = (int64_t)about.st_mtime * 1000;
-    key->check.due = instant_after(stopped, KEY_CHECK_AFTER_BLOCKS * pace_measure(agent).usual_ms);
-    key->check.due_height = key->history.latest.file.height + KEY_CHECK_AFTER_BLOCKS;
+    const struct key_reading now = key_begin_reading(agent);
+    if (!key->is_local || !runtime_driver(agent->settings)->starts ||
+        (agent_is_follower(agent) && now.file.height == 0))
+        return;
+    uint64_t last = is_state_known(agent, &now) ? now.file.height : agent->guard.progress.height;
+    const struct instant exited_at = find_exit_time(agent);
+    key->check.debt = (struct key_check_debt){
+        .exited_at = exited_at,
+        .due = instant_after(exited_at, KEY_CHECK_AFTER_BLOCKS * pace_measure(agent).busy_ms),
+        .due_height = last > 0 ? last + KEY_CHECK_AFTER_BLOCKS : 0};
     key_save_record(agent);
 }
 
-void key_end_check(struct agent *agent)
+/* Forgets what the node's starts have shown, and keeps the debt. */
+static void forget_findings(struct key_check *check)
+{
+    *check = (struct key_check){.debt = check->debt, .is_removed = check->is_removed};
+}
+
+void guard_end_key_check(struct agent *agent)
 {
     struct key_check *check = &agent->guard.key.check;
-    bool was_owed = check->due.ms != 0;
-    *check = (struct key_check){.is_removed = check->is_removed};
+    bool was_owed = guard_owes_key_check(agent);
+    check->debt = (struct key_check_debt){};
+    forget_findings(check);
     if (was_owed)
         key_save_record(agent);
 }
 
-bool guard_will_node_check_key(const struct agent *agent)
+void key_restart_check(struct agent *agent)
+{
+    if (agent->guard.key.check.facts.has_hit)
+        guard_forget_failure_cause(agent); /* or the next search of the log would meet it again */
+    if (agent->guard.key.check.is_armed && agent->guard.key.evidence.is_open)
+        guard_end_key_check(agent); /* the bar keeps its outcome for the previous key */
+    forget_findings(&agent->guard.key.check);
+}
+
+bool key_is_check_due(const struct agent *agent)
 {
     const struct key_check *check = &agent->guard.key.check;
-    uint64_t head = agent->feed ? feed_head(agent->feed).n : 0;
-    if (check->due.ms == 0 || !can_node_check(agent))
+    if (!guard_owes_key_check(agent) || !agent->guard.key.is_local || agent->instance.suspended)
         return false;
-    if (head > 0 && guard_get_key_sight(agent).has_answer)
-        return head >= check->due_height;
-    return head >= check->due_height || agent_now().ms >= check->due.ms;
+    return check->is_armed || agent_now().ms >= check->debt.due.ms ||
+           (check->debt.due_height > 0 && guard_chain_height(agent) >= check->debt.due_height);
+}
+
+/* Keeps the debt in line with a maintenance. One that a boot ends is no time for a spare. */
+static void follow_maintenance(struct agent *agent)
+{
+    forget_findings(&agent->guard.key.check);
+    if (!guard_owes_key_check(agent) && !*agent->turn.until_boot &&
+        !guard_is_node_seen_running(agent))
+        incur_check(agent);
 }
 
 /* --- the setting --- */
 
-void key_remove_check_setting(struct agent *agent)
+/* Returns whether the node is kept down until the operator acts. Its settings are his then, and he
+ * might copy them to the spare. */
+static bool is_kept_down(const struct agent *agent)
+{
+    return (agent_is_in_maintenance(agent) && !*agent->turn.until_boot) ||
+           (guard_signs_elsewhere(agent) && guard_is_node_down(agent, DOWN_PROVEN));
+}
+
+static void remove_setting(struct agent *agent)
 {
     struct key_check *check = &agent->guard.key.check;
     const char *home = place_home(agent->settings);
@@ -81,61 +121,39 @@ void key_remove_check_setting(struct agent *agent)
         check->is_removed = !home || signer_check_remove(home, NULL);
 }
 
-/* Returns whether a start could come that does not pass the gate, or the node that was started
- * might not have read its settings yet. A late answer can be from the run before an exit. A new
- * agent leaves what the previous one has set, since the supervisor does not wait for it. */
-static bool is_setting_needed(const struct agent *agent)
-{
-    const struct key_check *check = &agent->guard.key.check;
-    if (check->due.ms == 0 || agent_is_in_maintenance(agent) ||
-        (guard_signs_elsewhere(agent) && guard_is_node_down(agent, DOWN_PROVEN)))
-        return false;
-    return !runtime_driver(agent->settings)->is_parent ||
-           (check->is_armed && (check->starts > 1 || check->facts.shown_height == 0));
-}
-
-/* Sets the check for the starts from now on, or ends the debt if it is not due or cannot be set. */
+/* Sets the check for the starts from now on. If that fails, it stays owed. */
 static void arm_check(struct agent *agent)
 {
-    struct guard_key *key = &agent->guard.key;
-    struct key_check *check = &key->check;
-    struct fault fault;
-    if (!check->is_armed && !guard_will_node_check_key(agent)) {
-        key_end_check(agent);
-        return;
-    }
-    check->is_removed = false;
-    if (!signer_check_set(place_home(agent->settings), &fault)) {
-        agent_say(agent, LEVEL_UNUSUAL, "the node cannot look for a spare before it signs: %s",
-                  fault.text);
-        key_end_check(agent);
-        return;
-    }
-    check->state = key->history.latest.file;
-    if (check->is_armed)
-        return;
-    agent_say(agent, LEVEL_INFO, "the node looks for a spare's signature before it signs");
-    check->is_armed = true;
-    check->armed_ms = zclock_mono();
-    check->first_falls = check->judged_falls = runtime_falls(agent->runtime);
-}
-
-void key_prepare_check(struct agent *agent)
-{
     struct key_check *check = &agent->guard.key.check;
-    if (check->is_armed && signing_is_lower(check->state, agent->guard.key.history.latest.file))
-        key_end_check(agent); /* the node has voted since the latest poll */
-    if (check->due.ms != 0 && place_home(agent->settings))
-        arm_check(agent);
-    if (check->is_armed) {
-        check->starts++;
+    check->is_removed = false;
+    check->trouble.text[0] = '\0';
+    if (!key_can_judge_check(agent) ||
+        !signer_check_set(place_home(agent->settings), &check->trouble) || check->is_armed)
         return;
+    check->is_armed = true;
+    check->first_falls = check->judged_falls = runtime_falls(agent->runtime);
+    if (check->debt.due.ms > agent_now().ms) { /* the next agent might see no heights */
+        check->debt.due = agent_now();
+        key_save_record(agent);
     }
-    check->is_removed = false; /* restored settings can have it */
-    key_remove_check_setting(agent);
 }
 
-/* --- the verdict --- */
+void key_keep_check_setting(struct agent *agent)
+{
+    if (!guard_owes_key_check(agent) || is_kept_down(agent))
+        remove_setting(agent);
+    else if (key_is_check_due(agent))
+        arm_check(agent);
+}
+
+/* --- what the node shows --- */
+
+/* Discards the node's answers so far. A late one can be from before its check. */
+static void await_new_answer(struct key_check *check)
+{
+    check->asks_since_ms = zclock_mono();
+    check->facts.shown = (struct key_check_block){};
+}
 
 void guard_take_key_news(struct agent *agent, const struct node_line *line)
 {
@@ -144,12 +162,47 @@ void guard_take_key_news(struct agent *agent, const struct node_line *line)
     if (!check->is_armed)
         return;
     if (!reason_read_found_signature(line, &height)) {
-        check->facts.has_other_failure |= node_words_are_last(line);
+        check->has_other_failure |= node_words_are_last(line);
         return;
     }
+    if (!check->facts.has_hit)
+        await_new_answer(check);
     check->facts.has_hit = true;
     if (height > check->facts.hit_height)
         check->facts.hit_height = height;
+}
+
+bool key_check_needs_answers(const struct agent *agent)
+{
+    const struct key_check_facts *facts = &agent->guard.key.check.facts;
+    return facts->has_hit || facts->might_hide_hit;
+}
+
+void key_take_check_answer(struct agent *agent, const struct key_reading *reading)
+{
+    struct key_check *check = &agent->guard.key.check;
+    if (!key_check_needs_answers(agent) || reading->height == 0 ||
+        reading->at_ms <= check->asks_since_ms)
+        return;
+    if (check->facts.shown.height == 0)
+        check->facts.shown = (struct key_check_block){reading->height, reading->block_time};
+    if (check->facts.might_hide_hit)
+        guard_ask_peers_for_heights(agent);
+}
+
+void key_follow_joining(struct agent *agent, const struct key_reading *reading)
+{
+    struct key_check *check = &agent->guard.key.check;
+    uint64_t falls = agent->runtime ? runtime_falls(agent->runtime) : 0;
+    if (!guard_owes_key_check(agent) || reading->node == KEY_NODE_SILENT)
+        return;
+    if (reading->node != KEY_NODE_VOTING)
+        check->in_sync = (struct key_check_sync){};
+    else if (check->in_sync.at_ms == 0 || check->in_sync.falls != falls)
+        check->in_sync = (struct key_check_sync){reading->at_ms, reading->height, falls};
+    else if (reading->height > check->in_sync.height ||
+             reading->at_ms - check->in_sync.at_ms >= IN_SYNC_MS)
+        check->facts.has_joined = true;
 }
 
 bool key_awaits_check_verdict(const struct agent *agent)
@@ -158,33 +211,56 @@ bool key_awaits_check_verdict(const struct agent *agent)
     return check->is_armed && runtime_falls(agent->runtime) > check->judged_falls;
 }
 
-/* Adds what the node has signed and shown, and how often it has exited. */
-static void gather_check_facts(struct agent *agent)
+/* Returns whether a hit could have gone unseen. A wrapper in a unit or a container can send the
+ * node's output anywhere, which shows only in exits that keep coming without a word. */
+static bool might_log_hide_hit(const struct agent *agent)
+{
+    const struct key_check *check = &agent->guard.key.check;
+    uint32_t least = node_log_is_available(&agent->guard.cause.log) ? KEY_CHECK_EXITS_MAX : 1;
+    return !check->facts.has_hit && !check->has_other_failure && check->exits >= least &&
+           !runtime_driver(agent->settings)->is_parent;
+}
+
+/* An exit within a start is none of the runtime's falls, and shows in the next start. */
+static void gather_exits(struct agent *agent)
 {
     struct key_check *check = &agent->guard.key.check;
-    struct key_check_facts *facts = &check->facts;
-    const struct guard_progress *progress = &agent->guard.progress;
-    const struct key_reading now = key_begin_reading(agent);
     uint64_t falls = runtime_falls(agent->runtime) - check->first_falls;
-    uint64_t exits = check->starts > falls + 1 ? check->starts - 1 : falls;
-    bool answers = progress->answers && progress->shown_ms > check->armed_ms;
-    if (exits > facts->exits)
-        check->exited_ms = now.at_ms;
-    facts->exits = (uint32_t)exits;
-    facts->signed_height = now.file.height > now.copy.height ? now.file.height : now.copy.height;
-    facts->signed_height += !now.is_file_exact;
-    if (answers && progress->height > facts->shown_height)
-        facts->shown_height = progress->height;
-    facts->has_shown_on_retry |=
-        answers && exits > 0 && progress->shown_ms > check->exited_ms + IN_SYNC_MS / 3;
-    if (!answers || progress->catches_up)
-        check->in_sync_ms = 0;
-    else if (check->in_sync_ms == 0)
-        check->in_sync_ms = now.at_ms;
-    facts->has_passed =
-        signing_is_lower(check->state, now.file) ||
-        (check->in_sync_ms != 0 && progress->shown_ms - check->in_sync_ms >= IN_SYNC_MS);
+    uint32_t exits = check->starts > falls + 1 ? check->starts - 1 : (uint32_t)falls;
+    if (exits > check->exits && !check->facts.has_hit) {
+        await_new_answer(check);
+        check->exits_before_hit = exits;
+    }
+    check->exits = exits;
+    check->facts.hit_exits = exits - check->exits_before_hit;
+    check->facts.might_hide_hit = might_log_hide_hit(agent);
 }
+
+static void gather_facts(struct agent *agent)
+{
+    struct guard_key *key = &agent->guard.key;
+    struct key_check_facts *facts = &key->check.facts;
+    const struct key_reading now = key_begin_reading(agent);
+    const struct height_report *peers = &agent->guard.progress.peers;
+    struct key_signature found = {};
+    if (key->check.is_armed)
+        gather_exits(agent);
+    facts->is_state_known = is_state_known(agent, &now);
+    facts->last_height =
+        height_before(height_at(key->check.debt.due_height), KEY_CHECK_AFTER_BLOCKS).n;
+    if (facts->is_state_known) {
+        facts->last_height = now.file.height > now.copy.height ? now.file.height : now.copy.height;
+        facts->last_height += !now.is_file_exact;
+    }
+    facts->exited_at = key->check.debt.exited_at;
+    facts->is_key_quiet = key_scan_shows_no_signer(key->scan);
+    facts->is_searched =
+        key_scan_find_own_signature(key->scan, facts->last_height, facts->shown.height, &found);
+    facts->found = (struct key_check_block){found.point.height, found.time};
+    facts->peers_height = peers->heard_ms > key->check.asks_since_ms ? peers->height : 0;
+}
+
+/* --- the verdict --- */
 
 /* Not every supervisor starts a node again, and the others take their time. */
 static void restart_now(struct agent *agent)
@@ -193,63 +269,75 @@ static void restart_now(struct agent *agent)
         agent->callbacks.ask(agent, CAUSE_RESTART, WANT_STOP);
 }
 
+/* Returns whether only a further start can show whose the hit is, or that there is one. */
+static bool needs_further_start(const struct key_check *check)
+{
+    return check->facts.has_hit ||
+           (!check->has_other_failure && check->exits <= KEY_CHECK_EXITS_MAX);
+}
+
 static void judge_check(struct agent *agent)
 {
     struct key_check *check = &agent->guard.key.check;
-    const struct key_check_facts *facts = &check->facts;
-    gather_check_facts(agent);
-    bool has_exited = check->judged_falls < agent->guard.cause.falls;
-    bool might_be_hit = !facts->has_other_failure && facts->exits < KEY_CHECK_EXITS_MAX;
+    bool has_exited = check->is_armed && check->judged_falls < agent->guard.cause.falls;
     check->judged_falls = agent->guard.cause.falls;
-    switch (key_judge_check(facts)) {
+    gather_facts(agent);
+    switch (key_judge_check(&check->facts)) {
     case KEY_CHECK_OPEN:
-        if (has_exited && might_be_hit && runtime_health(agent->runtime) == RUNTIME_DOWN)
+        if (has_exited && needs_further_start(check) &&
+            runtime_health(agent->runtime) == RUNTIME_DOWN)
             restart_now(agent);
         break;
     case KEY_CHECK_PASSED:
-        key_end_check(agent);
+        guard_end_key_check(agent);
         break;
     case KEY_CHECK_FOREIGN:
         key_take_foreign_signature(
-            agent, (struct key_signature){.point.height = facts->hit_height, .time = agent_now()});
+            agent,
+            (struct key_signature){.point.height = check->facts.hit_height, .time = agent_now()});
         break;
-    case KEY_CHECK_DROPPED:
+    case KEY_CHECK_OWN:
         agent_say(agent, LEVEL_INFO,
                   "the node has found no spare's signature, and starts again without that check");
-        key_end_check(agent);
-        key_remove_check_setting(agent);
+        guard_end_key_check(agent);
+        remove_setting(agent);
         restart_now(agent);
         break;
     }
 }
 
-/* Keeps the debt in line with a maintenance. One that a boot ends is no time for a spare. */
-static void follow_maintenance(struct agent *agent)
+/* A version on trial gets its exit excused before the verdict ends the check. */
+static bool is_exit_explained(const struct agent *agent)
 {
-    struct key_check *check = &agent->guard.key.check;
-    *check = (struct key_check){
-        .due = check->due, .due_height = check->due_height, .is_removed = check->is_removed};
-    if (!has_stayed_in_set(agent) || (*agent->turn.until_boot && check->due.ms == 0))
-        key_end_check(agent);
-    else if (check->due.ms == 0 && can_node_check(agent) && !guard_is_node_seen_running(agent))
-        incur_check(agent);
+    return !node_log_is_reading(&agent->guard.cause.log) &&
+           (!guard_is_on_trial(agent) || agent->node.falls >= runtime_falls(agent->runtime));
 }
 
-/* A version on trial gets its exit excused before the verdict ends the check. */
 void key_poll_check(struct agent *agent)
 {
-    struct key_check *check = &agent->guard.key.check;
     if (agent->instance.suspended)
-        key_end_check(agent);
+        guard_end_key_check(agent);
     else if (agent_is_in_maintenance(agent))
         follow_maintenance(agent);
-    else if (check->is_armed && !guard_signs_elsewhere(agent) &&
-             !node_log_is_reading(&agent->guard.cause.log) &&
-             (!guard_is_on_trial(agent) || agent->node.falls >= runtime_falls(agent->runtime)))
+    else if (guard_owes_key_check(agent) && !guard_signs_elsewhere(agent) &&
+             is_exit_explained(agent))
         judge_check(agent);
-    else if (check->due.ms != 0 && !check->is_armed && !guard_is_node_down(agent, DOWN_PROVEN) &&
-             agent->guard.key.history.latest.at_ms != 0)
-        arm_check(agent); /* the previous agent, or someone else, has started the node */
-    if (!is_setting_needed(agent))
-        key_remove_check_setting(agent);
+    key_keep_check_setting(agent);
+}
+
+void key_prepare_check(struct agent *agent)
+{
+    struct guard_key *key = &agent->guard.key;
+    struct key_check *check = &key->check;
+    if (check->facts.has_joined || key_scan_shows_no_signer(key->scan))
+        guard_end_key_check(agent);
+    check->in_sync = (struct key_check_sync){};
+    if (!key_is_check_due(agent)) {
+        check->is_removed = false; /* restored settings can have it */
+        remove_setting(agent);
+        return;
+    }
+    arm_check(agent);
+    if (check->is_armed && check->starts++ == 0)
+        agent_say(agent, LEVEL_INFO, "the node looks for a spare's signature before it signs");
 }

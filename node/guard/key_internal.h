@@ -1,7 +1,8 @@
 /* What the files that watch the key call in one another.
  *
  *     key_start.c    what a start has to wait for
- *     key_check.c    the node's own check at its first start after a maintenance
+ *     key_check.c    the node's own look for a spare after a maintenance
+ *     key_blind.c    whether that look is possible, and what replaces it
  *     key.c          which key is watched, when the node is read and the sources are asked, and the verdict
  *     key_reading.c  one look at the signing state and the node
  *     key_scan.h     the key's signatures in the sources' blocks
@@ -32,15 +33,31 @@ void key_end_reading(struct agent *agent, const struct key_reading *reading);
 
 /* --- key_check.c --- */
 
-/* Follows maintenances, judges the node's check, and removes a setting that is not needed. */
+/* Follows maintenances, judges the node's check, and sets or removes it in config.toml. */
 void key_poll_check(struct agent *agent);
 /* Sets the check in config.toml for the start that follows if it is due, and else removes it. */
 void key_prepare_check(struct agent *agent);
+/* Sets the check if it is due and the node can be started, and removes one that is not needed. */
+void key_keep_check_setting(struct agent *agent);
+/* Returns whether the check is owed, and ten blocks have passed by the clock or any source. */
+bool key_is_check_due(const struct agent *agent);
 /* Returns whether the node has exited with the check, and its log has yet to be judged. */
 bool key_awaits_check_verdict(const struct agent *agent);
-/* Forgets that a check is owed. The next poll or start removes its setting. */
-void key_end_check(struct agent *agent);
-void key_remove_check_setting(struct agent *agent);
+/* Forgets what the check has found, since the node has a different key. It stays owed unless
+ * it has barred the previous one: a node can catch up with a temporary key. */
+void key_restart_check(struct agent *agent);
+/* Returns whether the verdict waits for the node, which answers only until its next check. */
+bool key_check_needs_answers(const struct agent *agent);
+/* Takes a reading for which the node was asked after `at_ms`. */
+void key_take_check_answer(struct agent *agent, const struct key_reading *reading);
+/* Takes any reading, to see when the node has joined consensus. */
+void key_follow_joining(struct agent *agent, const struct key_reading *reading);
+
+/* --- key_blind.c --- */
+
+/* Returns whether the agent knows the node's home, and sees its exits. Otherwise it could not take
+ * the check out after a hit on the node's own signature. */
+bool key_can_judge_check(const struct agent *agent);
 
 /* --- key_reading.c --- */
 

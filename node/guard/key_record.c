@@ -2,7 +2,7 @@
  * the operator acts.
  *
  *     {"version":1,"settled_ms":0,"state_unused":false,"in_doubt":false,"unused_accepted":false,
- *      "check_due_ms":0,"check_due_height":0,
+ *      "check_due_ms":0,"check_due_height":0,"check_exit_ms":0,
  *      "elsewhere":{"key":"<40 hex digits>","height":812,"time_ms":...,"member":""}}
  *
  * While it has evidence, the empty file `signs-elsewhere` lies next to it. Either of the two bars
@@ -49,8 +49,9 @@ void key_save_record(struct agent *agent)
                   (json_int_t)key->history.settled_until.ms, "state_unused",
                   key->history.is_file_unused, "in_doubt", key->is_in_doubt, "elsewhere", evidence);
     json_set(object, "unused_accepted", json_boolean(key->is_unused_file_accepted));
-    json_set(object, "check_due_ms", json_integer(key->check.due.ms));
-    json_set(object, "check_due_height", json_number(key->check.due_height));
+    json_set(object, "check_due_ms", json_integer(key->check.debt.due.ms));
+    json_set(object, "check_due_height", json_number(key->check.debt.due_height));
+    json_set(object, "check_exit_ms", json_integer(key->check.debt.exited_at.ms));
     key->is_unsaved = !json_save(agent_dir(agent), NAME, object, NULL);
 }
 
@@ -66,8 +67,12 @@ void key_load_record(struct agent *agent)
     key->history.is_file_unused = in_bool(kept, "state_unused");
     key->is_in_doubt = in_bool(kept, "in_doubt");
     key->is_unused_file_accepted = in_bool(kept, "unused_accepted");
-    key->check.due.ms = in_number(kept, "check_due_ms");
-    key->check.due_height = (uint64_t)in_number(kept, "check_due_height");
+    key->check.debt =
+        (struct key_check_debt){.due = {in_number(kept, "check_due_ms")},
+                                .due_height = (uint64_t)in_number(kept, "check_due_height"),
+                                .exited_at = {in_number(kept, "check_exit_ms")}};
+    if (key->check.debt.exited_at.ms == 0) /* release 0.8.0 has not stored it */
+        key->check.debt.exited_at = key->check.debt.due;
     seen->is_open = json_is_object(evidence) || has_mark(agent_dir(agent));
     snprintf(seen->key, sizeof seen->key, "%s", in_text(evidence, "key"));
     snprintf(seen->member, sizeof seen->member, "%s", in_text(evidence, "member"));
@@ -96,11 +101,12 @@ void guard_release_key(struct agent *agent)
     /* The other host's clock can be ahead. */
     struct guard_key *key = &agent->guard.key;
     struct instant last = key->evidence.signature.time;
+    if (guard_signs_elsewhere(agent))
+        guard_end_key_check(agent); /* it would find settled signatures */
     key->evidence = (struct key_evidence){.is_open = false};
     key->released_ms = zclock_mono();
     key->released_height = agent->alarm.latest.height;
     key->is_in_doubt = false;
     key->is_unused_file_accepted = key->history.is_file_unused;
-    key->check = (struct key_check){.is_removed = false}; /* it would find settled signatures */
     guard_settle_signatures(agent, last.ms > agent_now().ms ? last : agent_now());
 }

@@ -31,6 +31,7 @@ struct source_memory {
     uint64_t read_from, read_to; /* the first and the latest complete commit that was searched */
     uint64_t searched_to;        /* that latest one, when a round last ended */
     uint64_t signed_at;          /* the latest commit with the key's address */
+    struct instant signed_time;  /* of that signature */
     int64_t signed_ms;           /* when it last rose in a recent block */
     /* It was one of the last two when a round last ended. In a round, the head is known before the
      * commits below it. */
@@ -303,6 +304,7 @@ static void search_commit(struct source *source)
     bool has_vote = find_vote(scan, &source->commit, &source->index);
     if (has_vote && height > source->seen.signed_at) {
         source->seen.signed_at = height;
+        source->seen.signed_time = read_signature(&source->commit, source->index).time;
         if (is_head_recent(source))
             source->seen.signed_ms = zclock_mono();
     }
@@ -518,7 +520,8 @@ void key_scan_ask(struct key_scan *scan, const struct key_scan_wish *wish)
     scan->wish.own_time = own_time;
     for (uint32_t i = 1; i < scan->count; i++)
         begin_round_if_due(&scan->sources[i], wish->interval_ms);
-    if (wish->own_height > wish->above && wish->own_height != own->seen.head)
+    bool is_cut_short = wish->needs_own_commits && own->seen.read_to + 1 < own->seen.head;
+    if (wish->own_height > wish->above && (wish->own_height != own->seen.head || is_cut_short))
         begin_round_if_due(own, own_interval_ms);
 }
 
@@ -606,6 +609,30 @@ struct key_sight key_scan_summarize(const struct key_scan *scan, uint64_t foreig
     if (most < sight.quiet)
         sight.quiet = (uint32_t)most;
     return sight;
+}
+
+/* Commits up to `wish.above` are not read, so they count as signed. */
+bool key_scan_shows_no_signer(const struct key_scan *scan)
+{
+    uint64_t signed_at = scan->wish.above;
+    for (uint32_t i = 0; i < scan->count; i++)
+        if (scan->sources[i].seen.signed_at > signed_at)
+            signed_at = scan->sources[i].seen.signed_at;
+    const struct key_sight sight = key_scan_summarize(scan, signed_at);
+    bool is_head_new = false;
+    for (uint32_t i = 1; i < scan->count; i++)
+        is_head_new |= scan->sources[i].seen.has_answered && is_head_recent(&scan->sources[i]);
+    return is_head_new && sight.quiet >= KEY_QUIET_BLOCKS && !sight.has_twin;
+}
+
+/* A round reads KEY_QUIET_BLOCKS commits at most, and skips the earlier ones. */
+bool key_scan_find_own_signature(const struct key_scan *scan, uint64_t above, uint64_t head,
+                                 struct key_signature *found)
+{
+    const struct source_memory *seen = &scan->sources[0].seen;
+    *found = (struct key_signature){.point.height = seen->signed_at, .time = seen->signed_time};
+    return head > 0 && seen->head >= head && seen->read_to + 1 >= seen->head &&
+           seen->head <= above + KEY_QUIET_BLOCKS;
 }
 
 /* --- creation and destruction --- */

@@ -61,6 +61,7 @@ struct key_scan_wish {
     struct instant own_time;
     bool is_idle;      /* the own node does not answer, and no start waits or has just happened */
     bool awaits_quiet; /* the key has signed elsewhere, and the operator can release it */
+    bool needs_own_commits; /* a round with the own node that was cut short is repeated */
 };
 
 struct key_scan *key_scan_create(const struct key_scan_config *config);
@@ -85,5 +86,15 @@ void key_scan_take_commit(struct key_scan *scan, const struct feed_commit *shown
 /* Returns what the witnesses among the sources other than the own node have shown. Quiet blocks
  * count from `foreign_at`. */
 struct key_sight key_scan_summarize(const struct key_scan *scan, uint64_t foreign_at);
+
+/* Returns whether a witness other than the own node shows new blocks, and the key is in none of the
+ * latest KEY_QUIET_BLOCKS. No other witness can have it there either. */
+bool key_scan_shows_no_signer(const struct key_scan *scan);
+
+/* Returns whether the own node has shown the block `head` or a later one, and all its commits above
+ * the height `above` were searched. `found` gets the latest signature of the key that it has shown,
+ * whose height is 0 if there is none. */
+bool key_scan_find_own_signature(const struct key_scan *scan, uint64_t above, uint64_t head,
+                                 struct key_signature *found);
 
 #endif

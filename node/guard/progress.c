@@ -92,6 +92,14 @@ static void on_peer_heights(void *owner, const struct rpc_answer *answer)
         witness_take_own_peers(agent, answer->result);
 }
 
+void guard_ask_peers_for_heights(struct agent *agent)
+{
+    struct guard_progress *progress = &agent->guard.progress;
+    if (progress->peers_ticket == 0)
+        progress->peers_ticket =
+            rpc_call(agent->rpc, "dump_consensus_state", NULL, 0, on_peer_heights, agent);
+}
+
 /* Records the other nodes' height once the comparison of endpoints has ended. */
 static void on_endpoints_compared(void *owner)
 {
@@ -132,8 +140,7 @@ static void request_other_heights(struct agent *agent)
     if (is_fed && !takes_old_blocks(agent) && !might_have_left)
         return;
     if (progress->answers && progress->peers_ticket == 0) {
-        progress->peers_ticket =
-            rpc_call(agent->rpc, "dump_consensus_state", NULL, 0, on_peer_heights, agent);
+        guard_ask_peers_for_heights(agent);
         if (progress->peers_ticket != 0 && progress->unanswered_ms < progress->height_ms)
             progress->unanswered_ms = progress->asked_ms;
     }

@@ -32,13 +32,20 @@ static bool set_write_fault(const char *path, struct fault *fault)
     return fault_set(fault, "%.200s cannot be changed: %s", path, strerror(errno));
 }
 
+/* Gives a file the owner of `like`, and its group if this user is in that. `chown -R USER` leaves a
+ * home in the group of root. */
+static bool copy_owner(int fd, const struct stat *like)
+{
+    return fchown(fd, like->st_uid, like->st_gid) == 0 || fchown(fd, like->st_uid, (gid_t)-1) == 0;
+}
+
 /* Writes and syncs a temporary file with the owner and mode of `like`. */
 static bool write_draft(const char *draft, const struct stat *like, const char *text, size_t size)
 {
     (void)unlink(draft);
     int OPENED fd =
         open(draft, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, S_IRUSR | S_IWUSR);
-    return fd >= 0 && secret_show(fd, text, size) && fchown(fd, like->st_uid, like->st_gid) == 0 &&
+    return fd >= 0 && secret_show(fd, text, size) && copy_owner(fd, like) &&
            fchmod(fd, like->st_mode & 07777U) == 0 && fsync(fd) == 0;
 }
 
@@ -78,8 +85,12 @@ bool config_file_replace(const struct config_file *file, size_t from, size_t to,
 bool config_file_check_writable(const struct config_file *file, struct fault *fault)
 {
     char folder[PATH_MAX];
+    struct stat about;
     snprintf(folder, sizeof folder, "%s", file->path);
     strrchr(folder, '/')[1] = '\0';
-    return (disk_allows(file->path, W_OK) && disk_allows(folder, W_OK | X_OK)) ||
-           set_write_fault(file->path, fault);
+    if (!disk_allows(file->path, W_OK) || !disk_allows(folder, W_OK | X_OK) ||
+        stat(file->path, &about) != 0)
+        return set_write_fault(file->path, fault);
+    return geteuid() == 0 || geteuid() == about.st_uid ||
+           fault_set(fault, "%.200s cannot be changed: it belongs to a different user", file->path);
 }

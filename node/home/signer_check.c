@@ -54,14 +54,48 @@ static bool add_line(const struct config_file *file, struct fault *fault)
     return config_file_replace(file, 0, 0, TABLE "." KEY " = " MARK "\n", fault);
 }
 
+static bool is_enough(const char *value)
+{
+    return value && strtoul(value, NULL, 10) >= LEAST_BLOCKS;
+}
+
+/* Returns whether a flag or a variable decides in place of config.toml. `obstacle` says how. */
+static bool find_override(const char *home, enum signer_check_obstacle *obstacle,
+                          struct fault *cause)
+{
+    char value[NODE_CONFIG_VALUE_MAX];
+    if (!node_options_find_override(home, KEY, value))
+        return false;
+    *obstacle = is_enough(value) ? SIGNER_CHECK_POSSIBLE : SIGNER_CHECK_OVERRULED;
+    if (*obstacle == SIGNER_CHECK_OVERRULED)
+        (void)fault_set(cause, "a flag or variable of the node sets " KEY " to %.20s", value);
+    return true;
+}
+
+enum signer_check_obstacle signer_check_find_obstacle(const char *home, struct fault *cause)
+{
+    enum signer_check_obstacle obstacle;
+    struct config_file file;
+    if (find_override(home, &obstacle, cause))
+        return obstacle;
+    bool good = config_file_read(home, "config.toml", &file, cause) &&
+                (is_enough(node_config_find(file.text, TABLE "." KEY)) ||
+                 config_file_check_writable(&file, cause));
+    free(file.text);
+    return good ? SIGNER_CHECK_POSSIBLE : SIGNER_CHECK_UNWRITABLE;
+}
+
 bool signer_check_set(const char *home, struct fault *fault)
 {
+    enum signer_check_obstacle obstacle;
     struct config_file file;
+    if (find_override(home, &obstacle, fault))
+        return obstacle == SIGNER_CHECK_POSSIBLE;
     bool good = config_file_read(home, "config.toml", &file, fault);
     const char *value = good ? node_config_find(file.text, TABLE "." KEY) : NULL;
     if (good && !value)
         good = add_line(&file, fault);
-    else if (good && strtoul(value, NULL, 10) < LEAST_BLOCKS)
+    else if (good && !is_enough(value))
         good = replace_value(&file, value, fault);
     free(file.text);
     return good;

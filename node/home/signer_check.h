@@ -12,7 +12,17 @@
 
 #include "proto/base/fault.h"
 
-/* Sets the check in config.toml, unless it is there already or the operator has one that works. */
+enum signer_check_obstacle {
+    SIGNER_CHECK_POSSIBLE,
+    SIGNER_CHECK_OVERRULED,  /* by a flag or a variable of the node */
+    SIGNER_CHECK_UNWRITABLE, /* config.toml cannot be read or changed */
+};
+
+/* Finds what would keep the node from making the check, and changes nothing. */
+enum signer_check_obstacle signer_check_find_obstacle(const char *home, struct fault *cause);
+
+/* Sets the check in config.toml, unless it is there already or the operator has one that works.
+ * Fails if the node would not heed it. */
 MUST_CHECK bool signer_check_set(const char *home, struct fault *fault);
 
 /* Undoes signer_check_set(). Does nothing if the file has no line of the agent's. */

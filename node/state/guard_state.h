@@ -185,19 +185,33 @@ struct key_evidence {
     char member[200];               /* of the group, which ran with the key; "": none */
 };
 
+/* The node owes a look for a spare. That is due from this height, or from this time. */
+struct key_check_debt {
+    struct instant due;  /* 0: none is owed */
+    uint64_t due_height; /* 0: the node's last height is not known */
+    struct instant exited_at;
+};
+
+/* The first reading of a node that does not catch up, and its exits by then. */
+struct key_check_sync {
+    int64_t at_ms; /* 0: there is none */
+    uint64_t height, falls;
+};
+
 /* The node's own check for a second signer (guard/key_check.c). */
 struct key_check {
-    /* These are stored. It is due from this height, or without a source from this time. */
-    uint64_t due_height;
-    struct instant due; /* 0: none is owed */
-    bool is_removed;    /* config.toml is known not to have the agent's setting */
-    /* These count from the first start with the check. */
-    bool is_armed;
+    struct key_check_debt debt; /* it is stored */
+    bool is_removed;            /* config.toml is known not to have the agent's setting */
+    struct fault trouble;       /* why that could not be set; "": it could */
+    bool is_trouble_told;
     struct key_check_facts facts;
-    struct signing_point state; /* at the latest start */
-    uint32_t starts;
+    struct key_check_sync in_sync;
+    /* These count from when the setting is in place. */
+    bool is_armed;
+    bool has_other_failure; /* the node's log has a different reason for an exit */
+    uint32_t starts, exits, exits_before_hit;
     uint64_t first_falls, judged_falls;
-    int64_t armed_ms, exited_ms, in_sync_ms;
+    int64_t asks_since_ms; /* only later questions show where the node has made its check */
 };
 
 /* Whether the node's key signs elsewhere (coord/key_history.h). */

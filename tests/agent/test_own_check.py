@@ -1,13 +1,19 @@
-"""Tests the check for a second signer that a node makes itself after a maintenance, on a Cosmos
-devnet and without chain.others."""
+"""Tests the check for a second signer that a node makes itself after a maintenance, on a devnet,
+and mostly without chain.others."""
 
+import contextlib
 import json
+import os
 import shutil
+import signal
 import subprocess
 import time
+from pathlib import Path
 
 from tests.agent import test_second_signer as second_signer
+from tests.support.agent_case import Proxy
 from tests.support.net import STAGGER
+from tests.support.rpc_server import RpcError
 from tests.support.spare import STATE, read_signed_height
 
 AFTER_BLOCKS = 12
@@ -20,9 +26,13 @@ class Case(second_signer.Case):
     log_level = "info"
 
     def choose_settings(self):
-        return {"chain.others": None}
+        self.alerts = self.net.home / "alerts"
+        self.alerts.touch()
+        notify = f"sh -c 'echo \"$STAGGER_NEWS_CODE\" >>{self.alerts}'"
+        return {"chain.others": None, "notify.command": notify}
 
     def begin(self):
+        self.connect()
         self.config = self.home / "config/config.toml"
         self.original = f'log_level = "{self.log_level}"\n{self.config.read_text()}'
         self.config.write_text(self.original)
@@ -36,6 +46,37 @@ class Case(second_signer.Case):
         )
         super().begin()
 
+    def await_signing(self):
+        since = self.world.head()
+        self.agent.until(
+            lambda status: (
+                status["stage"] == "running" and self.does_node_answer() and self.world.signs(since)
+            ),
+            "the node signs",
+        )
+
+    def find_node(self):
+        """Returns its pid, or 0. The devnet does not know that of a node with the file `peers`."""
+        for folder in Path("/proc").glob("[0-9]*"):
+            with contextlib.suppress(OSError):
+                is_devnet = (folder / "exe").resolve() == Path(STAGGER).resolve()
+                if is_devnet and f"\0{self.home}\0" in (folder / "cmdline").read_text():
+                    return int(folder.name)
+        return 0
+
+    def connect(self):
+        self.write_peers("all", *map(self.read_node_id, (1, 2, 3)))
+
+    def cut_off(self):
+        self.write_peers(str(read_signed_height(self.home) - 1))
+
+    def write_peers(self, *lines):
+        (self.home / "peers.new").write_text("\n".join(lines) + "\n")
+        (self.home / "peers.new").rename(self.home / "peers")
+
+    def read_node_id(self, number):
+        return self.net.call(number, "status")["node_info"]["id"]
+
     def list_checks(self):
         """Returns for each start after the first whether it had the check."""
         return [line == "1" for line in self.checks.read_text().split()[1:]]
@@ -47,20 +88,56 @@ class Case(second_signer.Case):
         status, said = self.agent.command("unpause", *words)
         self.assertEqual(status, 0, said)
 
-    def expect_bar_next_to_spare(self):
+    def hand_over_to_spare(self):
         self.pause()
         self.spare.start(next_to_node=True)
         self.net.next_blocks(AFTER_BLOCKS, 1)
+
+    def await_next_start(self, cause):
+        starts = self.count_starts()
+        cause()
+        self.world.until(
+            lambda: self.count_starts() > starts and self.does_node_answer(), "the node starts"
+        )
+        self.net.next_blocks(AFTER_BLOCKS, 1)
+
+    def kill_node(self):
+        pid = self.find_node()
+        self.assertTrue(pid)
+        os.kill(pid, signal.SIGKILL)
+
+    def boot(self):
+        self.agent.kill()
+        self.kill_node()
+        self.world.until(lambda: not self.find_node(), "the node is gone")
+        self.world.booting.touch()
+        self.world.boot()
+
+    def restart_node(self):
+        self.assertEqual(self.agent.command("reboot", "--now")[0], 0)
+
+    def expect_bar_next_to_spare(self, *disturbances):
+        """Each of the disturbances restarts the node before it has peers."""
+        self.hand_over_to_spare()
         signed = read_signed_height(self.home)
-        self.unpause()
+        if disturbances:
+            self.cut_off()
+            for cause in (self.unpause, *disturbances):
+                self.await_next_start(cause)
+            self.connect()
+        else:
+            self.unpause()
         self.await_alarm("`stagger unpause --force`")
         self.await_original_settings()
         self.assert_stays_down(self.count_starts())
         self.assertEqual(read_signed_height(self.home), signed)
         self.assertTrue(all(self.list_checks()))
 
-    def expect_return_to_waiting_chain(self):
+    def expect_return_to_waiting_chain(self, blocks=0):
+        """The chain halts so many blocks after the node's stop."""
         self.pause()
+        if blocks:
+            self.net.next_blocks(blocks, 1)
         self.net.node("stop", 3)
         head = self.world.head(1)
         self.world.until(self.is_check_due, "the clock counts ten blocks")
@@ -85,6 +162,37 @@ class Process(Case):
 
     def test_it_returns_to_a_chain_that_waits(self):
         self.expect_return_to_waiting_chain()
+
+    def test_no_restart_and_no_number_of_kills_ends_the_check(self):
+        self.expect_bar_next_to_spare(self.restart_node, *[self.kill_node] * 4)
+
+    def test_a_boot_does_not_end_the_check(self):
+        self.expect_bar_next_to_spare(self.boot)
+
+    def test_a_signing_state_that_is_copied_in_does_not_end_the_check(self):
+        self.hand_over_to_spare()
+        self.cut_off()
+        self.await_next_start(self.unpause)
+        shutil.copy(self.spare.home / STATE, self.home / STATE)
+        self.await_next_start(self.restart_node)
+        self.assertEqual(self.list_checks(), [True, True])
+
+    def test_a_check_that_becomes_due_after_the_first_start_is_made(self):
+        self.pause()
+        self.cut_off()
+        self.await_next_start(self.unpause)
+        self.await_next_start(self.restart_node)
+        self.assertEqual(self.list_checks(), [False, True])
+
+    def test_force_ends_the_check(self):
+        self.pause()
+        self.net.next_blocks(AFTER_BLOCKS, 1)
+        self.cut_off()
+        self.await_next_start(self.unpause)
+        self.unpause("--force")
+        self.await_original_settings()
+        self.await_next_start(self.restart_node)
+        self.assertEqual(self.list_checks(), [True, False])
 
     def test_an_ordinary_return_takes_one_start_and_delays_no_later_one(self):
         self.pause()
@@ -116,7 +224,7 @@ class Process(Case):
         self.unpause()
         self.world.until(self.list_checks, "the node starts")
         self.agent.kill()
-        self.world.until(lambda: not self.net.pid(0), "the node exits")
+        self.world.until(lambda: not self.find_node(), "the node exits")
         self.agent.start()
         self.await_alarm("`stagger unpause --force`")
         self.await_original_settings()
@@ -143,15 +251,190 @@ class QuietLog(Case):
     def test_it_returns_to_a_chain_that_waits(self):
         self.expect_return_to_waiting_chain()
 
+    def test_it_returns_to_a_chain_that_has_halted_after_its_last_signature(self):
+        self.expect_return_to_waiting_chain(blocks=2)
 
-class CommandsWithoutLog(Case):
+    def test_earlier_restarts_do_not_count_as_hits(self):
+        self.pause()
+        self.net.node("stop", 3)
+        head = self.world.head(1)
+        self.world.until(self.is_check_due, "the clock counts ten blocks")
+        self.cut_off()
+        for cause in (self.unpause, *[self.kill_node] * 3):
+            starts = self.count_starts()
+            cause()
+            self.world.until(
+                lambda starts=starts: self.count_starts() > starts and self.does_node_answer(),
+                "the node starts",
+            )
+        self.write_peers("all", *map(self.read_node_id, (1, 2)))
+        self.world.until(lambda: self.world.head(1) > head + 3, "the chain continues")
+
+
+class Sources(Case):
+    """chain.others has two nodes, which can get stuck."""
+
+    def choose_settings(self):
+        self.stuck_status = None
+        changes = {"status": self.answer_status}
+        changes |= {method: self.make_answer(method) for method in ("commit", "block")}
+        urls = [self.enterContext(Proxy(self.net.urls[one], changes)).here for one in (1, 2)]
+        return super().choose_settings() | {"chain.others": ", ".join(urls)}
+
+    def answer_status(self, _, answer):
+        return (
+            answer | {"sync_info": self.stuck_status["sync_info"]} if self.stuck_status else answer
+        )
+
+    def make_answer(self, method):
+        def answer_until_stuck(params, answer):
+            if not self.stuck_status:
+                return answer
+            last = self.stuck_status["sync_info"]["latest_block_height"]
+            height = (params or {}).get("height") or last
+            if int(height) > int(last):
+                raise RpcError(
+                    f"height {height} must be less than or equal to the current blockchain "
+                    f"height {last}"
+                )
+            return self.net.call(1, method, height=str(height))
+
+        return answer_until_stuck
+
+    def test_stuck_sources_do_not_replace_the_check(self):
+        self.pause()
+        self.stuck_status = self.net.call(1, "status")
+        self.spare.start(next_to_node=True)
+        self.net.next_blocks(AFTER_BLOCKS, 1)
+        signed = read_signed_height(self.home)
+        self.unpause()
+        self.await_alarm()
+        self.assertEqual((read_signed_height(self.home), self.list_checks()), (signed, [True]))
+
+    def test_ten_new_blocks_without_the_key_replace_it(self):
+        self.pause()
+        self.net.next_blocks(3 * AFTER_BLOCKS, 1)
+        self.unpause("--wait")
+        self.assertEqual(self.list_checks(), [False])
+
+
+class Impossible(Case):
+    """A flag of the node overrules its config.toml from the maintenance on."""
+
+    def pause_and_lose_the_check(self):
+        self.pause()
+        self.net.next_blocks(AFTER_BLOCKS, 1)
+        self.assertIsNone(self.agent.status()["runtime"]["start_unchecked"])
+        args = f"start --home {self.home} --consensus.double_sign_check_height=0"
+        self.world.change(process__args=args)
+        self.agent.until(
+            lambda status: status["runtime"]["start_unchecked"] and status.get("errand"), "it knows"
+        )
+
+    def count_alerts(self):
+        return self.alerts.read_text().split().count("spare-unchecked")
+
+
+class ImpossibleInScript(Impossible):
+    def try_pause(self, *words):
+        """Returns what it prints if it fails, or None."""
+        status, said = self.agent.command("pause", "--reason", "work", "--force", "--json", *words)
+        return said if status else None
+
+    def test_only_a_pause_that_can_wait_and_needs_unpause_is_refused(self):
+        self.pause_and_lose_the_check()
+        self.unpause("--wait")
+        self.agent.asked(lambda: "spare-unnoticed" in str(self.try_pause("--dry-run")), "a refusal")
+        self.assertIn("spare-unnoticed", self.try_pause())
+        self.assertIsNone(self.try_pause("--dry-run", "--until-boot"))
+        self.assertIn("chain.others", self.agent.status()["runtime"]["spare_unnoticed"])
+        self.world.change(chain__others=self.net.urls[1])
+        self.agent.asked(lambda: not self.try_pause("--dry-run"), "chain.others ends the refusal")
+        self.world.change(chain__others=None)
+        self.await_signing()
+        self.cut_off()
+        self.agent.asked(lambda: not self.try_pause("--dry-run"), "a repair is not refused")
+
+    def test_a_script_starts_the_node_and_alerts_once(self):
+        self.pause_and_lose_the_check()
+        self.cut_off()
+        self.await_next_start(self.unpause)
+        self.await_next_start(self.restart_node)
+        self.connect()
+        self.await_signing()
+        self.assertEqual(self.count_alerts(), 1)
+
+
+class ImpossibleInTerminal(Impossible):
+    def unpause_in_terminal(self, answer):
+        screen, terminal = os.openpty()
+        self.addCleanup(os.close, screen)
+        words = ["setsid", "--ctty", "--wait", STAGGER, "unpause", "--config", self.agent.conf]
+        person = subprocess.Popen(words, stdin=terminal, stdout=terminal, stderr=terminal)
+        os.close(terminal)
+        os.set_blocking(screen, False)
+        shown = bytearray()
+
+        def is_asked():
+            with contextlib.suppress(BlockingIOError):
+                shown.extend(os.read(screen, 4096))
+            return b"[y/N]" in shown
+
+        self.world.until(is_asked, "the question")
+        self.assertIn(b"double_sign_check_height", shown)
+        os.write(screen, answer + b"\n")
+        self.world.until(lambda: person.poll() is not None, "the command ends")
+        return person.returncode
+
+    def test_a_person_is_asked(self):
+        self.pause_and_lose_the_check()
+        starts = self.count_starts()
+        self.assertEqual(self.unpause_in_terminal(b"n"), second_signer.REFUSED)
+        self.assert_stays_down(starts)
+        self.assertEqual(self.unpause_in_terminal(b"y"), 0)
+        self.await_signing()
+        self.assertEqual(self.count_alerts(), 0)
+
+
+class Kira(Case):
+    """MOVE.md's recipe takes the validator out of the set, and returns it for the spare."""
+
+    chain = "kira"
+
+    def pause(self):
+        status, said = self.agent.command("pause", "--stop", "--reason", "work", "--wait")
+        self.assertEqual(status, 0, said)
+
+    def hand_over_to_spare(self):
+        self.pause()
+        key = self.home / "account.key"
+        words = "tx", "unpause", "--chain", "kira", "--node", self.net.urls[1], "--key-file", key
+        subprocess.run([STAGGER, *words, "--wait"], check=True, capture_output=True)
+        self.spare.start(next_to_node=True)
+        self.net.next_blocks(AFTER_BLOCKS, 1)
+
+    def test_the_node_does_not_vote_next_to_a_spare(self):
+        self.expect_bar_next_to_spare(self.kill_node)
+
+    def test_it_returns_without_a_spare(self):
+        self.pause()
+        self.net.next_blocks(AFTER_BLOCKS, 1)
+        self.unpause("--wait")
+        self.await_original_settings()
+        self.assertEqual(self.list_checks(), [True])
+
+
+class Commands(Case):
     """The driver `command` as setup configures it: only command.health shows the node's exits."""
+
+    output = "/dev/null"
 
     def choose_settings(self):
         lock, program = self.net.home / "runs", self.world.program_of(0)
         scripts = {
-            "start": f"setsid -f flock {lock} {program} start --home {self.home} >/dev/null 2>&1",
-            "stop": f"{STAGGER} devnet node stop 0 --dir {self.net.dir}; flock {lock} true",
+            "start": f"setsid -f flock {lock} sh -c 'echo $$ >{lock}.pid; exec {program} start "
+            f"--home {self.home}' >>{self.output} 2>&1",
+            "stop": f"flock -n {lock} true || kill $(cat {lock}.pid); flock {lock} true",
             "health": f"! flock -n {lock} true",
         }
         for name, line in scripts.items():
@@ -168,8 +451,47 @@ class CommandsWithoutLog(Case):
         super().begin()
         subprocess.run([self.net.home / "start"], check=True)
 
+
+class CommandsWithoutLog(Commands):
     def test_the_node_does_not_vote_next_to_a_spare(self):
         self.expect_bar_next_to_spare()
 
+    def test_a_kill_is_not_taken_for_a_hit(self):
+        self.expect_bar_next_to_spare(self.kill_node, self.kill_node)
+
+    def test_the_setting_outlasts_the_agent(self):
+        self.hand_over_to_spare()
+        self.cut_off()
+        self.await_next_start(self.unpause)
+        self.agent.stop()
+        self.assertIn(SETTING, self.config.read_text())
+
+    def test_a_setting_that_was_overwritten_returns(self):
+        self.hand_over_to_spare()
+        self.cut_off()
+        self.await_next_start(self.unpause)
+        self.config.write_text(self.original)
+        self.world.until(lambda: SETTING in self.config.read_text(), "the setting is back")
+
     def test_it_returns_to_a_chain_that_waits(self):
         self.expect_return_to_waiting_chain()
+
+
+class HiddenState(Commands):
+    """The agent's view of the home has the node's settings, and none of its data."""
+
+    def choose_settings(self):
+        self.output, view = self.net.home / "node.log", self.net.home / "view"
+        view.mkdir()
+        (view / "config").symlink_to(self.home / "config")
+        return super().choose_settings() | {"process.home": view, "process.log": self.output}
+
+    def test_the_node_does_not_vote_next_to_a_spare(self):
+        self.expect_bar_next_to_spare(self.restart_node)
+
+    def test_it_returns_to_a_chain_that_waits(self):
+        self.expect_return_to_waiting_chain(blocks=2)
+
+
+class HiddenStateAndQuietLog(HiddenState):
+    log_level = "error"

@@ -30,11 +30,13 @@ def setUpModule():
 class Case(unittest.TestCase):
     """The agent runs node 0, which notes its signing state at each start."""
 
+    chain = "cosmos"
+
     def choose_settings(self):
         return {}
 
     def setUp(self):
-        self.world = self.enterContext(World("cosmos"))
+        self.world = self.enterContext(World(self.chain))
         self.net = self.world.devnet()
         self.home, self.spare = self.net.home_of(0), self.enterContext(Spare(self.net))
         settings = self.world.in_its_hands()

@@ -7,54 +7,119 @@
 
 #include "coord/key_check.h"
 
-#define SIGNED 100
-#define FAR (SIGNED + KEY_CHECK_BLOCKS)
+#define LAST 100
+#define FAR (LAST + KEY_CHECK_BLOCKS)
+#define EXIT_MS 1000000
+#define SOON_MS (EXIT_MS + KEY_CHECK_AFTER_MS)
+#define LATE_MS (SOON_MS + 1)
+
+#define JUDGE(...) key_judge_check(&(struct key_check_facts){.exited_at = {EXIT_MS}, __VA_ARGS__})
 #define EXPECT(verdict, ...)                                                                       \
-    assert_int_equal(                                                                              \
-        key_judge_check(&(struct key_check_facts){.signed_height = SIGNED, __VA_ARGS__}), verdict)
+    assert_int_equal(JUDGE(.is_state_known = true, .last_height = LAST, __VA_ARGS__), verdict)
+#define EXPECT_WITHOUT_STATE(verdict, ...)                                                         \
+    assert_int_equal(JUDGE(.has_hit = true, .last_height = LAST, __VA_ARGS__), verdict)
 
 static void only_a_hit_above_the_state_bars_the_key(void **state)
 {
     (void)state;
-    EXPECT(KEY_CHECK_FOREIGN, .has_hit = true, .hit_height = SIGNED + 1);
-    EXPECT(KEY_CHECK_DROPPED, .has_hit = true, .hit_height = SIGNED);
-    EXPECT(KEY_CHECK_DROPPED, .has_hit = true, .hit_height = SIGNED, .shown_height = FAR);
-    EXPECT(KEY_CHECK_PASSED, .has_hit = true, .hit_height = SIGNED, .has_passed = true);
+    EXPECT(KEY_CHECK_FOREIGN, .has_hit = true, .hit_height = LAST + 1);
+    EXPECT(KEY_CHECK_FOREIGN, .has_hit = true, .hit_height = LAST + 1, .is_key_quiet = true);
+    EXPECT(KEY_CHECK_OWN, .has_hit = true, .hit_height = LAST);
+    EXPECT(KEY_CHECK_OWN, .has_hit = true, .hit_height = LAST, .shown.height = FAR);
+    EXPECT(KEY_CHECK_PASSED, .has_hit = true, .hit_height = LAST, .has_joined = true);
 }
 
-static void the_check_lasts_until_the_node_votes(void **state)
+static void only_consensus_or_a_source_ends_a_check_without_a_hit(void **state)
 {
     (void)state;
-    EXPECT(KEY_CHECK_OPEN, .exits = 0);
-    EXPECT(KEY_CHECK_OPEN, .shown_height = FAR, .exits = 9, .has_shown_on_retry = true);
-    EXPECT(KEY_CHECK_OPEN, .has_other_failure = true, .exits = 9, .has_shown_on_retry = true);
-    EXPECT(KEY_CHECK_PASSED, .has_passed = true, .shown_height = FAR);
+    EXPECT(KEY_CHECK_OPEN, .hit_exits = 9);
+    EXPECT(KEY_CHECK_OPEN, .hit_exits = 9, .shown.height = LAST, .peers_height = LAST + 1);
+    EXPECT(KEY_CHECK_OPEN, .hit_exits = 9, .shown.height = FAR);
+    EXPECT(KEY_CHECK_PASSED, .has_joined = true);
+    EXPECT(KEY_CHECK_PASSED, .is_key_quiet = true);
 }
 
-static void shown_heights_place_a_hit_that_the_log_does_not(void **state)
+static void the_nodes_blocks_place_a_hit_that_the_log_does_not(void **state)
 {
     (void)state;
-    EXPECT(KEY_CHECK_FOREIGN, .has_hit = true, .shown_height = FAR);
-    EXPECT(KEY_CHECK_OPEN, .has_hit = true, .shown_height = FAR - 1, .exits = 1);
-    EXPECT(KEY_CHECK_DROPPED, .has_hit = true, .shown_height = FAR - 1, .exits = 1,
-           .has_shown_on_retry = true);
+    EXPECT(KEY_CHECK_OWN, .has_hit = true, .shown.height = LAST);
+    EXPECT(KEY_CHECK_OPEN, .has_hit = true, .shown.height = LAST + 1);
+    EXPECT(KEY_CHECK_OPEN, .has_hit = true, .shown.height = FAR - 1);
+    EXPECT(KEY_CHECK_FOREIGN, .has_hit = true, .shown.height = FAR);
+    EXPECT(KEY_CHECK_OWN, .has_hit = true, .shown.height = FAR, .is_searched = true,
+           .found.height = LAST);
+    EXPECT(KEY_CHECK_FOREIGN, .has_hit = true, .shown.height = LAST + 1, .is_searched = true,
+           .found.height = LAST + 1);
 }
 
-static void exits_that_nothing_explains_have_a_limit(void **state)
+static void three_hits_without_an_answer_bar_the_key(void **state)
 {
     (void)state;
-    EXPECT(KEY_CHECK_OPEN, .exits = KEY_CHECK_EXITS_MAX - 1);
-    EXPECT(KEY_CHECK_DROPPED, .exits = KEY_CHECK_EXITS_MAX);
-    EXPECT(KEY_CHECK_FOREIGN, .exits = KEY_CHECK_EXITS_MAX, .has_hit = true);
+    EXPECT(KEY_CHECK_OPEN, .has_hit = true, .hit_exits = KEY_CHECK_EXITS_MAX - 1);
+    EXPECT(KEY_CHECK_FOREIGN, .has_hit = true, .hit_exits = KEY_CHECK_EXITS_MAX);
+    EXPECT(KEY_CHECK_OWN, .has_hit = true, .hit_exits = KEY_CHECK_EXITS_MAX, .shown.height = LAST);
+    EXPECT_WITHOUT_STATE(KEY_CHECK_OPEN, .hit_exits = KEY_CHECK_EXITS_MAX - 1);
+    EXPECT_WITHOUT_STATE(KEY_CHECK_FOREIGN, .hit_exits = KEY_CHECK_EXITS_MAX);
+}
+
+static void without_the_state_a_hit_is_foreign_if_it_is_far_or_late(void **state)
+{
+    (void)state;
+    EXPECT_WITHOUT_STATE(KEY_CHECK_FOREIGN, .hit_height = LAST + 10);
+    EXPECT_WITHOUT_STATE(KEY_CHECK_OWN, .hit_height = LAST + 1);
+    EXPECT_WITHOUT_STATE(KEY_CHECK_OPEN, .hit_height = LAST + 9);
+    EXPECT_WITHOUT_STATE(KEY_CHECK_OWN, .hit_height = LAST + 9, .shown = {LAST + 9, {SOON_MS}});
+    EXPECT_WITHOUT_STATE(KEY_CHECK_FOREIGN, .hit_height = LAST + 2, .shown = {LAST + 2, {LATE_MS}});
+}
+
+static void a_later_block_dates_no_hit_as_late(void **state)
+{
+    (void)state;
+    EXPECT_WITHOUT_STATE(KEY_CHECK_OWN, .hit_height = LAST + 2, .shown = {LAST + 5, {SOON_MS}});
+    EXPECT_WITHOUT_STATE(KEY_CHECK_OPEN, .hit_height = LAST + 2, .shown = {LAST + 5, {LATE_MS}});
+    EXPECT_WITHOUT_STATE(KEY_CHECK_OWN, .hit_height = LAST + 2, .shown = {LAST + 5, {LATE_MS}},
+                         .is_searched = true, .found = {LAST + 2, {SOON_MS}});
+    EXPECT_WITHOUT_STATE(KEY_CHECK_FOREIGN, .hit_height = LAST + 2, .shown = {LAST + 5, {LATE_MS}},
+                         .is_searched = true, .found = {LAST + 2, {LATE_MS}});
+}
+
+static void without_the_state_and_the_height_the_latest_block_is_judged(void **state)
+{
+    (void)state;
+    EXPECT_WITHOUT_STATE(KEY_CHECK_OWN, .shown = {LAST + 9, {SOON_MS}});
+    EXPECT_WITHOUT_STATE(KEY_CHECK_FOREIGN, .shown = {LAST + 10, {SOON_MS}});
+    EXPECT_WITHOUT_STATE(KEY_CHECK_FOREIGN, .shown = {LAST + 2, {LATE_MS}});
+}
+
+static void without_a_last_height_only_the_date_tells(void **state)
+{
+    (void)state;
+    assert_int_equal(JUDGE(.has_hit = true, .hit_height = LAST), KEY_CHECK_OPEN);
+    assert_int_equal(JUDGE(.has_hit = true, .shown = {LAST, {SOON_MS}}), KEY_CHECK_OWN);
+    assert_int_equal(JUDGE(.has_hit = true, .shown = {LAST, {LATE_MS}}), KEY_CHECK_FOREIGN);
+}
+
+static void without_a_log_only_a_node_that_is_level_has_found_itself(void **state)
+{
+    (void)state;
+    EXPECT(KEY_CHECK_OWN, .might_hide_hit = true, .shown.height = LAST, .peers_height = LAST + 1);
+    EXPECT(KEY_CHECK_OPEN, .might_hide_hit = true, .shown.height = LAST, .hit_exits = 9);
+    EXPECT(KEY_CHECK_OPEN, .might_hide_hit = true, .shown.height = LAST, .peers_height = LAST + 2);
+    EXPECT(KEY_CHECK_OPEN, .might_hide_hit = true, .shown.height = FAR, .peers_height = FAR + 1);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_a_hit_above_the_state_bars_the_key),
-        cmocka_unit_test(the_check_lasts_until_the_node_votes),
-        cmocka_unit_test(shown_heights_place_a_hit_that_the_log_does_not),
-        cmocka_unit_test(exits_that_nothing_explains_have_a_limit),
+        cmocka_unit_test(only_consensus_or_a_source_ends_a_check_without_a_hit),
+        cmocka_unit_test(the_nodes_blocks_place_a_hit_that_the_log_does_not),
+        cmocka_unit_test(three_hits_without_an_answer_bar_the_key),
+        cmocka_unit_test(without_the_state_a_hit_is_foreign_if_it_is_far_or_late),
+        cmocka_unit_test(a_later_block_dates_no_hit_as_late),
+        cmocka_unit_test(without_the_state_and_the_height_the_latest_block_is_judged),
+        cmocka_unit_test(without_a_last_height_only_the_date_tells),
+        cmocka_unit_test(without_a_log_only_a_node_that_is_level_has_found_itself),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -268,6 +268,35 @@ static void the_stop_waits_for_the_policy_and_a_new_agent_puts_it_back(void **st
     assert_false(boot_bar_owes_policy(agent));
 }
 
+static void the_bar_switches_the_policy_off_in_any_step(void **state)
+{
+    for (enum coord_step_kind step = STEP_NONE; step <= STEP_RESTORE; step++) {
+        if (step != STEP_NONE)
+            (void)close_agent(state);
+        open_agent("cosmos", CONTAINER);
+        agent->node.step = step;
+        world.signs_elsewhere = true;
+        assert_false(poll_bar());
+        assert_true(boot_bar_is_up(agent));
+        assert_false(boot_bar_holds(agent));
+        assert_true(settle_bar());
+        assert_string_equal(world.policy, KEEPER_POLICY_OFF);
+        assert_true(boot_bar_holds(agent));
+    }
+}
+
+static void no_policy_is_put_back_during_a_step(void **state)
+{
+    (void)state;
+    open_agent("cosmos", CONTAINER);
+    move_turn(COORD_OFFLINE, ERRAND_MAINTENANCE);
+    assert_true(settle_bar());
+    move_turn(COORD_IDLE, ERRAND_NONE);
+    agent->node.step = STEP_REINIT;
+    assert_false(settle_bar());
+    assert_string_equal(world.policy, KEEPER_POLICY_OFF);
+}
+
 static void the_policy_stays_off_for_an_announced_height(void **state)
 {
     (void)state;
@@ -303,6 +332,7 @@ static void an_engine_that_refuses_delays_no_stop_and_is_reported(void **state)
     assert_true(settle_bar());
     assert_true(poll_bar());
     assert_string_not_equal(boot_bar_get_trouble(agent), "");
+    assert_false(boot_bar_holds(agent));
 }
 
 #define TEST(name) cmocka_unit_test_teardown(name, close_agent)
@@ -319,6 +349,8 @@ int main(void)
         TEST(the_driver_command_gets_no_bar),
         TEST(a_pause_waits_for_setup_only_if_it_stops_a_node_on_a_moving_chain),
         TEST(the_stop_waits_for_the_policy_and_a_new_agent_puts_it_back),
+        TEST(the_bar_switches_the_policy_off_in_any_step),
+        TEST(no_policy_is_put_back_during_a_step),
         TEST(the_policy_stays_off_for_an_announced_height),
         TEST(a_container_that_a_rollback_brings_back_gets_the_policy),
         TEST(an_engine_that_refuses_delays_no_stop_and_is_reported),

@@ -15,12 +15,11 @@
 #include "node/base/file.h"
 #include "node/base/node_options.h"
 #include "node/base/reason.h"
-#include "node/guard/key_internal.h"
 #include "node/home/config_edit.h"
 #include "node/home/signer_check.h"
 #include "tests/node/lines.h"
 
-static char home[] = "signer-check-XXXXXX", folder[100];
+static char home[] = "/tmp/signer-check-XXXXXX", folder[100];
 
 static int create_home(void **state)
 {
@@ -95,35 +94,27 @@ static void no_table_is_defined_twice(void **state)
     expect_config(inline_table);
 }
 
-/* Returns whether a killed agent's setting outlasts the first poll of the next one, which has not
- * heard from the node yet. */
-static bool does_new_agent_keep_setting(const char *driver, bool is_owed)
+static void a_users_own_file_is_changed_in_any_group_and_a_strangers_in_none(void **state)
 {
-    char text[200], value[NODE_CONFIG_VALUE_MAX];
-    struct settings *settings = settings_create();
-    struct agent *agent = calloc(1, sizeof *agent);
-    assert_non_null(agent);
-    (void)snprintf(text, sizeof text, "[runtime]\ndriver = %s\n[process]\nhome = %s\n", driver,
-                   home);
-    assert_true(settings_read_text(settings, "test", text, strlen(text), NULL));
-    agent->settings = settings;
-    agent->guard.key.check.due.ms = is_owed;
-    write_config("[consensus]\ndouble_sign_check_height = 0\n");
-    assert_true(signer_check_set(home, NULL));
-    key_poll_check(agent);
-    free(agent);
-    settings_destroy(&settings);
-    assert_true(node_config_value(home, "consensus.double_sign_check_height", value));
-    return strcmp(value, "0") != 0;
-}
-
-static void an_owed_check_stays_for_a_supervisors_start(void **state)
-{
+    constexpr uid_t user = 61234;
+    static const char config[] = "[consensus]\ndouble_sign_check_height = 0\n";
+    char path[sizeof folder + sizeof "/config.toml"];
+    struct fault cause;
     (void)state;
-    assert_true(does_new_agent_keep_setting("systemd", true));
-    assert_true(does_new_agent_keep_setting("docker", true));
-    assert_false(does_new_agent_keep_setting("systemd", false));
-    assert_false(does_new_agent_keep_setting("process", true));
+    write_config(config);
+    (void)snprintf(path, sizeof path, "%s/config.toml", folder);
+    if (chown(home, user, 0) != 0 || chown(folder, user, 0) != 0 || chmod(path, 0666) != 0) {
+        skip(); /* files of different users need root */
+    }
+    for (uid_t owner = 0; owner <= user; owner += user) {
+        assert_int_equal(chown(path, owner, user + 1), 0);
+        assert_int_equal(seteuid(user), 0);
+        enum signer_check_obstacle obstacle = signer_check_find_obstacle(home, &cause);
+        bool is_set = signer_check_set(home, NULL);
+        assert_int_equal(seteuid(0), 0);
+        assert_int_equal(obstacle, owner == user ? SIGNER_CHECK_POSSIBLE : SIGNER_CHECK_UNWRITABLE);
+        assert_int_equal(is_set, owner == user);
+    }
 }
 
 static void each_logger_shows_the_hit(void **state)
@@ -152,7 +143,7 @@ int main(void)
         cmocka_unit_test(the_check_is_set_and_leaves_no_trace),
         cmocka_unit_test(the_operators_own_check_stays),
         cmocka_unit_test(no_table_is_defined_twice),
-        cmocka_unit_test(an_owed_check_stays_for_a_supervisors_start),
+        cmocka_unit_test(a_users_own_file_is_changed_in_any_group_and_a_strangers_in_none),
         cmocka_unit_test(each_logger_shows_the_hit),
     };
     return cmocka_run_group_tests(tests, create_home, remove_home);
