@@ -82,8 +82,9 @@ async def sign_for(host: Host, seconds: float, yields: bool = True) -> None:
 async def take_node_down(host: Host, cause: str) -> bool:
     """Returns whether it is down."""
     if cause == "maintenance":
+        stop = "" if host.drawn["chain"] == "cosmos" else " --stop"
         if (
-            await host.type("stagger pause --force --reason spare --expected 10m --wait")
+            await host.type(f"stagger pause --force{stop} --reason spare --expected 10m --wait")
         ).status != 0 or not await host.stop_node_by_hand():
             return False
         host.recorder.note(Event.NODE_STOPPED_FOR_MAINTENANCE)

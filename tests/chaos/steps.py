@@ -39,7 +39,7 @@ from .network import UPGRADE_NAME, VOTING
 from .skip import follow_skip
 from .spare import fail_over, let_spare_sign
 from .undo import TASKS, compare_dry_runs, roll_back, type_rollback
-from .unpause_steps import unpause_next_to_spare
+from .unpause_steps import boot_crashing_node_next_to_spare, unpause_next_to_spare
 from .votes import withdraw_plan
 
 Drawn = dict[str, Any]
@@ -574,6 +574,7 @@ STEPS = {
     "unpause next to a spare": StepKind(
         unpause_next_to_spare, 0, {"has_spare": (True, False), "seconds": (90,)}
     ),
+    "boot a crashing node next to a spare": StepKind(boot_crashing_node_next_to_spare, 0),
     "fill the disk": StepKind(fill_disk_for, 0, {"seconds": (20, 90, 300)}),
     "insist on a version": StepKind(insist_on_version, 0, draws_version=True),
     "insist on a maintenance": StepKind(insist_on_maintenance, 0, {"seconds": (20,)}),
