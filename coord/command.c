@@ -188,6 +188,13 @@ bool command_owes_force(const struct coord *c)
     return c->policy->ends_return && c->memory.forced && c->memory.errand == ERRAND_MAINTENANCE;
 }
 
+bool command_may_resume_forced_stop(const struct step *s)
+{
+    const struct coord_memory *m = &s->c->memory;
+    bool is_urgent = m->forced && m->errand == ERRAND_REBOOT && m->step == STEP_STOP;
+    return s->c->policy->doubts_signature && is_urgent && find_obstacle_in_turn(s) == REASON_NONE;
+}
+
 void command_repeat_forced_stop(struct step *s)
 {
     struct coord_memory *m = &s->c->memory;

@@ -147,6 +147,9 @@ struct coord_policy {
     /* On a chain without a pause, force stops even a validator that the chain can never spare, as
      * no wait could help it. False only in older journals. */
     bool can_halt_chain;
+    /* Unless the chain has recorded a pause, a signature ends a turn's steps only if the node is in
+     * step, since it can be from before the stop. False only in older journals. */
+    bool doubts_signature;
 };
 
 struct coord_policy coord_policy_default(void);

@@ -54,6 +54,8 @@ void turn_forget_flight(struct step *s);
 
 /* The block shows us as a member that signs, after the pause of this turn: whatever we remember, nobody may stop us. */
 bool turn_signs_again(const struct step *s, struct height head);
+/* Returns whether the latest block shows that, and its signature cannot be from before the stop. */
+bool turn_is_seen_signing(const struct step *s);
 
 /* Back into the set from wherever we are, as at the end of a turn. */
 void turn_begin_return(struct step *s);
@@ -148,6 +150,8 @@ void command_force_again(struct step *s);
 bool command_owes_force(const struct coord *c);
 /* In SETTLING, where no one pauses: repeats a forced stop that has failed or was interrupted, or gives it up. */
 void command_repeat_forced_stop(struct step *s);
+/* Returns whether the interrupted stop of an urgent patch can be repeated although the node signs. */
+bool command_may_resume_forced_stop(const struct step *s);
 /* Says why a pause by force has ended without its maintenance. Call it after the last move. */
 void command_tell_force_given_up(struct step *s, enum coord_reason reason);
 

@@ -5,6 +5,7 @@
 #include "coord/coord_internal.h"
 
 #define TOO_LATE_STEPS 1000000 /* attempts beyond which a memory is no memory of ours */
+#define DOUBT_BLOCKS 3         /* block times in which a node that runs shows a new block */
 
 static const uint16_t moves[COORD_STATE_COUNT] = {
 #define TO(state) (1u << COORD_##state)
@@ -263,11 +264,27 @@ void step_say_refusal(struct step *s)
              s->event->refused.code);
 }
 
+/* Returns until when an interrupted stop waits for a node that still answers. Only its next block
+ * shows whether it keeps signing or is about to exit. */
+static struct instant find_end_of_doubt(const struct step *s)
+{
+    const struct coord *c = s->c;
+    bool is_interrupted = c->memory.step == STEP_STOP && !step_runtime_works(s);
+    bool has_just_started = c->head.n <= c->woke.n + 1;
+    bool might_sign = c->node.known && c->node.reachable && turn_signs_again(s, c->head);
+    if (!c->policy->doubts_signature || !is_interrupted || !has_just_started || !might_sign)
+        return (struct instant){0};
+    return instant_after(c->head_seen, DOUBT_BLOCKS * view_block_ms(s->view, c->head));
+}
+
 static void on_time(struct step *s)
 {
     struct coord *c = s->c;
+    const struct instant end_of_doubt = find_end_of_doubt(s);
     if (s->event->now.ms >= c->retry.ms)
         c->retry = INSTANT_NEVER;
+    if (c->again.ms < end_of_doubt.ms)
+        c->again = end_of_doubt;
     if (s->event->now.ms < c->again.ms)
         return;
     c->again = INSTANT_NEVER;

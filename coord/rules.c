@@ -34,6 +34,7 @@ struct coord_policy coord_policy_default(void)
         .heeds_node = true,
         .ends_return = true,
         .can_halt_chain = true,
+        .doubts_signature = true,
     };
 }
 

@@ -169,7 +169,8 @@ void silent_stopped(struct step *s)
 
 /* In OFFLINE: starts the return once the steps are over or the node signs again. A permit is for
  * one stop, so a stop that failed, or was interrupted with the node still signing, needs another
- * turn. A maintenance lasts until the operator ends it or has the node sign again. */
+ * turn, unless it is an urgent patch's. A maintenance lasts until the operator ends it or has the
+ * node sign again. */
 static void act_while_offline(struct step *s)
 {
     struct coord_memory *m = &s->c->memory;
@@ -177,9 +178,13 @@ static void act_while_offline(struct step *s)
     bool over = rests && (m->errand == ERRAND_NONE || m->attempts > 0);
     bool in_step = turn_node_in_step(s->c, s->view);
     bool given_up = !works && m->step == STEP_RESTORE && in_step;
-    bool signs = !works && (!rests || in_step) && turn_signs_again(s, s->c->head);
+    bool signs = !works && (!rests || in_step) && turn_is_seen_signing(s);
     if (!over && !given_up && !signs)
         return;
+    if (signs && command_may_resume_forced_stop(s)) {
+        step_runtime(s, STEP_STOP);
+        return;
+    }
     if (signs && rests)
         m->errand = ERRAND_NONE;
     if (!rests)

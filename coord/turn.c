@@ -452,6 +452,16 @@ bool turn_signs_again(const struct step *s, struct height head)
            view_in_set(s->view, self, height_after(head, 1)) && view_signed(s->view, self, head);
 }
 
+/* Only a pause on the chain dates a stop. Without one, the height at which the node has stopped is
+ * not known yet, or is that of a view that lagged. */
+bool turn_is_seen_signing(const struct step *s)
+{
+    const struct coord *c = s->c;
+    bool is_stop_dated = c->memory.pause.n > 0 && !silent_turns(c, s->view);
+    return turn_signs_again(s, c->head) &&
+           (is_stop_dated || !c->policy->doubts_signature || turn_node_in_step(c, s->view));
+}
+
 /* The reboot that the step belongs to needs another turn. */
 static void back_by_others(struct step *s)
 {
@@ -530,7 +540,7 @@ void turn_work(struct step *s)
 {
     bool is_held_down = s->c->policy->heeds_node && coord_in_maintenance(&s->c->memory) &&
                         s->c->node.known && !s->c->node.reachable;
-    if (!step_runtime_works(s) && turn_signs_again(s, s->c->head) && !is_held_down)
+    if (!step_runtime_works(s) && turn_is_seen_signing(s) && !is_held_down)
         back_by_others(s);
     else if (is_work_over(s)) {
         if (s->c->memory.step != STEP_NONE)

@@ -254,6 +254,7 @@ void code_later(struct code *code, struct coord_policy *p, struct coord *c)
     c->fillers = there ? code_small(code, c->fillers) : 0;
     there = !code->reading || code->at < code->size;
     p->can_halt_chain = there && code_flag(code, p->can_halt_chain);
+    p->doubts_signature = there && code_flag(code, p->doubts_signature);
 }
 
 static void code_self(struct code *code, struct coord_self *s)

@@ -129,14 +129,15 @@ struct agent_permit permit_decide(const struct agent *agent, int64_t expected_ms
 }
 
 /* Returns whether stopping the node would cost the network signatures. It would not if the node
- * signs nothing or the chain has halted, nor if the node does not answer and no blocks come from
- * elsewhere. */
+ * signs nothing or the chain has halted, nor if the node does not answer and has exited or no blocks
+ * come from elsewhere. Its latest signatures are then from before that. */
 static bool is_node_needed(const struct agent *agent)
 {
     bool answers = agent_get_own_node(agent)->answers;
+    bool has_exited = agent->runtime && runtime_health(agent->runtime) == RUNTIME_DOWN;
     return agent_is_ready(agent) && !agent->core.node.halted &&
            coord_is_missed(&agent->core, agent_view(agent)) &&
-           (answers || agent_silent_ms(agent, MUTE_MS) == 0);
+           (answers || (!has_exited && agent_silent_ms(agent, MUTE_MS) == 0));
 }
 
 int64_t permit_recheck_before_stop(const struct agent *agent)

@@ -263,6 +263,95 @@ static void in_an_older_journal_that_signature_ends_it(void **state)
     assert_int_equal(world_state(restore_within_a_block(false)), COORD_DONE);
 }
 
+/* Kills the agent in the stop of a patch, before the node has had its signal. */
+static struct member_world *interrupt_stop(enum coord_command command)
+{
+    struct member_world *w = begin_open_chain();
+    world_blocks(w, 4);
+    w->manual = true;
+    world_command(w, command, WORLD_WORK_MS);
+    grant_permit(w);
+    assert_int_equal(coord_memory(&w->core)->step, STEP_STOP);
+    world_kill(w);
+    w->ended = STEP_NONE;
+    w->manual = false;
+    w->node = (struct world_node){.up = true};
+    return w;
+}
+
+/* Starts the next agent, and lets it see the block with the node's latest signature. */
+static void start_next_agent(struct member_world *w)
+{
+    world_start(w, JOURNAL_KEPT);
+    world_event(w, (struct coord_event){.kind = EVENT_BLOCK, .block = height_at(w->height)});
+    assert_true(view_signed(w->view, US, height_at(w->height)));
+}
+
+static void a_signature_from_before_the_stop_drops_no_patch(void **state)
+{
+    (void)state;
+    static const enum coord_command commands[] = {COMMAND_REBOOT, COMMAND_FORCE_REBOOT};
+    for (int story = 0; story < 4; story++) {
+        struct member_world *w = interrupt_stop(commands[story / 2]);
+        bool still_answers = story % 2;
+        w->node = (struct world_node){.up = still_answers, .stuck = true};
+        start_next_agent(w);
+        assert_int_equal(world_state(w), COORD_OFFLINE);
+        world_wait(w, still_answers ? 4 * w->block_ms : w->setup.policy.retry_ms);
+        assert_int_equal(w->reinits, 1);
+    }
+}
+
+static void a_signature_from_before_the_stop_drops_no_failed_installation(void **state)
+{
+    (void)state;
+    struct member_world *w = interrupt_stop(COMMAND_FORCE_REBOOT);
+    w->node.up = false;
+    w->journal.step = STEP_REINIT;
+    w->journal.pause = height_at(w->height - 4); /* the previous agent's view has lagged */
+    world_fail_step(w, STEP_REINIT, 1);
+    start_next_agent(w);
+    world_wait(w, 2 * w->setup.policy.retry_ms);
+    assert_int_equal(w->reinits, 1);
+}
+
+static void a_node_that_signs_after_an_interrupted_stop_needs_another_permit(void **state)
+{
+    (void)state;
+    struct member_world *w = interrupt_stop(COMMAND_REBOOT);
+    start_next_agent(w);
+    world_wait(w, w->block_ms); /* longer than the pause before a retry */
+    world_blocks(w, 4);
+    assert_true(w->node.up);
+    assert_int_equal(w->reinits, 0);
+    assert_int_equal(world_state(w), COORD_WAITING);
+}
+
+static void an_urgent_patch_is_resumed_unless_the_chain_needs_the_node(void **state)
+{
+    (void)state;
+    for (int is_needed = 0; is_needed <= 1; is_needed++) {
+        struct member_world *w = interrupt_stop(COMMAND_FORCE_REBOOT);
+        for (uint32_t v = 1; v <= 3; v++)
+            w->silent[v] = is_needed;
+        for (int i = 0; i < 4; i++)
+            world_commit(w);
+        start_next_agent(w);
+        world_blocks(w, 4);
+        assert_int_equal(w->reinits, !is_needed);
+    }
+}
+
+static void in_an_older_journal_that_signature_drops_the_patch(void **state)
+{
+    (void)state;
+    struct member_world *w = interrupt_stop(COMMAND_FORCE_REBOOT);
+    w->setup.policy.doubts_signature = w->node.up = false;
+    start_next_agent(w);
+    assert_int_not_equal(world_state(w), COORD_OFFLINE);
+    assert_int_equal(w->reinits, 0);
+}
+
 /* A node that does not sign is restarted without a permit. */
 static void nobody_misses_who_signs_nothing(void **state)
 {
@@ -470,6 +559,11 @@ int main(void)
         TEST(a_signature_from_before_the_stop_ends_no_restore),
         TEST(a_signature_from_before_the_stop_ends_no_cancelled_turn),
         TEST(in_an_older_journal_that_signature_ends_it),
+        TEST(a_signature_from_before_the_stop_drops_no_patch),
+        TEST(a_signature_from_before_the_stop_drops_no_failed_installation),
+        TEST(a_node_that_signs_after_an_interrupted_stop_needs_another_permit),
+        TEST(an_urgent_patch_is_resumed_unless_the_chain_needs_the_node),
+        TEST(in_an_older_journal_that_signature_drops_the_patch),
         TEST(nobody_misses_who_signs_nothing),
         TEST(who_was_cut_off_is_missed),
         TEST(who_is_jailed_is_told),
