@@ -407,10 +407,11 @@ void agent_chain_beat(struct agent *agent)
     absence_poll(agent);
     if (!agent_is_follower(agent))
         self_beat(agent, now_ms);
-    /* a node that stands shows nothing new while the others go on */
-    if (agent->queries.node_asked_ms > 0
-            ? now_ms - agent->queries.node_asked_ms >= NODE_ANSWER_MS
-            : agent->core.node.known || is_restart_waiting_for_start(agent))
+    /* A node that stands shows nothing new while the others go on. On a full disk the core's step
+     * does not end and its questions are not asked, and it still has to hear of a failed patch. */
+    if (agent->queries.node_asked_ms > 0 ? now_ms - agent->queries.node_asked_ms >= NODE_ANSWER_MS
+                                         : agent->core.node.known || agent->core.store_broken ||
+                                               is_restart_waiting_for_start(agent))
         agent_tell_node(agent);
     if (agent->core.plan.height.n > 0 || agent->node.agreed.height > 0)
         agent_tell_plan(agent); /* who is ready changes without a block */

@@ -238,6 +238,7 @@ static void account_for_change(struct agent *agent, enum life_event event)
             guard_note_health(agent);
         guard_reinstate_budget(agent);
         guard_note_running_binary(agent, true);
+        guard_reserve_disk_space(agent); /* the previous rollback can have used it */
     } else if (agent->owner.life.stage == LIFE_REQUESTED && !record->is_waived && is_first_try) {
         guard_reinstate_budget(agent); /* the request can have replaced one that waived it */
     }

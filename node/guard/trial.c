@@ -346,18 +346,39 @@ static void record_failure_reason(struct agent *agent, enum verdict verdict)
     last_words_set_failure(agent, text, &words);
 }
 
+/* Returns whether the turn's installation or start can be given up for the previous version. */
+static bool can_step_be_undone(const struct agent *agent)
+{
+    return agent->core.memory.step == STEP_REINIT ? *agent->owner.life.version != '\0'
+                                                  : guard_can_roll_back(agent);
+}
+
 /* Returns whether the step in progress has cost more missed blocks than the change may, and must be
  * cut short. That applies only to a version that can be rolled back, and not to a data migration
  * without a backup. */
 static bool is_step_overdue(struct agent *agent, const struct verdict_sight *sight)
 {
     struct guard_trial *trial = &agent->guard.trial;
-    enum coord_step_kind step = agent->core.memory.step;
-    bool can_return =
-        step == STEP_REINIT ? *agent->owner.life.version != '\0' : guard_can_roll_back(agent);
-    bool migrates = step == STEP_START && !sight->has_backup && sight->works;
-    return can_return && !migrates && !start_is_delayed(agent->guard.answer) &&
+    bool migrates = agent->core.memory.step == STEP_START && !sight->has_backup && sight->works;
+    return can_step_be_undone(agent) && !migrates && !start_is_delayed(agent->guard.answer) &&
            verdict_is_over_budget(&trial->record.account, &trial->evidence, sight);
+}
+
+/* Returns whether the patch's installation or start waits for room on the agent's disk, and a
+ * rollback could take its place. Only that has room reserved for it. */
+static bool does_step_wait_for_room(const struct agent *agent)
+{
+    enum coord_step_kind step = agent->core.memory.step;
+    bool is_held_at_gate =
+        runtime_waits_at_gate(agent->runtime) && agent->guard.answer == START_NOT_ON_FULL_DISK;
+    bool waits = agent->node.step == STEP_NONE ? agent->core.store_broken : is_held_at_gate;
+    return (step == STEP_REINIT || step == STEP_START) && waits && can_step_be_undone(agent);
+}
+
+/* Returns whether the node shows no sign that it runs, and so needs the step. */
+static bool does_node_need_step(const struct agent *agent, const struct verdict_sight *sight)
+{
+    return !sight->answers && !sight->works && runtime_health(agent->runtime) != RUNTIME_UP;
 }
 
 /* Returns whether the version on trial might be converting data that no backup could bring back:
@@ -416,6 +437,12 @@ static void add_trial_state(struct agent *agent, struct coord_node *node)
     const struct verdict_sight sight = gather_verdict_facts(agent, node);
     agent->node.facts.is_migrating = sight.works && !sight.answers;
     trial->may_migrate_without_backup = may_migrate_without_backup(agent, &sight);
+    bool waits_for_room = does_step_wait_for_room(agent);
+    if (waits_for_room && does_node_need_step(agent, &sight)) {
+        node->stalled = node->overdue = true;
+        last_words_set_failure(agent, "the node was down with it, and the disk was full", NULL);
+        return;
+    }
     if (agent->node.step != STEP_NONE) {
         node->overdue = is_step_overdue(agent, &sight);
         if (node->overdue)
@@ -431,7 +458,7 @@ static void add_trial_state(struct agent *agent, struct coord_node *node)
     trial->verdict = judge_version(agent, &sight);
     node->young = node->unproven = trial->verdict != VERDICT_PASSED;
     node->stalled = verdict_has_failed(trial->verdict);
-    node->overdue = trial->verdict == VERDICT_OVER_BUDGET;
+    node->overdue = trial->verdict == VERDICT_OVER_BUDGET || (node->stalled && waits_for_room);
     if (node->stalled)
         record_failure_reason(agent, trial->verdict);
 }

@@ -9,7 +9,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from tests.runbook.world import World
+from tests.runbook.world import PACE, World
 from tests.support.spare import Spare
 from tests.support.strays import begin_maintenance
 
@@ -145,3 +145,85 @@ class FullDisk(unittest.TestCase):
         self.assertFalse(self.net.pid(0))
         (self.agent.dir / "filler").unlink()
         self.await_signing()
+
+
+class PatchOnFullDisk(unittest.TestCase):
+    """The node's home and the agent's folder are on one small disk."""
+
+    def start_host(self, chain="cosmos", shares_disk=True, options=(), **more):
+        self.world = self.enterContext(World(chain))
+        self.net = self.world.devnet(chain, 4, *PACE[chain], *options)
+        settings = self.world.in_its_hands(0, "v2", process__backups=None, limits__trial="40s")
+        self.agent = self.world.agent(0, {**settings, **more})
+        disk, self.home = self.world.small_disk(size="96m"), self.net.home_of(0)
+        if shares_disk:
+            shutil.copytree(self.home, disk / "home", symlinks=True)
+            subprocess.run(["mount", "--bind", disk / "home", self.home], check=True)
+            self.addCleanup(subprocess.run, ["umount", "-l", self.home], check=False)
+        self.fill = f"cat /dev/zero >>{self.home}/data/migrated 2>/dev/null"
+        self.world.ready()
+
+    def patch(self, script=":"):
+        """Installs a version that runs `script` before its start."""
+        binary = self.world.program_of(0, "v2")
+        real = shutil.copy(binary, self.net.home / "real")
+        binary.write_text(f'#!/bin/sh\n[ "$1" != start ] || {{ {script}; }}\nexec {real} "$@"\n')
+        words = ("reboot", "--now", "--to", "v2")
+        self.agent.asked(lambda: self.agent.command(*words)[0] == 0, "the patch is accepted")
+
+    def await_rollback(self):
+        self.agent.says("the journal cannot be written")
+        self.agent.asked(lambda: not (self.home / "data/migrated").exists(), "the data are back")
+        since = self.world.head()
+        self.agent.asked(lambda: self.world.signs(since), "the node signs")
+        status = self.agent.until(lambda status: status["state"] == "DONE", "the turn is over")
+        self.assertEqual(status["runtime"]["installed"], "genesis")
+
+    def test_a_version_that_fills_it_and_exits_is_undone(self):
+        self.start_host()
+        self.patch(f"sleep 6; {self.fill}; exit 2")
+        self.await_rollback()
+
+    def test_so_it_is_on_kira(self):
+        self.start_host("kira")
+        self.patch(f"sleep 6; {self.fill}; exit 2")
+        self.await_rollback()
+
+    def test_so_is_one_that_exits_right_after_its_start(self):
+        self.start_host(**{"chain.others": None})
+        self.patch(f"{self.fill}; exit 2")
+        self.await_rollback()
+
+    def test_so_is_one_that_hangs(self):
+        self.start_host()
+        self.patch(f"{self.fill}; exec sleep 3600")
+        self.await_rollback()
+
+    def test_so_is_one_that_takes_any_room_until_its_budget_is_spent(self):
+        self.start_host(options=("--signed-blocks-window", "200"))
+        self.patch(f"{self.fill}; while sleep 0.5; do {self.fill}; done")
+        self.await_rollback()
+
+    def test_so_is_one_whose_installation_fills_it(self):
+        self.start_host()
+        self.world.tool("migrate", self.fill)
+        self.world.change(hooks__post_reinit=self.world.tools / "migrate")
+        self.world.ready()
+        self.patch()
+        self.await_rollback()
+
+    def test_the_next_agent_undoes_it(self):
+        self.start_host()
+        self.patch(f"sleep 6; {self.fill}; touch {self.net.home}/full; sleep 2; exit 2")
+        self.world.until((self.net.home / "full").exists, "the disk is full")
+        self.agent.kill()
+        self.agent.start()
+        self.await_rollback()
+
+    def test_a_slow_version_that_works_stays_although_the_agents_disk_is_full(self):
+        self.start_host(shares_disk=False)
+        self.patch(f"sleep 3; cat /dev/zero >{self.agent.dir}/filler; sleep 25")
+        self.agent.says("the journal cannot be written")
+        since = self.world.head()
+        self.agent.asked(lambda: self.world.signs(since), "the node signs")
+        self.assertEqual(self.agent.status()["runtime"]["installed"], "v2")
