@@ -14,6 +14,8 @@
 #include "node/driver/daemon.h"
 #include "node/driver/preupgrade.h"
 #include "node/home/binary_check.h"
+#include "node/home/places.h"
+#include "node/home/signing_state.h"
 #include "node/runtime/runtime.h"
 #include "proto/base/input.h"
 #include "node/runtime/start_gate.h"
@@ -39,6 +41,7 @@ struct process {
     bool wanted;       /* meant to be up */
     bool due_to_start; /* the wake is for that */
     int64_t begun_ms;  /* the present process, or our taking over of it */
+    struct signing_point signed_before; /* the signing state at that time */
     const struct runtime_job *job;
     enum doing doing;
     zloop_t *loop;
@@ -103,11 +106,24 @@ static bool run(struct process *process, char *path, struct fault *fault)
     return good;
 }
 
+/* Returns the validator's latest signature; all zero if its file cannot be read. */
+static struct signing_point read_signing_point(const struct process *process)
+{
+    char path[PLACE_MAX];
+    struct signing_state state = {};
+    place_signed(process->tree.home, path);
+    (void)!signing_state_read(path, &state);
+    const struct signing_point point = state.point;
+    signing_state_clear(&state);
+    return point;
+}
+
 /* Starts what is current. Without a link that is genesis, and gets one. */
 static bool launch(struct process *process, struct fault *fault)
 {
     char path[COSMOVISOR_PATH_MAX], version[RUNTIME_TARGET_MAX];
     process->due_to_start = false;
+    process->signed_before = read_signing_point(process);
     if (!cosmovisor_current(&process->tree, version, fault) ||
         !cosmovisor_executable(&process->tree, NULL, path, fault) ||
         (!cosmovisor_is_led(&process->tree) &&
@@ -386,6 +402,14 @@ static void on_start_failed(struct process *process, const char *text, struct no
     end(process, false, told);
 }
 
+/* Returns whether the node has worked since its start, so that its exit is no failure to start. */
+static bool has_run_worked(const struct process *process)
+{
+    return zclock_mono() - process->begun_ms >= SETTLED_MS ||
+           process->facts->followed_ms > process->begun_ms ||
+           signing_is_lower(process->signed_before, read_signing_point(process));
+}
+
 static void on_ended(void *owner, const char *text)
 {
     struct process *process = owner;
@@ -401,7 +425,7 @@ static void on_ended(void *owner, const char *text)
         on_start_failed(process, text, words);
     } else if (process->wanted) {
         /* A remote signer can return at any moment, and the node has to be listening then. */
-        if (zclock_mono() - process->begun_ms >= SETTLED_MS || words.cause == ERROR_SIGNER_AWAY)
+        if (has_run_worked(process) || words.cause == ERROR_SIGNER_AWAY)
             process->pause_ms = process->pause_first_ms;
         start_later(process, why, words);
     } else {

@@ -66,6 +66,8 @@ void guard_poll(struct agent *agent)
     guard_poll_needed_upgrade(agent);
     guard_poll_signing_errors(agent);
     facts->is_in_sync = do_running_files_work(agent);
+    if (guard_is_node_in_sync(agent))
+        facts->followed_ms = agent->guard.progress.rose_ms;
     facts->has_logged_failure =
         agent->guard.cause.line.kind != FAILURE_NONE || guard_is_signer_away(agent);
     facts->is_silent = !agent->guard.progress.answers && !facts->has_logged_failure;

@@ -94,6 +94,7 @@ struct runtime_facts {
     bool is_restart;   /* the step only restarts the node: it has no target, and forgets nothing */
     bool is_migrating; /* the version on trial is busy, and has not opened its RPC yet */
     bool is_in_sync;   /* the node follows the chain now */
+    int64_t followed_ms; /* when it last took a block while in sync, by zclock_mono(); 0: never */
     bool has_logged_failure; /* since its latest block */
     bool is_silent;          /* it does not answer, and its log shows no failure */
     bool must_not_sign; /* its key signs elsewhere, so a STOP waits for no hook and no permit */
