@@ -349,7 +349,8 @@ static bool build_new_config(struct setup *setup, struct fault *fault)
 {
     char key[65];
     key_choose_name(&setup->host, setup->keys, key);
-    const struct answers answers = {.node = setup->node,
+    const struct answers answers = {.host = &setup->host,
+                                    .node = setup->node,
                                     .network = &setup->network,
                                     .before = setup->before,
                                     .given = setup->given,

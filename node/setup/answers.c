@@ -227,11 +227,12 @@ static bool set_process_args(const struct host_node *node, struct settings *sett
 
 /* Sets process.grace to the time that the node's unit gave it to stop, as far as that setting goes,
  * unless cosmovisor's variable gives it longer. */
-static bool set_stop_timeout(const struct host_node *node, struct settings *settings,
-                             struct fault *fault)
+static bool set_stop_timeout(const struct host *host, const struct host_node *node,
+                             struct settings *settings, struct fault *fault)
 {
     int64_t most_ms = (int64_t)setting_row(SETTING_PROCESS_GRACE)->max, own_ms = 0;
-    int64_t grace_ms = node->stop_ms < most_ms ? node->stop_ms : most_ms;
+    int64_t unit_ms = *node->unit ? unit_find_stop_timeout_ms(host, node->unit) : 0;
+    int64_t grace_ms = unit_ms < most_ms ? unit_ms : most_ms;
     char text[INPUT_DURATION_MAX];
     if (grace_ms == 0 ||
         (input_duration(in_text(node->environment, "DAEMON_SHUTDOWN_GRACE"), &own_ms) &&
@@ -255,7 +256,7 @@ static bool set_driver_settings(const struct answers *answers, struct settings *
                    : set_if_not_empty(settings, one->setting,
                                       get_discovered_value(node, one->found), fault);
     if (good && node && driver->is_parent)
-        good = set_stop_timeout(node, settings, fault);
+        good = set_stop_timeout(answers->host, node, settings, fault);
     return good;
 }
 

@@ -15,6 +15,7 @@
 #include "node/setup/network.h"
 
 struct answers {
+    const struct host *host;       /* only answers_build_settings() needs it */
     const struct host_node *node;  /* NULL: none; the operator names an RPC alone */
     const struct network *network; /* as it was asked */
     const struct settings *before; /* NULL: there is no configuration */

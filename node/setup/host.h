@@ -111,9 +111,8 @@ struct host_node {
     char log[HOST_PATH_MAX]; /* the file that it prints to; "": journal, engine, nothing */
     char listens[HOST_WORD_MAX], rpc[HOST_WORD_MAX]; /* as in config.toml; a URL, "" for none */
     char chain_id[64];                               /* of genesis.json; "": not known */
-    int64_t stop_ms;     /* how long its unit lets it take to stop; 0: it does not say */
-    json_t *args;        /* of the binary; owned */
-    json_t *environment; /* NAME: value; owned */
+    json_t *args;                                    /* of the binary; owned */
+    json_t *environment;                             /* NAME: value; owned */
 };
 
 struct host_nodes {

@@ -336,7 +336,6 @@ bool host_read_unit_node(const struct host *host, const char *name, bool guesses
     snprintf(node.user, sizeof node.user, "%s", unit_value(&unit, "User"));
     node.environment = unit_build_environment(host, &unit);
     get_unit_log_path(&unit, node.log);
-    node.stop_ms = unit_find_stop_timeout_ms(&unit);
     const char *directory = unit_value(&unit, "WorkingDirectory");
     directory += *directory == '-';
     if (*directory == '/')

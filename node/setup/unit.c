@@ -17,8 +17,9 @@
 #define SUFFIX ".service"
 #define TRANSIENT_FOLDER "/run/systemd/transient"
 #define BLANKS " \t"
-#define ROOT "/root"   /* whose home %h is */
-#define MARKS "@-:+!|" /* before the program of ExecStart */
+#define USUAL_STOP_MS 90000 /* systemd's own default of DefaultTimeoutStopSec= */
+#define ROOT "/root"        /* whose home %h is */
+#define MARKS "@-:+!|"      /* before the program of ExecStart */
 
 static const char *const folders[] = {UNIT_FOLDERS};
 #define FOLDER_COUNT (sizeof folders / sizeof folders[0])
@@ -274,10 +275,8 @@ static void collect_dropin_paths(const struct host *host, const char *name, json
     }
 }
 
-/* Applies one section of all drop-ins of a unit and of its template to `lines`, in the order of
- * their names. */
-static void add_dropin_sections(const struct host *host, const char *name, const char *section,
-                                json_t *lines)
+/* Returns a new object with the paths of the drop-ins of a unit and of its template. */
+static json_t *find_dropins(const struct host *host, const char *name)
 {
     char from[HOST_WORD_MAX];
     json_t *found = json_object();
@@ -286,11 +285,34 @@ static void add_dropin_sections(const struct host *host, const char *name, const
     collect_dropin_paths(host, name, found);
     if (strcmp(from, name) != 0)
         collect_dropin_paths(host, from, found);
-    json_t *names = words_list_sorted_keys(found);
+    return found;
+}
+
+/* Applies one section of these drop-ins to `lines`, in the order of their names. */
+static void apply_dropins(const struct host *host, json_t *found, const char *section,
+                          json_t *lines)
+{
+    json_auto_t *names = words_list_sorted_keys(found);
     for (size_t i = 0; i < json_array_size(names); i++)
         add_file_section(host, in_text(found, in_list(names, i)), section, lines);
-    json_decref(names);
-    json_decref(found);
+}
+
+static void add_dropin_sections(const struct host *host, const char *name, const char *section,
+                                json_t *lines)
+{
+    json_auto_t *found = find_dropins(host, name);
+    apply_dropins(host, found, section, lines);
+}
+
+/* Returns a new list of systemd's own settings, which have the defaults of all units. */
+static json_t *read_manager_lines(const struct host *host)
+{
+    json_t *lines = json_array();
+    assert(lines);
+    add_file_section(host, "/etc/systemd/system.conf", "[Manager]", lines);
+    /* .d, beside the folders of units */
+    add_dropin_sections(host, "../system.conf", "[Manager]", lines);
+    return lines;
 }
 
 /* --- variables --- */
@@ -310,11 +332,8 @@ static void add_assigned_variables(const json_t *lines, const char *key, json_t 
 /* Returns a new object with systemd's DefaultEnvironment, which every service has. */
 static json_t *read_default_environment(const struct host *host)
 {
-    json_t *lines = json_array(), *environment = json_object();
-    assert(lines && environment);
-    add_file_section(host, "/etc/systemd/system.conf", "[Manager]", lines);
-    /* .d, beside the folders of units */
-    add_dropin_sections(host, "../system.conf", "[Manager]", lines);
+    json_t *lines = read_manager_lines(host), *environment = json_object();
+    assert(environment);
     add_assigned_variables(lines, "DefaultEnvironment", environment);
     json_decref(lines);
     return environment;
@@ -481,11 +500,12 @@ static int64_t parse_time_span_ms(const char *text)
     return sum_ms < (double)INT64_MAX ? (int64_t)sum_ms : -1;
 }
 
-int64_t unit_find_stop_timeout_ms(const struct unit *unit)
+/* Returns the last valid timeout that either key sets: INT64_MAX for ever, or 0 if there is none. */
+static int64_t find_timeout_ms(const json_t *lines, const char *key, const char *other_key)
 {
-    for (size_t i = json_array_size(unit->lines); i-- > 0;) {
-        const char *value = get_value_for_key(in_list(unit->lines, i), "TimeoutStopSec");
-        value = value ? value : get_value_for_key(in_list(unit->lines, i), "TimeoutSec");
+    for (size_t i = json_array_size(lines); i-- > 0;) {
+        const char *value = get_value_for_key(in_list(lines, i), key);
+        value = value ? value : get_value_for_key(in_list(lines, i), other_key);
         if (!value)
             continue;
         int64_t ms = strcmp(value, "infinity") == 0 ? 0 : parse_time_span_ms(value);
@@ -493,6 +513,21 @@ int64_t unit_find_stop_timeout_ms(const struct unit *unit)
             return ms > 0 ? ms : INT64_MAX;
     }
     return 0;
+}
+
+int64_t unit_find_stop_timeout_ms(const struct host *host, const char *name)
+{
+    json_auto_t *own = json_array(), *defaults = read_manager_lines(host);
+    json_auto_t *dropins = find_dropins(host, name);
+    char path[HOST_PATH_MAX];
+    collect_dropin_paths(host, "service", dropins); /* those of all services */
+    if (find_unit_file(host, name, path))
+        add_file_section(host, path, "[Service]", own);
+    apply_dropins(host, dropins, "[Service]", own);
+    int64_t ms = find_timeout_ms(own, "TimeoutStopSec", "TimeoutSec");
+    if (ms == 0)
+        ms = find_timeout_ms(defaults, "DefaultTimeoutStopSec", "DefaultTimeoutStopSec");
+    return ms > 0 ? ms : USUAL_STOP_MS;
 }
 
 json_t *unit_read_section(const struct host *host, const char *name, const char *section)

@@ -36,9 +36,9 @@ const char *unit_value(const struct unit *unit, const char *key);
  * and its drop-ins. It is empty if the unit is missing or masked. */
 json_t *unit_read_section(const struct host *host, const char *name, const char *section);
 
-/* Returns how long the unit lets its process take to stop: INT64_MAX for ever, 0 if it does not
- * say. */
-int64_t unit_find_stop_timeout_ms(const struct unit *unit);
+/* Returns how long systemd lets this service take to stop, by its own lines or else by default;
+ * INT64_MAX for ever. */
+int64_t unit_find_stop_timeout_ms(const struct host *host, const char *name);
 
 /* Returns whether `systemd-run` has created this service, whose name can lack ".service". It can be
  * read like any other, but is gone after its first stop. */

@@ -33,6 +33,8 @@ class Takeover(Host):
 
     def test_the_time_to_stop(self):
         for lines, grace in {
+            "": "90s",
+            "TimeoutStopSec=5\nTimeoutStopSec=": "90s",
             "TimeoutStopSec=300": "5m",
             "TimeoutStopSec=5\nTimeoutSec=1min 30sec": "90s",
             "TimeoutStopSec=infinity": "10m",
@@ -40,6 +42,18 @@ class Takeover(Host):
         }.items():
             with self.subTest(lines):
                 self.take_over(f"{START}{VARIABLES}{lines}\n")
+                self.assertEqual(self.conf().get("process.grace"), grace)
+
+    def test_the_time_to_stop_of_all_services(self):
+        for path, text, grace in (
+            ("system.conf", "[Manager]\nDefaultTimeoutStopSec=2min\n", "2m"),
+            ("system.conf.d/slow.conf", "[Manager]\nDefaultTimeoutStopSec=180\n", "3m"),
+            ("system/service.d/slow.conf", "[Service]\nTimeoutStopSec=4min\n", "4m"),
+            ("system/noded.service.d/slow.conf", "[Service]\nTimeoutStopSec=20\n", "20s"),
+        ):
+            with self.subTest(path):
+                self.put(f"etc/systemd/{path}", text)
+                self.take_over(f"{START}{VARIABLES}")
                 self.assertEqual(self.conf().get("process.grace"), grace)
 
     def test_the_working_directory(self):

@@ -47,7 +47,7 @@ static void check_unit(const struct host *host)
     json_t *environment = unit_build_environment(host, &unit);
     assert(*unit_value(&unit, "ExecStart") && json_is_array(unit.words));
     assert(json_object_size(environment) >= json_object_size(unit.environment));
-    assert(unit_find_stop_timeout_ms(&unit) >= 0);
+    assert(unit_find_stop_timeout_ms(host, NAME) > 0);
     json_decref(environment);
     unit_clear(&unit);
 }
