@@ -68,6 +68,8 @@ bool setup_keep_compose_image(struct setup *setup, bool writes, struct fault *fa
     host_resolve_path(&setup->host, settings_text(setup->after, SETTING_DOCKER_SOCKET), socket);
     const struct compose_draft found = compose_draft_override(socket, name, setup->host.root);
     if (found.exists) {
+        if (writes && compose_repair_override(socket, name, setup->host.root))
+            setup_add_line(setup->changes, "%s: written", found.path);
         if (writes && !install_user_has_access(&setup->host, found.path, &setup->user, W_OK) &&
             install_set_rights(&setup->host, found.path, &owner))
             setup_add_line(setup->changes, "%s: belongs to %s", found.path, setup->user.name);

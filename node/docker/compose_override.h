@@ -4,8 +4,8 @@
  *     stagger setup      creates compose.override.yaml next to compose.yaml, for the agent's user
  *     the driver docker  writes the image there whenever it installs or restores one
  *
- * Until then the file overrules nothing. A file without COMPOSE_OVERRIDE_MARK is the operator's, and
- * is never changed. */
+ * Until then the file only names the service, without which Compose 1 refuses the project. A file
+ * without COMPOSE_OVERRIDE_MARK is the operator's, and is never changed. */
 #ifndef STAGGER_NODE_DOCKER_COMPOSE_OVERRIDE_H
 #define STAGGER_NODE_DOCKER_COMPOSE_OVERRIDE_H
 
@@ -38,5 +38,9 @@ const char *compose_override_format(const json_t *container, bool pins,
 
 /* Writes the container's image into its override file, if `setup` has created one. */
 MUST_CHECK bool compose_override_pin_image(const json_t *container, struct fault *fault);
+
+/* Names the service in an override file that has none, as 0.8.0 has written it. Returns whether it
+ * has changed the file. */
+bool compose_override_name_service(const json_t *container, const char *root);
 
 #endif

@@ -118,6 +118,9 @@ static void on_look(void *owner, const struct docker_reply *reply)
     } else if (!container.exists) {
         search(watch);
     } else {
+        if (!watch->was_found)
+            watch->found(watch->owner, reply->body);
+        watch->was_found = true;
         container.stopped = watch->ordered && !container.running;
         rest(watch);
         tell(watch, &container);

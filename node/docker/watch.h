@@ -21,7 +21,8 @@ struct docker_watch {
     void *owner;
     void (*event)(void *owner); /* something happened to it; sends nothing */
     void (*seen)(void *owner, const struct docker_container *container);
-    void (*lost)(void *owner, const char *text); /* nothing is known: one line why */
+    void (*found)(void *owner, const json_t *container); /* before the first seen() that has one */
+    void (*lost)(void *owner, const char *text);         /* nothing is known: one line why */
     /* Docker Compose puts the short id before the name of a container that it is about to replace, and may leave it at that. `name` is to
      * be this one from now on. */
     void (*renamed)(void *owner, const char *name);
@@ -30,6 +31,7 @@ struct docker_watch {
     struct exit_reason words;
     struct docker_container ended; /* whose words are asked for, or known */
     struct wake *wake;
+    bool was_found;
     bool ordered; /* somebody has told it to end */
 };
 

@@ -187,6 +187,12 @@ struct compose_draft compose_draft_override(const char *socket, const char *name
     return draft;
 }
 
+bool compose_repair_override(const char *socket, const char *name, const char *root)
+{
+    json_auto_t *container = docker_query_container(socket, name);
+    return compose_override_name_service(container, root);
+}
+
 bool compose_check_patch(const struct settings *settings, const char *image, struct fault *why)
 {
     RIGHTS_AS(0);

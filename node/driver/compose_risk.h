@@ -38,4 +38,7 @@ struct compose_draft {
  * known to have the image that runs. `root` is that of a tree of files, or "". */
 struct compose_draft compose_draft_override(const char *socket, const char *name, const char *root);
 
+/* Does compose_override_name_service() for the container with this name. */
+bool compose_repair_override(const char *socket, const char *name, const char *root);
+
 #endif

@@ -551,6 +551,13 @@ static void on_sight(void *owner, bool ok, const char *text)
                      pid != 0 ? ", and was started again" : "");
 }
 
+static void on_found(void *owner, const json_t *container)
+{
+    const struct driver *d = owner;
+    if (compose_override_name_service(container, ""))
+        runtime_note(d->runtime, "Compose's override file now names the node's service");
+}
+
 static void on_seen(void *owner, const struct docker_container *node)
 {
     struct driver *d = owner;
@@ -685,6 +692,7 @@ static void *create(struct runtime *runtime, const struct runtime_config *config
                                      .event = on_event,
                                      .renamed = on_renamed,
                                      .seen = on_seen,
+                                     .found = on_found,
                                      .lost = on_lost};
     d->recreate = (struct recreate){.loop = config->loop,
                                     .docker = docker,

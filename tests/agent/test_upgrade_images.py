@@ -198,6 +198,10 @@ class Images(unittest.TestCase):
         self.type("reboot", "--dry-run")
         self.type("reboot", "--to", "own", "--force", "--dry-run")
         override = folder / "compose.override.yml"
+        override.write_text("# Written by `stagger setup`\nservices: {}\n")  # as by 0.8.0
+        self.agent.stop()
+        self.agent.start().runs()
+        self.agent.asked(lambda: '"sekai": {}' in override.read_text(), "the service is named")
         override.write_text("# Written by `stagger setup`\n" + "# a long text\n" * 30)
         self.type("reboot", "--to", "own", "--wait")
         self.assertRegex(override.read_text(), r'"sekai":\s+image: "own"\n\Z')

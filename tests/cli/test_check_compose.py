@@ -11,6 +11,7 @@ from tests import SOURCE
 from tests.cli.test_setup import Host, describe_container
 
 KEEP_IMAGE = (SOURCE / "node/package/keep-image").read_text()
+EMPTY_OVERRIDE = "# Written by `stagger setup`. As 0.8.0 has written it.\nservices: {}\n"
 DOCKER = """#!/bin/sh
 cd "$(dirname "$0")/../srv" || exit
 case "$*" in
@@ -56,6 +57,21 @@ class OverrideFile(Host):
         self.assertRegex(self.file.read_text(), r'"validator":\s+image: "node:v1"')
         self.label("project.config_files", "/srv/compose.yaml,/srv/compose.override.yaml")
         self.assertFalse(self.setup_host()["changed"])
+        self.assertNotIn("keep-image", self.list_notes())
+
+    def test_the_service_is_named_in_an_empty_one(self) -> None:
+        self.put(f"srv/{self.file.name}", EMPTY_OVERRIDE)
+        self.list_notes("--dry-run")
+        self.assertEqual(self.file.read_text(), EMPTY_OVERRIDE)
+        self.list_notes()
+        self.assertRegex(self.file.read_text(), r'\nservices:\n  "validator": \{\}\n\Z')
+        self.assertFalse(self.setup_host()["changed"])
+
+    def test_none_is_created_next_to_a_file_of_the_first_format(self) -> None:
+        self.label("version", "1.29.2")
+        self.put("srv/compose.yaml", "validator:\n  image: node:v1\n")
+        self.assert_needs_hook()
+        self.put("srv/compose.yaml", "services:\n  validator:\n    image: node:v1\n")
         self.assertNotIn("keep-image", self.list_notes())
 
     def test_none_of_the_operators_is_replaced_or_hidden(self) -> None:
