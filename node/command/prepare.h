@@ -4,7 +4,7 @@
  *     prepare_image.c     pulls or builds an image, and tags it
  *     prepare_json.c      prints the result for programs
  *     prepare_place.c     stages a binary, has it tried, and renames it into place
- *     prepare_test.c      runs the binary's command `version`
+ *     prepare_test.c      runs the binary's command `version`, and compares it with the node's
  */
 #ifndef STAGGER_NODE_COMMAND_PREPARE_H
 #define STAGGER_NODE_COMMAND_PREPARE_H
@@ -39,6 +39,7 @@ struct prepare_wishes {
     uint64_t height; /* 0: not given */
     bool stays_down;
     bool is_rescue; /* the agent reports that the node has halted for this upgrade */
+    bool is_agent_heard, is_in_halt; /* by the agent's status, for any reason */
     char next[512]; /* what comes after the version is in place; "": no agent has said */
     struct query_plan plan;
     char latest[128]; /* the name of the last upgrade that the chain has applied */
@@ -81,6 +82,7 @@ enum prepare_outcome {
     PREPARE_NOT_TRIED, /* there is no sandbox, or that can have caused its failure */
     PREPARE_TIMED_OUT, /* as on a busy host, which does not show that it is broken */
     PREPARE_FAILS,
+    PREPARE_IS_OTHER,   /* it runs, but is a different program from the node's */
     PREPARE_CANNOT_TRY, /* the fault is the host's */
 };
 
@@ -92,8 +94,8 @@ struct prepare_try {
 };
 
 /* Runs `BINARY version`: in a sandbox that hides the node's home `hidden_home`, unless that is
- * NULL. */
-struct prepare_try prepare_try_binary(const char *path, const char *hidden_home);
+ * NULL. Unless `model` is NULL, it also has to be the same program as that binary. */
+struct prepare_try prepare_try_binary(const char *path, const char *hidden_home, const char *model);
 
 /* Prints the lines that the agent reads (ready.h). */
 void prepare_print_try(const struct prepare_try *result);

@@ -7,6 +7,7 @@
 #include "node/binary/unchanged.h"
 #include "node/command/patch.h"
 #include "node/command/prepare.h"
+#include "node/home/upgrade_info.h"
 #include "node/upgrade/upgrade.h"
 
 /* Warns if the binary at `path` is prepared as an upgrade, and is the one that runs. */
@@ -16,6 +17,16 @@ static void warn_if_unchanged(const struct command_call *call, const char *path)
     if (call->command != &patch_placing && !cosmovisor_is_current(fetch->tree, fetch->name) &&
         unchanged_matches_binary(fetch->tree, path))
         puts("warning: " UNCHANGED_WARNING);
+}
+
+/* Returns the node's present binary, in `path`, if a typed file has to be the same program; or
+ * NULL. In a halt it need not: a refusal could then keep the chain down. */
+static const char *find_model(const struct prepare_wishes *args, char path[COSMOVISOR_PATH_MAX])
+{
+    const struct cosmovisor *tree = args->binary->tree;
+    bool is_in_halt =
+        args->is_agent_heard ? args->is_in_halt : upgrade_info_read_pending(tree).height > 0;
+    return args->file && !is_in_halt && cosmovisor_binary(tree, NULL, path, NULL) ? path : NULL;
 }
 
 /* Tries the binary at `path`, unless it is for a container, whose libraries it can need. One that
@@ -31,13 +42,20 @@ static bool try_binary(struct command_call *call, const char *path, bool is_stag
                   : fetch_is_from_plan(fetch->tree, fetch->name);
     bool is_confined =
         is_from_plan && settings_choice(call->settings, SETTING_UPGRADE_MODE) != UPGRADE_AUTO;
+    char model[COSMOVISOR_PATH_MAX];
     if (args->is_for_container)
         return true;
-    *result = prepare_try_binary(path, is_confined ? fetch->tree->home : NULL);
+    *result = is_confined ? prepare_try_binary(path, fetch->tree->home, NULL)
+                          : prepare_try_binary(path, NULL, find_model(args, model));
     if (args->force || result->outcome < PREPARE_FAILS)
         return true;
     if (result->outcome == PREPARE_CANNOT_TRY)
         return fault_set(&call->fault, "%s", result->said.text);
+    if (result->outcome == PREPARE_IS_OTHER)
+        return fault_set(&call->fault,
+                         "it seems to be a different program, so nothing was replaced: %.250s; "
+                         "--force accepts it",
+                         result->said.text);
     if (!is_staged)
         return fault_set(&call->fault, "it is in place, but " READY_DOES_NOT_RUN ": %s",
                          result->said.text);

@@ -2,7 +2,9 @@
 #include <assert.h>
 #include <fcntl.h>
 #include <signal.h>
+#include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -15,16 +17,21 @@
 #include "node/genesis/scratch.h"
 #include "node/home/binary_check.h"
 #include "proto/base/encoding.h"
+#include "proto/base/input.h"
 #include "proto/base/stranger.h"
 #include "proto/base/text.h"
 
 #define VERSION_MS 20000
 #define LOG_PATH_MAX (SCRATCH_MAX + 16)
 
+constexpr size_t OUTPUT_MAX = 1 << 20; /* `version --long` lists every library */
+constexpr size_t VALUE_MAX = 64;
+
 /* A try in a worker process. */
 struct attempt {
     const char *path;
     const char *hidden_home;    /* NULL: the binary needs no sandbox */
+    const char *model;          /* NULL: it is compared with no binary */
     struct prepare_try *result; /* in memory that is shared with the caller */
 };
 
@@ -73,6 +80,85 @@ static void record_failure(const struct attempt *attempt, int status, const char
         stranger_disarm_text(result->said.text);
 }
 
+/* --- which program it is --- */
+
+/* What a binary prints about itself. */
+struct program_label {
+    char name[VALUE_MAX]; /* "": it prints none */
+    bool has_version;
+    bool is_late; /* so nothing is known of it */
+};
+
+/* Returns what `BINARY version OPTION` prints, which the caller frees, or NULL if that fails.
+ * `option` can be NULL. */
+static char *read_version_output(const char *path, const char *option, const char *folder,
+                                 bool *is_late)
+{
+    const char *const argv[] = {path, "version", option, nullptr};
+    char home[LOG_PATH_MAX], log[LOG_PATH_MAX], error[INPUT_ERROR_MAX], *text = nullptr;
+    struct fault unused;
+    size_t size;
+    int status = 0;
+    snprintf(home, sizeof home, "%s/home", folder);
+    snprintf(log, sizeof log, "%s/label", folder);
+    (void)remove(log);
+    bool has_run = program_run_for_status(argv, home, log, VERSION_MS, &status, &unused);
+    *is_late |= status == PROGRAM_TIMED_OUT;
+    return has_run && input_text(log, OUTPUT_MAX, true, &text, &size, error) ? text : nullptr;
+}
+
+/* Writes the value of the line "KEY: value" without its quotes, or "". Other lines need not be
+ * YAML, since a binary's warnings come with them. */
+static void find_value(const char *text, const char *key, char value[VALUE_MAX])
+{
+    while (text && !text_starts_with(text, key)) {
+        text = strchr(text, '\n');
+        text += text != nullptr;
+    }
+    const char *first = text ? text + strlen(key) : "";
+    first += strspn(first, " \t\"'");
+    size_t length = strcspn(first, "\n\"'");
+    while (length > 0 && strchr(" \t", first[length - 1]))
+        length--;
+    snprintf(value, VALUE_MAX, "%.*s", (int)length, first);
+}
+
+static struct program_label read_label(const char *path, const char *folder)
+{
+    struct program_label label = {};
+    char version[VALUE_MAX];
+    char *brief = read_version_output(path, nullptr, folder, &label.is_late);
+    char *whole = read_version_output(path, "--long", folder, &label.is_late);
+    find_value(whole, "name:", label.name);
+    find_value(whole, "version:", version);
+    const char *printed = brief ? text_trim(brief) : "";
+    label.has_version = *version || (*printed && strcmp(printed, "version") != 0); /* as echo */
+    free(brief);
+    free(whole);
+    return label;
+}
+
+/* Fails the try if the binary shows that it is a different program from the model. */
+static void compare_with_model(const struct attempt *attempt, const char *folder)
+{
+    struct prepare_try *result = attempt->result;
+    const struct program_label model = read_label(attempt->model, folder);
+    const struct program_label own = read_label(attempt->path, folder);
+    if (model.is_late || own.is_late)
+        return;
+    if (*model.name && *own.name && strcasecmp(model.name, own.name) != 0)
+        (void)fault_set(&result->said, "its name is %s, and that of the node's binary is %s",
+                        own.name, model.name);
+    else if (model.has_version && !own.has_version)
+        (void)fault_set(&result->said, "it prints no version, although the node's binary does");
+    else
+        return;
+    result->outcome = PREPARE_IS_OTHER;
+    stranger_disarm_text(result->said.text);
+}
+
+/* --- the try --- */
+
 static int try_in_folder(void *owner, const char *folder)
 {
     const struct attempt *attempt = owner;
@@ -94,14 +180,16 @@ static int try_in_folder(void *owner, const char *folder)
     disk_read_first_line(log, line, sizeof line);
     (void)fault_set(&result->said, "%s", line); /* removes what is unsafe for a terminal */
     stranger_disarm_text(result->said.text);
+    if (attempt->model)
+        compare_with_model(attempt, folder);
     return COMMAND_DONE;
 }
 
-struct prepare_try prepare_try_binary(const char *path, const char *hidden_home)
+struct prepare_try prepare_try_binary(const char *path, const char *hidden_home, const char *model)
 {
     struct prepare_try *shared =
         mmap(NULL, sizeof *shared, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-    struct attempt attempt = {path, hidden_home, shared};
+    struct attempt attempt = {path, hidden_home, model, shared};
     struct prepare_try result = {.outcome = PREPARE_CANNOT_TRY, .said = {"it cannot be tried"}};
     int status;
     assert(shared != MAP_FAILED);

@@ -382,8 +382,16 @@ static void write_next_step(const json_t *status, const char *name, char *text, 
         text_fit(text, size, "next: `stagger upgrade status` shows what the upgrade still needs");
 }
 
-/* Asks a running agent which upgrade the operator's version could be for, while the command can
- * still reach its socket. Most upgrades are not named like their release. The agent's own calls
+/* Returns whether the status shows that the node has halted for an upgrade, or that no blocks
+ * come. */
+static bool shows_halt(const json_t *status)
+{
+    return in_bool(json_object_get(status, "upgrade"), "stands") || in_bool(status, "still") ||
+           strcmp(in_text(json_object_get(status, "alarm"), "code"), "halt") == 0;
+}
+
+/* Asks a running agent which upgrade the operator's version could be for, and whether the chain has
+ * halted, while the command can still reach its socket. Most upgrades are not named like their release. The agent's own calls
  * have a name, and neither a file nor an image. An agent that is to get a height is always asked,
  * since it is refused if it is too old. */
 static int compare_with_pending_upgrade(struct command_call *call)
@@ -393,9 +401,15 @@ static int compare_with_pending_upgrade(struct command_call *call)
     struct fault fault;
     json_t *status = NULL;
     bool is_compared = !args->name || args->file || args->image;
-    if (call->command == &patch_placing || (!is_compared && args->height == 0))
+    if (!is_compared && args->height == 0)
         return COMMAND_DONE;
-    enum control_heard heard = control_status(call->settings, COMMAND, &status, &fault);
+    enum control_heard heard = control_status(call->settings, call->command->name, &status, &fault);
+    args->is_agent_heard = heard == CONTROL_HEARD;
+    args->is_in_halt = shows_halt(status);
+    if (call->command == &patch_placing) {
+        json_decref(status);
+        return COMMAND_DONE;
+    }
     /* A dry run with a height is a question to the agent, and waits for it only once. */
     if (heard == CONTROL_TOO_OLD ||
         (heard == CONTROL_TIMEOUT && args->dry_run && args->height > 0)) {

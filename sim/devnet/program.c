@@ -23,7 +23,7 @@ struct invocation {
     char home[DEVNET_PATH_MAX];
     const char *chain_id, *halt_height;
     int64_t height, skip;
-    bool overwrite;
+    bool overwrite, is_long;
 };
 
 /* Returns whether the imitated binary behaves like dcld, as it does on every chain but KIRA. */
@@ -216,9 +216,12 @@ static int run_start_command(struct invocation *call)
 
 /* --- the other commands --- */
 
-/* `version`: prints the version. Returns the exit status. */
+/* `version`: prints the version, and with --long the binary's name. Returns the exit status. */
 static int run_version_command(struct invocation *call)
 {
+    const char *name = get_binary_name(&call->dir);
+    if (call->is_long)
+        return printf("name: %s\nserver_name: %s\nversion: %s\n", name, name, call->version) < 0;
     return puts(call->version) < 0;
 }
 
@@ -341,6 +344,8 @@ static void parse_arguments(struct invocation *call, int argc, char **argv)
             call->words[count++] = word;
         else if (strcmp(word, "--overwrite") == 0 || strcmp(word, "-o") == 0)
             call->overwrite = true;
+        else if (strcmp(word, "--long") == 0)
+            call->is_long = true;
         else if (parse_valued_option(call, word, equals ? (size_t)(equals - word) : strlen(word),
                                      value))
             i += equals ? 0 : 1;

@@ -49,6 +49,21 @@ class Patch(unittest.TestCase):
             0.3,
         )
 
+    def test_a_different_program_is_refused_except_in_a_halt(self) -> None:
+        world = self.enterContext(World("cosmos"))
+        net = world.devnet("cosmos")
+        agent = world.ready(0, world.in_its_hands(0))
+        world.tool("otherd", "echo name: other; echo version: 1.0.0")
+        file = ("--file", str(world.tools / "otherd"))
+        lines = (("reboot", "--to", "v2", *file), ("upgrade", "prepare", "--name", "v3", *file))
+        agent.command("hold")
+        self.assertEqual([agent.command(*words)[0] for words in lines], [4, 4])
+        self.assertEqual(agent.status()["errand"], "none")
+        net.node("stop", 1)
+        net.node("stop", 2)
+        agent.until(lambda status: status["still"], "the chain has halted")
+        self.assertEqual([agent.command(*words)[0] for words in lines], [0, 0])
+
     def test_a_broken_file_from_a_maintenance_is_rolled_back(self) -> None:
         """The node is the agent's only source of blocks, so nothing but its failing start shows
         that the rollback needs no turn."""
