@@ -212,15 +212,24 @@ static bool is_renamed(struct session *session, const char *id, char now[CHAIN_I
            strcmp(plan.new_chain_id, now) == 0;
 }
 
+/* Returns whether a node's plan can replace the chain's id. It cannot if the operator has typed
+ * that id, or has typed the node and left the account to the installed configuration. */
+static bool can_follow_new_id(const struct settings *settings)
+{
+    bool is_unnamed;
+    bool is_node_typed = settings_file(settings, &is_unnamed) && is_unnamed &&
+                         settings_source(settings, SETTING_CHAIN_NODE) > SETTING_FROM_FILE;
+    return settings_chain(settings)->plans_have_time && !is_node_typed &&
+           settings_source(settings, SETTING_CHAIN_ID) != SETTING_FROM_FLAG;
+}
+
 struct session *session_open(const char *command, const struct settings *settings,
                              struct fault *fault)
 {
     char id[CHAIN_ID_MAX], now[CHAIN_ID_MAX];
     const char *known = session_chain_id(settings, id);
     struct session *session = open_on(command, settings, known, NULL, fault);
-    if (!session || !known || !settings_chain(settings)->plans_have_time ||
-        settings_source(settings, SETTING_CHAIN_ID) == SETTING_FROM_FLAG ||
-        !is_renamed(session, known, now))
+    if (!session || !known || !can_follow_new_id(settings) || !is_renamed(session, known, now))
         return session;
     session_close(&session);
     return open_on(command, settings, now, NULL, fault);

@@ -73,6 +73,7 @@ struct command_input {
     bool bare;                    /* neither files nor the environment are read */
     /* Who may not read the installed configuration does without it: the command is about a network, or files of his own. */
     bool for_all;
+    bool signs; /* with --node and no key of its own, it signs for the installed configuration */
     bool writes_config; /* --config names a file that it writes, and that is not read */
     bool
         reports_unread; /* it runs with the defaults if the settings cannot be read: see `unread` */

@@ -149,29 +149,51 @@ static bool words_fit(struct command_call *call)
 
 /* --- files and the environment --- */
 
-/* Options that name what the installed configuration would: an agent, a node, a store of keys. */
-static bool is_whose(const char *name)
+/* Returns whether the command line or the environment has one of these options. The list ends with
+ * NULL. */
+static bool has_any_option(const struct reading *reading, const char *const *names)
 {
-    static const char *const names[] = {"control", "dir", "keys-dir", "node", "process-home"};
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
-        if (strcmp(name, names[i]) == 0)
-            return true;
+    const struct settings *settings = reading->call->settings;
+    for (; *names; names++) {
+        for (uint32_t i = 0; i < reading->given_count; i++)
+            if (strcmp(reading->list[reading->given[i].option].name, *names) == 0)
+                return true;
+        for (uint32_t i = 0; i < reading->setting_count; i++)
+            if (strcmp(setting_row(reading->settings[i])->flag, *names) == 0 &&
+                settings_given(settings, reading->settings[i]) &&
+                settings_source(settings, reading->settings[i]) == SETTING_FROM_ENVIRONMENT)
+                return true;
+    }
     return false;
 }
 
-/* Then the command is about another one, whatever the installed configuration says. */
-static bool names_another(const struct reading *reading)
+enum installed_use { INSTALLED_WHOLE, INSTALLED_FOR_ACCOUNT, INSTALLED_UNUSED };
+
+/* Returns what the installed configuration is good for. An option that names an agent, a home, a
+ * store of keys or a node means a different one. But a node cannot sign. */
+static enum installed_use choose_installed_use(const struct reading *reading)
 {
-    const struct settings *settings = reading->call->settings;
-    for (uint32_t i = 0; i < reading->given_count; i++)
-        if (is_whose(reading->list[reading->given[i].option].name))
-            return true;
-    for (uint32_t i = 0; i < reading->setting_count; i++)
-        if (is_whose(setting_row(reading->settings[i])->flag) &&
-            settings_given(settings, reading->settings[i]) &&
-            settings_source(settings, reading->settings[i]) == SETTING_FROM_ENVIRONMENT)
-            return true;
-    return false;
+    static const char *const places[] = {"control", "dir", "keys-dir", "process-home", nullptr};
+    static const char *const keys[] = {"key", "key-file", "signer", nullptr};
+    static const char *const node[] = {"node", nullptr};
+    if (has_any_option(reading, places))
+        return INSTALLED_UNUSED;
+    if (!has_any_option(reading, node))
+        return INSTALLED_WHOLE;
+    bool needs_account = reading->call->command->input->signs && !has_any_option(reading, keys);
+    return needs_account ? INSTALLED_FOR_ACCOUNT : INSTALLED_UNUSED;
+}
+
+/* Keeps the installed settings only if they have an account, and without chain.others. Those would
+ * take a transaction that was meant for a different chain. */
+static void narrow_to_account(struct command_call *call)
+{
+    if (settings_name_account(call->settings)) {
+        settings_unset(call->settings, SETTING_CHAIN_OTHERS);
+        return;
+    }
+    settings_destroy(&call->settings);
+    call->settings = settings_create();
 }
 
 static bool installed_read(struct command_call *call)
@@ -219,9 +241,14 @@ static bool sources_read(struct reading *reading)
         return false;
     if (!settings_read_environment(call->settings, environ, &call->fault))
         return false;
-    return config || input->writes_config || names_another(reading) ||
-           (installed_read(call) &&
-            settings_read_environment(call->settings, environ, &call->fault));
+    const enum installed_use use = choose_installed_use(reading);
+    if (config || input->writes_config || use == INSTALLED_UNUSED)
+        return true;
+    if (!installed_read(call))
+        return false;
+    if (use == INSTALLED_FOR_ACCOUNT)
+        narrow_to_account(call);
+    return settings_read_environment(call->settings, environ, &call->fault);
 }
 
 static bool read_or_note_sources(struct reading *reading)

@@ -196,5 +196,6 @@ static const enum setting settings_used[] = {
     SETTING_TX_GAS,      UP_TO, SETTING_TX_WAIT_MAX,
     SETTING_COUNT};
 
-struct command_input tx_input = {options,    settings_used,   sizeof(struct tx_wish),
-                                 wish_clear, .for_all = true, .rights = COMMAND_LOWERED};
+struct command_input tx_input = {
+    options,         settings_used, sizeof(struct tx_wish),   wish_clear,
+    .for_all = true, .signs = true, .rights = COMMAND_LOWERED};

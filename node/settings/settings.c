@@ -111,6 +111,12 @@ bool settings_read_flag(struct settings *settings, enum setting setting, const c
     return setting_take(settings, setting, value, SETTING_FROM_FLAG, where, fault);
 }
 
+void settings_unset(struct settings *settings, enum setting setting)
+{
+    assert(!setting_row(setting)->fallback);
+    setting_value_clear(&settings->values[setting]);
+}
+
 bool settings_copy(struct settings *settings, const struct settings *from, enum setting setting,
                    struct fault *fault)
 {

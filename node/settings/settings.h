@@ -160,6 +160,9 @@ MUST_CHECK bool settings_read_environment(struct settings *settings, char *const
 MUST_CHECK bool settings_read_flag(struct settings *settings, enum setting setting,
                                    const char *value, struct fault *fault);
 
+/* Removes the value of a setting that has no default. */
+void settings_unset(struct settings *settings, enum setting setting);
+
 /* The value that another one has; a default or unset one leaves it as it is. */
 MUST_CHECK bool settings_copy(struct settings *settings, const struct settings *from,
                               enum setting setting, struct fault *fault);

@@ -33,6 +33,8 @@ stagger_pytest(test_watch_page run 600 test_watch_page.py TOOLS make_history fee
 stagger_pytest(test_watch_page_all sweep 900 test_watch_page.py TOOLS make_history feed_tool ENV PAGE_VALIDATORS=400)
 stagger_pytest(test_watch_agents command 300 test_watch_agents.py EXCEPT Slow)
 stagger_pytest(test_watch_compare command 300 test_watch_compare.py)
+stagger_pytest(test_wrong_program command 120 test_wrong_program.py)
+stagger_pytest(test_tx_other_node command 120 test_tx_other_node.py)
 stagger_pytest(test_prepare_json command 120 test_prepare_json.py)
 stagger_pytest(test_watch_agents_slow long 300 test_watch_agents.py ONLY Slow)
 stagger_pytest(test_page_states long 600 test_page_states.py)
