@@ -5,6 +5,7 @@ add_library(stagger_node STATIC
     agent/backups.c
     agent/blind.c
     agent/blocks.c
+    agent/boot_pause.c
     agent/chain.c
     agent/check_answer.c
     agent/check_files.c

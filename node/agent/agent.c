@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "node/agent/arming.h"
+#include "node/agent/boot_pause.h"
 #include "node/agent/desk.h"
 #include "node/agent/host.h"
 #include "node/agent/backups.h"
@@ -164,6 +165,7 @@ static void judge_facts(struct agent *agent)
 {
     struct fault fault;
     agent_resume_key_releases(agent);
+    boot_pause_poll(agent);
     precheck_poll(agent);
     if (!agent->group) /* a group does this after each look at its members */
         update_withholding(agent);

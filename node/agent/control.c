@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "node/agent/boot_pause.h"
 #include "node/agent/check_answer.h"
 #include "node/agent/desk.h"
 #include "node/agent/internal.h"
@@ -262,6 +263,7 @@ static void on_gone(void *owner, struct control_client *client)
         desk->next_client = NULL;
     if (desk->urgent.client == client)
         desk->urgent.client = NULL;
+    boot_pause_poll(owner);
 }
 
 /* Takes the request of a withdrawn restart again, with the command that waits for it. */

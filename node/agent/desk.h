@@ -126,6 +126,7 @@ struct agent_waiter {
     /* Of an `unpause` that waits for quiet blocks before it releases the key: when it came; otherwise 0. */
     struct instant releases_since;
     bool is_forced;
+    bool until_boot; /* its success makes the maintenance end with the boot (boot_pause.h) */
     struct agent_shown shown;
 };
 
@@ -140,6 +141,7 @@ struct agent_desk {
     struct held_request held[CONTROL_CLIENTS_MAX]; /* in their order */
     uint32_t held_count;
     struct agent_waiter waiters[CONTROL_CLIENTS_MAX];
+    bool is_pause_provisional; /* boot_pause.h */
     /* a reboot whose target is being looked at */
     struct control_client *checking; /* NULL: none, or it has gone */
     bool check_open;

@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "node/agent/boot_pause.h"
 #include "node/agent/desk.h"
 #include "node/agent/extension.h"
 #include "node/agent/internal.h"
@@ -13,7 +14,6 @@
 #include "node/agent/warnings.h"
 #include "node/backup/backup.h"
 #include "node/group/group.h"
-#include "node/base/identity.h"
 #include "node/base/json_value.h"
 #include "node/upgrade/agreed.h"
 #include "node/upgrade/target.h"
@@ -45,19 +45,6 @@ static void keep_reason(struct agent *agent, const char *reason)
         journal_append_note(agent->journal, agent_now(), NOTE_REASON, reason);
 }
 
-/* The host's present boot, if the pause is to end with it; else none. */
-static void keep_boot(struct agent *agent, bool until_boot)
-{
-    char boot[BOOT_ID_MAX] = "";
-    if (until_boot)
-        boot_id_read(boot);
-    if (strcmp(boot, agent->turn.until_boot) == 0)
-        return;
-    memcpy(agent->turn.until_boot, boot, sizeof boot);
-    if (agent->journal)
-        journal_append_note(agent->journal, agent_now(), NOTE_BOOT, boot);
-}
-
 /* Records whether the agent is to stop the node for the maintenance, and tells the core. A repeated
  * `pause` takes no --stop back. In a maintenance the core stops only a node that answers. */
 static void keep_wish_to_stop(struct agent *agent, bool is_wished)
@@ -86,6 +73,11 @@ static bool is_covered(const struct agent *agent, enum owner_routine routine)
             guard_is_way_back_queued(agent) ||
             (agent->owner.life.wants_return && agent->core.memory.errand == ERRAND_REBOOT)};
     return owner_covers_routine(&sight, routine);
+}
+
+static bool ends_with_boot(const struct agent *agent, const struct agent_request *request)
+{
+    return request->until_boot && !is_covered(agent, ROUTINE_PAUSE_UNTIL_BOOT);
 }
 
 /* Returns whether a validator's node is down, and neither blocks nor its own check can show whether
@@ -217,7 +209,7 @@ static json_t *obey(struct agent *agent, const struct agent_request *request,
         agent->turn.obeyed_ms = agent->turn.asked_ms;
     }
     if (obeyed && (request->question == ASK_PAUSE || command == COMMAND_UNPAUSE))
-        keep_boot(agent, request->until_boot && !is_covered(agent, ROUTINE_PAUSE_UNTIL_BOOT));
+        boot_pause_take_request(agent, ends_with_boot(agent, request), request->wait);
     if (obeyed && request->question == ASK_PAUSE)
         keep_wish_to_stop(agent, request->stop);
     if (obeyed && reasoned && agent->chain)
@@ -259,6 +251,7 @@ static void answer(struct agent *agent, struct control_client *client,
                                             .goal = request->goal,
                                             .commanded = true,
                                             .awaits_restart = restarts,
+                                            .until_boot = ends_with_boot(agent, request),
                                             .own = request->question == ASK_REBOOT
                                                        ? COMMAND_REBOOT
                                                        : agent_request_command(request),

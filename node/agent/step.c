@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "node/agent/boot_pause.h"
 #include "node/agent/internal.h"
 #include "node/agent/peers.h"
 #include "node/guard/guard.h"
@@ -264,23 +265,6 @@ void agent_sync_beat(struct agent *agent)
 
 /* --- the start --- */
 
-/* A pause that was to last until the host has booted: it has. */
-static void end_with_boot(struct agent *agent)
-{
-    char boot[BOOT_ID_MAX];
-    struct coord_event event = {.kind = EVENT_OPERATOR, .operator= {.command = COMMAND_UNPAUSE} };
-    boot_id_read(boot);
-    if (!agent->turn.until_boot[0] || !boot[0] || strcmp(boot, agent->turn.until_boot) == 0)
-        return;
-    agent->turn.until_boot[0] = '\0';
-    if (agent->core.memory.errand == ERRAND_MAINTENANCE) {
-        agent_say(agent, LEVEL_INFO, "the host has rebooted: the pause for that is over");
-        agent_event(agent, &event);
-    }
-    /* behind the unpause: whoever dies in between begins with it again */
-    journal_append_note(agent->journal, agent_now(), NOTE_BOOT, "");
-}
-
 /* The blocks show a join of ours that the journal does not know of: it has come back from a backup, or with its host. */
 static bool journal_is_old(const struct agent *agent, uint32_t self)
 {
@@ -308,5 +292,5 @@ void agent_core_begin(struct agent *agent, uint32_t self)
     }
     agent_event(agent, &event);
     agent_send_resume(agent);
-    end_with_boot(agent);
+    boot_pause_end_if_over(agent);
 }

@@ -2,6 +2,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "node/agent/boot_pause.h"
 #include "node/agent/desk.h"
 #include "node/agent/recorder.h"
 #include "node/agent/restart.h"
@@ -224,6 +225,16 @@ static json_t *judge(const struct agent *agent, const struct agent_waiter *waite
     return restart_judge_released_node(agent);
 }
 
+/* Judges a `pause --until-boot`, whose success changes the maintenance, and with that its text. */
+static json_t *judge_boot_pause(struct agent *agent, const struct agent_waiter *waiter)
+{
+    json_t *answer = judge(agent, waiter);
+    if (!in_bool(answer, "ok"))
+        return answer;
+    json_decref(answer);
+    return boot_pause_confirm(agent, waiter->client) ? judge(agent, waiter) : NULL;
+}
+
 /* Returns whether the restart of an `unpause` has succeeded, and leaves its goal open: the
  * validator is out of the set, or the agent has yet to read whether it is. */
 static bool is_return_still_open(const struct agent *agent, const struct agent_waiter *waiter)
@@ -294,7 +305,7 @@ static void look(struct agent *agent, struct agent_waiter *waiter, const struct 
         waiter->request = *request;
     if (waiter->awaits_restart && is_return_still_open(agent, waiter))
         waiter->awaits_restart = false;
-    json_t *answer = judge(agent, waiter);
+    json_t *answer = waiter->until_boot ? judge_boot_pause(agent, waiter) : judge(agent, waiter);
     json_t *object = answer ? answer : is_news(waiter, now) ? news_of(agent, waiter) : NULL;
     if (!object)
         return;
@@ -373,6 +384,18 @@ void agent_wait(struct agent *agent, struct agent_waiter waiter)
     }
 }
 
+static const char *explain_shutdown(const struct agent_desk *desk,
+                                    const struct agent_waiter *waiter)
+{
+    if (waiter->releases_since.ms != 0)
+        return "the agent is shutting down, and has not released the key";
+    if (waiter->until_boot && desk->is_pause_provisional)
+        return "the agent is shutting down, and ends this pause when it starts again; repeat the "
+               "command then";
+    return "the agent is shutting down; your request is saved and continues when the agent starts "
+           "again";
+}
+
 void agent_wait_end(struct agent *agent)
 {
     for (int i = 0; i < CONTROL_CLIENTS_MAX; i++) {
@@ -381,10 +404,7 @@ void agent_wait_end(struct agent *agent)
             continue;
         agent->desk->waiters[i].client = NULL;
         json_t *answer =
-            failed("stopping", agent->desk->waiters[i].releases_since.ms != 0
-                                   ? "the agent is shutting down, and has not released the key"
-                                   : "the agent is shutting down; your request is saved and "
-                                     "continues when the agent starts again");
+            failed("stopping", explain_shutdown(agent->desk, &agent->desk->waiters[i]));
         json_object_set_new(answer, "said", json_array());
         control_answer(client, answer);
     }

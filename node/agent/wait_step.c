@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "node/base/json_value.h"
+#include "node/base/packages.h"
 #include "node/group/group.h"
 #include "node/guard/guard.h"
 #include "node/guard/witness.h"
@@ -48,6 +49,8 @@ static const char *describe_step(const struct agent *agent, const struct agent_w
     enum coord_step_kind step = agent->node.step != STEP_NONE ? agent->node.step : memory->step;
     if (waiter->releases_since.ms != 0)
         return WAIT_FOR_QUIET_KEY;
+    if (waiter->until_boot && agent_is_away(agent) && packages_locked())
+        return "waiting, since packages are being installed";
     if (guard_signs_elsewhere(agent) || group_delays_stop(agent) || agent->node.lapsed_ms > 0)
         return status->sentence;
     if (is_driven && step != STEP_NONE)

@@ -6,6 +6,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include "node/base/disk.h"
@@ -262,6 +263,8 @@ static enum command_status report_end(const struct control_talk *talk, const str
     const char *fate = is_taken || is_question
                            ? ", but the request is still active"
                            : "; `stagger status` shows later whether it was started";
+    if (talk->is_provisional)
+        fate = CONTROL_WITHDRAWN;
     if (is_timed_out) {
         stderr_say(talk->command, "not within --timeout%s", fate);
         return COMMAND_FAILED;
@@ -310,8 +313,10 @@ static enum command_status hear_all(const struct control_talk *talk, struct cont
         if (names && last && status == COMMAND_DONE)
             print_line(stdout, "answered by %s", who);
         who = "";
-        if (ferror(stdout))
+        if (ferror(stdout) && !talk->is_provisional)
             return COMMAND_USAGE;
+        if (ferror(stdout)) /* that withdraws the request, unless its success is on its way */
+            (void)shutdown(sent->descriptor, SHUT_RDWR);
         if (last)
             return status;
     }

@@ -10,6 +10,8 @@
 #include "node/command/commands.h"
 #include "node/control/control_wait.h"
 
+#define CONTROL_WITHDRAWN "; the agent ends this pause, unless it was requested earlier"
+
 /* What every one of them takes: agent.dir and agent.control. */
 extern const enum setting control_settings[];
 
@@ -22,6 +24,7 @@ struct control_talk {
     bool names;          /* say which validator has answered */
     bool awaits_reading; /* wait a while for an agent that is only reading blocks */
     bool only_restarts;  /* which need not wait for that if the node is silent */
+    bool is_provisional; /* the agent withdraws the request unless the command succeeds */
     json_t **kept;       /* receives a successful answer, which is not printed then; can be NULL */
     json_t **before;     /* receives the agent's status from before the request; can be NULL */
     /* Unless NULL, this is set, and nothing is printed, if the agent is still asking the chain and

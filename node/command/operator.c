@@ -117,8 +117,8 @@ static const struct command_option options[] = {
      "steps, the disk space and time that they need, and how to undo them",
      offsetof(struct wishes, dry_run), .only = PAUSE | REBOOT | ROLLBACK},
     {"until-boot", NULL,
-     "end the maintenance by itself after this host has rebooted: `stagger pause "
-     "--until-boot --reason TEXT --wait && reboot`",
+     "end the maintenance by itself after this host has rebooted; with --wait, also if this "
+     "command fails or is interrupted. `stagger host reboot` pauses and reboots",
      offsetof(struct wishes, until_boot), .only = PAUSE},
     {"wait", NULL, "wait until it is done, and show each step; exit status 4 if it fails",
      offsetof(struct wishes, wait), .only = PAUSE | UNPAUSE | REBOOT | ROLLBACK},
@@ -271,6 +271,13 @@ static void on_interrupt(int number)
         "\nno longer waiting, but the request is still active; `stagger cancel` cancels it\n";
     ssize_t written = write(STDERR_FILENO, said, sizeof said - 1);
     (void)written;
+    (void)raise(number);
+}
+
+static void on_interrupt_before_boot(int number)
+{
+    static const char said[] = "\nno longer waiting" CONTROL_WITHDRAWN "\n";
+    (void)!write(STDERR_FILENO, said, sizeof said - 1);
     (void)raise(number);
 }
 
@@ -440,10 +447,11 @@ static int say(struct command_call *call)
 {
     const struct wishes *wishes = call->wishes;
     const struct command *command = call->command;
-    const struct sigaction told = {.sa_handler = on_interrupt, .sa_flags = (int)SA_RESETHAND};
     const char *wrong = missing(command->bit, wishes);
     bool turn = command->bit & (PAUSE | REBOOT | ROLLBACK | WAIT),
          boots = wishes->until_boot && wishes->wait;
+    const struct sigaction told = {.sa_handler = boots ? on_interrupt_before_boot : on_interrupt,
+                                   .sa_flags = (int)SA_RESETHAND};
     struct teller teller = {.command = command->name,
                             .receipt = {.request = wishes->cancel ? "cancel" : command->name,
                                         .target = wishes->to,
@@ -459,6 +467,7 @@ static int say(struct command_call *call)
         .awaits_reading =
             (command->bit & (PAUSE | REBOOT)) != 0 && !is_restart_at_once(command->bit, wishes),
         .only_restarts = command->bit == REBOOT && !wishes->to && !wishes->cancel,
+        .is_provisional = boots,
         .before = &teller.receipt.before,
         .owner = &teller,
         .more = tell_more,
@@ -481,15 +490,19 @@ static int say(struct command_call *call)
     }
     if (turn && wishes->wait)
         (void)sigaction(SIGINT, &told, NULL);
-    if (boots)
+    if (boots) {
+        (void)signal(SIGPIPE, SIG_IGN);
         await_packages();
+    }
     teller.told = json_object();
     enum command_status status = control_talk(&talk, request_of(command->name, wishes));
     (void)patch_settle(false);
     json_decref(teller.told);
     json_decref(teller.receipt.before);
-    if (boots && status == COMMAND_DONE)
-        await_packages();
+    if (boots && status == COMMAND_DONE) {
+        clearerr(stdout); /* the node now waits for the reboot, so a lost line is no failure */
+        await_packages(); /* the agent has waited for those that it sees */
+    }
     return (int)status;
 }
 

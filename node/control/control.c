@@ -5,8 +5,11 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <linux/sockios.h>
+#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
@@ -167,6 +170,15 @@ uid_t control_get_uid(const struct control_client *client)
 uint64_t control_get_serial(const struct control_client *client)
 {
     return client->serial;
+}
+
+bool control_has_read_all(const struct control_client *client)
+{
+    struct pollfd hang_up = {.fd = client->descriptor};
+    int unread = 0;
+    (void)ioctl(client->descriptor, SIOCOUTQ, &unread);
+    /* The kernel drops what a client has left unread. */
+    return client->out_size == 0 && unread == 0 && poll(&hang_up, 1, 0) == 0;
 }
 
 static void report_first_answer(struct control_client *client, const json_t *answer)

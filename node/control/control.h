@@ -65,6 +65,9 @@ uid_t control_get_uid(const struct control_client *client);
 /* Returns the number of the client's connection, which counts from 1. */
 uint64_t control_get_serial(const struct control_client *client);
 
+/* Returns whether the client has read all that was sent to it, and is still connected. */
+bool control_has_read_all(const struct control_client *client);
+
 /* Both take the object. control_answer() ends the connection once it is written. */
 void control_more(struct control_client *client, json_t *object);
 void control_answer(struct control_client *client, json_t *object);

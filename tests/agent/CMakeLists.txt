@@ -41,6 +41,8 @@ if(NOT STAGGER_SANITIZE AND NOT STAGGER_FUZZ AND NOT STAGGER_PORTABLE AND NOT ST
 endif()
 stagger_pytest(test_stopped long 600 test_stopped.py ON_CLOCK)
 stagger_pytest(test_full_disk long 600 test_full_disk.py ON_CLOCK)
+stagger_pytest(test_boot_pause long 900 test_boot_pause.py ON_CLOCK)
+stagger_pytest(test_node_exits long 600 test_node_exits.py ON_CLOCK)
 stagger_pytest(test_evidence_of_advice long 900 test_evidence_of_advice.py ON_CLOCK)
 stagger_pytest(test_idle_chain long 1800 test_idle_chain.py ON_CLOCK)
 stagger_pytest(test_pool_upgrade long 1800 test_pool_upgrade.py ON_CLOCK)

@@ -85,7 +85,7 @@ NOT_TYPED = {
         ".ci/run",
     ],
     "it changes the packages of the machine": ["apt "],
-    "it reboots the machine": ["stagger pause --until-boot", "stagger host reboot"],
+    "it reboots the machine": ["stagger host reboot"],
     "it needs systemd's journal": ["journalctl"],
     "it needs the operator's own node, keys or addresses": [
         "stagger setup",

@@ -302,6 +302,12 @@ void agent_changed(struct agent *agent)
     (void)agent;
 }
 
+bool agent_sync(struct agent *agent)
+{
+    (void)agent;
+    return true;
+}
+
 json_t *upgrade_command(struct agent *a, const char *word)
 {
     (void)a;
