@@ -270,16 +270,14 @@ static void add_page_for_outage(const struct agent *agent, const struct concern 
     end_delay(concern);
 }
 
-/* Returns the time until jail if its approach has to page, or else -1. A chain that counts missed
- * blocks in a row gives each outage its whole time, so the outage's own page is enough there,
- * unless the open alert of a relapse has replaced that page. */
+/* Returns the time until jail if its approach has to page, or else -1. At half of that time an
+ * outage has paged by itself, unless the open alert of a relapse has replaced its page. That needs
+ * no blocks, which a dead node does not show. */
 static int64_t measure_paged_jail_ms(const struct agent *agent)
 {
-    bool is_unpaged = !settings_watches_only(agent->settings) &&
-                      agent->alarm.jail_answer == JAIL_HALF_USED &&
-                      open_alerts_find_kept(agent->open_alerts);
-    return is_unpaged ? jail_clock_measure_left_ms(&agent->alarm.jail_clock)
-                      : measure_near_jail_ms(agent);
+    if (agent->alarm.jail_answer == JAIL_HALF_USED && open_alerts_find_kept(agent->open_alerts))
+        return jail_clock_measure_left_ms(&agent->alarm.jail_clock);
+    return measure_near_jail_ms(agent);
 }
 
 void concerns_add_pages_for_misses(const struct agent *agent, struct concerns *all)
