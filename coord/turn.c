@@ -528,6 +528,8 @@ static void unpause_in_maintenance(struct step *s)
     if (!turn_owes_unpause(s->c, s->view))
         return;
     if (!turn_in_flight(s)) {
+        if (s->c->head.n <= s->c->memory.membership.n && view_pulse(s->view, s->c->head))
+            return; /* M6: a block must follow the pause */
         say_forced(s);
         step_send(s, TX_UNPAUSE, timeout_of_return(s), 0);
     } else if (rules_chain_now(s->c, s->event->now).ms >

@@ -1,6 +1,8 @@
 /* Says when a validator in maintenance has to be unpaused for an upgrade, and for how long its node
  * stays down then (PROTOCOL.md, "Before an upgrade"). turn.c acts on it, and wake.c waits for
  * it. */
+#include <stdckdint.h>
+
 #include "coord/coord_internal.h"
 
 bool turn_stays_down(const struct coord *c)
@@ -27,5 +29,8 @@ struct instant turn_find_unpause_deadline(const struct coord *c, const struct vi
     uint64_t blocks = height_before(c->memory.flight.timeout, head.n + JOIN_BLOCKS / 2).n;
     if (!pulse || blocks == 0 || c->memory.flight.timeout.n == HEIGHT_NEVER.n)
         return (struct instant){0};
-    return instant_after(pulse->time, (int64_t)blocks * view_block_ms(view, head));
+    int64_t left_ms;
+    if (ckd_mul(&left_ms, blocks, view_block_ms(view, head)))
+        return INSTANT_NEVER;
+    return instant_after(pulse->time, left_ms > 0 ? left_ms : 0); /* headers' times can go back */
 }

@@ -84,7 +84,7 @@ static struct instant forced_return_at(const struct coord *c, const struct view 
         int64_t lost_ms = instant_since(turn_find_unpause_deadline(c, view), c->head_time);
         wait_ms = lost_ms > wait_ms ? lost_ms : wait_ms;
     }
-    return instant_after(c->head_seen, (wait_ms > 0 ? wait_ms : 0) + 1);
+    return instant_after(instant_after(c->head_seen, wait_ms > 0 ? wait_ms : 0), 1);
 }
 
 /* Whether a waiting member may have to move a still chain on since its head came. */

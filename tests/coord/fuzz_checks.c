@@ -92,12 +92,23 @@ static void check_send(struct fuzz *f, const struct coord_memory *before,
     f->open = m->flight;
 }
 
-/* M4: of a stop that this step decides on, not of one that is done again. A node that is down and silent may be in the set. */
+/* M4: of a stop that this step decides on, not of one that is done again. A node that is down and
+ * silent may be in the set. So may one that has left in this turn and does not sign again, since a
+ * new request starts at once then. Signatures up to its leaving do not count, nor any while it is
+ * down for work (PROTOCOL.md). */
 static void check_stop(const struct fuzz *f, const struct coord_memory *before)
 {
+    constexpr uint64_t LEAVING_BLOCKS = 3;
     if (f->config.chain == CHAIN_OPEN) /* it stays in the set */
         return;
     if (before->step == STEP_STOP || (!f->core.node.reachable && !view_live(f->view, US)))
+        return;
+    bool has_left = before->state >= COORD_OFFLINE && before->state <= COORD_SETTLING;
+    bool signs = view_pulse(f->view, f->core.head) && view_signed(f->view, US, f->core.head) &&
+                 f->core.head.n > height_after(before->pause, LEAVING_BLOCKS).n &&
+ f->core.head.n > height_after(before->entered, LEAVING_BLOCKS).n;
+    bool is_down_for_work = before->state == COORD_OFFLINE && !f->core.node.reachable;
+    if ((has_left && !signs) || is_down_for_work)
         return;
     assert(f->core.head.n > f->core.memory.pause.n);
     assert(!view_in_set(f->view, US, height_after(f->core.head, 1)));
