@@ -134,7 +134,7 @@ static bool create_message_from_json(struct arena *arena,
     *inner = arena_alloc(arena, descriptor->sizeof_message);
     if (!*inner)
         return false;
-    descriptor->message_init(*inner);
+    protobuf_c_message_init(descriptor, *inner);
     return fill_message(arena, json, *inner);
 }
 

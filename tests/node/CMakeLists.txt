@@ -183,7 +183,7 @@ stagger_test(test_signer SOURCES test_signer.c LIBS stagger_node)
 
 # --- fuzz targets ---
 
-stagger_fuzz(fuzz_config SOURCES fuzz_config.c LIBS stagger_node)
+stagger_fuzz(fuzz_config SOURCES fuzz_config.c hostile_input.c LIBS stagger_node)
 stagger_fuzz(fuzz_control SOURCES fuzz_control.c LIBS stagger_node)
 stagger_fuzz(fuzz_journal SOURCES fuzz_journal.c journal_sim.c LIBS stagger_node)
 stagger_fuzz(fuzz_keys SOURCES fuzz_keys.c LIBS stagger_node)

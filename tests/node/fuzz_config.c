@@ -8,18 +8,10 @@
 #include <string.h>
 
 #include "node/settings/settings.h"
+#include "proto/base/text.h"
+#include "tests/node/hostile_input.h"
 
 #define NAME "fuzz.conf"
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
-
-static void fault_check(const struct fault *fault)
-{
-    size_t length = strlen(fault->text);
-    assert(length > 0 && length < FAULT_MAX);
-    for (size_t i = 0; i < length; i++)
-        assert(fault->text[i] >= ' ' && fault->text[i] <= '~');
-}
 
 static char *print(const struct settings *settings)
 {
@@ -45,7 +37,7 @@ static void values_check(const struct settings *settings)
     if (settings_charter(settings, "x-1", 1, &charter, &fault))
         assert(charter_check(&charter, settings_chain(settings)->empty_blocks) == NULL);
     else
-        fault_check(&fault);
+        hostile_check_fault(&fault);
     const char *signer = settings_text(settings, SETTING_ACCOUNT_SIGNER);
     char **words = signer ? settings_words(signer, &fault) : NULL;
     for (char **word = words; word && *word; word++)
@@ -70,6 +62,16 @@ static void print_check(const struct settings *settings)
     free(first);
 }
 
+/* Returns whether the file has lines at all. One in a foreign format is refused as a whole. */
+static bool is_text(const uint8_t *data, size_t size)
+{
+    char *clean = malloc(TEXT_ROOM(size));
+    assert(clean);
+    const char *wrong = text_clean((const char *)data, size, clean, &size);
+    free(clean);
+    return !wrong;
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct fault fault;
@@ -81,9 +83,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         values_check(settings);
         print_check(settings);
     } else {
-        fault_check(&fault);
+        hostile_check_fault(&fault);
         assert(strncmp(fault.text, NAME ":", sizeof NAME) == 0);
-        assert(strtoul(fault.text + sizeof NAME, NULL, 10) >= 1);
+        assert(!is_text(data, size) || strtoul(fault.text + sizeof NAME, NULL, 10) >= 1);
         values_check(settings); /* what was taken before stays whole */
     }
     settings_destroy(&settings);

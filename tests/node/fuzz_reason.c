@@ -13,8 +13,9 @@ static void check_line(void *owner, const struct node_line *line)
     char name[16];
     const enum failure_kind before = failure->kind;
     failure_update_from_line(failure, line);
-    failure_update_from_rejection(failure, line);
-    assert(failure->kind >= before && (failure->kind == FAILURE_NONE) == !*failure->text);
+    assert(failure->kind >= before);
+    failure_update_from_rejection(failure, line); /* which can take a failure back */
+    assert((failure->kind == FAILURE_NONE) == !*failure->text);
     hostile_check_shown(failure->text, sizeof failure->text);
     if (failure_read_switch_name(failure, name, sizeof name))
         assert(*name && strstr(failure->text, name));
