@@ -1,14 +1,15 @@
-"""How long a node is down for another binary, and what its supervisor takes in memory: stagger beside cosmovisor 1.5.0,
-with a backup of the data before each switch.
+"""How long a node is down for another binary, and what its supervisor takes in memory: stagger beside cosmovisor 1.5.0
+and the last release, with a backup of the data before each switch.
 
     STAGGER=build/release/stagger python3 -m tests.bench.cosmovisor [--rounds 5] [--gb 2] [--contracts-gb 0] [--validators 4]
-                                                                    [--agent PROGRAM]
+                                                                    [--agent PROGRAM] [--released PROGRAM]
 
-The agents are the package's program, which is built first, or that of --agent. $STAGGER runs the devnet.
+Half of the agents are the package's program or that of --agent, and half the program of the last release's package or that of
+--released. The packages are built first. $STAGGER runs the devnet.
 
-Both have a tree of cosmovisor's and data of the same make. stagger is the agent (`stagger run`) of a different validator on a
+All have a tree of cosmovisor's and data of the same make. stagger is the agent (`stagger run`) of a different validator on a
 devnet each time, which has a whole turn: pause, stop, backup, switch, start, unpause. cosmovisor has a program that ends
-once upgrade-info.json is written, as nodes do when their chain halts for an upgrade. Both times are from the end of the old
+once upgrade-info.json is written, as nodes do when their chain halts for an upgrade. All times are from the end of the old
 binary, seen through a pidfd, to the first thing that the new one does. They take turns, after a sync of the disk.
 
 With --contracts-gb, that much of the data is contracts and state-sync snapshots, half each. The contracts are in the home's
@@ -17,6 +18,7 @@ folder wasm, which only stagger backs up.
 Memory: the median while nothing happens, and the most in any moment of a switch, looked at every 50 ms.
 
 Status 1 when stagger takes more than a tenth of the time, half of the memory while idle, or a quarter of it in a switch.
+Also when it is slower than the last release beyond the noise: its median is above the slowest switch of that release.
 """
 import argparse
 import hashlib
@@ -31,7 +33,7 @@ import threading
 import time
 from pathlib import Path
 
-from tests.bench.packaged import add_agent_option, bind_agent, choose_agent
+from tests.bench.packaged import add_agent_option, bind_agent, build_released_program, choose_agent
 from tests.fleet.fleet import Fleet, Host
 from tests.support.net import need_stagger, poll
 from tests.support.system_calls import open_pidfd
@@ -149,9 +151,10 @@ class BenchHost(Host):
 
 
 class BenchFleet(Fleet):
-    def __init__(self, place, block_time, versions, agent):
+    def __init__(self, place, block_time, versions, programs):
+        """The hosts' agents are these programs in turn."""
         super().__init__(place, block_time, versions, charter={"joins_max": 20})
-        self.host_class = bind_agent(BenchHost, agent)
+        self.host_class = lambda fleet, number: bind_agent(BenchHost, programs[number % len(programs)])(fleet, number)
 
 
 class Stagger:
@@ -230,15 +233,18 @@ def compare(fleet, options, versions):
     try:
         sides = {}
         fleet.wait_all_sign()
-        for host, version in zip(fleet.hosts, versions):
-            ours = Stagger(host, options)
-            for name, side in (("cosmovisor", other), ("stagger", ours)):
+        for number, version in enumerate(versions):
+            ours, released = (Stagger(host, options) for host in fleet.hosts[2 * number:2 * number + 2])
+            last = {"cosmovisor": other, "stagger": ours, "released": released}
+            # Each of the two follows cosmovisor's copy equally often, or once more.
+            for name in ("cosmovisor", "released", "stagger") if number % 2 else last:
+                side = last[name]
                 took, most = measure(side, [version])
                 all_took, all_most = sides.setdefault(name, ([], []))
                 all_took += took
                 all_most.append(most)
                 print(f"{name}: {version} runs after {took[0]:.0f} ms", flush=True)
-        looks = {"cosmovisor": Looks(other.pid()), "stagger": Looks(ours.pid())}
+        looks = {name: Looks(side.pid()) for name, side in last.items()}
         time.sleep(IDLE_S)
         return {name: (took, looks[name].end(statistics.median), [max(column) for column in zip(*most)])
                 for name, (took, most) in sides.items()}
@@ -250,6 +256,7 @@ def tell(sides, options):
     """Whether the limits are kept."""
     good = True
     rows = [("old binary's end to the new one, ms: median", TIME_LIMIT, lambda side: statistics.median(side[0])),
+            ("the same: least", None, lambda side: min(side[0])),
             ("the same: most", None, lambda side: max(side[0]))]
     for when, part, share in (("idle", 1, IDLE_MEMORY_LIMIT), ("most in a switch", 2, SWITCH_MEMORY_LIMIT)):
         for column, kind in enumerate(KINDS):
@@ -257,14 +264,18 @@ def tell(sides, options):
             rows.append((f"{when}: {kind}, MB", limit, lambda side, part=part, column=column: side[part][column]))
     print(f"\n{options.gb:g} GB of data, {options.contracts_gb:g} GB of it contracts and snapshots, "
           f"a backup before each of {options.rounds} switches\n\n"
-          "| | stagger | cosmovisor | |\n|---|---|---|---|")
+          "| | stagger | the last release | cosmovisor | stagger's share of cosmovisor's |\n|---|---|---|---|---|")
     for name, limit, value in rows:
         ours, theirs = value(sides["stagger"]), value(sides["cosmovisor"])
         missed = limit is not None and ours > theirs * limit
         good = good and not missed
-        print(f"| {name} | {ours:.1f} | {theirs:.1f} | {ours / theirs:.3f}{f', limit {limit:g}' if limit else ''}"
-              f"{', **missed**' if missed else ''} |")
-    return good
+        print(f"| {name} | {ours:.1f} | {value(sides['released']):.1f} | {theirs:.1f} | {ours / theirs:.3f}"
+              f"{f', limit {limit:g}' if limit else ''}{', **missed**' if missed else ''} |")
+    ours, released = statistics.median(sides["stagger"][0]), sides["released"][0]
+    is_slower = ours > max(released)
+    print(f"\nThe median switch takes {ours / statistics.median(released):.2f} times as long as with the last release"
+          f"{', which is beyond the noise: **missed**' if is_slower else '.'}")
+    return good and not is_slower
 
 
 def main():
@@ -275,13 +286,14 @@ def main():
     parser.add_argument("--validators", type=int, default=4)
     parser.add_argument("--block-time", default="500ms")
     add_agent_option(parser)
+    parser.add_argument("--released", type=Path, metavar="PROGRAM", help="compare with this stagger instead of the last release's")
     options = parser.parse_args()
     need_stagger()
     peer("cosmovisor")
-    agent = choose_agent(options)
+    programs = [choose_agent(options), str((options.released or build_released_program()).resolve())]
     own_world()
     versions = [f"v{number}" for number in range(2, options.rounds + 2)]
-    with Place(max(options.validators, options.rounds), cables=False) as place, BenchFleet(place, options.block_time, versions, agent) as fleet:
+    with Place(max(options.validators, 2 * options.rounds), cables=False) as place, BenchFleet(place, options.block_time, versions, programs) as fleet:
         sides = compare(fleet, options, versions)
     sys.exit(0 if tell(sides, options) else 1)
 

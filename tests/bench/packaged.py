@@ -9,6 +9,8 @@ from pathlib import Path
 
 from tests import SOURCE
 from tests.fleet.place import INSIDE
+from tests.support.net import STAGGER
+from tests.support.releases import LAST_RELEASE, build_release
 
 
 def add_agent_option(parser: argparse.ArgumentParser) -> None:
@@ -41,6 +43,12 @@ def choose_agent(options: argparse.Namespace) -> str:
                     "`sh tests/setup-debian.sh --lints` installs what it needs."
                 )
     return str((options.agent or SOURCE / "build/package/stagger").resolve())
+
+
+def build_released_program() -> Path:
+    """Returns the program of the last release's package, which is built at the first time."""
+    package = build_release(Path(STAGGER).parent, LAST_RELEASE, is_packaged=True)
+    return package.parent / "build/stagger"
 
 
 def bind_agent(host_class: type, program: str) -> type:
