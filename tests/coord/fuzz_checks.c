@@ -106,7 +106,7 @@ static void check_stop(const struct fuzz *f, const struct coord_memory *before)
     bool has_left = before->state >= COORD_OFFLINE && before->state <= COORD_SETTLING;
     bool signs = view_pulse(f->view, f->core.head) && view_signed(f->view, US, f->core.head) &&
                  f->core.head.n > height_after(before->pause, LEAVING_BLOCKS).n &&
- f->core.head.n > height_after(before->entered, LEAVING_BLOCKS).n;
+                 f->core.head.n > height_after(before->entered, LEAVING_BLOCKS).n;
     bool is_down_for_work = before->state == COORD_OFFLINE && !f->core.node.reachable;
     if ((has_left && !signs) || is_down_for_work)
         return;
