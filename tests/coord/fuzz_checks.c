@@ -95,7 +95,7 @@ static void check_send(struct fuzz *f, const struct coord_memory *before,
 /* M4: of a stop that this step decides on, not of one that is done again. A node that is down and
  * silent may be in the set. So may one that has left in this turn and does not sign again, since a
  * new request starts at once then. Signatures up to its leaving do not count, nor any while it is
- * down for work (PROTOCOL.md). */
+ * down for work (PROTOCOL.md). If no pause dates the work, they count only from a node in step. */
 static void check_stop(const struct fuzz *f, const struct coord_memory *before)
 {
     constexpr uint64_t LEAVING_BLOCKS = 3;
@@ -107,8 +107,11 @@ static void check_stop(const struct fuzz *f, const struct coord_memory *before)
     bool signs = view_pulse(f->view, f->core.head) && view_signed(f->view, US, f->core.head) &&
                  f->core.head.n > height_after(before->pause, LEAVING_BLOCKS).n &&
                  f->core.head.n > height_after(before->entered, LEAVING_BLOCKS).n;
-    bool is_down_for_work = before->state == COORD_OFFLINE && !f->core.node.reachable;
-    if ((has_left && !signs) || is_down_for_work)
+    const struct coord_node *node = &f->core.node;
+    bool is_in_step = node->key_matches && !node->catching_up && node->lag == 0 && node->new_blocks;
+    bool is_worked_on = before->state == COORD_OFFLINE &&
+                        (!node->reachable || (before->pause.n == 0 && !is_in_step));
+    if ((has_left && !signs) || is_worked_on)
         return;
     assert(f->core.head.n > f->core.memory.pause.n);
     assert(!view_in_set(f->view, US, height_after(f->core.head, 1)));
