@@ -94,12 +94,14 @@ bool key_is_check_due(const struct agent *agent)
            (check->debt.due_height > 0 && guard_chain_height(agent) >= check->debt.due_height);
 }
 
-/* Keeps the debt in line with a maintenance. One that a boot ends is no time for a spare. */
+/* Keeps the debt in line with a maintenance. One that a boot ends is no time for a spare. A debt
+ * too many costs nothing, so it needs no proof of the stop: a tool can hold the databases. */
 static void follow_maintenance(struct agent *agent)
 {
+    bool is_silent = agent->node.step == STEP_NONE && !agent->guard.progress.answers;
     forget_findings(&agent->guard.key.check);
     if (!guard_owes_key_check(agent) && !*agent->turn.until_boot &&
-        !guard_is_node_seen_running(agent))
+        (is_silent || !guard_is_node_seen_running(agent)))
         incur_check(agent);
 }
 

@@ -2,6 +2,7 @@
 and mostly without chain.others."""
 
 import contextlib
+import fcntl
 import json
 import os
 import shutil
@@ -183,6 +184,19 @@ class Process(Case):
         self.await_next_start(self.unpause)
         self.await_next_start(self.restart_node)
         self.assertEqual(self.list_checks(), [False, True])
+
+    def test_a_tool_that_holds_the_databases_does_not_prevent_the_check(self):
+        lock = self.home / "data/application.db/LOCK"
+        lock.parent.mkdir(exist_ok=True)
+        with lock.open("a") as held:
+            fcntl.flock(held, fcntl.LOCK_EX)
+            self.pause_without_waiting()
+            self.world.until(lambda: not self.find_node(), "the node exits")
+            self.world.until(self.is_check_due, "the clock counts ten blocks")
+
+    def pause_without_waiting(self):
+        words = "pause", "--force", "--reason", "work"
+        self.agent.asked(lambda: self.agent.command(*words)[0] == 0, "the pause")
 
     def test_force_ends_the_check(self):
         self.pause()
