@@ -14,7 +14,7 @@ import shutil
 import signal
 import subprocess
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -105,10 +105,12 @@ class Supervisors:
 
 
 @contextlib.contextmanager
-def start_supervisors(kinds: list[type[DriverHost]]) -> Iterator[Supervisors]:
+def start_supervisors(
+    kinds: list[type[DriverHost]], programs: Iterable[str] = ("simd-0.50", "simd-next")
+) -> Iterator[Supervisors]:
     """Starts the Engine and creates a Debian for systemd, if these hosts need them. From then on
     this process has a network of its own."""
-    for name in ("simd-0.50", "simd-next"):
+    for name in programs:
         peer(name)
     if os.geteuid() != 0:
         skip("it takes root")

@@ -65,7 +65,7 @@ def copy_libraries(program, root):
     listed = subprocess.run(["ldd", program], capture_output=True, text=True, check=False).stdout
     for library in re.findall(r"=> /(\S+)", listed):
         if not (root / library).exists():
-            shutil.copy(f"/{library}", root / library)
+            shutil.copy(f"/{library}", root / "usr/local/lib")
 
 
 class Host:

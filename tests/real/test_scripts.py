@@ -59,6 +59,7 @@ SCRIPTS = {
     "real_group_order_good": "tests.real.group_order good",
     "real_group_order_panics": "tests.real.group_order panics",
     "real_group_order_drops_peer": "tests.real.group_order drops-peer",
+    "real_spare_kira": "tests.real.kira_spare",
     "real_boots": "tests.real.boots",
     "real_containers": "tests.real.containers",
     "real_compose": "tests.real.compose",
