@@ -11,6 +11,7 @@ $STAGGER_SHARED/released.
 import os
 import re
 import shlex
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -36,12 +37,6 @@ QUOTED_ANSWER = re.compile(r": its own program ends with .*")
 # where a vote can be late. cross.py asks one after the other, and an epoch can begin in between.
 FOLLOW_A_CHAIN = ("live.py", "cross.py")
 NO_INTERFACE = {
-    r"DIFFER agent \w+, `cancel`: its own program ends with (2 '.+'), the other with \1 ": (
-        "the same refusal, which the releases print next to a line of the log"
-    ),
-    r"DIFFER streams (cancel|unpause) \(nothing\): \['out err'\] -> \['- err'\]": (
-        "the same: only that line went to the standard output"
-    ),
     r"DIFFER streams (run --check-config|turns\b.*): \['out (-|err)'\] -> \['out (-|err)'\]": (
         "notes for people, next to an unchanged answer"
     ),
@@ -51,9 +46,6 @@ NO_INTERFACE = {
     ): "`watch --agent` does not need that",
     r"GONE +(json )?agent\.dir": (
         "files in agent.dir are migrated, and some exist only after an alert"
-    ),
-    r"DIFFER (submit-upgrade without chain ids|--check-config where state lies beside)": (
-        "the earlier release has refused that"
     ),
     r"(\S+: error: .|VALUE enum )(LINE|OUTLOOK)_": "their headers are not installed",
     r"\S+: error: initialization of .(.*). from incompatible pointer type .\1. ": (
@@ -179,6 +171,16 @@ def write_full_help(folder: Path) -> Path:
     return wrapper
 
 
+def write_compiler(folder: Path) -> None:
+    """Writes a `gcc` that compiles the core's sources as C23, where headers.py asks for C11."""
+    wrapper = folder / "gcc"
+    wrapper.write_text(
+        '#!/bin/sh\ncase "$*" in *-std=gnu11*) set -- "$@" -std=gnu23 ;; esac\n'
+        f'exec {shlex.quote(shutil.which("gcc") or "/usr/bin/gcc")} "$@"\n'
+    )
+    wrapper.chmod(0o700)
+
+
 def run_comparison(comparison: Comparison, release: Path, folder: Path) -> str:
     """Runs one comparison against the program of a release, and returns its output. Its namespace
     ends with this process."""
@@ -196,8 +198,10 @@ def run_comparison(comparison: Comparison, release: Path, folder: Path) -> str:
     ]
     # the one on the path, which has what they import
     shell = ["bash"] if words[0].endswith(".sh") else ["python3", "-B"]
+    write_compiler(folder)
     environment = {
         **os.environ,
+        "PATH": f"{folder}:{os.environ['PATH']}",
         "OLD_TESTS": str(source / "tests"),
         "NEW_TESTS": str(SOURCE / "tests"),
         "TMPDIR": str(folder),
