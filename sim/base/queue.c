@@ -28,8 +28,6 @@ bool queue_take(struct queue *q, struct happening *next)
     struct happening last = q->heap[--q->count];
     uint32_t at = 0;
     for (uint32_t child; (child = 2 * at + 1) < q->count; at = child) {
-        if (2 * child + 4 < q->count)
-            queue_ahead(&q->heap[2 * child + 1], 4 * sizeof *q->heap);
         if (child + 1 < q->count && before(&q->heap[child + 1], &q->heap[child]))
             child++;
         if (!before(&q->heap[child], &last))

@@ -34,7 +34,7 @@ static inline int64_t queue_get_next_ms(const struct queue *queue)
 }
 
 /* A loop over many hosts asks for the memory of the one that is so far ahead. */
-#define QUEUE_AHEAD 8
+#define QUEUE_AHEAD 16
 
 /* Asks for memory that the next event will need. Of thousands of agents little stays in a cache, and it comes while the
  * present event is handled. Nothing is read, so that it may be of no use or NULL. */
@@ -42,7 +42,7 @@ static inline void queue_ahead(const void *memory, size_t size)
 {
     for (size_t at = 0; memory && at < size; at += 64)
         __builtin_prefetch((const char *)memory + at);
-    if (memory) /* it need not begin with a line of the cache */
+    if (memory && size > 0) /* it need not begin with a line of the cache */
         __builtin_prefetch((const char *)memory + size - 1);
 }
 

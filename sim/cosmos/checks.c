@@ -6,6 +6,8 @@ void cosmos_check_guarantees(struct cosmos_world *world)
 {
     bool others = false; /* some are down without a permit, which is what the reserve is for */
     int64_t away = 0, silent = 0, heaviest_away = 0, reserve = world->total / 20;
+    if (!world->latest.draw || world->away == 0)
+        return;
     for (uint32_t i = 0; i < world->count; i++) {
         const struct cosmos_validator *v = &world->v[i];
         int64_t power = v->power;
@@ -18,8 +20,6 @@ void cosmos_check_guarantees(struct cosmos_world *world)
         heaviest_away = turn && power > heaviest_away ? power : heaviest_away;
         reserve = v->signs && power > reserve ? power : reserve;
     }
-    if (!world->latest.draw)
-        return;
     int64_t cap = world->total * world->latest.terms->cap / 1000;
     int64_t alone = heaviest_away + cap / 4;
     if (away > (alone > cap ? alone : cap))

@@ -89,15 +89,22 @@ void network_step_agent(struct network *net, uint32_t host_id, struct ladder_eve
     network_update_listener(net, host_id);
 }
 
+void network_expect_agent(const struct network *net, uint32_t host_id, size_t size)
+{
+    if (host_id >= net->host_count)
+        return;
+    const struct network_listener *listener = &net->listeners[host_id];
+    if (listener->interest != INTEREST_NO_AGENT && listener->position != VALIDATOR_NONE)
+        queue_ahead(&net->groups[listener->group].voices[listener->position],
+                    sizeof(struct roll_voice));
+    network_expect_host(net, host_id, size);
+}
+
 uint32_t network_visit_agent(const struct network *net, const uint32_t *list, uint32_t count,
                              uint32_t index, size_t size)
 {
-    if (index + QUEUE_AHEAD >= count)
-        return list[index];
-    network_expect_host(net, list[index + QUEUE_AHEAD], size);
-    const struct network_host *near = &net->hosts[list[index + QUEUE_AHEAD / 2]];
-    if (near->agent_up && near->position != VALIDATOR_NONE)
-        queue_ahead(&net->groups[near->group].voices[near->position], sizeof(struct roll_voice));
+    if (index + QUEUE_AHEAD < count)
+        network_expect_agent(net, list[index + QUEUE_AHEAD], size);
     return list[index];
 }
 

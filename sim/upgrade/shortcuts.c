@@ -169,7 +169,10 @@ void network_update_listener(struct network *net, uint32_t host_id)
     const struct network_host *host = &net->hosts[host_id];
     struct network_listener *listener = &net->listeners[host_id];
     listener->interest = find_interest(host);
-    listener->attempt = host->ladder.memory.attempt;
+    listener->attempt = (uint8_t)host->ladder.memory.attempt;
+    if (listener->has_news && host->agent_up)
+        net->announcements[host_id] =
+            (struct network_announcement){ladder_record(&host->ladder), host->ladder.memory.left};
     if (listener->interest == INTEREST_AT_AGREEMENT)
         listener->agreed_ms = host->ladder.memory.since.ms - host->skew_ms + net->policy.agree_ms;
 }

@@ -64,13 +64,14 @@ void network_create_groups(struct network *net)
     for (uint32_t c = 0; c < net->group_count; c++)
         init_group(net, &net->groups[c]);
     net->listeners = memory_take(&net->memory, net->host_count, sizeof *net->listeners);
+    net->announcements = memory_take(&net->memory, net->host_count, sizeof *net->announcements);
     net->concerned = memory_take(&net->memory, net->host_count, sizeof *net->concerned);
     net->announced_in = memory_take(&net->memory, net->members, sizeof *net->announced_in);
     for (uint32_t host_id = 0; host_id < net->host_count; host_id++) {
         const struct network_host *host = &net->hosts[host_id];
         net->groups[host->group].members += host->role == HOST_AGENT;
-        net->listeners[host_id] =
-            (struct network_listener){.power = host->power, .group = host->group};
+        net->listeners[host_id] = (struct network_listener){
+            .power = host->power, .group = host->group, .position = host->position};
     }
 }
 
@@ -135,16 +136,15 @@ void network_keep_statements(struct network *net, uint32_t host_id)
 /* Enters the latest record of the host's agent into the roll of its own group. */
 static void announce_record(struct network *net, uint32_t host_id)
 {
-    const struct network_host *host = &net->hosts[host_id];
-    struct gossip_group *group = &net->groups[host->group];
-    net->listeners[host_id].has_news = false;
-    if (host->position == VALIDATOR_NONE)
+    struct network_listener *listener = &net->listeners[host_id];
+    struct gossip_group *group = &net->groups[listener->group];
+    listener->has_news = false;
+    if (listener->position == VALIDATOR_NONE)
         return;
-    struct roll_record record = ladder_record(&host->ladder);
-    roll_hear(&group->roll, host->position, &record);
-    roll_claim(&group->roll, host->position, host->ladder.memory.left, 0);
-    group->marks[host->position].edition = ++net->listeners[host_id].edition;
-    net->announced_in[host->position] = 1 + host->group;
+    roll_hear(&group->roll, listener->position, &net->announcements[host_id].record);
+    roll_claim(&group->roll, listener->position, net->announcements[host_id].left, 0);
+    group->marks[listener->position].edition = ++listener->edition;
+    net->announced_in[listener->position] = 1 + listener->group;
 }
 
 /* Announces the record of each running agent that has news. */
@@ -157,7 +157,7 @@ static void collect_announcements(struct network *net)
             net->concerned[count++] = host_id;
     }
     for (uint32_t i = 0; i < count; i++)
-        announce_record(net, network_visit_agent(net, net->concerned, count, i, GOSSIP_BYTES));
+        announce_record(net, network_visit_agent(net, net->concerned, count, i, 0));
     /* In this order the merges read the rolls from one end to the other. */
     for (uint32_t position = 0; count > 0 && position < net->members; position++) {
         if (net->announced_in[position] == 0)

@@ -309,7 +309,7 @@ void network_run(struct network *net)
         net->now_ms = next.at_ms;
         net->result->events++;
         if (net->queue.count > 0)
-            network_expect_host(net, net->queue.heap[0].who, sizeof *net->hosts);
+            network_expect_agent(net, net->queue.heap[0].who, sizeof *net->hosts);
         ((network_event *)next.event)(net, &next);
     }
     network_finish_result(net);

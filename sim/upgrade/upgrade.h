@@ -152,11 +152,18 @@ enum interest : uint8_t {
 struct network_listener {
     int64_t power;
     int64_t agreed_ms; /* when its agent has waited for long enough to agree on the genesis */
-    uint32_t group;
+    uint32_t group, position;
     uint32_t edition; /* counts the records that its agent has announced */
-    uint32_t attempt;
+    uint8_t attempt;
     enum interest interest;
     bool has_news; /* its agent has a record to announce */
+};
+
+/* What an agent with news will announce in the next round. Its step leaves it here, so that the
+ * round need not fetch the host again. */
+struct network_announcement {
+    struct roll_record record;
+    uint32_t left;
 };
 
 /* The faults of a gossip group's links. The order matches the faults from FAULT_PARTITION. */
@@ -247,8 +254,9 @@ struct network {
     uint32_t viable_attempt; /* the first attempt that could succeed, as judged at the halt */
 
     struct network_host *hosts;
-    struct network_listener *listeners;   /* [host_count] */
-    uint32_t *concerned;                  /* [host_count] for what a round of gossip visits */
+    struct network_listener *listeners;         /* [host_count] */
+    struct network_announcement *announcements; /* [host_count] */
+    uint32_t *concerned;                        /* [host_count] for what a round of gossip visits */
     uint32_t *unsettled, unsettled_count; /* the host_ids that blocks visit, in ascending order */
     uint32_t *announced_in; /* [members] within a round: 1 + the group that has its new record */
     struct network_stage stage;
@@ -383,8 +391,11 @@ static inline void network_expect_host(const struct network *net, uint32_t host_
         queue_ahead(&net->hosts[host_id], size);
 }
 
-/* Returns list[index], which is a host_id, and asks for the memory that the steps of the following
- * hosts' agents will need: the first `size` bytes of each host, and its entry in the roll. */
+/* Asks for the memory that a step of the host's agent will need: the first `size` bytes of the
+ * host, and its entry in the roll. */
+void network_expect_agent(const struct network *net, uint32_t host_id, size_t size);
+
+/* Returns list[index], which is a host_id, and calls network_expect_agent() for a later one. */
 uint32_t network_visit_agent(const struct network *net, const uint32_t *list, uint32_t count,
                              uint32_t index, size_t size);
 
@@ -447,7 +458,7 @@ void network_note_absence(struct network *net, uint32_t host_id);
  * up. */
 void network_classify_news(const struct network *net, struct gossip_group *group);
 
-/* Updates the host's listener after its agent has stopped or taken a step. */
+/* Updates the host's listener and announcement after its agent has stopped or taken a step. */
 void network_update_listener(struct network *net, uint32_t host_id);
 
 /* Returns whether its group's news can change what this listener's agent does. */
